@@ -1,31 +1,31 @@
+import { BoundedQueue } from '@reeve/base';
 import type { Request } from './request.ts';
 
 const XID_MAX = 0x7fffffff;
-const COMPACT_AT = 1_024;
 
 /**
  * The requests of a client between call and answer: those sent, in the order their answers come, and those that wait
  * for a connection or their turn. Settled ones stay in line until their turn, so that order is never searched.
+ * One that has left the line is not kept: its answer, which may be megabytes, would be kept with it.
  */
 export class Pipeline {
-  readonly #inFlightMax: number;
   readonly #waitingMax: number;
-  #sent: Request[] = [];
-  #sentHead = 0;
-  #waiting: Request[] = [];
-  #waitingHead = 0;
+  readonly #sent: BoundedQueue<Request>;
+  readonly #waiting: BoundedQueue<Request>;
   #xid = 0;
   /** No request fails by its deadline before this moment. */
   #nextDeadline = Number.POSITIVE_INFINITY;
 
   constructor(limits: { readonly inFlightMax: number; readonly waitingMax: number }) {
-    this.#inFlightMax = limits.inFlightMax;
     this.#waitingMax = limits.waitingMax;
+    this.#sent = new BoundedQueue(limits.inFlightMax);
+    // Those that were sent may come back.
+    this.#waiting = new BoundedQueue(limits.waitingMax + limits.inFlightMax);
   }
 
   /** How many were sent and are not answered. */
   get inFlight(): number {
-    return this.#sent.length - this.#sentHead;
+    return this.#sent.length;
   }
 
   get isEmpty(): boolean {
@@ -33,29 +33,27 @@ export class Pipeline {
   }
 
   get waiting(): number {
-    return this.#waiting.length - this.#waitingHead;
+    return this.#waiting.length;
   }
 
   /** Puts a request in line, or says `false` when the line is full. */
   enqueue(request: Request): boolean {
     if (this.waiting >= this.#waitingMax) return false;
-    this.#waiting.push(request);
+    this.#waiting.offer(request);
     if (request.deadline < this.#nextDeadline) this.#nextDeadline = request.deadline;
     return true;
   }
 
   /** The next request to send, numbered and counted as sent; `undefined` when none may go now. */
   takeToSend(now: number): Request | undefined {
-    while (this.waiting > 0 && this.inFlight < this.#inFlightMax) {
-      const request = this.#waiting[this.#waitingHead] as Request;
-      this.#waitingHead += 1;
-      if (this.#waitingHead >= COMPACT_AT && this.#waitingHead * 2 > this.#waiting.length) this.#compactWaiting();
+    while (this.waiting > 0 && this.inFlight < this.#sent.limit) {
+      const request = this.#waiting.take() as Request;
       if (request.phase === 'settled') continue;
       this.#xid = this.#xid === XID_MAX ? 1 : this.#xid + 1;
       request.xid = this.#xid;
       request.sentAt = now;
       request.phase = 'sent';
-      this.#sent.push(request);
+      this.#sent.offer(request);
       return request;
     }
     return undefined;
@@ -63,19 +61,12 @@ export class Pipeline {
 
   /** Takes back the request that `takeToSend` gave last: it was not sent after all. */
   untake(): void {
-    this.#sent.pop();
+    this.#sent.takeLast();
   }
 
   /** The request that this answer belongs to, or `undefined` when it is not the one whose turn it is. */
   takeAnswered(xid: number): Request | undefined {
-    const request = this.#sent[this.#sentHead];
-    if (request === undefined || request.xid !== xid) return undefined;
-    this.#sentHead += 1;
-    if (this.#sentHead >= COMPACT_AT && this.#sentHead * 2 > this.#sent.length) {
-      this.#sent = this.#sent.slice(this.#sentHead);
-      this.#sentHead = 0;
-    }
-    return request;
+    return this.#sent.peek()?.xid === xid ? this.#sent.take() : undefined;
   }
 
   /**
@@ -89,36 +80,27 @@ export class Pipeline {
    * sent again: a message when it must fail
    */
   connectionLost(giveUp: (request: Request) => string | undefined): void {
-    const sent = this.#sent.slice(this.#sentHead).filter((request) => request.phase !== 'settled');
-    const waiting = this.#waiting.slice(this.#waitingHead);
+    const suspect = this.#sent.peek();
+    const sent = this.#sent.takeAll().filter((request) => request.phase !== 'settled');
+    const waiting = this.#waiting.toArray();
     const writeLost = sent.some((request) => !request.repeatable);
-    const suspect = this.#sent[this.#sentHead];
-    this.#sent = [];
-    this.#sentHead = 0;
     if (suspect?.repeatable && suspect.phase !== 'settled') blame(suspect, giveUp);
     const again = sent.filter(sendAgain);
     if (writeLost) for (const request of waiting) if (!request.repeatable) request.fail('connection_loss');
-    this.#waiting = [...again, ...waiting.filter((request) => request.phase !== 'settled')];
-    this.#waitingHead = 0;
+    this.#putInLine([...again, ...this.#waiting.takeAll()]);
   }
 
   /** Ends every request. */
   failAll(code: 'session_expired' | 'client_closed' | 'auth_failed'): void {
-    const all = [...this.#sent.slice(this.#sentHead), ...this.#waiting.slice(this.#waitingHead)];
-    this.#sent = [];
-    this.#sentHead = 0;
-    this.#waiting = [];
-    this.#waitingHead = 0;
-    for (const request of all) request.fail(code);
+    for (const request of [...this.#sent.takeAll(), ...this.#waiting.takeAll()]) request.fail(code);
   }
 
   /** Ends the requests whose deadline has passed. One scan, and only when there is one. */
   expire(now: number): void {
     if (now < this.#nextDeadline) return;
     this.#nextDeadline = Number.POSITIVE_INFINITY;
-    for (let i = this.#sentHead; i < this.#sent.length; i += 1) this.#expireOne(this.#sent[i] as Request, now);
-    for (let i = this.#waitingHead; i < this.#waiting.length; i += 1) this.#expireOne(this.#waiting[i] as Request, now);
-    this.#compactWaiting();
+    for (const request of [...this.#sent.toArray(), ...this.#waiting.toArray()]) this.#expireOne(request, now);
+    this.#putInLine(this.#waiting.takeAll());
   }
 
   #expireOne(request: Request, now: number): void {
@@ -127,9 +109,8 @@ export class Pipeline {
     else if (request.deadline < this.#nextDeadline) this.#nextDeadline = request.deadline;
   }
 
-  #compactWaiting(): void {
-    this.#waiting = this.#waiting.slice(this.#waitingHead).filter((request) => request.phase !== 'settled');
-    this.#waitingHead = 0;
+  #putInLine(requests: readonly Request[]): void {
+    for (const request of requests) if (request.phase !== 'settled') this.#waiting.offer(request);
   }
 }
 

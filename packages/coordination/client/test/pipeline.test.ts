@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals';
+import { collectGarbage } from '@reeve/testkit';
 import { Pipeline } from '../src/pipeline.ts';
 import { Request } from '../src/request.ts';
 
@@ -26,6 +27,28 @@ test('numbers requests, sends as many as allowed, and takes answers in their tur
   expect(pipeline.takeAnswered(1)?.call.path).toBe('a');
   expect(pipeline.takeToSend(6)?.call.path).toBe('c');
   expect([pipeline.inFlight, pipeline.waiting]).toEqual([2, 0]);
+});
+
+test('keeps no request that is answered, and so no answer', async () => {
+  const pipeline = new Pipeline(limits);
+  const answered = ['a', 'b', 'c'].map((name) => {
+    pipeline.enqueue(make('getData', name, []));
+    return new WeakRef(pipeline.takeAnswered(pipeline.takeToSend(0)?.xid ?? 0) as Request);
+  });
+  await collectGarbage();
+  expect(answered.map((request) => request.deref()?.call.path)).toEqual([undefined, undefined, undefined]);
+  expect(pipeline.isEmpty).toBe(true);
+});
+
+test('reads that were sent come back into a line that is full', () => {
+  const pipeline = new Pipeline(limits);
+  for (const name of 'abcdef') {
+    pipeline.enqueue(make('getData', name, []));
+    pipeline.takeToSend(0);
+  }
+  pipeline.connectionLost(never);
+  const order = Array.from({ length: 6 }, () => pipeline.takeAnswered(pipeline.takeToSend(1)?.xid ?? 0)?.call.path);
+  expect(order.join('')).toBe('abcdef');
 });
 
 test('takes no more in line than allowed', () => {

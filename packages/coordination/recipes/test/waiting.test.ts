@@ -1,10 +1,6 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { expect, test } from '@jest/globals';
+import { collectGarbage } from '@reeve/testkit';
 import { reasonOf, unless, untilUnwanted } from '../src/index.ts';
-
-setFlagsFromString('--expose-gc');
-const collectGarbage = runInNewContext('gc') as () => void;
 
 const never = new Promise<void>(() => undefined);
 
@@ -19,8 +15,7 @@ test('a wait ends when its time is up, however much garbage was collected meanwh
   const nested = waits.map((options) =>
     unless(untilUnwanted({ signal: untilUnwanted(options()) }, others), '/w', never),
   );
-  setImmediate(collectGarbage);
-  const ends = await Promise.allSettled([...direct, ...nested]);
+  const [ends] = await Promise.all([Promise.allSettled([...direct, ...nested]), collectGarbage()]);
   expect(ends.map((end) => end.status === 'rejected' && end.reason.code)).toEqual(ends.map(() => 'deadline_exceeded'));
 });
 

@@ -44,6 +44,30 @@ export class BoundedQueue<T> {
     return item;
   }
 
+  /** Takes back the item that was offered last. */
+  takeLast(): T | undefined {
+    if (this.#length === 0) return undefined;
+    this.#length -= 1;
+    const slot = (this.#head + this.#length) & (this.#slots.length - 1);
+    const item = this.#slots[slot];
+    this.#slots[slot] = undefined;
+    return item;
+  }
+
+  /** All items, the oldest first; they stay. */
+  toArray(): T[] {
+    const mask = this.#slots.length - 1;
+    return Array.from({ length: this.#length }, (_, at) => this.#slots[(this.#head + at) & mask] as T);
+  }
+
+  /** All items, the oldest first; none stays. */
+  takeAll(): T[] {
+    const all = this.toArray();
+    this.#length = 0;
+    this.#resize(0);
+    return all;
+  }
+
   #resize(slots: number): void {
     const from = this.#slots;
     this.#slots = new Array<T | undefined>(slots).fill(undefined);

@@ -19,14 +19,22 @@ describe('BoundedQueue', () => {
   });
 
   test('behaves as a plain array through any sequence of offers and takes', () => {
+    const anyStep = fc.oneof(
+      { arbitrary: fc.integer(), weight: 20 },
+      { arbitrary: fc.constantFrom('take', 'takeLast', 'toArray'), weight: 15 },
+      { arbitrary: fc.constant('takeAll'), weight: 1 },
+    );
     fc.assert(
-      fc.property(fc.array(fc.option(fc.integer()), { maxLength: 5000 }), (steps) => {
-        const queue = new BoundedQueue<number>(50);
+      fc.property(fc.array(anyStep, { maxLength: 500, size: 'max' }), (steps) => {
+        const queue = new BoundedQueue<number>(20);
         const model: number[] = [];
         for (const step of steps) {
-          if (step === null) expect(queue.take()).toBe(model.shift());
+          if (step === 'take') expect(queue.take()).toBe(model.shift());
+          else if (step === 'takeLast') expect(queue.takeLast()).toBe(model.pop());
+          else if (step === 'toArray') expect(queue.toArray()).toEqual(model);
+          else if (step === 'takeAll') expect(queue.takeAll()).toEqual(model.splice(0));
           else if (queue.offer(step)) model.push(step);
-          else expect(model).toHaveLength(50);
+          else expect(model).toHaveLength(20);
         }
         expect(queue.length).toBe(model.length);
       }),

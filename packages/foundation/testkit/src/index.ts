@@ -13,6 +13,7 @@ export * from './ensemble.ts';
 export * from './eventually.ts';
 export * from './fault-proxy.ts';
 export * from './free-port.ts';
+export * from './garbage.ts';
 export * from './history.ts';
 export * from './holders.ts';
 export * from './linearizability.ts';

@@ -28,13 +28,13 @@ const REQUEST_MS_MIN = 50;
  * The deadline is kept by a timer that is patient: what came while this process was held up is read first.
  */
 export class Call {
-  /** Resolves when the operation is over; `check` then throws. */
-  readonly over: Promise<void>;
   readonly #timeoutMs: number;
   readonly #dueAt: number;
   readonly #caller: AbortSignal | undefined;
   readonly #closed: AbortSignal;
   readonly #release: readonly (() => void)[];
+  /** Ends each wait that is under way. */
+  readonly #waits = new Set<() => void>();
   #time: 'left' | 'up' = 'left';
 
   constructor({ signal, timeoutMs = Number.POSITIVE_INFINITY }: CallOptions, closed: AbortSignal) {
@@ -44,18 +44,17 @@ export class Call {
     this.#dueAt = performance.now() + timeoutMs;
     this.#caller = signal;
     this.#closed = closed;
-    const { promise, resolve } = deferred();
-    this.over = promise;
+    const endWaits = () => {
+      for (const end of this.#waits) end();
+    };
     const expire = () => {
       this.#time = 'up';
-      resolve();
+      endWaits();
     };
     this.#release = [
       ...(timeoutMs === Number.POSITIVE_INFINITY ? [] : [waitPatiently(timeoutMs, expire)]),
-      ...[closed, ...(signal === undefined ? [] : [signal])].map((ending) => onAbort(ending, resolve)),
+      ...[closed, ...(signal === undefined ? [] : [signal])].map((ending) => onAbort(ending, endWaits)),
     ];
-    // One that has fired already tells nobody any more.
-    if (closed.aborted || signal?.aborted === true) resolve();
   }
 
   /** What a request of this operation is told. */
@@ -81,11 +80,27 @@ export class Call {
     );
   }
 
+  /**
+   * What `promise` gives, or `undefined` when the operation is over first; `check` then throws. A race with one promise for the
+   * end of the operation would leave something on that each time, and a watch waits millions of times.
+   */
+  async until<T>(promise: Promise<T>): Promise<T | undefined> {
+    const over = deferred<undefined>();
+    const end = () => over.resolve(undefined);
+    if (this.#time === 'up' || this.#closed.aborted || this.#caller?.aborted === true) end();
+    this.#waits.add(end);
+    try {
+      return await Promise.race([promise, over.promise]);
+    } finally {
+      this.#waits.delete(end);
+    }
+  }
+
   /** Waits `ms`, or until the operation is over. */
   async pause(ms: number): Promise<void> {
     const { promise, resolve } = deferred();
     const timer = setTimeout(resolve, ms);
-    await Promise.race([promise, this.over]);
+    await this.until(promise);
     clearTimeout(timer);
   }
 

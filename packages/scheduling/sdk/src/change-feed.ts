@@ -121,7 +121,7 @@ export class ChangeFeed {
 
   async *#changesOf(armed: ArmedWatch, call: Call): AsyncGenerator<TaskChange> {
     while (!armed.hasEnded() || this.#unread.length > 0) {
-      if (this.#unread.length === 0) await Promise.race([this.#wake.promise, call.over]);
+      if (this.#unread.length === 0) await call.until(this.#wake.promise);
       this.#wake = deferred();
       call.check();
       if (this.#overflow) throw overflow();

@@ -32,7 +32,7 @@ export class FinalStatuses {
   async #waitSingle(taskId: TaskId, call: Call): Promise<TaskStatus> {
     for (;;) {
       const watch = this.#armed.get(taskId) ?? (await this.#arm(taskId, call));
-      const told = await Promise.race([watch.fired, call.over]);
+      const told = await call.until(watch.fired);
       call.check();
       // Most likely it has come: another watch first would only take time.
       const status = told ?? (await this.#read(taskId, call));

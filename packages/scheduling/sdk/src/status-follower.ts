@@ -40,7 +40,7 @@ export class StatusFollower {
   async wait(taskId: TaskId, call: Call): Promise<TaskStatus> {
     const awaited = this.#enter(taskId);
     try {
-      const status = await Promise.race([awaited.promise, call.over]);
+      const status = await call.until(awaited.promise);
       if (status !== undefined) return status;
       call.check();
       return await awaited.promise;
@@ -89,7 +89,7 @@ export class StatusFollower {
       while (!armed.hasEnded() && this.#awaited.size > 0) {
         this.#wake = deferred();
         if (this.#unchecked.size > 0) await this.#check(call);
-        else await Promise.race([this.#wake.promise, call.over]);
+        else await call.until(this.#wake.promise);
         call.check();
       }
     } finally {

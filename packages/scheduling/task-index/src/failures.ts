@@ -2,9 +2,12 @@ import type { TaskId } from '@reeve/tasks';
 import type { Cause } from './cause.ts';
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
-import { rowsOf } from './row-filter.ts';
+import { NumberMap } from './number-map.ts';
+import { inState, rowsOf } from './row-filter.ts';
+import { type RowSelection, withValue } from './row-selection.ts';
 import { COMMON_SHARE, RowSample, SUCCESS_SHARE, sharedTags } from './shared-tags.ts';
 import { STATE_NUMBERS, type TaskKind } from './task-row.ts';
+import { ofWorks, worksOf } from './works.ts';
 
 /** Where tasks ran or waited, if that is one place; and which release ran them. */
 interface Shared {
@@ -32,11 +35,10 @@ export interface FailureGroup {
   readonly timeline: readonly number[];
 }
 
+/** In these states the error of a task is a failure. */
+const FAILING = ['waiting', 'running', 'failed', 'lost', 'expired'] as const;
 const GROUPS_MAX = 200;
 const PARTS = 24;
-const BITS_16 = 65_536;
-/** So many pairs of kind and worker are counted in an array. */
-const PLACES_MAX = 262_144;
 
 /** How many tasks there are, and how many of them in each place. */
 interface Spread {
@@ -46,14 +48,20 @@ interface Spread {
   readonly queues: Map<string, number>;
 }
 
+/** How many tasks there are of one kind at one worker. */
+interface Pair {
+  readonly kind: number;
+  readonly worker: number;
+  tasks: number;
+}
+
 interface Tally {
   tasks: number;
   again: number;
   firstAt: number;
   lastAt: number;
   latest: number;
-  /** How many there are of each kind at each worker: kind × all workers + worker. */
-  readonly pairs: Map<number, number>;
+  readonly pairs: Pair[];
   readonly sample: RowSample;
   readonly timeline: number[];
 }
@@ -63,8 +71,8 @@ export function failuresSince(rows: IndexRows, asked: FailuresAsked): readonly F
   const works = worksOf(rows);
   const tallies = tallyOf(rows, asked, works);
   if (tallies.length === 0) return [];
-  const successes = successesByWork(rows, works);
   const workOf = ({ latest }: Tally) => works[rows.columns.kind[latest] as number] as number;
+  const successes = successesByWork(rows, new Set(tallies.map(workOf)), works);
   const groups = tallies.map((tally) => ({ sample: tally.sample, work: workOf(tally) }));
   const tags = sharedTags(rows, groups, works);
   return tallies.map((tally, at) => {
@@ -85,29 +93,46 @@ export interface FailuresAsked {
 
 function tallyOf(rows: IndexRows, { since, now, filter = {} }: FailuresAsked, works: Uint16Array): readonly Tally[] {
   const { state, cause, kind, at, worker } = rows.columns;
-  const tallies = new Map<number, Tally>();
-  const workers = rows.workers.size;
-  const { order, fits, from, to } = rowsOf(rows, filter);
-  for (let place = from; place < to; place += 1) {
-    const row = order[place] as number;
-    const number = state[row] as number;
-    if (cause[row] === 0 || number === STATE_NUMBERS.cancelled || number === STATE_NUMBERS.succeeded) continue;
-    const hasEnded = number > STATE_NUMBERS.running;
-    const endedAt = at[row] as number;
-    if ((hasEnded && endedAt < since) || !fits(row)) continue;
-    const key = (cause[row] as number) * BITS_16 + (works[kind[row] as number] as number);
-    const tally = tallies.get(key) ?? emptyTally();
-    tallies.set(key, tally);
-    tally.sample.add(row);
-    const pair = (kind[row] as number) * workers + (worker[row] as number);
-    tally.pairs.set(pair, (tally.pairs.get(pair) ?? 0) + 1);
-    if (hasEnded) addEnd(tally, { row, endedAt, part: ((endedAt - since) * PARTS) / Math.max(1, now - since) });
-    else {
-      tally.again += 1;
-      if (tally.tasks === 0) tally.latest = row;
+  const [kinds, workers] = [rows.kinds.size, rows.workers.size];
+  const tallies = new NumberMap<Tally>(rows.causes.size * kinds);
+  // A row takes one look-up: its pair knows the tally that it is a part of.
+  const pairs = new NumberMap<Pair & { readonly tally: Tally }>(rows.causes.size * kinds * workers);
+  const begin = (number: number, row: number) => {
+    const key = (cause[row] as number) * kinds + (works[kind[row] as number] as number);
+    const tally = tallies.get(key) ?? tallies.add(key, emptyTally());
+    const pair = { kind: kind[row] as number, worker: worker[row] as number, tasks: 0, tally };
+    tally.pairs.push(pair);
+    return pairs.add(number, pair);
+  };
+  const spanMs = Math.max(1, now - since);
+  const add = (block: Uint32Array) => {
+    for (let place = 0; place < block.length; place += 1) {
+      const row = block[place] as number;
+      const hasEnded = (state[row] as number) > STATE_NUMBERS.running;
+      const endedAt = at[row] as number;
+      if (hasEnded && endedAt < since) continue;
+      const number = ((cause[row] as number) * kinds + (kind[row] as number)) * workers + (worker[row] as number);
+      const pair = pairs.get(number) ?? begin(number, row);
+      pair.tasks += 1;
+      pair.tally.sample.add(row);
+      if (hasEnded) addEnd(pair.tally, { row, endedAt, part: ((endedAt - since) * PARTS) / spanMs });
+      else addAgain(pair.tally, row);
     }
-  }
-  return [...tallies.values()].sort((a, b) => b.tasks + b.again - a.tasks - a.again).slice(0, GROUPS_MAX);
+  };
+  const withCause = withValue(
+    cause,
+    rows.causes.fitting(() => true),
+  );
+  for (const block of rowsOf(rows, filter).where(inState(rows, FAILING)).where(withCause).oldestFirst()) add(block);
+  return tallies
+    .values()
+    .sort((a, b) => b.tasks + b.again - a.tasks - a.again)
+    .slice(0, GROUPS_MAX);
+}
+
+function addAgain(tally: Tally, row: number): void {
+  tally.again += 1;
+  if (tally.tasks === 0) tally.latest = row;
 }
 
 function addEnd(tally: Tally, { row, endedAt, part }: { row: number; endedAt: number; part: number }): void {
@@ -122,8 +147,8 @@ function addEnd(tally: Tally, { row, endedAt, part }: { row: number; endedAt: nu
 
 function emptyTally(): Tally {
   const timeline = new Array<number>(PARTS).fill(0);
-  const parts = { pairs: new Map<number, number>(), sample: new RowSample(), timeline };
-  return { tasks: 0, again: 0, firstAt: Number.POSITIVE_INFINITY, lastAt: 0, latest: 0, ...parts };
+  const sample = new RowSample();
+  return { tasks: 0, again: 0, firstAt: Number.POSITIVE_INFINITY, lastAt: 0, latest: 0, pairs: [], sample, timeline };
 }
 
 function groupOf(rows: IndexRows, tally: Tally, common: FailureGroup['common']): FailureGroup {
@@ -141,49 +166,35 @@ function groupOf(rows: IndexRows, tally: Tally, common: FailureGroup['common']):
   };
 }
 
-/** Of each kind the number of its handler or program, the same for the same. */
-function worksOf({ kinds }: IndexRows): Uint16Array {
-  const names = new Map<string, number>();
-  return Uint16Array.from({ length: kinds.size }, (_, number) => {
-    const { handler, command } = kinds.at(number) ?? {};
-    const name = handler === undefined ? `$ ${command ?? ''}` : handler;
-    const known = names.get(name) ?? names.size;
-    names.set(name, known);
-    return known;
-  });
-}
-
 /** Where the successes of each handler ran. */
 type Successes = ReadonlyMap<number, Spread>;
 
-function successesByWork(rows: IndexRows, works: Uint16Array): Successes {
-  const workers = rows.workers.size;
+function successesByWork(rows: IndexRows, asked: ReadonlySet<number>, works: Uint16Array): Successes {
   const found = new Map<number, Spread>();
-  for (const [pair, tasks] of successesByPair(rows, workers)) {
-    const work = works[Math.floor(pair / workers)] as number;
+  const successes = rowsOf(rows, { state: ['succeeded'] }).where(ofWorks(rows, asked, works));
+  for (const pair of pairsOf(rows, successes)) {
+    const work = works[pair.kind] as number;
     const known = found.get(work) ?? spreadOf(rows, []);
     found.set(work, known);
-    addPair(rows, known, [pair, tasks]);
+    addPair(rows, known, pair);
   }
   return found;
 }
 
-/** How many tasks of each kind have succeeded at each worker. */
-function successesByPair(rows: IndexRows, workers: number): Iterable<readonly [number, number]> {
-  const { state, kind, worker } = rows.columns;
-  const order = rows.oldestFirst();
-  const size = rows.kinds.size * workers;
-  // Few pairs have a place each in an array: that is several times as fast.
-  const places = size <= PLACES_MAX ? new Uint32Array(size) : undefined;
-  const others = new Map<number, number>();
-  for (let at = 0; at < order.length; at += 1) {
-    const row = order[at] as number;
-    if (state[row] !== STATE_NUMBERS.succeeded) continue;
-    const pair = (kind[row] as number) * workers + (worker[row] as number);
-    if (places === undefined) others.set(pair, (others.get(pair) ?? 0) + 1);
-    else places[pair] = (places[pair] as number) + 1;
-  }
-  return places === undefined ? others : [...places.entries()].filter(([, tasks]) => tasks > 0);
+function pairsOf(rows: IndexRows, tasks: RowSelection): readonly Pair[] {
+  const { columns } = rows;
+  const workers = rows.workers.size;
+  const pairs = new NumberMap<Pair>(rows.kinds.size * workers);
+  const add = (block: Uint32Array) => {
+    for (let at = 0; at < block.length; at += 1) {
+      const kind = columns.kind[block[at] as number] as number;
+      const worker = columns.worker[block[at] as number] as number;
+      const number = kind * workers + worker;
+      (pairs.get(number) ?? pairs.add(number, { kind, worker, tasks: 0 })).tasks += 1;
+    }
+  };
+  for (const block of tasks.oldestFirst()) add(block);
+  return pairs.values();
 }
 
 /** What nearly all failures of a group share, where less than half of the successes do: it may be the reason. */
@@ -208,16 +219,12 @@ function spreadOf(rows: IndexRows, pairs: Iterable<Pair>): Spread {
   return spread;
 }
 
-/** A kind and a worker as one number, and how many tasks they have in common. */
-type Pair = readonly [pair: number, tasks: number];
-
-function addPair(rows: IndexRows, spread: Spread, [pair, tasks]: Pair): void {
-  const workers = rows.workers.size;
-  const place = rows.workers.at(pair % workers);
+function addPair(rows: IndexRows, spread: Spread, { kind, worker, tasks }: Pair): void {
+  const place = rows.workers.at(worker);
   spread.tasks += tasks;
   count(spread.hosts, place?.host, tasks);
   count(spread.releases, place && rows.releaseOf(place), tasks);
-  count(spread.queues, rows.kinds.at(Math.floor(pair / workers))?.queue, tasks);
+  count(spread.queues, rows.kinds.at(kind)?.queue, tasks);
 }
 
 function count(counts: Map<string, number>, value: string | undefined, tasks: number): void {

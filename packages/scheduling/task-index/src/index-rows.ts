@@ -17,9 +17,9 @@ import {
   type WorkerPlace,
 } from './task-row.ts';
 
-/** Rows of tasks that are gone are given up together: when there are so many, and a quarter of all. */
-const GONE_MIN = 10_000;
-const GONE_SHARE = 0.25;
+/** Rows are tidied together: when so many are gone or out of order, and a quarter of all. */
+const UNTIDY_MIN = 10_000;
+const UNTIDY_SHARE = 0.25;
 /** Room for two short tags of a million tasks, and as much for payloads: a console is to take less than 400 MB then. */
 const TEXT_BYTES_MAX = 32 * 1024 * 1024;
 
@@ -135,11 +135,19 @@ export class IndexRows {
     this.#gone += 1;
   }
 
-  /** Gives up the rows of tasks that are gone, where these are many: rows have other numbers afterwards. */
+  /**
+   * Gives up the rows of tasks that are gone and numbers the others by age, where that pays. Tasks are listed bucket by bucket,
+   * and asked for by age: a look at all of them is several times as fast when it goes straight through the columns.
+   */
   tidy(): void {
-    if (this.#gone < GONE_MIN || this.#gone < GONE_SHARE * this.#order.length) return;
+    const order = this.oldestFirst();
+    if (this.#gone + this.#order.scattered < Math.max(UNTIDY_MIN, UNTIDY_SHARE * order.length)) return;
     const { state } = this.columns;
-    const kept = this.oldestFirst().filter((row) => state[row] !== STATE_NUMBERS.gone);
+    const kept = new Uint32Array(this.tasks);
+    for (let from = 0, to = 0; to < kept.length; from += 1) {
+      kept[to] = order[from] as number;
+      if (state[kept[to] as number] !== STATE_NUMBERS.gone) to += 1;
+    }
     this.columns = this.columns.picked(kept);
     this.tags.renumber(kept);
     this.payloads.renumber(kept);

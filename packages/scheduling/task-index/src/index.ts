@@ -11,3 +11,4 @@ export * from './task-groups.ts';
 export * from './task-id-list.ts';
 export * from './task-index.ts';
 export type { IndexedState, IndexedTask, TaskKind } from './task-row.ts';
+export type { UnreadPart, UnreadTask } from './unread-rows.ts';

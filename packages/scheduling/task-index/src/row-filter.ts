@@ -4,20 +4,9 @@ import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import type { Interned } from './interned.ts';
 import { searchable } from './payload-text.ts';
+import { RowSelection, type RowTest, withinRange, withValue } from './row-selection.ts';
 import { textOfLink, textOfTag } from './tag-text.ts';
-import { STATE_NUMBERS } from './task-row.ts';
-
-/** Where to look for tasks, and which of them fit. */
-export interface FittingRows {
-  /** Rows, the oldest task first. */
-  readonly order: Uint32Array;
-  readonly fits: (row: number) => boolean;
-  /** Only these places of `order` come into question. */
-  readonly from: number;
-  readonly to: number;
-}
-
-type Test = (row: number) => boolean;
+import { type IndexedState, STATE_NUMBERS, STATES } from './task-row.ts';
 
 /**
  * The tags or payloads that a filter asks for are kept of tasks that were submitted since then, milliseconds since the epoch;
@@ -33,13 +22,37 @@ export function searchedSince(rows: IndexRows, { tag, parent, retryOf, text }: I
   return oldest === undefined || rows.timeOf(oldest) > until ? undefined : until + 1;
 }
 
+/** The rows of the tasks that fit. @param before only those that are older than this one */
+export function rowsOf(rows: IndexRows, filter: IndexFilter, before?: TaskId): RowSelection {
+  return new RowSelection(rowsInTime(rows, filter, before), testsOf(rows, filter));
+}
+
+/** Those of some tasks that still fit; all of them did before. */
+export function stillFitting(rows: IndexRows, filter: IndexFilter, taskIds: readonly TaskId[]): readonly TaskId[] {
+  const known = Uint32Array.from(taskIds.map((taskId) => rows.find(taskId)).filter((row) => row >= 0));
+  const fitting = testsOf(rows, filter).reduce<Uint32Array>((passed, test) => test(passed), known);
+  return Array.from(fitting, (row) => rows.idOf(row));
+}
+
+/** Passes the rows of tasks that are in one of these states. */
+export function inState({ columns }: IndexRows, wanted: readonly IndexedState[]): RowTest {
+  const fitting = new Uint8Array(STATES.length);
+  for (const state of wanted) fitting[STATE_NUMBERS[state]] = 1;
+  return withValue(columns.state, fitting);
+}
+
+const ANY_STATE = STATES.filter((state) => state !== 'gone');
+
 /** Finds out once which values fit, so that a task takes some comparisons of numbers. */
-export function rowsOf(rows: IndexRows, filter: IndexFilter, before?: TaskId): FittingRows {
-  const order = rows.oldestFirst();
+function testsOf(rows: IndexRows, filter: IndexFilter): readonly RowTest[] {
   const { columns } = rows;
-  const { state, at } = columns;
-  const tests: Test[] = [
-    testOfStates(filter, state),
+  const { finishedSince = Number.NEGATIVE_INFINITY, finishedUntil = Number.POSITIVE_INFINITY } = filter;
+  const isByEnd = Number.isFinite(finishedSince) || Number.isFinite(finishedUntil);
+  const states = (filter.state ?? ANY_STATE).filter(
+    (state) => !isByEnd || STATE_NUMBERS[state] > STATE_NUMBERS.running,
+  );
+  const tests: RowTest[] = [
+    inState(rows, states),
     ...testOf(rows.kinds, columns.kind, [
       isAmong(filter.queue, ({ queue }) => queue),
       isAmong(filter.handler, ({ handler }) => handler),
@@ -63,30 +76,8 @@ export function rowsOf(rows: IndexRows, filter: IndexFilter, before?: TaskId): F
     if (taskIds !== undefined) tests.push(rows.tags.having(taskIds.map((taskId) => textOfLink(link, taskId))));
   }
   if (filter.text !== undefined) tests.push(rows.payloads.having(filter.text.map(searchable)));
-  const { finishedSince = Number.NEGATIVE_INFINITY, finishedUntil = Number.POSITIVE_INFINITY } = filter;
-  if (Number.isFinite(finishedSince) || Number.isFinite(finishedUntil))
-    tests.push((row) => {
-      const endedAt = at[row] as number;
-      return (state[row] as number) > STATE_NUMBERS.running && endedAt >= finishedSince && endedAt <= finishedUntil;
-    });
-  // One function that asks all: of a million tasks each is asked.
-  const fits = tests.reduce((before, test) => (row) => before(row) && test(row));
-  return { order, fits, ...placesOf(rows, filter, before) };
-}
-
-/** Those of some tasks that still fit; all of them did before. */
-export function stillFitting(rows: IndexRows, filter: IndexFilter, taskIds: readonly TaskId[]): readonly TaskId[] {
-  const { fits } = rowsOf(rows, filter);
-  return taskIds.filter((taskId) => {
-    const row = rows.find(taskId);
-    return row >= 0 && fits(row);
-  });
-}
-
-function testOfStates({ state: wanted }: IndexFilter, column: Uint8Array): Test {
-  if (wanted === undefined) return (row) => column[row] !== STATE_NUMBERS.gone;
-  const bits = wanted.reduce((sum, state) => sum | (1 << STATE_NUMBERS[state]), 0);
-  return (row) => ((bits >> (column[row] as number)) & 1) === 1;
+  if (isByEnd) tests.push(withinRange(columns.at, [finishedSince, finishedUntil]));
+  return tests;
 }
 
 type Fits<T> = ((value: T) => boolean) | undefined;
@@ -96,19 +87,19 @@ function isAmong<T>(wanted: readonly string[] | undefined, read: (value: T) => s
   return (value) => wanted.includes(read(value) ?? '');
 }
 
-function testOf<T>(table: Interned<T>, column: Uint16Array, all: readonly Fits<T>[]): readonly Test[] {
+function testOf<T>(table: Interned<T>, column: Uint16Array, all: readonly Fits<T>[]): readonly RowTest[] {
   const asked = all.filter((fits) => fits !== undefined);
   if (asked.length === 0) return [];
-  const fitting = table.fitting((value) => asked.every((fits) => fits(value)));
-  return [(row) => fitting[column[row] as number] === 1];
+  return [
+    withValue(
+      column,
+      table.fitting((value) => asked.every((fits) => fits(value))),
+    ),
+  ];
 }
 
 /** Ids are in order of time: what is too old or too new is not even looked at. */
-function placesOf(
-  rows: IndexRows,
-  { since, until }: IndexFilter,
-  before: TaskId | undefined,
-): Pick<FittingRows, 'from' | 'to'> {
+function rowsInTime(rows: IndexRows, { since, until }: IndexFilter, before: TaskId | undefined): Uint32Array {
   const order = rows.oldestFirst();
   const { ids } = rows.columns;
   const firstFrom = (time: number) => firstPlace(order, (row) => rows.timeOf(row) >= time);
@@ -119,7 +110,7 @@ function placesOf(
     writeWords(before, words, 0);
     ends.push(firstPlace(order, (row) => compareWords(ids, row * WORDS, words, 0) >= 0));
   }
-  return { from: since === undefined ? 0 : firstFrom(since), to: Math.min(...ends) };
+  return order.subarray(since === undefined ? 0 : firstFrom(since), Math.min(...ends));
 }
 
 /** The first place where `isThere` holds; it holds for all behind it. */

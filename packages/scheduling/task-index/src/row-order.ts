@@ -1,14 +1,23 @@
 import { compareWords, WORDS } from './id-words.ts';
 
+/** A row that stands further from its place than this is not in the processor's cache when its turn comes. */
+const NEAR = 4_096;
+
 /** Rows in the order of their ids. New ones are mostly the newest, so that little has to move. */
 export class RowOrder {
   #rows = new Uint32Array(1_024);
   #length = 0;
   /** So many are in order; the others came since. */
   #sorted = 0;
+  #scattered = 0;
 
   get length(): number {
     return this.#length;
+  }
+
+  /** How many of the sorted rows were put far from the place that their number names. */
+  get scattered(): number {
+    return this.#scattered;
   }
 
   add(row: number): void {
@@ -29,9 +38,11 @@ export class RowOrder {
 
   /** The rows are renamed 0, 1, 2 … in their order. */
   renumber(length: number): void {
-    this.#rows = Uint32Array.from({ length: Math.max(1_024, Math.ceil(length * 1.25)) }, (_, row) => row);
+    this.#rows = new Uint32Array(Math.max(1_024, Math.ceil(length * 1.25)));
+    for (let row = 0; row < length; row += 1) this.#rows[row] = row;
     this.#length = length;
     this.#sorted = length;
+    this.#scattered = 0;
   }
 
   #merge(ids: Uint32Array): void {
@@ -48,6 +59,7 @@ export class RowOrder {
         old -= 1;
       } else {
         rows[to] = row;
+        if (Math.abs(to - row) > NEAR) this.#scattered += 1;
         next -= 1;
       }
     }

@@ -1,3 +1,4 @@
+import { markedIn, type RowTest } from './row-selection.ts';
 import { CHUNK_BYTES, TextChunk } from './text-chunk.ts';
 import { TextMatches } from './text-matches.ts';
 
@@ -52,18 +53,17 @@ export class RowTexts {
     this.#places[row] = 0;
   }
 
-  /** Finds the rows that have one of these in their texts. */
-  having(parts: readonly string[]): (row: number) => boolean {
-    const [first, ...others] = parts.map((part) => this.#search(part));
-    if (first === undefined) return () => false;
-    if (others.length === 0) return (row) => first[row] === 1;
-    return (row) => first[row] === 1 || others.some((marks) => marks[row] === 1);
+  /** Passes the rows that have one of these in their texts. */
+  having(parts: readonly string[]): RowTest {
+    return markedIn(parts.map((part) => this.#search(part)));
   }
 
   /** Rows get other numbers. @param kept the old ones, in the order of the new; those of all texts are among them */
   renumber(kept: Uint32Array): void {
     const numbers = new Uint32Array(this.#places.length);
-    for (const [number, row] of kept.entries()) if (row < numbers.length) numbers[row] = number;
+    kept.forEach((row, number) => {
+      if (row < numbers.length) numbers[row] = number;
+    });
     this.#places = new Uint32Array(Math.max(ROWS_MIN, kept.length));
     this.#searches.clear();
     for (const number of this.#chunks.keys()) this.#pack(number, (row) => numbers[row] as number);
@@ -102,7 +102,7 @@ export class RowTexts {
     this.#missingUntil = Math.max(this.#missingUntil, Math.min(time, chunk.newest));
     if (time <= chunk.newest) return false;
     for (const { row } of chunk.rows()) this.#places[row] = 0;
-    this.#chunks[oldest] = new TextChunk();
+    this.#chunks[oldest] = chunk.emptied();
     this.#current = oldest;
     return true;
   }

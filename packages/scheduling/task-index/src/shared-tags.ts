@@ -1,6 +1,7 @@
 import type { IndexRows } from './index-rows.ts';
+import { rowsOf } from './row-filter.ts';
 import { tagsOfText, textOfTag } from './tag-text.ts';
-import { STATE_NUMBERS } from './task-row.ts';
+import { ofWorks } from './works.ts';
 
 /** So much of a group makes a thing common. */
 export const COMMON_SHARE = 0.95;
@@ -15,11 +16,14 @@ const TASKS_MIN = 5;
 export class RowSample {
   rows: readonly number[] = [];
   #seen = 0;
+  /** One of so many is taken: a power of two. */
   #step = 1;
 
   add(row: number): void {
-    if (this.#seen % this.#step === 0) this.rows = [...this.rows, row];
+    const isTaken = (this.#seen & (this.#step - 1)) === 0;
     this.#seen += 1;
+    if (!isTaken) return;
+    this.rows = [...this.rows, row];
     if (this.rows.length < 2 * SAMPLE) return;
     this.rows = this.rows.filter((_, at) => at % 2 === 0);
     this.#step *= 2;
@@ -61,16 +65,14 @@ export function sharedTags(
 
 /** Successes of these works, of the time since when the tags of all are kept. */
 function successesOf(rows: IndexRows, asked: ReadonlySet<number>, works: Uint16Array): ReadonlyMap<number, RowSample> {
-  const { state, kind } = rows.columns;
-  const { missingUntil } = rows.tags;
-  const samples = new Map<number, RowSample>();
-  for (const row of rows.oldestFirst()) {
-    if (state[row] !== STATE_NUMBERS.succeeded) continue;
-    const work = works[kind[row] as number] as number;
-    if (!asked.has(work) || (missingUntil > 0 && rows.timeOf(row) <= missingUntil)) continue;
-    const sample = samples.get(work) ?? new RowSample();
-    samples.set(work, sample);
-    sample.add(row);
-  }
-  return samples;
+  const { kind } = rows.columns;
+  const ofWork = new Map([...asked].map((work) => [work, new RowSample()]));
+  const samples = Array.from(works, (work) => ofWork.get(work));
+  const since = rows.tags.missingUntil + 1;
+  const successes = rowsOf(rows, { state: ['succeeded'], since }).where(ofWorks(rows, asked, works));
+  const add = (block: Uint32Array) => {
+    for (let at = 0; at < block.length; at += 1) samples[kind[block[at] as number] as number]?.add(block[at] as number);
+  };
+  for (const block of successes.oldestFirst()) add(block);
+  return new Map([...ofWork].filter(([, sample]) => sample.rows.length > 0));
 }

@@ -4,6 +4,19 @@ import { WORDS } from './id-words.ts';
 const ROWS_MIN = 1_024;
 /** Room grows by half: the last third of it may be empty, and while it grows both are there. */
 const GROWTH = 1.5;
+/** The columns that have one number for each row. */
+const NUMBER_COLUMNS = [
+  'state',
+  'unread',
+  'seen',
+  'kind',
+  'worker',
+  'cause',
+  'attempts',
+  'keys',
+  'at',
+  'tookMs',
+] as const;
 
 /** One array for each thing that is known of tasks: 45 bytes for each of them. */
 export class TaskColumns {
@@ -44,35 +57,20 @@ export class TaskColumns {
   grown(): TaskColumns {
     const larger = new TaskColumns(Math.ceil(this.capacity * GROWTH));
     larger.ids.set(this.ids);
-    larger.state.set(this.state);
-    larger.unread.set(this.unread);
-    larger.seen.set(this.seen);
-    larger.kind.set(this.kind);
-    larger.worker.set(this.worker);
-    larger.cause.set(this.cause);
-    larger.attempts.set(this.attempts);
-    larger.keys.set(this.keys);
-    larger.at.set(this.at);
-    larger.tookMs.set(this.tookMs);
+    for (const name of NUMBER_COLUMNS) larger[name].set(this[name]);
     return larger;
   }
 
   /** Only these rows, in this order. */
   picked(rows: Uint32Array): TaskColumns {
     const picked = new TaskColumns(Math.max(ROWS_MIN, Math.ceil(rows.length * GROWTH)));
-    for (const [to, row] of rows.entries()) {
-      for (let word = 0; word < WORDS; word += 1)
-        picked.ids[to * WORDS + word] = this.ids[row * WORDS + word] as number;
-      picked.state[to] = this.state[row] as number;
-      picked.unread[to] = this.unread[row] as number;
-      picked.seen[to] = this.seen[row] as number;
-      picked.kind[to] = this.kind[row] as number;
-      picked.worker[to] = this.worker[row] as number;
-      picked.cause[to] = this.cause[row] as number;
-      picked.attempts[to] = this.attempts[row] as number;
-      picked.keys[to] = this.keys[row] as number;
-      picked.at[to] = this.at[row] as number;
-      picked.tookMs[to] = this.tookMs[row] as number;
+    for (let to = 0; to < rows.length; to += 1) {
+      const from = (rows[to] as number) * WORDS;
+      for (let word = 0; word < WORDS; word += 1) picked.ids[to * WORDS + word] = this.ids[from + word] as number;
+    }
+    for (const name of NUMBER_COLUMNS) {
+      const [source, target] = [this[name], picked[name]];
+      for (let to = 0; to < rows.length; to += 1) target[to] = source[rows[to] as number] as number;
     }
     return picked;
   }

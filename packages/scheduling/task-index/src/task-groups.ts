@@ -3,7 +3,9 @@ import type { Cause } from './cause.ts';
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import type { Interned } from './interned.ts';
+import { NumberMap } from './number-map.ts';
 import { rowsOf } from './row-filter.ts';
+import { BLOCK_ROWS } from './row-selection.ts';
 import { type IndexedState, STATES, type TaskKind } from './task-row.ts';
 
 /** By what tasks can be put together. */
@@ -31,7 +33,6 @@ export interface TaskGroups {
 
 /** So many groups are told apart. */
 const GROUPS_MAX = 1_000;
-const PLACES_MAX = 65_536;
 
 interface Tally {
   tasks: number;
@@ -41,32 +42,31 @@ interface Tally {
 
 /** Counts the tasks that fit, by one to three things. */
 export function groupTasks(rows: IndexRows, filter: IndexFilter, by: readonly GroupKey[]): TaskGroups {
-  const { order, fits, from, to } = rowsOf(rows, filter);
-  const { numberOf, size } = numberingOf(rows, by);
-  // Few groups have a place each in an array: that is several times as fast.
-  const places = size <= PLACES_MAX ? new Array<Tally | undefined>(size) : undefined;
-  const others = new Map<number, Tally>();
-  let tasks = 0;
-  for (let at = from; at < to; at += 1) {
-    const row = order[at] as number;
-    if (!fits(row)) continue;
-    tasks += 1;
-    const number = numberOf(row);
-    const known = places === undefined ? others.get(number) : places[number];
-    if (known !== undefined) {
-      known.tasks += 1;
-      known.last = row;
-      continue;
-    }
-    const tally = { tasks: 1, first: row, last: row };
-    if (places === undefined) others.set(number, tally);
-    else places[number] = tally;
+  const numberings = numberingsOf(rows, by);
+  const tallies = new NumberMap<Tally>(numberings.reduce((product, { size }) => product * size, 1));
+  const numbers = new Float64Array(BLOCK_ROWS);
+  for (const block of rowsOf(rows, filter).oldestFirst()) {
+    numbers.fill(0);
+    for (const numbering of numberings) addDigit(numbers, block, numbering);
+    countInto(tallies, block, numbers);
   }
-  const found = (places ?? [...others.values()]).filter((tally) => tally !== undefined);
+  const found = tallies.values();
+  const tasks = found.reduce((sum, tally) => sum + tally.tasks, 0);
   // By time, as each console has numbered its rows as they came.
   const older = (a: Tally, b: Tally) => rows.timeOf(a.first) - rows.timeOf(b.first) || a.first - b.first;
   const largest = found.sort((a, b) => b.tasks - a.tasks || older(a, b)).slice(0, GROUPS_MAX);
   return { groups: largest.map((tally) => groupOf(rows, tally, by)), tasks };
+}
+
+/** @param numbers of the groups of these rows */
+function countInto(tallies: NumberMap<Tally>, block: Uint32Array, numbers: Float64Array): void {
+  for (let at = 0; at < block.length; at += 1) {
+    const row = block[at] as number;
+    const number = numbers[at] as number;
+    const tally = tallies.get(number) ?? tallies.add(number, { tasks: 0, first: row, last: row });
+    tally.tasks += 1;
+    tally.last = row;
+  }
 }
 
 function groupOf(rows: IndexRows, { tasks, first, last }: Tally, by: readonly GroupKey[]): TaskGroup {
@@ -90,30 +90,28 @@ function valueIn({ columns, kinds, workers, causes }: IndexRows, key: GroupKey, 
   return key === 'host' ? worker?.host : kinds.at(columns.kind[row] as number)?.[key];
 }
 
-/** Gives each row a number that stands for its values. */
-interface Numbering {
-  readonly numberOf: (row: number) => number;
-  /** All numbers are below. */
-  readonly size: number;
+/** Gives each row a number that stands for some of its values. */
+interface Numbering extends Table {
+  readonly column: Uint8Array | Uint16Array;
+}
+
+/** The number of a group has a digit for each column. */
+function addDigit(numbers: Float64Array, block: Uint32Array, { column, values, size }: Numbering): void {
+  for (let at = 0; at < block.length; at += 1)
+    numbers[at] = (numbers[at] as number) * size + (values[column[block[at] as number] as number] as number);
 }
 
 /** What stands in one column is looked up together. */
-function numberingOf(rows: IndexRows, by: readonly GroupKey[]): Numbering {
+function numberingsOf(rows: IndexRows, by: readonly GroupKey[]): readonly Numbering[] {
   const { state, cause, kind, worker } = rows.columns;
   const ofKind = by.filter((key) => !['state', 'cause', 'worker', 'host'].includes(key));
   const ofWorker = by.filter((key) => key === 'worker' || key === 'host');
-  const parts: Numbering[] = [
-    ...(by.includes('state') ? [{ numberOf: (row: number) => state[row] as number, size: STATES.length }] : []),
-    ...(by.includes('cause') ? [{ numberOf: (row: number) => cause[row] as number, size: rows.causes.size }] : []),
-    ...(ofKind.length > 0 ? [numberingBy(kind, tableOf(rows.kinds, ofKind as (keyof TaskKind)[]))] : []),
-    ...(ofWorker.length > 0 ? [numberingBy(worker, tableOf(rows.workers, ofWorker.map(fieldOfWorker)))] : []),
+  return [
+    ...(by.includes('state') ? [{ column: state, ...eachItsOwn(STATES.length) }] : []),
+    ...(by.includes('cause') ? [{ column: cause, ...eachItsOwn(rows.causes.size) }] : []),
+    ...(ofKind.length > 0 ? [{ column: kind, ...tableOf(rows.kinds, ofKind as (keyof TaskKind)[]) }] : []),
+    ...(ofWorker.length > 0 ? [{ column: worker, ...tableOf(rows.workers, ofWorker.map(fieldOfWorker)) }] : []),
   ];
-  const none: Numbering = { numberOf: () => 0, size: 1 };
-  return parts.reduce((before, part) => {
-    if (before === none) return part;
-    const { numberOf } = before;
-    return { numberOf: (row) => numberOf(row) * part.size + part.numberOf(row), size: before.size * part.size };
-  }, none);
 }
 
 const fieldOfWorker = (key: GroupKey) => (key === 'worker' ? 'workerId' : 'host');
@@ -131,11 +129,12 @@ function tableOf<T extends object>(table: Interned<T>, fields: readonly (keyof T
   return { values, size: numbers.size };
 }
 
-interface Table {
-  readonly values: Uint16Array;
-  readonly size: number;
+function eachItsOwn(size: number): Table {
+  return { values: Uint16Array.from({ length: size }, (_, number) => number), size };
 }
 
-function numberingBy(column: Uint16Array, { values, size }: Table): Numbering {
-  return { numberOf: (row) => values[column[row] as number] as number, size };
+interface Table {
+  readonly values: Uint16Array;
+  /** All values are below. */
+  readonly size: number;
 }

@@ -6,21 +6,8 @@ import { kindOf } from './kind-of.ts';
 import { Rates } from './rates.ts';
 import { rowsOf } from './row-filter.ts';
 import { type IndexedState, type IndexedTask, STATE_NUMBERS, STATES, type WorkerPlace } from './task-row.ts';
+import { UnreadRows, type UnreadTask } from './unread-rows.ts';
 
-/** What is still to be read of a task. */
-export interface UnreadTask {
-  readonly taskId: TaskId;
-  readonly parts: readonly UnreadPart[];
-}
-
-/** A record of a task: what was asked, how it ended, what earlier attempts left behind. */
-export type UnreadPart = 'spec' | 'status' | 'retry';
-
-const UNREAD = { spec: 1, status: 2, retry: 4 } as const;
-const UNREAD_BITS = 7;
-/** Somebody reads it, and nothing has happened to it since. */
-const ASKED = 8;
-const PARTS: readonly UnreadPart[] = ['spec', 'status', 'retry'];
 const ATTEMPTS_MAX = 65_535;
 const COMPARISONS = 255;
 /** Of so many workers the release is remembered, also when they are gone. */
@@ -41,9 +28,9 @@ export class TaskIndex {
   readonly rows = new IndexRows();
   readonly rates = new Rates();
   readonly #room: IndexRoom;
+  readonly #unread = new UnreadRows(this.rows);
   /** Grows with each change. */
   version = 0;
-  #unread = 0;
   #comparison = 0;
 
   /** @param tasksMax beyond so many, the oldest that have ended are left out */
@@ -58,7 +45,7 @@ export class TaskIndex {
 
   /** How many tasks have something that is not read yet. */
   get unreadTasks(): number {
-    return this.#unread;
+    return this.#unread.count;
   }
 
   has(taskId: TaskId): boolean {
@@ -91,13 +78,13 @@ export class TaskIndex {
     const row = this.#rowOf(taskId);
     this.rows.columns.state[row] = STATE_NUMBERS.waiting;
     this.rows.columns.at[row] = 0;
-    this.#toRead(row, UNREAD.retry);
+    this.#unread.add(row, 'retry');
   }
 
   /** Earlier attempts have left something behind. */
   triedBefore(taskId: TaskId): void {
     const row = this.rows.find(taskId);
-    if (row >= 0 && this.rows.columns.state[row] === STATE_NUMBERS.waiting) this.#toRead(row, UNREAD.retry);
+    if (row >= 0 && this.rows.columns.state[row] === STATE_NUMBERS.waiting) this.#unread.add(row, 'retry');
   }
 
   /** It has no final status any more: it runs again, or is about to be forgotten. */
@@ -108,20 +95,20 @@ export class TaskIndex {
     columns.at[row] = 0;
     columns.attempts[row] = 0;
     columns.cause[row] = 0;
-    this.#toRead(row, UNREAD.spec);
+    this.#unread.add(row, 'spec');
   }
 
   /** What is asked of it has changed, such as its queue. */
   rewritten(taskId: TaskId): void {
     const row = this.rows.find(taskId);
-    if (row >= 0 && this.rows.columns.state[row] !== STATE_NUMBERS.gone) this.#toRead(row, UNREAD.spec);
+    if (row >= 0 && this.rows.columns.state[row] !== STATE_NUMBERS.gone) this.#unread.add(row, 'spec');
   }
 
   /** It has ended, and how is still to be read. */
   endedSomehow(taskId: TaskId): void {
     if (this.#room.leavesOut(timeOf(taskId)) && !this.has(taskId)) return;
     const row = this.#rowOf(taskId);
-    if (!this.#hasEnded(row)) this.#toRead(row, UNREAD.status);
+    if (!this.#hasEnded(row)) this.#unread.add(row, 'status');
   }
 
   ended(taskId: TaskId, status: TaskStatus): void {
@@ -136,14 +123,14 @@ export class TaskIndex {
     columns.worker[row] = this.rows.workerOf(status);
     columns.cause[row] = error === undefined ? 0 : this.rows.causeOf(error);
     this.rows.dropKeys(row);
-    this.#setUnread(row, (columns.unread[row] as number) & UNREAD.spec);
+    this.#unread.keepOnly(row, 'spec');
     if (isNews) this.#countEnd(row);
   }
 
   /** How it ended, as it was read; what has happened meanwhile counts more. */
   learnStatus(taskId: TaskId, status: TaskStatus): void {
     const row = this.rows.find(taskId);
-    if (row >= 0 && this.#isAsked(row)) this.ended(taskId, status);
+    if (row >= 0 && this.#unread.isTaken(row)) this.ended(taskId, status);
   }
 
   /** What was asked; `undefined`: there is no such task any more. */
@@ -167,7 +154,7 @@ export class TaskIndex {
   /** What earlier attempts left behind, where there is anything. */
   learnRetry(taskId: TaskId, record: RetryRecord | undefined): void {
     const row = this.rows.find(taskId);
-    if (row < 0 || !this.#isAsked(row) || record === undefined || this.#hasEnded(row)) return;
+    if (row < 0 || !this.#unread.isTaken(row) || record === undefined || this.#hasEnded(row)) return;
     this.version += 1;
     const { columns } = this.rows;
     columns.attempts[row] = Math.min(record.attempts, ATTEMPTS_MAX);
@@ -189,18 +176,7 @@ export class TaskIndex {
   /** Takes tasks of which something is to be read, the newest first. */
   takeUnread(limit: number): readonly UnreadTask[] {
     this.rows.tidy();
-    const taken: UnreadTask[] = [];
-    const order = this.rows.oldestFirst();
-    const { unread } = this.rows.columns;
-    const wanted = Math.min(limit, this.#unread);
-    for (let at = order.length - 1; at >= 0 && taken.length < wanted; at -= 1) {
-      const row = order[at] as number;
-      const bits = (unread[row] as number) & UNREAD_BITS;
-      if (bits === 0) continue;
-      taken.push({ taskId: this.rows.idOf(row), parts: PARTS.filter((part) => (bits & UNREAD[part]) !== 0) });
-      this.#setUnread(row, ASKED);
-    }
-    return taken;
+    return this.#unread.take(limit);
   }
 
   /** They could not be read. */
@@ -208,7 +184,7 @@ export class TaskIndex {
     for (const { taskId, parts } of tasks) {
       const row = this.rows.find(taskId);
       if (row >= 0 && this.rows.columns.state[row] !== STATE_NUMBERS.gone)
-        for (const part of parts) this.#toRead(row, UNREAD[part]);
+        for (const part of parts) this.#unread.add(row, part);
     }
   }
 
@@ -227,9 +203,7 @@ export class TaskIndex {
 
   /** The tasks that a worker has, as far as this index knows. */
   running(): readonly TaskId[] {
-    const { state } = this.rows.columns;
-    const rows = this.rows.oldestFirst().filter((row) => state[row] === STATE_NUMBERS.running);
-    return Array.from(rows, (row) => this.rows.idOf(row));
+    return this.ids({ state: ['running'] });
   }
 
   get(taskId: TaskId): IndexedTask | undefined {
@@ -241,24 +215,16 @@ export class TaskIndex {
     filter: IndexFilter,
     { limit, before }: { readonly limit: number; readonly before?: TaskId | undefined },
   ): IndexPage {
-    const tasks: IndexedTask[] = [];
-    const { order, fits, from, to } = rowsOf(this.rows, filter, before);
-    for (let at = to - 1; at >= from; at -= 1) {
-      const row = order[at] as number;
-      if (!fits(row)) continue;
-      if (tasks.length === limit) return { tasks, next: (tasks.at(-1) as IndexedTask).taskId };
-      tasks.push(this.rows.taskAt(row));
-    }
-    return { tasks };
+    const found = rowsOf(this.rows, filter, before).newest(limit + 1);
+    const tasks = found.slice(0, limit).map((row) => this.rows.taskAt(row));
+    return found.length > limit ? { tasks, next: (tasks.at(-1) as IndexedTask).taskId } : { tasks };
   }
 
   /** The ids of the tasks that fit, the newest first. */
   ids(filter: IndexFilter, limit: number = Number.POSITIVE_INFINITY): readonly TaskId[] {
-    const { order, fits, from, to } = rowsOf(this.rows, filter);
-    const ids: TaskId[] = [];
-    for (let at = to - 1; at >= from && ids.length < limit; at -= 1)
-      if (fits(order[at] as number)) ids.push(this.rows.idOf(order[at] as number));
-    return ids;
+    return rowsOf(this.rows, filter)
+      .newest(limit)
+      .map((row) => this.rows.idOf(row));
   }
 
   /**
@@ -271,10 +237,7 @@ export class TaskIndex {
 
   /** How many tasks fit. */
   count(filter: IndexFilter): number {
-    const { order, fits, from, to } = rowsOf(this.rows, filter);
-    let count = 0;
-    for (let at = from; at < to; at += 1) if (fits(order[at] as number)) count += 1;
-    return count;
+    return rowsOf(this.rows, filter).count();
   }
 
   #rowOf(taskId: TaskId): number {
@@ -282,8 +245,8 @@ export class TaskIndex {
     this.#makeRoom();
     const { row, how } = this.rows.findOrAdd(taskId);
     this.rows.columns.seen[row] = this.#comparison;
-    this.rows.columns.unread[row] = (this.rows.columns.unread[row] as number) & UNREAD_BITS;
-    if (how === 'added') this.#toRead(row, UNREAD.spec);
+    this.#unread.touch(row);
+    if (how === 'added') this.#unread.add(row, 'spec');
     return row;
   }
 
@@ -296,23 +259,8 @@ export class TaskIndex {
   }
 
   #remove(row: number): void {
-    this.#setUnread(row, 0);
+    this.#unread.remove(row);
     this.rows.remove(row);
-  }
-
-  #toRead(row: number, bits: number): void {
-    this.#setUnread(row, (this.rows.columns.unread[row] as number) | bits);
-  }
-
-  #setUnread(row: number, bits: number): void {
-    const { unread } = this.rows.columns;
-    const before = (unread[row] as number) & UNREAD_BITS;
-    unread[row] = bits;
-    this.#unread += Number((bits & UNREAD_BITS) !== 0) - Number(before !== 0);
-  }
-
-  #isAsked(row: number): boolean {
-    return ((this.rows.columns.unread[row] as number) & ASKED) !== 0;
   }
 
   #hasEnded(row: number): boolean {

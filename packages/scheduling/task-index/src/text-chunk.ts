@@ -11,10 +11,14 @@ const MISSES_MAX = 8;
 
 /** Texts of some thousand rows, one behind the other: to search them all takes a millisecond. */
 export class TextChunk {
-  readonly #bytes = Buffer.alloc(CHUNK_BYTES);
+  readonly #bytes: Buffer;
   #end = 0;
   #gone = 0;
   #newest = 0;
+
+  constructor(bytes: Buffer = Buffer.alloc(CHUNK_BYTES)) {
+    this.#bytes = bytes;
+  }
 
   /** Where the next text will stand. */
   get end(): number {
@@ -77,13 +81,22 @@ export class TextChunk {
     }
   }
 
-  /** The same without what is gone; each row is told its new place. */
+  /** An empty chunk, which takes over the memory of this one. */
+  emptied(): TextChunk {
+    return new TextChunk(this.#bytes);
+  }
+
+  /** The same without what is gone, which takes over the memory of this one; each row is told its new place. */
   packed(numberOf: (row: number) => number, onPlaced: (row: number, place: number) => void): TextChunk {
-    const packed = new TextChunk();
-    for (const { row, place } of this.rows()) {
+    const packed = this.emptied();
+    for (let place = 0, next = 0; place < this.#end; place = next) {
+      // Read before the text moves over its own head.
+      const row = this.#rowAt(place);
+      next = this.#next(place);
+      if (row === NO_ROW) continue;
       const number = numberOf(row);
-      const length = this.#bytes.copy(packed.#bytes, packed.#end + HEAD, place + HEAD, this.#next(place));
-      onPlaced(number, packed.#addHead(number, length, this.#newest));
+      this.#bytes.copyWithin(packed.#end + HEAD, place + HEAD, next);
+      onPlaced(number, packed.#addHead(number, next - place - HEAD, this.#newest));
     }
     return packed;
   }

@@ -8,8 +8,7 @@ const PARTS = ['a', 'b', 'ab', 'ba', 'ä', '\u0000'];
 
 /** The rows that are found by a text. */
 function found(texts: RowTexts, part: string, rows = ROWS): readonly number[] {
-  const fits = texts.having([part]);
-  return Array.from({ length: rows }, (_, row) => row).filter(fits);
+  return [...texts.having([part])(Uint32Array.from({ length: rows }, (_, row) => row))];
 }
 
 describe('texts of rows', () => {
@@ -66,6 +65,15 @@ describe('texts of rows', () => {
     expect(kept).toEqual(Array.from({ length: 1_000 - texts.missingUntil }, (_, row) => row));
     texts.add(rows, large('task'), 2_000);
     expect(found(texts, 'task', rows + 1).at(-1)).toBe(rows);
+  });
+
+  test('stay whole when they move up by less than their length', () => {
+    const texts = new RowTexts(CHUNK_BYTES);
+    const all = ['a', 'a text that is longer than the gap', 'and the one behind it'];
+    for (const [row, text] of all.entries()) texts.add(row, text, 1);
+    texts.remove(0);
+    texts.renumber(Uint32Array.of(2, 1));
+    expect([texts.at(0), texts.at(1), texts.at(2)]).toEqual([all[2], all[1], undefined]);
   });
 
   test('of tasks that are gone make room for others', () => {

@@ -93,6 +93,35 @@ describe('an index of tasks', () => {
     expect(index.unreadTasks).toBe(0);
   });
 
+  test('gives the newest that are unread, wherever the last reading has ended', () => {
+    const step = fc.oneof(
+      fc.record({ changed: fc.nat(30) }),
+      fc.record({ gone: fc.nat(30) }),
+      fc.record({ take: fc.nat(6) }),
+    );
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
+        const index = new TaskIndex();
+        const unread = new Set<TaskId>();
+        const taskOf = (number: number) => idOf(number, NOW + (number % 7));
+        for (const one of steps) {
+          if ('changed' in one) {
+            index.reopened(taskOf(one.changed));
+            unread.add(taskOf(one.changed));
+          } else if ('gone' in one) {
+            index.learnSpec(taskOf(one.gone), undefined);
+            unread.delete(taskOf(one.gone));
+          } else {
+            const newest = [...unread].sort().reverse().slice(0, one.take);
+            expect(index.takeUnread(one.take).map(({ taskId }) => taskId)).toEqual(newest);
+            for (const taskId of newest) unread.delete(taskId);
+          }
+          expect(index.unreadTasks).toBe(unread.size);
+        }
+      }),
+    );
+  });
+
   test('believes the news more than what was read before them', () => {
     const index = new TaskIndex();
     const [reopened, ended] = [idOf(1), idOf(2)];
@@ -203,6 +232,58 @@ test('an index that follows for long gives up the room of tasks that are gone', 
   }
   expect(index.size).toBe(10);
   expect(index.rows.oldestFirst().length).toBeLessThan(20_000);
+});
+
+describe('an index of many tasks that were listed in no order', () => {
+  const index = new TaskIndex();
+  const numbers = Array.from({ length: 30_000 }, (_, at) => at);
+  const taskOf = (number: number) => idOf(number, NOW + number);
+  const hasFailed = (number: number) => number % 3 === 0;
+  index.startComparison();
+  for (const at of numbers) {
+    const number = (at * 7_919) % numbers.length;
+    index.submitted(taskOf(number));
+    index.learnSpec(taskOf(number), specOf(`h${number % 700}`, { tags: { customer: `${number % 11}` } }));
+    const place = { workerId: `w${number % 400}`, host: hasFailed(number) ? 'h7' : 'h8' };
+    index.ended(taskOf(number), hasFailed(number) ? failed('no space', place) : endOf('succeeded', place));
+  }
+  index.endComparison();
+
+  test('has them side by side, by age', () => {
+    expect([...index.rows.oldestFirst()]).toEqual(numbers);
+  });
+
+  test('finds them page by page, each once', () => {
+    const filter = { state: ['failed'] as const, tag: { customer: ['4', '5'] } };
+    const found: TaskId[] = [];
+    for (
+      let page = index.page(filter, { limit: 700 });
+      ;
+      page = index.page(filter, { limit: 700, before: page.next })
+    ) {
+      found.push(...page.tasks.map(({ taskId }) => taskId));
+      if (page.next === undefined) break;
+    }
+    const fitting = numbers.filter((number) => hasFailed(number) && [4, 5].includes(number % 11));
+    expect(found).toEqual(fitting.map(taskOf).reverse());
+    expect(index.count(filter)).toBe(fitting.length);
+  });
+
+  test.each([
+    [['handler'], 700],
+    [['handler', 'worker'], 2_800],
+  ] as const)('groups them by %j', (by, period) => {
+    const { tasks, groups } = groupTasks(index.rows, {}, by);
+    const first = numbers.filter((number) => number % period === 0);
+    const expected = { handler: 'h0', tasks: first.length, firstAt: NOW, latest: taskOf(first.at(-1) as number) };
+    expect([tasks, groups[0]]).toEqual([numbers.length, expect.objectContaining(expected)]);
+  });
+
+  test('says what the failures of a handler have in common', () => {
+    const groups = failuresSince(index.rows, { since: NOW - 1, now: NOW + 1, filter: { handler: ['h5'] } });
+    const tasks = numbers.filter((number) => hasFailed(number) && number % 700 === 5).length;
+    expect(groups.map(({ tasks, common }) => ({ tasks, common }))).toEqual([{ tasks, common: { host: 'h7' } }]);
+  });
 });
 
 describe('a filter', () => {

@@ -4,7 +4,7 @@ import { setInterval } from '@reeve/base/timers';
 import { type ConnectOptions, connect } from '@reeve/sdk';
 import { placeOf } from '@reeve/sdk/connecting';
 import { sessionOf } from '@reeve/sdk/following';
-import { TaskIndex } from '@reeve/task-index';
+import { type OpenTasks, surveyOf, TaskIndex } from '@reeve/task-index';
 import { AttemptMetrics, BoundedLabels } from '@reeve/worker/metrics';
 import type { WorkerSettings } from '@reeve/worker/remote';
 import type { FastifyInstance } from 'fastify';
@@ -138,10 +138,12 @@ function overviewFrom(
   namespace: string,
 ) {
   const whose = namespace === 'default' ? {} : { namespace };
+  /** As the last overview has found them. */
+  let open: readonly OpenTasks[] = [];
   const closerReasons = new KeptValue({
     pace: 'steady',
     ageMsMax: CLOSER_MS_MAX,
-    read: async () => lookClosely({ reeve, index }, (await looks.surroundings.get()).value),
+    read: async () => lookClosely(reeve, open, (await looks.surroundings.get()).value),
   });
   return new KeptValue({
     ageMsMax: OVERVIEW_MS_MAX,
@@ -153,9 +155,12 @@ function overviewFrom(
         () => [],
       );
       const coordinators = looks.coordinators.latest();
+      const now = Date.now();
+      const survey = surveyOf(index.rows, now);
+      open = survey.open;
       const closer = closerReasons.latest() ?? new Map();
       return {
-        ...overviewOf({ index, around, coordinators, schedules, closer, now: Date.now() }),
+        ...overviewOf({ index, survey, around, coordinators, schedules, closer, now }),
         ...whose,
         ...readingOf({ index, follower }),
         ...searchOf({ index }, {}),

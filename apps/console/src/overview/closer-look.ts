@@ -1,7 +1,7 @@
+import type { Reeve } from '@reeve/sdk';
 import { explainTasks, sessionOf } from '@reeve/sdk/following';
-import { surveyOf, type TaskKind } from '@reeve/task-index';
+import type { OpenTasks, TaskKind } from '@reeve/task-index';
 import { TaskStore, type WaitingReason } from '@reeve/tasks';
-import type { ConsoleState } from '../following/console-state.ts';
 import type { Surroundings } from '../following/surroundings.ts';
 import { explainKinds, type WaitingKind } from './waiting.ts';
 
@@ -19,11 +19,12 @@ export type CloserReasons = ReadonlyMap<TaskKind, WaitingReason>;
 
 /** Asks the oldest of those tasks that have waited long although some worker could run them. */
 export async function lookClosely(
-  { reeve, index }: Pick<ConsoleState, 'reeve' | 'index'>,
+  reeve: Reeve,
+  open: readonly OpenTasks[],
   around: Surroundings,
 ): Promise<CloserReasons> {
   const now = Date.now();
-  const stuck = explainKinds(surveyOf(index.rows, now).open, around, now)
+  const stuck = explainKinds(open, around, now)
     .filter(({ reason, readySince = now }) => ON_THE_SURFACE.has(reason.code) && now - readySince >= WAITED_MS)
     .sort((a, b) => (a.readySince ?? now) - (b.readySince ?? now))
     .flatMap(({ kind, oldest }) => (oldest === undefined ? [] : [{ kind, oldest }]))

@@ -1,4 +1,4 @@
-import { type OpenTasks, surveyOf, type TaskIndex } from '@reeve/task-index';
+import type { OpenTasks, Survey, TaskIndex } from '@reeve/task-index';
 import type { Overview, QueueSummary } from '../api/answers.ts';
 import type { Kept } from '../following/kept-value.ts';
 import type { Ensemble, Surroundings } from '../following/surroundings.ts';
@@ -12,6 +12,7 @@ const REASONS_MAX = 100;
 /** What an overview is made of. */
 export interface OverviewSources {
   readonly index: TaskIndex;
+  readonly survey: Survey;
   readonly around: Kept<Surroundings>;
   /** Missing while they have not been asked yet. */
   readonly coordinators: Ensemble | undefined;
@@ -25,7 +26,7 @@ export interface OverviewSources {
 export function overviewOf(sources: OverviewSources): Overview {
   const { index, around, coordinators, closer, now } = sources;
   const { workers, masters, primary } = around.value;
-  const { counts, open } = surveyOf(index.rows, now);
+  const { counts, open } = sources.survey;
   const waiting = seenClosely(explainKinds(open, around.value, now), closer);
   const { rates } = index;
   const queues = queuesOf(open, sources);

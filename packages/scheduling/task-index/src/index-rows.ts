@@ -148,7 +148,7 @@ export class IndexRows {
       kept[to] = order[from] as number;
       if (state[kept[to] as number] !== STATE_NUMBERS.gone) to += 1;
     }
-    this.columns = this.columns.picked(kept);
+    this.columns = this.columns.picked(kept, order.length);
     this.tags.renumber(kept);
     this.payloads.renumber(kept);
     this.#order.renumber(kept.length);

@@ -51,8 +51,10 @@ function testsOf(rows: IndexRows, filter: IndexFilter): readonly RowTest[] {
   const states = (filter.state ?? ANY_STATE).filter(
     (state) => !isByEnd || STATE_NUMBERS[state] > STATE_NUMBERS.running,
   );
+  const isAnyState = filter.state === undefined && !isByEnd && rows.tasks === rows.oldestFirst().length;
   const tests: RowTest[] = [
-    inState(rows, states),
+    // Where all rows would pass, none is looked at.
+    ...(isAnyState ? [] : [inState(rows, states)]),
     ...testOf(rows.kinds, columns.kind, [
       isAmong(filter.queue, ({ queue }) => queue),
       isAmong(filter.handler, ({ handler }) => handler),

@@ -27,7 +27,7 @@ export class RowFinder {
   rebuild(ids: Uint32Array, count: number): void {
     let size = SIZE_MIN;
     while (size < count * 3) size *= 2;
-    this.#table = new Int32Array(size);
+    this.#table = size === this.#table.length ? this.#table.fill(0) : new Int32Array(size);
     this.#used = 0;
     for (let row = 0; row < count; row += 1) this.#put(ids, row);
   }

@@ -18,6 +18,8 @@ const NUMBER_COLUMNS = [
   'tookMs',
 ] as const;
 
+type Column = TaskColumns['ids' | (typeof NUMBER_COLUMNS)[number]];
+
 /** One array for each thing that is known of tasks: 45 bytes for each of them. */
 export class TaskColumns {
   readonly capacity: number;
@@ -55,23 +57,33 @@ export class TaskColumns {
 
   /** The same with more room. */
   grown(): TaskColumns {
-    const larger = new TaskColumns(Math.ceil(this.capacity * GROWTH));
-    larger.ids.set(this.ids);
-    for (const name of NUMBER_COLUMNS) larger[name].set(this[name]);
-    return larger;
+    return this.#resized(Math.ceil(this.capacity * GROWTH));
   }
 
-  /** Only these rows, in this order. */
-  picked(rows: Uint32Array): TaskColumns {
-    const picked = new TaskColumns(Math.max(ROWS_MIN, Math.ceil(rows.length * GROWTH)));
-    for (let to = 0; to < rows.length; to += 1) {
-      const from = (rows[to] as number) * WORDS;
-      for (let word = 0; word < WORDS; word += 1) picked.ids[to * WORDS + word] = this.ids[from + word] as number;
-    }
+  /**
+   * Only these rows, in this order. They move within the columns, so that no second copy of all is made.
+   *
+   * @param used so many rows there were
+   */
+  picked(rows: Uint32Array, used: number): TaskColumns {
+    const moving = new Float64Array(rows.length);
+    const pick = (column: Column, width: number, part: number) => {
+      for (let to = 0; to < rows.length; to += 1) moving[to] = column[(rows[to] as number) * width + part] as number;
+      for (let to = 0; to < rows.length; to += 1) column[to * width + part] = moving[to] as number;
+    };
+    for (let word = 0; word < WORDS; word += 1) pick(this.ids, WORDS, word);
     for (const name of NUMBER_COLUMNS) {
-      const [source, target] = [this[name], picked[name]];
-      for (let to = 0; to < rows.length; to += 1) target[to] = source[rows[to] as number] as number;
+      pick(this[name], 1, 0);
+      this[name].fill(0, rows.length, used);
     }
-    return picked;
+    const enough = Math.max(ROWS_MIN, Math.ceil(rows.length * GROWTH));
+    return this.capacity > 2 * enough ? this.#resized(enough) : this;
+  }
+
+  #resized(capacity: number): TaskColumns {
+    const resized = new TaskColumns(capacity);
+    resized.ids.set(this.ids.subarray(0, capacity * WORDS));
+    for (const name of NUMBER_COLUMNS) resized[name].set(this[name].subarray(0, capacity));
+    return resized;
   }
 }

@@ -161,6 +161,14 @@ describe('an index of tasks', () => {
       worker: { workerId: `w-${kept[7]}` },
     });
     expect(index.has(ids[1] as TaskId)).toBe(false);
+    const newcomer = idOf(0, NOW + ids.length);
+    index.submitted(newcomer);
+    expect(index.get(newcomer)).toEqual({
+      taskId: newcomer,
+      state: 'waiting',
+      submittedAt: NOW + ids.length,
+      attempts: 0,
+    });
   });
 });
 

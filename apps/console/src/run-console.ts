@@ -1,7 +1,7 @@
 import { HttpError } from '@reeve/admin';
 import type { Logger } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
-import { type ConnectOptions, connect } from '@reeve/sdk';
+import { type ConnectOptions, connect, type TaskChange } from '@reeve/sdk';
 import { placeOf } from '@reeve/sdk/connecting';
 import { sessionOf } from '@reeve/sdk/following';
 import { type OpenTasks, surveyOf, TaskIndex } from '@reeve/task-index';
@@ -12,6 +12,7 @@ import { Registry } from 'prom-client';
 import { Audit } from './audit/audit.ts';
 import { type ConsoleState, readingOf, searchOf } from './following/console-state.ts';
 import { KeptValue } from './following/kept-value.ts';
+import { SharedReads } from './following/shared-reads.ts';
 import { Looks } from './following/surroundings.ts';
 import { TaskFollower } from './following/task-follower.ts';
 import { createServer } from './http/api-server.ts';
@@ -76,8 +77,14 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const reeve = await connect({ ...place, logger });
   const index = new TaskIndex({ tasksMax });
   const looks = new Looks(reeve, place, index);
-  // The one needs the other: changes are told when there is somebody to tell.
-  const follower = new TaskFollower({ reeve, index, logger, onChange: (change) => live.tell(change) });
+  const shared = new SharedReads();
+  const onChange = (change: TaskChange) => {
+    if (change.kind === 'armed') shared.clear();
+    else shared.forget(change.taskId);
+    // The one needs the other: changes are told when there is somebody to tell.
+    live.tell(change);
+  };
+  const follower = new TaskFollower({ reeve, index, logger, onChange });
   const tokens = new TokenHolders(reeve, logger);
   const audit = new Audit(reeve, logger);
   const { connect: servers } = placeOf(place);
@@ -88,7 +95,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const attempts = new AttemptMetrics(registry, { labels: new BoundedLabels(logger), namespace });
   const onAttempt: WorkerSettings['onAttempt'] = (attempt) => attempts.count(attempt);
   const turnWorkers = new TurnWorkers({ servers, auth, tls, layout: sessionOf(reeve).layout, onAttempt, logger });
-  const state: ConsoleState = { reeve, index, follower, looks, tokens, audit, turnWorkers, overview };
+  const state: ConsoleState = { reeve, index, follower, looks, shared, tokens, audit, turnWorkers, overview };
   const live = new Live(state, logger);
   const links = new ConsoleLinks(reeve, logger);
   const cookies = new Cookies(secret, publicUrl?.protocol === 'https:' ? 'tls' : 'plain');

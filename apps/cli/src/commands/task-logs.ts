@@ -22,7 +22,7 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
     const task = reeve.task(taskId);
     const started = startedOf(await task.describe({ signal }));
     if (raw.attempt !== undefined && raw.attempt > started) throw noSuchAttempt(taskId, started);
-    const access = { reeve, signal, token: () => fleetToken(context) };
+    const access = { workers: () => reeve.workers({ signal }), token: () => fleetToken(context) };
     const log = new ShownLog(context, { task, logs: new AttemptLogs(access, taskId) });
     for (let attempt = raw.attempt ?? Math.max(1, started); ; attempt += 1) {
       const report = await log.show(attempt, raw.follow === true ? 'to its end' : 'so far');

@@ -17,6 +17,9 @@ const ACCEPT = 'application/json, */*';
 /** Whether this page has had an answer: one that never has would load anew for ever. */
 let wasLetIn = false;
 
+/** How a page asks by itself for what it shows already: however many do, the coordinators are asked once. */
+export const AGAIN: RequestInit = { headers: { 'cache-control': 'max-age=2' } };
+
 /** Asks the API. @throws Refusal */
 export async function ask<T>(path: string, init: RequestInit = {}): Promise<T> {
   const response = await send(path, init);
@@ -58,9 +61,10 @@ export async function* postForLines<T>(path: string, body: object, signal: Abort
 export async function askLog(
   taskId: string,
   { attempt, from, to }: { readonly attempt: number; readonly from: number; readonly to?: number },
+  init: RequestInit = {},
 ): Promise<LogWindow> {
   const end = to === undefined ? '' : `&to=${to}`;
-  const response = await send(`/tasks/${encodeURIComponent(taskId)}/logs?attempt=${attempt}&from=${from}${end}`, {});
+  const response = await send(`/tasks/${encodeURIComponent(taskId)}/logs?attempt=${attempt}&from=${from}${end}`, init);
   const [at, total] = ['x-log-from', 'x-log-bytes'].map((name) => Number(response.headers.get(name)));
   const state = response.headers.get('x-log-state') as LogWindow['state'];
   const bytes = new Uint8Array(await response.arrayBuffer());

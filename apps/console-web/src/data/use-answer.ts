@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { ask, Refusal } from './api.ts';
+import { AGAIN, ask, Refusal } from './api.ts';
 import { news } from './live.ts';
 
 /** What the API said last, and why it says nothing now. */
@@ -23,12 +23,16 @@ export function useAnswer<T>(path: string | undefined, follow: 'news' | 'once' =
     state.current = { path };
     if (path === undefined) return;
     let [isOver, isBusy, isWanted] = [false, false, false];
+    /** At first, and after somebody has changed something here, only what is read now will do. */
+    let how: RequestInit = {};
     const reload = async () => {
       isWanted = isBusy;
       if (isBusy || isOver) return;
       isBusy = true;
+      const init = how;
+      how = AGAIN;
       try {
-        keep(path, await ask<T>(path));
+        keep(path, await ask<T>(path, init));
         state.current.refusal = undefined;
       } catch (error) {
         state.current.refusal = error instanceof Refusal ? error : new Refusal({});
@@ -40,7 +44,10 @@ export function useAnswer<T>(path: string | undefined, follow: 'news' | 'once' =
         if (isWanted) void reload();
       }, PAUSE_MS);
     };
-    load.current = () => void reload();
+    load.current = () => {
+      how = {};
+      void reload();
+    };
     void reload();
     const unfollow = follow === 'news' ? news.follow(() => void reload()) : () => {};
     return () => {

@@ -1,5 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { askLog } from '../data/api.ts';
+import { AGAIN, askLog } from '../data/api.ts';
 import { freshness } from '../data/live.ts';
 import { type LogWindow, textOf, withEarlier, withLater } from '../data/log-window.ts';
 import { useStore } from '../data/store.ts';
@@ -105,7 +105,7 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
       const known = shown.current;
       try {
         const from = known === undefined ? -WINDOW : known.from + known.bytes.length;
-        const later = await askLog(taskId, { attempt, from });
+        const later = await askLog(taskId, { attempt, from }, known && AGAIN);
         if (isOver) return;
         // It is shorter than it was: the task was run again from its first attempt.
         if (later.total < from) {

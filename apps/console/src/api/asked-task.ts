@@ -1,5 +1,6 @@
 import { type TaskHandle, type TaskId, type TaskReport, taskIdOf } from '@reeve/sdk';
 import { requireQueue } from './caller.ts';
+import { readFor } from './freshness.ts';
 import type { Asked } from './route.ts';
 
 /** @throws ReeveError `invalid_task` */
@@ -8,9 +9,10 @@ export function idIn(text = ''): TaskId {
 }
 
 /** The task that a path names, if the caller may see it. */
-export async function describe({ state, caller, params, signal }: Asked<unknown, unknown>): Promise<TaskReport> {
-  const report = await state.reeve.task(idIn(params.id)).describe({ signal });
-  requireQueue(caller, report.spec.queue);
+export async function describe(asked: Asked<unknown, unknown>): Promise<TaskReport> {
+  const task = asked.state.reeve.task(idIn(asked.params.id));
+  const report = await readFor(asked, task.taskId, (options) => task.describe(options));
+  requireQueue(asked.caller, report.spec.queue);
   return report;
 }
 

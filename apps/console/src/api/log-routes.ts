@@ -8,6 +8,7 @@ import { AttemptLogs, placeOf, startedOf } from '../task-logs/attempt-logs.ts';
 import { attemptText, type LogPart, type LogSources } from '../task-logs/attempt-text.ts';
 import { ApiError } from './api-error.ts';
 import { describe, idIn } from './asked-task.ts';
+import { readFor, SHARED_HEADER } from './freshness.ts';
 import { type ApiRoute, type Asked, route, TextAnswer } from './route.ts';
 
 const byte = z.coerce.number().int();
@@ -30,6 +31,7 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
     queues: 'kept',
     summary: 'What a task writes, as text; with "follow" also what comes',
     query,
+    headers: SHARED_HEADER,
     answer: z.string(),
     contentType: 'text/plain',
     run: async (asked) => {
@@ -57,11 +59,16 @@ function follows({ query: { follow } }: Wanted): boolean {
   return follow !== undefined && follow !== 'false';
 }
 
-function sourcesOf({ state: { reeve }, params, signal }: Wanted): LogSources {
-  const { link, layout } = sessionOf(reeve);
-  const token = () => link.run((client) => new FleetStore(client, layout.root).ensureToken(newToken()), { signal });
+function sourcesOf(asked: Wanted): LogSources {
+  const { state, params } = asked;
+  const { link, layout } = sessionOf(state.reeve);
+  const token = () =>
+    readFor(asked, 'token for logs', (options) =>
+      link.run((client) => new FleetStore(client, layout.root).ensureToken(newToken()), options),
+    );
+  const workers = () => readFor(asked, 'workers', (options) => state.reeve.workers(options));
   const taskId = idIn(params.id);
-  return { task: reeve.task(taskId), logs: new AttemptLogs({ reeve, signal, token }, taskId) };
+  return { task: { taskId, describe: () => describe(asked) }, logs: new AttemptLogs({ workers, token }, taskId) };
 }
 
 function noSuchAttempt(started: number): ApiError {

@@ -7,4 +7,5 @@ export async function noteChange(route: ApiRoute, asked: Asked<unknown, unknown>
   if (about === undefined) return;
   const { state, caller } = asked;
   await state.audit.note({ by: caller.name, call: `${route.method} ${route.path}`, about }, Date.now());
+  state.shared.forget('audit');
 }

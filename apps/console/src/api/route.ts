@@ -13,6 +13,8 @@ export interface Asked<Query, Body> {
   readonly body: Body;
   /** What the header `Idempotency-Key` says. */
   readonly idempotencyKey: string | undefined;
+  /** `recent`: what was read for somebody else a moment ago will do. */
+  readonly freshness: 'now' | 'recent';
   /** Fires when nobody waits for the answer any more. */
   readonly signal: AbortSignal;
   /** Waits for something that may take long: meanwhile it does not count among the requests that are worked on. */

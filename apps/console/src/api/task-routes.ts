@@ -9,6 +9,7 @@ import { describe, idIn, taskToChange } from './asked-task.ts';
 import { authorOf, within } from './caller.ts';
 import { checkSubmit } from './check-submit.ts';
 import { filterFields } from './filter.ts';
+import { SHARED_HEADER } from './freshness.ts';
 import { reportFor } from './hidden.ts';
 import { spanIn } from './moment.ts';
 import { type ApiRoute, type Asked, FoundAnswer, route } from './route.ts';
@@ -115,6 +116,7 @@ const LOOKING: readonly ApiRoute[] = [
     queues: 'kept',
     summary: 'All that is known of a task; with "waitMs" as soon as it is finished',
     query: z.strictObject({ waitMs: z.coerce.number().int().min(0).max(WAIT_MS_MAX).default(0) }),
+    headers: SHARED_HEADER,
     answer: answers.taskReport,
     run: async (asked) => {
       const { caller, query, whileWaiting } = asked;
@@ -122,7 +124,7 @@ const LOOKING: readonly ApiRoute[] = [
       const report = await describe(asked);
       if (query.waitMs === 0 || report.status !== undefined) return reportFor(caller, report);
       await whileWaiting(() => waitFor(asked, query.waitMs));
-      return reportFor(caller, await describe(asked));
+      return reportFor(caller, await describe({ ...asked, freshness: 'now' }));
     },
   }),
 ];

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { isTokenName, newKey, TOKEN_NAME_RULE, type Token } from '../tokens/token-store.ts';
 import * as answers from './answers.ts';
 import { authorOf, requireRight } from './caller.ts';
+import { readFor, SHARED_HEADER } from './freshness.ts';
 import { RIGHTS } from './rights.ts';
 import { type ApiRoute, route } from './route.ts';
 
@@ -35,8 +36,9 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     path: '/audit',
     may: 'admin',
     summary: 'Who has changed what over HTTP, the newest first',
+    headers: SHARED_HEADER,
     answer: answers.audit,
-    run: async ({ state }) => ({ entries: await state.audit.read() }),
+    run: async (asked) => ({ entries: await readFor(asked, 'audit', () => asked.state.audit.read()) }),
   }),
   route({
     method: 'POST',

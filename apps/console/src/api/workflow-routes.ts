@@ -10,6 +10,7 @@ import * as answers from './answers.ts';
 import { describe, taskToChange } from './asked-task.ts';
 import { authorOf, within } from './caller.ts';
 import { checked } from './checked.ts';
+import { SHARED_HEADER } from './freshness.ts';
 import { reportFor } from './hidden.ts';
 import { type ApiRoute, route } from './route.ts';
 import { KEY_HEADER, submitByKey } from './submit-task.ts';
@@ -80,6 +81,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     may: 'read',
     queues: 'kept',
     summary: 'How a run of a workflow stands, and each of its steps',
+    headers: SHARED_HEADER,
     answer: answers.workflowReport,
     run: async (asked) => {
       const { state, caller, signal } = asked;

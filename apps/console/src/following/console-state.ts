@@ -5,6 +5,7 @@ import type { Audit } from '../audit/audit.ts';
 import type { TokenHolders } from '../tokens/token-holders.ts';
 import type { TurnWorkers } from '../turns/turn-workers.ts';
 import type { KeptValue } from './kept-value.ts';
+import type { SharedReads } from './shared-reads.ts';
 import type { Looks } from './surroundings.ts';
 import type { TaskFollower } from './task-follower.ts';
 
@@ -14,6 +15,8 @@ export interface ConsoleState {
   readonly index: TaskIndex;
   readonly follower: TaskFollower;
   readonly looks: Looks;
+  /** What pages ask for again and again; a task has its id for a name. */
+  readonly shared: SharedReads;
   readonly tokens: TokenHolders;
   readonly audit: Audit;
   /** Those that speak HTTP. */

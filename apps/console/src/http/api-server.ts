@@ -7,6 +7,7 @@ import { ApiError, problemOf } from '../api/api-error.ts';
 import { type Caller, requireAllQueues } from '../api/caller.ts';
 import { checked } from '../api/checked.ts';
 import { withTags } from '../api/filter.ts';
+import { freshnessOf } from '../api/freshness.ts';
 import { noteChange } from '../api/note-change.ts';
 import { openApi } from '../api/openapi.ts';
 import { type ApiRoute, type Asked, FoundAnswer, TextAnswer } from '../api/route.ts';
@@ -161,6 +162,7 @@ function askedOf({ request, reply }: { readonly request: FastifyRequest; readonl
   return {
     params: request.params as Readonly<Record<string, string>>,
     idempotencyKey: typeof idempotencyKey === 'string' ? idempotencyKey : undefined,
+    freshness: request.method === 'GET' ? freshnessOf(request.headers['cache-control']) : 'now',
     signal: gone.signal,
   };
 }

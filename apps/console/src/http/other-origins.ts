@@ -4,7 +4,7 @@ import type { Guard } from './guard.ts';
 /** What pages elsewhere may send and read. Cookies are not among it. */
 const ASKED_FIRST = {
   'access-control-allow-methods': 'GET, POST, PUT, PATCH, DELETE',
-  'access-control-allow-headers': 'authorization, content-type, idempotency-key',
+  'access-control-allow-headers': 'authorization, cache-control, content-type, idempotency-key',
   'access-control-max-age': 600,
 };
 const READABLE = 'location, retry-after, x-log-from, x-log-bytes, x-log-state';

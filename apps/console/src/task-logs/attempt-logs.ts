@@ -1,5 +1,5 @@
 import { timeoutSignal } from '@reeve/base/timers';
-import type { Reeve, TaskReport, WorkerSummary } from '@reeve/sdk';
+import type { TaskReport, WorkerSummary } from '@reeve/sdk';
 
 const ASK_MS_MAX = 5_000;
 /** So many workers of a host are asked. */
@@ -40,10 +40,9 @@ export function placeOf(task: TaskReport, attempt: number): AttemptPlace {
 
 /** What workers are asked with. */
 export interface LogAccess {
-  readonly reeve: Pick<Reeve, 'workers'>;
+  readonly workers: () => Promise<readonly WorkerSummary[]>;
   /** What workers want to hear from whoever asks them for logs. */
   readonly token: () => Promise<string>;
-  readonly signal: AbortSignal;
 }
 
 /** Asks workers for what attempts of a task have written. */
@@ -77,7 +76,7 @@ export class AttemptLogs {
 
   /** First the worker itself; it may also have another id by now, as it has after a lost session. */
   async #addressesFor({ workerId, host }: AttemptPlace): Promise<readonly string[]> {
-    const workers = await this.#access.reeve.workers({ signal: this.#access.signal });
+    const workers = await this.#access.workers();
     const isItself = (worker: WorkerSummary) => worker.workerId === workerId;
     const others = workers.filter((worker) => !isItself(worker) && host !== undefined && worker.record?.host === host);
     const asked = [...workers.filter(isItself), ...others].flatMap(({ record }) => record?.logs ?? []);

@@ -27,7 +27,7 @@ export interface LogWanted {
 
 /** Where a log comes from. */
 export interface LogSources {
-  readonly task: TaskHandle;
+  readonly task: Pick<TaskHandle, 'taskId' | 'describe'>;
   readonly logs: AttemptLogs;
 }
 

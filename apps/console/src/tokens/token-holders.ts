@@ -29,6 +29,7 @@ export class TokenHolders {
     this.#reeve = reeve;
     this.#logger = logger;
     this.#tokens = new KeptValue({
+      pace: 'steady',
       ageMsMax: AGE_MS_MAX,
       read: async () => {
         const tokens = await this.#do((store) => store.list());

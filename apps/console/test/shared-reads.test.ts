@@ -1,0 +1,60 @@
+import { expect, test } from '@jest/globals';
+import fc from 'fast-check';
+import { freshnessOf } from '../src/api/freshness.ts';
+import { SharedReads } from '../src/following/shared-reads.ts';
+
+/** Reads that say how many there have been. */
+function counter(): () => Promise<number> {
+  let reads = 0;
+  return async () => {
+    reads += 1;
+    return reads;
+  };
+}
+
+test('any number who ask each second, at whatever moments of it, cause as many reads as one', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(fc.nat(999), { minLength: 1, maxLength: 20 }), async (offsets) => {
+      const [shared, read] = [new SharedReads(), counter()];
+      const moments = offsets.flatMap((offset) => Array.from({ length: 60 }, (_, second) => second * 1_000 + offset));
+      const answers = moments.sort((a, b) => a - b).map((now) => shared.get('task', read, now));
+      expect(await answers.at(-1)).toBe(30);
+    }),
+  );
+});
+
+test('what has changed is read anew at once, and nothing else', async () => {
+  const [shared, read] = [new SharedReads(), counter()];
+  const both = () => Promise.all([shared.get('a', read, 0), shared.get('b', read, 0)]);
+  expect(await both()).toEqual([1, 2]);
+  shared.forget('a');
+  expect(await both()).toEqual([3, 2]);
+  shared.clear();
+  expect(await both()).toEqual([4, 5]);
+});
+
+test('a failure is told to all of its period, and to nobody later', async () => {
+  const shared = new SharedReads();
+  await expect(shared.get('a', () => Promise.reject(new RangeError('gone')), 0)).rejects.toThrow('gone');
+  await expect(shared.get('a', counter(), 1_999)).rejects.toThrow('gone');
+  expect(await shared.get('a', counter(), 2_000)).toBe(1);
+});
+
+test('beyond a hundred things, each reads for itself', async () => {
+  const [shared, read] = [new SharedReads(), counter()];
+  for (let name = 1; name <= 101; name += 1) await shared.get(`${name}`, read, 0);
+  expect([await shared.get('100', read, 0), await shared.get('101', read, 0)]).toEqual([100, 102]);
+});
+
+test.each([
+  [undefined, 'now'],
+  ['max-age=0', 'now'],
+  ['max-age=1', 'now'],
+  ['no-cache', 'now'],
+  ['max-age=60, no-cache', 'now'],
+  ['s-max-age=60', 'now'],
+  ['max-age=2', 'recent'],
+  ['no-transform, Max-Age="60"', 'recent'],
+])('Cache-Control: %s wants what is so %s', (header, freshness) => {
+  expect(freshnessOf(header)).toBe(freshness);
+});

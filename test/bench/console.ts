@@ -1,60 +1,131 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Overview, TaskPage } from '@reeve/console/answers';
 import { connect, type TaskRequest } from '@reeve/sdk';
-import { Fleet } from './fleet.ts';
+import { eventually } from '@reeve/testkit';
+import { Fleet, type ServedConsole } from './fleet.ts';
+import { median } from './peer.ts';
 
-const FILTERS = ['', 'state=waiting', 'handler=noop', 'tag.customer=c42', 'text=page-4711', 'state=failed'];
+/** What the pages ask for, and filters that look at each task. */
+const PATHS = [
+  '/overview',
+  '/failures',
+  '/tasks',
+  '/tasks?state=cancelled',
+  '/tasks?tag.customer=c42',
+  '/tasks?text=page-4711',
+  '/tasks/groups?by=state',
+  '/tasks/groups?by=state&handler=resize&state=failed',
+  '/tasks/groups?by=state&text=page',
+  '/tasks/groups?by=handler,cause,worker',
+  '/tasks/groups?by=worker,handler,command&state=running',
+  '/tasks/groups?by=host&state=failed&state=lost&finishedSince=24h',
+  '/queues',
+  '/workflows',
+];
 const CUSTOMERS = 5_000;
-const LOOK_MS = 500;
-/** Until the console has given back what it needed for reading. */
-const REST_MS = 30_000;
+/** One task of so many is for a queue that nobody serves. */
+const UNSERVED = 5;
+/** So many times as many tasks are submitted as stay: the oldest that have succeeded are deleted meanwhile. */
+const TURNOVER = 1.5;
+/** Those that wait and those that fail are never deleted here. */
+const STAYING_SHARE = 0.3;
+const ROUNDS = 5;
+/** An overview is made anew after so long. */
+const PAUSE_MS = 300;
+const LOOK_MS = 1_000;
+const FROZEN_MS = 30_000;
+const DEADLINE_MS = 1_800_000;
 
-interface Page {
-  readonly reading?: unknown;
-}
+type Say = (line: string) => void;
 
-/** Measures the console with so many tasks: its memory while it reads them and afterwards, and how fast it answers. */
-export async function benchConsole(count: number, say: (line: string) => void): Promise<void> {
-  const fleet = await Fleet.start({ masters: 1, slots: 1 });
+/** Measures the console with so many tasks: while they come and end, and one that starts when they are there. */
+export async function benchConsole(count: number, say: Say): Promise<void> {
+  const submitted = Math.round(count * TURNOVER);
+  const retainMax = count - Math.round(submitted * STAYING_SHARE);
+  const fleet = await Fleet.start({ masters: 1, slots: 100, worker: 'shared', retainMax });
   try {
-    await submitTagged(fleet.connect, count);
-    const started = performance.now();
+    await fleet.addWorker();
+    const following = await fleet.addConsole();
+    await Promise.all([submitMixed(fleet.connect, submitted), settled(following, submitted)]);
+    say(`${submitted} tasks followed while they came and went: up to ${following.process.peakMb.toFixed(0)} MiB`);
+    await following.process.stop();
+    const startedAt = performance.now();
     const served = await fleet.addConsole();
-    const ask = async (filter: string): Promise<Page> => {
-      const headers = { authorization: `Bearer ${served.key}` };
-      const answer = await fetch(`${served.origin}/api/v1/tasks?${filter}`, { headers });
-      if (!answer.ok) throw new RangeError(`${filter}: ${answer.status} ${await answer.text()}`);
-      return (await answer.json()) as Page;
-    };
-    let peakMb = 0;
-    for (let isReading = true; isReading; await sleep(LOOK_MS)) {
-      peakMb = Math.max(peakMb, served.process.memoryMb);
-      isReading = (await ask('limit=1')).reading !== undefined;
-    }
+    const known = await settled(served, submitted);
     say(
-      `${count} tasks read in ${((performance.now() - started) / 1_000).toFixed(0)} s, with up to ${round(peakMb)} MiB`,
+      `${known} that stay, read by another console in ${secondsSince(startedAt)} s: up to ${served.process.peakMb.toFixed(0)} MiB`,
     );
-    for (const filter of FILTERS) {
-      const asked = performance.now();
-      await ask(filter);
-      say(`/api/v1/tasks?${filter}: ${(performance.now() - asked).toFixed(0)} ms`);
-    }
-    await sleep(REST_MS);
-    say(`at rest: ${round(served.process.memoryMb)} MiB`);
+    for (const path of PATHS) say(await timesOf(served, path));
+    await freezeCoordinator(fleet, served, say);
+    say(`in all: up to ${served.process.peakMb.toFixed(0)} MiB`);
   } finally {
     await fleet.stop();
   }
 }
 
-async function submitTagged(address: string, count: number): Promise<void> {
+/** Of ten tasks seven succeed, one fails and two wait. */
+async function submitMixed(address: string, count: number): Promise<void> {
   const reeve = await connect({ connect: address });
-  const requestOf = (_: unknown, n: number): TaskRequest => {
-    const payload = { text: `page-${n} ${'x'.repeat(60)}` };
-    return { handler: 'noop', payload, tags: { customer: `c${n % CUSTOMERS}` } };
-  };
+  const requestOf = (_: unknown, n: number): TaskRequest => ({
+    handler: n % 2 === 0 ? 'resize' : 'noop',
+    queue: n % UNSERVED === UNSERVED - 1 ? 'later' : 'default',
+    payload: { n, text: `page-${n} ${'x'.repeat(60)}` },
+    tags: { customer: `c${n % CUSTOMERS}` },
+  });
   for await (const handles of reeve.submitMany(Array.from({ length: count }, requestOf))) void handles;
   await reeve.close();
 }
 
-function round(mb: number): string {
-  return mb.toFixed(0);
+/** Looks at the first page, as somebody would, until only the unserved wait. Says how many tasks there are. */
+async function settled(served: ServedConsole, submitted: number): Promise<number> {
+  for (const deadline = performance.now() + DEADLINE_MS; performance.now() < deadline; await sleep(LOOK_MS)) {
+    const { tasks, queues, reading } = await ask<Overview>(served, '/overview');
+    const isSettled = queues.length === 1 && queues[0]?.waiting === Math.floor(submitted / UNSERVED);
+    if (reading === undefined && isSettled) return tasks.waiting + tasks.succeeded + tasks.failed;
+  }
+  throw new RangeError(`tasks have not come to rest within ${DEADLINE_MS / 60_000} minutes`);
+}
+
+async function timesOf(served: ServedConsole, path: string): Promise<string> {
+  const times: number[] = [];
+  for (let round = 0; round < ROUNDS; round += 1) {
+    await sleep(PAUSE_MS);
+    const askedAt = performance.now();
+    await ask(served, path);
+    times.push(performance.now() - askedAt);
+  }
+  return `${path}: ${median(times).toFixed(0)} ms, at most ${Math.max(...times).toFixed(0)}`;
+}
+
+/** Longer than a session lasts: all tasks are compared anew. */
+async function freezeCoordinator(fleet: Fleet, served: ServedConsole, say: Say): Promise<void> {
+  await fleet.coordinator.frozen(async () => {
+    for (const end = performance.now() + FROZEN_MS; performance.now() < end; await sleep(LOOK_MS)) {
+      await ask(served, '/overview');
+      if ((await ask<TaskPage>(served, '/tasks')).tasks.length === 0) throw new RangeError('the list is empty');
+    }
+  });
+  const backAt = performance.now();
+  const reeve = await connect({ connect: fleet.connect });
+  const { taskId } = await reeve.submit('noop', null, { queue: 'afterwards' }).finally(() => reeve.close());
+  const isRight = async () =>
+    (await ask<Overview>(served, '/overview')).away === undefined &&
+    (await ask<TaskPage>(served, '/tasks?limit=1&queue=afterwards')).tasks[0]?.taskId === taskId;
+  await eventually(isRight, { what: 'the console is right again', deadlineMs: DEADLINE_MS });
+  say(
+    `the coordinator frozen for ${FROZEN_MS / 1_000} s: a new task is shown ${secondsSince(backAt)} s after it is back`,
+  );
+  const isCompared = async () => (await ask<TaskPage>(served, '/tasks?limit=1')).reading === undefined;
+  await eventually(isCompared, { what: 'all tasks are compared', deadlineMs: DEADLINE_MS });
+  say(`all others are compared after ${secondsSince(backAt)} s`);
+}
+
+async function ask<T>({ origin, key }: ServedConsole, path: string): Promise<T> {
+  const answer = await fetch(`${origin}/api/v1${path}`, { headers: { authorization: `Bearer ${key}` } });
+  if (!answer.ok) throw new RangeError(`${path}: ${answer.status} ${await answer.text()}`);
+  return (await answer.json()) as T;
+}
+
+function secondsSince(moment: number): string {
+  return ((performance.now() - moment) / 1_000).toFixed(1);
 }

@@ -3,6 +3,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { RIGHTS } from '@reeve/console/rights';
 import { Measured } from './processes.ts';
 
 const handlers = fileURLToPath(new URL('../../bench/fixtures/noop.mjs', import.meta.url));
@@ -18,6 +19,15 @@ export interface FleetSize {
   readonly slots: number;
   /** `processes` unless given. */
   readonly worker?: (typeof WORKER_KINDS)[number];
+  /** How many finished tasks are kept, if not as many as usual. */
+  readonly retainMax?: number;
+}
+
+/** A web console, and a key that may do all. */
+export interface ServedConsole {
+  readonly process: Measured;
+  readonly origin: string;
+  readonly key: string;
 }
 
 /** A coordinator that syncs every write to disk, masters, and workers on demand: a process each. */
@@ -46,13 +56,19 @@ export class Fleet {
     return [this.size.worker === 'shared' ? '--concurrency' : '--slots', `${this.size.slots}`];
   }
 
+  get coordinator(): Measured {
+    return this.#processes[0] as Measured;
+  }
+
   get processes(): readonly Measured[] {
     return this.#processes;
   }
 
   /** Resolves when the master leads, or follows. */
   addMaster(role: 'primary' | 'backup'): Promise<Measured> {
-    return this.#add('master', ['--connect', this.connect], role === 'primary' ? /elected/ : /"role"/);
+    const { retainMax } = this.size;
+    const retain = retainMax === undefined ? [] : ['--retain-max', `${retainMax}`, '--retain-size', '8G'];
+    return this.#add('master', ['--connect', this.connect, ...retain], role === 'primary' ? /elected/ : /"role"/);
   }
 
   /** Resolves when the worker is registered. */
@@ -70,20 +86,13 @@ export class Fleet {
   }
 
   /** A web console, and what lets a program in. */
-  async addConsole(): Promise<{ readonly process: Measured; readonly origin: string; readonly key: string }> {
+  async addConsole(): Promise<ServedConsole> {
     const process = new Measured('console', ['console', '--connect', this.connect, '--port', '0']);
     this.#processes.push(process);
     const { origin } = new URL(await process.said(/http:\S+/));
-    const token = new Measured('token', [
-      'token',
-      'create',
-      'bench',
-      '--may',
-      'read,payloads',
-      '--connect',
-      this.connect,
-    ]);
-    return { process, origin, key: await token.said(/reeve_\S+/) };
+    const words = ['token', 'create', `bench-${this.#processes.length}`, '--may', RIGHTS.join()];
+    const key = await new Measured('token', [...words, '--connect', this.connect]).said(/reeve_\S+/);
+    return { process, origin, key };
   }
 
   /** Runs a command to its end. */

@@ -12,6 +12,7 @@ import { median, peerDrains } from './peer.ts';
 import { benchSchedules } from './schedules.ts';
 import { benchServices, chapterNames } from './services/services.ts';
 import { type SideName, sideKinds } from './services/side.ts';
+import { benchTabs } from './tabs.ts';
 import { benchWaiting } from './waiting.ts';
 
 const USAGE = `npm run bench -- failover [--rounds 9] [--engines reeve,zookeeper]
@@ -22,6 +23,7 @@ npm run bench -- crash [--rounds 9]
 npm run bench -- fairness [--tasks 50000]
 npm run bench -- backlog [--tasks 1000000]
 npm run bench -- console [--tasks 1000000]
+npm run bench -- tabs
 npm run bench -- [--tasks 50000] [--reps 3] [--masters 1] [--slots CORES] [--peer 'COMMAND']
                 [--worker processes|shared|program]
 
@@ -38,7 +40,8 @@ tasks went on.
 
 backlog measures a worker at rest, then so many tasks that wait: memory, and how fast they are worked off.
 
-console measures the web console with so many tasks that wait: memory, and how fast it answers.
+console measures the web console with so many tasks: memory, how fast it answers, and a coordinator that stands still.
+tabs counts what a coordinator is asked while a page of it is open in one browser, and in twenty.
 
 fairness measures a task of one namespace while so many of another are submitted and worked off.
 
@@ -80,6 +83,7 @@ else if (what === 'failover') {
 else if (what === 'crash') await benchCrash(Number(options.rounds), say);
 else if (what === 'backlog') await benchBacklog(Number(options.tasks), say);
 else if (what === 'console') await benchConsole(Number(options.tasks), say);
+else if (what === 'tabs') await benchTabs(say);
 else if (what === 'fairness') await benchFairness(Number(options.tasks), say);
 else if (what === 'services') await measureServices();
 else say(USAGE);

@@ -59,6 +59,17 @@ export class Measured {
     return own + Math.max(...parts.map((part) => part.sharedMb));
   }
 
+  /** The most memory that it has had at any moment, without its children, mebibytes. */
+  get peakMb(): number {
+    return Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${this.#child.pid}/status`, 'utf8'))?.[1]) / 1024;
+  }
+
+  /** Has it stand still until `work` is done: its sockets stay open and silent. */
+  async frozen(work: () => Promise<unknown>): Promise<void> {
+    this.#child.kill('SIGSTOP');
+    await work().finally(() => this.#child.kill('SIGCONT'));
+  }
+
   /** Waits until it has ended by itself. */
   async ended(): Promise<void> {
     const [code] = await once(this.#child, 'exit');

@@ -81,7 +81,9 @@ export class Output {
 
   async #write(data: string | Uint8Array): Promise<void> {
     if (this.gone.aborted || this.#stdout.write(data)) return;
-    await Promise.race([once(this.#stdout, 'drain'), once(this.gone, 'abort')]);
+    await once(this.#stdout, 'drain', { signal: this.gone }).catch((error: unknown) => {
+      if (!this.gone.aborted) throw error;
+    });
   }
 
   /** Writes `value` as one line of JSON. */

@@ -84,7 +84,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     // The one needs the other: changes are told when there is somebody to tell.
     live.tell(change);
   };
-  const follower = new TaskFollower({ reeve, index, logger, onChange });
+  const follower = new TaskFollower({ reeve, index, logger, onChange, onRewritten: (taskId) => shared.forget(taskId) });
   const tokens = new TokenHolders(reeve, logger);
   const audit = new Audit(reeve, logger);
   const { connect: servers } = placeOf(place);

@@ -101,11 +101,11 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
     let isOver = false;
-    const look = async () => {
+    const look = async (how?: RequestInit) => {
       const known = shown.current;
       try {
         const from = known === undefined ? -WINDOW : known.from + known.bytes.length;
-        const later = await askLog(taskId, { attempt, from }, known && AGAIN);
+        const later = await askLog(taskId, { attempt, from }, how);
         if (isOver) return;
         // It is shorter than it was: the task was run again from its first attempt.
         if (later.total < from) {
@@ -118,7 +118,7 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
         if (isOver) return;
         setWhy((error as Error).message);
       }
-      if (follows && !isHeld && shown.current?.state !== 'over') timer = setTimeout(() => void look(), LOOK_MS);
+      if (follows && !isHeld && shown.current?.state !== 'over') timer = setTimeout(() => void look(AGAIN), LOOK_MS);
     };
     void look();
     return () => {

@@ -15,6 +15,8 @@ export interface FollowerOptions {
   readonly logger: Logger;
   /** Told of each change, behind the index. */
   readonly onChange: (change: TaskChange) => void;
+  /** Told when what is asked of a task has changed, such as its queue. */
+  readonly onRewritten: (taskId: TaskId) => void;
 }
 
 /**
@@ -57,6 +59,7 @@ export class TaskFollower {
     const { link, layout } = sessionOf(this.#options.reeve);
     const onRewritten = (taskId: TaskId) => {
       this.#options.index.rewritten(taskId);
+      this.#options.onRewritten(taskId);
       this.#reader.wake();
     };
     for (let failures = 1; !signal.aborted; failures += 1) {

@@ -52,9 +52,8 @@ export function groupTasks(rows: IndexRows, filter: IndexFilter, by: readonly Gr
   }
   const found = tallies.values();
   const tasks = found.reduce((sum, tally) => sum + tally.tasks, 0);
-  // By time, as each console has numbered its rows as they came.
-  const older = (a: Tally, b: Tally) => rows.timeOf(a.first) - rows.timeOf(b.first) || a.first - b.first;
-  const largest = found.sort((a, b) => b.tasks - a.tasks || older(a, b)).slice(0, GROUPS_MAX);
+  // Of groups that are as large, that with the oldest task stays first: on each console the same.
+  const largest = found.sort((a, b) => b.tasks - a.tasks).slice(0, GROUPS_MAX);
   return { groups: largest.map((tally) => groupOf(rows, tally, by)), tasks };
 }
 

@@ -4,10 +4,9 @@ import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import { NumberMap } from './number-map.ts';
 import { inState, rowsOf } from './row-filter.ts';
-import { type RowSelection, withValue } from './row-selection.ts';
+import { type RowSpan, spansOf, withValue } from './row-selection.ts';
 import { COMMON_SHARE, RowSample, SUCCESS_SHARE, sharedTags } from './shared-tags.ts';
 import { STATE_NUMBERS, type TaskKind } from './task-row.ts';
-import { ofWorks, worksOf } from './works.ts';
 
 /** Where tasks ran or waited, if that is one place; and which release ran them. */
 interface Shared {
@@ -166,13 +165,27 @@ function groupOf(rows: IndexRows, tally: Tally, common: FailureGroup['common']):
   };
 }
 
+/** Of each kind the number of its handler or program, the same for the same. */
+function worksOf({ kinds }: IndexRows): Uint16Array {
+  const names = new Map<string, number>();
+  return Uint16Array.from({ length: kinds.size }, (_, number) => {
+    const { handler, command } = kinds.at(number) ?? {};
+    const name = handler === undefined ? `$ ${command ?? ''}` : handler;
+    const known = names.get(name) ?? names.size;
+    names.set(name, known);
+    return known;
+  });
+}
+
 /** Where the successes of each handler ran. */
 type Successes = ReadonlyMap<number, Spread>;
 
 function successesByWork(rows: IndexRows, asked: ReadonlySet<number>, works: Uint16Array): Successes {
   const found = new Map<number, Spread>();
-  const successes = rowsOf(rows, { state: ['succeeded'] }).where(ofWorks(rows, asked, works));
-  for (const pair of pairsOf(rows, successes)) {
+  const pairs = new NumberMap<Pair>(rows.kinds.size * rows.workers.size);
+  const isAsked = Uint8Array.from(works, (work) => Number(asked.has(work)));
+  for (const span of spansOf(rows.length)) countSuccesses(pairs, rows, { ...span, isAsked });
+  for (const pair of pairs.values()) {
     const work = works[pair.kind] as number;
     const known = found.get(work) ?? spreadOf(rows, []);
     found.set(work, known);
@@ -181,20 +194,19 @@ function successesByWork(rows: IndexRows, asked: ReadonlySet<number>, works: Uin
   return found;
 }
 
-function pairsOf(rows: IndexRows, tasks: RowSelection): readonly Pair[] {
-  const { columns } = rows;
-  const workers = rows.workers.size;
-  const pairs = new NumberMap<Pair>(rows.kinds.size * workers);
-  const add = (block: Uint32Array) => {
-    for (let at = 0; at < block.length; at += 1) {
-      const kind = columns.kind[block[at] as number] as number;
-      const worker = columns.worker[block[at] as number] as number;
-      const number = kind * workers + worker;
-      (pairs.get(number) ?? pairs.add(number, { kind, worker, tasks: 0 })).tasks += 1;
-    }
-  };
-  for (const block of tasks.oldestFirst()) add(block);
-  return pairs.values();
+/** @param isAsked 1 for each kind that is counted */
+function countSuccesses(
+  pairs: NumberMap<Pair>,
+  { columns: { state, kind, worker }, workers: { size } }: IndexRows,
+  { from, to, isAsked }: RowSpan & { readonly isAsked: Uint8Array },
+): void {
+  const { succeeded } = STATE_NUMBERS;
+  for (let row = from; row < to; row += 1) {
+    const of = kind[row] as number;
+    if (isAsked[of] === 0 || state[row] !== succeeded) continue;
+    const number = of * size + (worker[row] as number);
+    (pairs.get(number) ?? pairs.add(number, { kind: of, worker: worker[row] as number, tasks: 0 })).tasks += 1;
+  }
 }
 
 /** What nearly all failures of a group share, where less than half of the successes do: it may be the reason. */

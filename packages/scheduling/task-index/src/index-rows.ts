@@ -58,6 +58,11 @@ export class IndexRows {
     return this.#order.length - this.#gone;
   }
 
+  /** How many rows there are, those of tasks that are gone among them. */
+  get length(): number {
+    return this.#order.length;
+  }
+
   /** The row of a task; below 0 when it was never there. */
   find(taskId: TaskId): number {
     writeWords(taskId, this.#words, 0);

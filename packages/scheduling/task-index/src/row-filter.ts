@@ -51,7 +51,7 @@ function testsOf(rows: IndexRows, filter: IndexFilter): readonly RowTest[] {
   const states = (filter.state ?? ANY_STATE).filter(
     (state) => !isByEnd || STATE_NUMBERS[state] > STATE_NUMBERS.running,
   );
-  const isAnyState = filter.state === undefined && !isByEnd && rows.tasks === rows.oldestFirst().length;
+  const isAnyState = filter.state === undefined && !isByEnd && rows.tasks === rows.length;
   const tests: RowTest[] = [
     // Where all rows would pass, none is looked at.
     ...(isAnyState ? [] : [inState(rows, states)]),

@@ -52,6 +52,17 @@ export class RowSelection {
   }
 }
 
+/** Rows that lie side by side: from the one, to before the other. */
+export interface RowSpan {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** All rows, for a look at them in any order. A function that is called for each span is compiled sooner than one long loop. */
+export function* spansOf(rows: number): Generator<RowSpan> {
+  for (let from = 0; from < rows; from += BLOCK_ROWS) yield { from, to: Math.min(rows, from + BLOCK_ROWS) };
+}
+
 /** Passes rows by their number in a column. @param fitting 1 for each number that passes, 0 for all others */
 export function withValue(column: Uint8Array | Uint16Array, fitting: Uint8Array): RowTest {
   return (block) => {

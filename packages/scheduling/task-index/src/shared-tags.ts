@@ -1,7 +1,7 @@
 import type { IndexRows } from './index-rows.ts';
 import { rowsOf } from './row-filter.ts';
+import { withValue } from './row-selection.ts';
 import { tagsOfText, textOfTag } from './tag-text.ts';
-import { ofWorks } from './works.ts';
 
 /** So much of a group makes a thing common. */
 export const COMMON_SHARE = 0.95;
@@ -68,8 +68,9 @@ function successesOf(rows: IndexRows, asked: ReadonlySet<number>, works: Uint16A
   const { kind } = rows.columns;
   const ofWork = new Map([...asked].map((work) => [work, new RowSample()]));
   const samples = Array.from(works, (work) => ofWork.get(work));
+  const isAsked = Uint8Array.from(works, (work) => Number(asked.has(work)));
   const since = rows.tags.missingUntil + 1;
-  const successes = rowsOf(rows, { state: ['succeeded'], since }).where(ofWorks(rows, asked, works));
+  const successes = rowsOf(rows, { state: ['succeeded'], since }).where(withValue(kind, isAsked));
   const add = (block: Uint32Array) => {
     for (let at = 0; at < block.length; at += 1) samples[kind[block[at] as number] as number]?.add(block[at] as number);
   };

@@ -25,10 +25,6 @@ const PATHS = [
 const CUSTOMERS = 5_000;
 /** One task of so many is for a queue that nobody serves. */
 const UNSERVED = 5;
-/** So many times as many tasks are submitted as stay: the oldest that have succeeded are deleted meanwhile. */
-const TURNOVER = 1.5;
-/** Those that wait and those that fail are never deleted here. */
-const STAYING_SHARE = 0.3;
 const ROUNDS = 5;
 /** An overview is made anew after so long. */
 const PAUSE_MS = 300;
@@ -40,21 +36,17 @@ type Say = (line: string) => void;
 
 /** Measures the console with so many tasks: while they come and end, and one that starts when they are there. */
 export async function benchConsole(count: number, say: Say): Promise<void> {
-  const submitted = Math.round(count * TURNOVER);
-  const retainMax = count - Math.round(submitted * STAYING_SHARE);
-  const fleet = await Fleet.start({ masters: 1, slots: 100, worker: 'shared', retainMax });
+  const fleet = await Fleet.start({ masters: 1, slots: 100, worker: 'shared', retainMax: count });
   try {
     await fleet.addWorker();
     const following = await fleet.addConsole();
-    await Promise.all([submitMixed(fleet.connect, submitted), settled(following, submitted)]);
-    say(`${submitted} tasks followed while they came and went: up to ${following.process.peakMb.toFixed(0)} MiB`);
+    await Promise.all([submitMixed(fleet.connect, count), knowsAll(following, count)]);
+    say(`${count} tasks followed while they came and ended: up to ${following.process.peakMb.toFixed(0)} MiB`);
     await following.process.stop();
     const startedAt = performance.now();
     const served = await fleet.addConsole();
-    const known = await settled(served, submitted);
-    say(
-      `${known} that stay, read by another console in ${secondsSince(startedAt)} s: up to ${served.process.peakMb.toFixed(0)} MiB`,
-    );
+    await knowsAll(served, count);
+    say(`read by another console in ${secondsSince(startedAt)} s: up to ${served.process.peakMb.toFixed(0)} MiB`);
     for (const path of PATHS) say(await timesOf(served, path));
     await freezeCoordinator(fleet, served, say);
     say(`in all: up to ${served.process.peakMb.toFixed(0)} MiB`);
@@ -76,14 +68,15 @@ async function submitMixed(address: string, count: number): Promise<void> {
   await reeve.close();
 }
 
-/** Looks at the first page, as somebody would, until only the unserved wait. Says how many tasks there are. */
-async function settled(served: ServedConsole, submitted: number): Promise<number> {
+/** Looks at the first page, as somebody would, until all tasks have ended that will. */
+async function knowsAll(served: ServedConsole, count: number): Promise<void> {
+  const waiting = Math.floor(count / UNSERVED);
   for (const deadline = performance.now() + DEADLINE_MS; performance.now() < deadline; await sleep(LOOK_MS)) {
-    const { tasks, queues, reading } = await ask<Overview>(served, '/overview');
-    const isSettled = queues.length === 1 && queues[0]?.waiting === Math.floor(submitted / UNSERVED);
-    if (reading === undefined && isSettled) return tasks.waiting + tasks.succeeded + tasks.failed;
+    const { tasks, reading } = await ask<Overview>(served, '/overview');
+    if (reading === undefined && tasks.waiting === waiting && tasks.succeeded + tasks.failed === count - waiting)
+      return;
   }
-  throw new RangeError(`tasks have not come to rest within ${DEADLINE_MS / 60_000} minutes`);
+  throw new RangeError(`the console does not know ${count} tasks after ${DEADLINE_MS / 60_000} minutes`);
 }
 
 async function timesOf(served: ServedConsole, path: string): Promise<string> {

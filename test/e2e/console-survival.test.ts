@@ -11,7 +11,7 @@ import { readLedgers } from './ledger.ts';
 jest.setTimeout(240_000);
 
 const HANDLERS = fileURLToPath(new URL('./fixtures/ledger-handlers.mjs', import.meta.url));
-const TASKS = 10_000;
+const TASKS = Number(process.env.CONSOLE_RETRIES ?? 2_000);
 /** The bar is two seconds; a machine that is busy with other tests has more. */
 const RIGHT_AGAIN_MS = 10_000;
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import type { AuditAnswer, TaskPage } from '@reeve/console/answers';
-import { TokenStore } from '@reeve/console/tokens';
+import { newKey, TokenStore } from '@reeve/console/tokens';
 import { startReeve } from '@reeve/library/testing';
 import { newTaskId, connect as openReeve } from '@reeve/sdk';
 import { sessionOf } from '@reeve/sdk/following';
@@ -313,3 +313,14 @@ test('whatever a console has answered is among the changes, also when it is kill
   const counts = entries.filter(({ about }) => about.queue === 'sudden').map(({ times }) => times);
   expect(counts.reduce((sum, times) => sum + times, 0)).toBe(50);
 }, 90_000);
+
+test('a key that was made elsewhere lets in at once, however lately the console has read all keys', async () => {
+  const elsewhere = await openReeve({ connect });
+  atTestEnd(() => elsewhere.close());
+  const { link, layout } = sessionOf(elsewhere);
+  for (const name of ['first', 'second', 'third']) {
+    const token = { name: `at-once-${name}`, key: newKey(), may: ['read'] as const, createdBy: 'a test' };
+    await link.run((client) => new TokenStore(client, layout.root).create(token));
+    expect((await answerTo(token.key, ['GET', '/tasks'])).status).toBe(200);
+  }
+});

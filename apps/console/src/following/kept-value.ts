@@ -34,6 +34,8 @@ export class KeptValue<T> {
   #error: unknown;
   #reading: Promise<void> | undefined;
   #readAt = 0;
+  /** Whether it has changed since the last read began. */
+  #isExpired = false;
   #askedAt = 0;
   #next: NodeJS.Timeout | undefined;
 
@@ -58,25 +60,31 @@ export class KeptValue<T> {
     return this.#kept?.value;
   }
 
-  /** What is asked for next is read anew. */
+  /** What is asked for next is read anew, also where a read is under way: that may have come too early. */
   expire(): void {
     clearTimeout(this.#next);
     this.#next = undefined;
     this.#readAt = 0;
+    this.#isExpired = true;
   }
 
   async #read(): Promise<void> {
+    do await this.#readOnce();
+    while (this.#isExpired && this.#away === undefined);
+    this.#readAt = Date.now();
+    this.#reading = undefined;
+    if (this.#options.pace === 'steady') this.#readLater();
+  }
+
+  async #readOnce(): Promise<void> {
     const startedAt = Date.now();
+    this.#isExpired = false;
     try {
       this.#kept = { value: await this.#options.read(), at: startedAt };
       this.#away = undefined;
     } catch (error) {
       this.#error = error;
       this.#away = { since: this.#away?.since ?? startedAt, reason: messageOf(error) };
-    } finally {
-      this.#readAt = Date.now();
-      this.#reading = undefined;
-      if (this.#options.pace === 'steady') this.#readLater();
     }
   }
 

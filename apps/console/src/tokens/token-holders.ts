@@ -1,4 +1,5 @@
 import { type Logger, messageOf } from '@reeve/base';
+import { sleep } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
 import { sessionOf } from '@reeve/sdk/following';
 import { KeptValue } from '../following/kept-value.ts';
@@ -7,8 +8,10 @@ import { hashOf, type Token, TokenStore } from './token-store.ts';
 
 /** A token that was revoked lets nobody in after so long, milliseconds. */
 const AGE_MS_MAX = 1_000;
-/** Whoever has a new key need not wait for that; and who guesses keys does not have all of them read each time. */
+/** Whoever has a new key waits for so long at most; and who guesses keys does not have all of them read each time. */
 const AGAIN_MS_MIN = 200;
+/** A read that is under way may have begun too early, and the next one may be slow. */
+const LOOKS_MAX = 4;
 const READ_MS_MAX = 3_000;
 /** So long after its time is over a token is still listed, for those who wonder why somebody is not let in. */
 const EXPIRED_MS = 30 * 24 * 3_600_000;
@@ -65,7 +68,7 @@ export class TokenHolders {
 
   /** Who has the token of this claim, the hash of its key. */
   async holderBy(hash: string, now: number): Promise<KeyHolder | undefined> {
-    const token = (await this.#find(hash, 'known')) ?? (await this.#find(hash, 'new'));
+    const token = await this.#find(hash);
     if (token === undefined || (token.expiresAt ?? Number.POSITIVE_INFINITY) <= now) return undefined;
     this.#note(token, now);
     const { name, may, queues, expiresAt } = token;
@@ -73,12 +76,17 @@ export class TokenHolders {
     return { caller, claim: hash };
   }
 
-  async #find(hash: string, which: 'known' | 'new'): Promise<Token | undefined> {
-    const { value, at } = await this.#tokens.get();
-    const found = value.find((token) => token.hash === hash);
-    if (which === 'known' || found !== undefined || Date.now() - at < AGAIN_MS_MIN) return found;
-    this.#tokens.expire();
-    return (await this.#tokens.get()).value.find((token) => token.hash === hash);
+  /** A key is unknown only by a read that began after it was shown: it may have been made a moment ago. */
+  async #find(hash: string): Promise<Token | undefined> {
+    const askedAt = Date.now();
+    for (let looks = 1; ; looks += 1) {
+      const { value, at, away } = await this.#tokens.get();
+      const found = value.find((token) => token.hash === hash);
+      if (found !== undefined || at > askedAt || away !== undefined || looks === LOOKS_MAX) return found;
+      const waitMs = at + AGAIN_MS_MIN - Date.now();
+      if (waitMs > 0) await sleep(waitMs);
+      if ((await this.#tokens.get()).at === at) this.#tokens.expire();
+    }
   }
 
   async #remove({ name, hash }: Token, before: number): Promise<void> {

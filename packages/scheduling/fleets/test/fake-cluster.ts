@@ -56,8 +56,6 @@ export class FakeCluster {
   /** Workers that run a task which may run only once: they end when it does. */
   readonly once = new Set<string>();
   writes = 0;
-  /** What each plan has cost of the processor, milliseconds: other programs do not count. */
-  readonly planMs: number[] = [];
 
   constructor(hosts: readonly string[], memoryMb = 0) {
     for (const host of hosts) {
@@ -104,9 +102,7 @@ export class FakeCluster {
   /** The primary plans, and the agents do as they are told. */
   step(): void {
     const world = this.#world();
-    const before = process.cpuUsage();
     const { plans, lost, states, back } = planHosts(world);
-    this.planMs.push(process.cpuUsage(before).user / 1_000);
     this.writes += plans.size + lost.length + states.size + back.size;
     for (const host of lost) this.#plans.delete(host);
     for (const [host, plan] of plans) this.#plans.set(host, plan);

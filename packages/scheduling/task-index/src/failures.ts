@@ -1,19 +1,13 @@
 import type { TaskId } from '@reeve/tasks';
 import type { Cause } from './cause.ts';
+import { DenseNumbers } from './dense-numbers.ts';
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
-import { NumberMap } from './number-map.ts';
-import { inState, rowsOf } from './row-filter.ts';
-import { type RowSpan, spansOf, withValue } from './row-selection.ts';
-import { COMMON_SHARE, RowSample, SUCCESS_SHARE, sharedTags } from './shared-tags.ts';
-import { STATE_NUMBERS, type TaskKind } from './task-row.ts';
-
-/** Where tasks ran or waited, if that is one place; and which release ran them. */
-interface Shared {
-  readonly host?: string;
-  readonly release?: string;
-  readonly queue?: string;
-}
+import { type Place, PlaceCounts } from './place-counts.ts';
+import { cellsOf, rowsOf } from './row-filter.ts';
+import { withValue } from './row-selection.ts';
+import { RowSample, sharedTags } from './shared-tags.ts';
+import { STATE_NUMBERS, STATES, type TaskKind } from './task-row.ts';
 
 /** Tasks that did not succeed for one cause. */
 export interface FailureGroup {
@@ -29,58 +23,27 @@ export interface FailureGroup {
   readonly lastAt?: number;
   readonly latest: TaskId;
   /** What nearly all of them share, and the successes of the same handler do not. */
-  readonly common: Shared & { readonly tag?: string };
+  readonly common: Place & { readonly tag?: string };
   /** How many ended in each twenty-fourth of the time asked for, the oldest first. */
   readonly timeline: readonly number[];
 }
 
 /** In these states the error of a task is a failure. */
-const FAILING = ['waiting', 'running', 'failed', 'lost', 'expired'] as const;
+const FAILING = Uint8Array.from(STATES, (state) => Number(state !== 'succeeded' && state !== 'cancelled'));
 const GROUPS_MAX = 200;
 const PARTS = 24;
 
-/** How many tasks there are, and how many of them in each place. */
-interface Spread {
-  tasks: number;
-  readonly hosts: Map<string, number>;
-  readonly releases: Map<string, number>;
-  readonly queues: Map<string, number>;
-}
-
-/** How many tasks there are of one kind at one worker. */
-interface Pair {
-  readonly kind: number;
-  readonly worker: number;
-  tasks: number;
-}
-
 interface Tally {
+  /** The number of the handler or program. */
+  readonly work: number;
+  readonly cells: number[];
   tasks: number;
   again: number;
   firstAt: number;
   lastAt: number;
   latest: number;
-  readonly pairs: Pair[];
   readonly sample: RowSample;
   readonly timeline: number[];
-}
-
-/** Why tasks did not succeed since a time, the most frequent cause first. */
-export function failuresSince(rows: IndexRows, asked: FailuresAsked): readonly FailureGroup[] {
-  const works = worksOf(rows);
-  const tallies = tallyOf(rows, asked, works);
-  if (tallies.length === 0) return [];
-  const workOf = ({ latest }: Tally) => works[rows.columns.kind[latest] as number] as number;
-  const successes = successesByWork(rows, new Set(tallies.map(workOf)), works);
-  const groups = tallies.map((tally) => ({ sample: tally.sample, work: workOf(tally) }));
-  const tags = sharedTags(rows, groups, works);
-  return tallies.map((tally, at) => {
-    const tag = tags[at];
-    return groupOf(rows, tally, {
-      ...commonOf(spreadOf(rows, tally.pairs), successes.get(workOf(tally))),
-      ...(tag !== undefined && { tag }),
-    });
-  });
 }
 
 /** Which failures are asked for. */
@@ -90,43 +53,61 @@ export interface FailuresAsked {
   readonly filter?: IndexFilter;
 }
 
-function tallyOf(rows: IndexRows, { since, now, filter = {} }: FailuresAsked, works: Uint16Array): readonly Tally[] {
-  const { state, cause, kind, at, worker } = rows.columns;
-  const [kinds, workers] = [rows.kinds.size, rows.workers.size];
-  const tallies = new NumberMap<Tally>(rows.causes.size * kinds);
-  // A row takes one look-up: its pair knows the tally that it is a part of.
-  const pairs = new NumberMap<Pair & { readonly tally: Tally }>(rows.causes.size * kinds * workers);
-  const begin = (number: number, row: number) => {
-    const key = (cause[row] as number) * kinds + (works[kind[row] as number] as number);
-    const tally = tallies.get(key) ?? tallies.add(key, emptyTally());
-    const pair = { kind: kind[row] as number, worker: worker[row] as number, tasks: 0, tally };
-    tally.pairs.push(pair);
-    return pairs.add(number, pair);
+/** Why tasks did not succeed since a time, the most frequent cause first. */
+export function failuresSince(rows: IndexRows, asked: FailuresAsked): readonly FailureGroup[] {
+  const works = worksOf(rows);
+  const { tallies, counted } = tallyOf(rows, asked, works);
+  if (tallies.length === 0) return [];
+  const successes = successesByWork(rows, new Set(tallies.map(({ work }) => work)), works);
+  const tags = sharedTags(rows, tallies, works);
+  return tallies.map((tally, at) => {
+    const failures = new PlaceCounts(rows, tally.cells, counted);
+    const tag = tags[at];
+    return groupOf(rows, tally, {
+      ...failures.apartFrom(successes.get(tally.work)),
+      ...(tag !== undefined && { tag }),
+    });
+  });
+}
+
+/** The largest groups, and how many tasks of each cell are in them. */
+function tallyOf(
+  rows: IndexRows,
+  { since, now, filter = {} }: FailuresAsked,
+  works: Uint16Array,
+): { readonly tallies: readonly Tally[]; readonly counted: Uint32Array } {
+  const { cells } = rows;
+  const { cell, at } = rows.columns;
+  const { state } = cells;
+  const tallies: Tally[] = [];
+  const numbers = new DenseNumbers(rows.causes.size * works.length);
+  const [counted, ofCell] = [new Uint32Array(cells.size), new Uint32Array(cells.size)];
+  const begin = (number: number) => {
+    const work = works[cells.kind[number] as number] as number;
+    const group = numbers.numberOf((cells.cause[number] as number) * works.length + work);
+    if (group === tallies.length) tallies.push(emptyTally(work));
+    tallies[group]?.cells.push(number);
+    ofCell[number] = group;
   };
   const spanMs = Math.max(1, now - since);
   const add = (block: Uint32Array) => {
     for (let place = 0; place < block.length; place += 1) {
       const row = block[place] as number;
-      const hasEnded = (state[row] as number) > STATE_NUMBERS.running;
+      const number = cell[row] as number;
+      const hasEnded = (state[number] as number) > STATE_NUMBERS.running;
       const endedAt = at[row] as number;
       if (hasEnded && endedAt < since) continue;
-      const number = ((cause[row] as number) * kinds + (kind[row] as number)) * workers + (worker[row] as number);
-      const pair = pairs.get(number) ?? begin(number, row);
-      pair.tasks += 1;
-      pair.tally.sample.add(row);
-      if (hasEnded) addEnd(pair.tally, { row, endedAt, part: ((endedAt - since) * PARTS) / spanMs });
-      else addAgain(pair.tally, row);
+      if (counted[number] === 0) begin(number);
+      counted[number] = (counted[number] as number) + 1;
+      const tally = tallies[ofCell[number] as number] as Tally;
+      tally.sample.add(row);
+      if (hasEnded) addEnd(tally, { row, endedAt, part: ((endedAt - since) * PARTS) / spanMs });
+      else addAgain(tally, row);
     }
   };
-  const withCause = withValue(
-    cause,
-    rows.causes.fitting(() => true),
-  );
-  for (const block of rowsOf(rows, filter).where(inState(rows, FAILING)).where(withCause).oldestFirst()) add(block);
-  return tallies
-    .values()
-    .sort((a, b) => b.tasks + b.again - a.tasks - a.again)
-    .slice(0, GROUPS_MAX);
+  const failing = cells.fitting({ state: FAILING, cause: rows.causes.fitting(() => true) });
+  for (const block of rowsOf(rows, filter).where(withValue(cell, failing)).oldestFirst()) add(block);
+  return { tallies: tallies.sort((a, b) => b.tasks + b.again - a.tasks - a.again).slice(0, GROUPS_MAX), counted };
 }
 
 function addAgain(tally: Tally, row: number): void {
@@ -144,17 +125,17 @@ function addEnd(tally: Tally, { row, endedAt, part }: { row: number; endedAt: nu
   tally.latest = row;
 }
 
-function emptyTally(): Tally {
-  const timeline = new Array<number>(PARTS).fill(0);
-  const sample = new RowSample();
-  return { tasks: 0, again: 0, firstAt: Number.POSITIVE_INFINITY, lastAt: 0, latest: 0, pairs: [], sample, timeline };
+function emptyTally(work: number): Tally {
+  const [timeline, sample] = [new Array<number>(PARTS).fill(0), new RowSample()];
+  const firstAt = Number.POSITIVE_INFINITY;
+  return { work, cells: [], tasks: 0, again: 0, firstAt, lastAt: 0, latest: 0, sample, timeline };
 }
 
 function groupOf(rows: IndexRows, tally: Tally, common: FailureGroup['common']): FailureGroup {
-  const { cause, kind } = rows.columns;
-  const { handler, command } = rows.kinds.at(kind[tally.latest] as number) ?? {};
+  const { cause, kind } = rows.valuesAt(tally.latest);
+  const { handler, command } = kind ?? {};
   return {
-    cause: rows.causes.at(cause[tally.latest] as number) as Cause,
+    cause: cause as Cause,
     work: { ...(handler !== undefined && { handler }), ...(command !== undefined && { command }) },
     tasks: tally.tasks,
     again: tally.again,
@@ -177,68 +158,17 @@ function worksOf({ kinds }: IndexRows): Uint16Array {
   });
 }
 
-/** Where the successes of each handler ran. */
-type Successes = ReadonlyMap<number, Spread>;
-
-function successesByWork(rows: IndexRows, asked: ReadonlySet<number>, works: Uint16Array): Successes {
-  const found = new Map<number, Spread>();
-  const pairs = new NumberMap<Pair>(rows.kinds.size * rows.workers.size);
-  const isAsked = Uint8Array.from(works, (work) => Number(asked.has(work)));
-  for (const span of spansOf(rows.length)) countSuccesses(pairs, rows, { ...span, isAsked });
-  for (const pair of pairs.values()) {
-    const work = works[pair.kind] as number;
-    const known = found.get(work) ?? spreadOf(rows, []);
-    found.set(work, known);
-    addPair(rows, known, pair);
-  }
-  return found;
-}
-
-/** @param isAsked 1 for each kind that is counted */
-function countSuccesses(
-  pairs: NumberMap<Pair>,
-  { columns: { state, kind, worker }, workers: { size } }: IndexRows,
-  { from, to, isAsked }: RowSpan & { readonly isAsked: Uint8Array },
-): void {
-  const { succeeded } = STATE_NUMBERS;
-  for (let row = from; row < to; row += 1) {
-    const of = kind[row] as number;
-    if (isAsked[of] === 0 || state[row] !== succeeded) continue;
-    const number = of * size + (worker[row] as number);
-    (pairs.get(number) ?? pairs.add(number, { kind: of, worker: worker[row] as number, tasks: 0 })).tasks += 1;
-  }
-}
-
-/** What nearly all failures of a group share, where less than half of the successes do: it may be the reason. */
-function commonOf(failures: Spread, successes: Spread | undefined): Shared {
-  if (successes === undefined) return {};
-  const shared = (which: 'hosts' | 'releases' | 'queues') => {
-    const value = [...failures[which]].find(([, tasks]) => tasks >= COMMON_SHARE * failures.tasks)?.[0];
-    const isRare = (successes[which].get(value ?? '') ?? 0) < SUCCESS_SHARE * successes.tasks;
-    return isRare ? value : undefined;
-  };
-  const [host, release, queue] = [shared('hosts'), shared('releases'), shared('queues')];
-  return {
-    ...(host !== undefined && { host }),
-    ...(release !== undefined && { release }),
-    ...(queue !== undefined && { queue }),
-  };
-}
-
-function spreadOf(rows: IndexRows, pairs: Iterable<Pair>): Spread {
-  const spread: Spread = { tasks: 0, hosts: new Map(), releases: new Map(), queues: new Map() };
-  for (const pair of pairs) addPair(rows, spread, pair);
-  return spread;
-}
-
-function addPair(rows: IndexRows, spread: Spread, { kind, worker, tasks }: Pair): void {
-  const place = rows.workers.at(worker);
-  spread.tasks += tasks;
-  count(spread.hosts, place?.host, tasks);
-  count(spread.releases, place && rows.releaseOf(place), tasks);
-  count(spread.queues, rows.kinds.at(kind)?.queue, tasks);
-}
-
-function count(counts: Map<string, number>, value: string | undefined, tasks: number): void {
-  if (value !== undefined) counts.set(value, (counts.get(value) ?? 0) + tasks);
+/** Where the successes of some handlers ran. */
+function successesByWork(
+  rows: IndexRows,
+  asked: ReadonlySet<number>,
+  works: Uint16Array,
+): ReadonlyMap<number, PlaceCounts> {
+  const { cells } = rows;
+  const ofWork = new Map([...asked].map((work) => [work, [] as number[]]));
+  const ofKind = Array.from(works, (work) => ofWork.get(work));
+  for (const cell of cells.among(cellsOf(rows, { state: ['succeeded'] })))
+    ofKind[cells.kind[cell] as number]?.push(cell);
+  const found = [...ofWork].filter(([, succeeded]) => succeeded.length > 0);
+  return new Map(found.map(([work, succeeded]) => [work, new PlaceCounts(rows, succeeded, cells.tasks)]));
 }

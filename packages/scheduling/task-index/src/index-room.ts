@@ -1,6 +1,7 @@
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
-import { STATE_NUMBERS } from './task-row.ts';
+import type { TaskCells } from './task-cells.ts';
+import { STATE_NUMBERS, STATES } from './task-row.ts';
 
 /** A million take some 100 MB. */
 const TASKS_MAX = 5_000_000;
@@ -24,12 +25,11 @@ export class IndexRoom {
   toGiveUp(rows: IndexRows): readonly number[] {
     if (rows.tasks < this.#tasksMax) return [];
     const wanted = Math.ceil(this.#tasksMax * GIVEN_UP_SHARE);
-    const { state } = rows.columns;
     const [ended, waiting]: [number[], number[]] = [[], []];
-    let spare = endedTasks(state) - Math.floor(this.#tasksMax * ENDED_SHARE);
+    let spare = endedTasks(rows.cells) - Math.floor(this.#tasksMax * ENDED_SHARE);
     for (const row of rows.oldestFirst()) {
       if (ended.length === wanted) break;
-      const number = state[row] as number;
+      const number = rows.stateAt(row);
       if (number === STATE_NUMBERS.waiting && waiting.length < wanted) waiting.push(row);
       if (number <= STATE_NUMBERS.running || spare <= 0) continue;
       ended.push(row);
@@ -64,10 +64,9 @@ export class IndexRoom {
   }
 }
 
-function endedTasks(state: Uint8Array): number {
-  let count = 0;
-  for (const number of state) if (number > STATE_NUMBERS.running) count += 1;
-  return count;
+function endedTasks(cells: TaskCells): number {
+  const ended = cells.tasksBy('state').subarray(STATE_NUMBERS.running + 1, STATES.length);
+  return ended.reduce((sum, tasks) => sum + tasks, 0);
 }
 
 function latest(rows: IndexRows, given: readonly number[], before: number): number {

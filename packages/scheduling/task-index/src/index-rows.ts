@@ -7,6 +7,7 @@ import { RowFinder } from './row-finder.ts';
 import { RowOrder } from './row-order.ts';
 import { RowTexts } from './row-texts.ts';
 import { tagsOfText, textOfTags } from './tag-text.ts';
+import { type Cell, NO_CELL, TaskCells } from './task-cells.ts';
 import { TaskColumns } from './task-columns.ts';
 import {
   type IndexedState,
@@ -31,9 +32,18 @@ const KEYS_LEFT_MIN = 5_000;
 export const OTHER_KEYS: readonly string[] = ['(others)'];
 const OTHER_CAUSE: Cause = { id: 'others', code: 'others', message: 'further causes' };
 
+/** What the numbers of a cell stand for. */
+export interface CellValues {
+  readonly state: IndexedState;
+  readonly kind: TaskKind | undefined;
+  readonly worker: WorkerPlace | undefined;
+  readonly cause: Cause | undefined;
+}
+
 /** The rows of the index: where each task is, and what the numbers in its columns stand for. */
 export class IndexRows {
   columns = new TaskColumns();
+  readonly cells = new TaskCells();
   readonly kinds = new Interned<TaskKind>((kind) => JSON.stringify(kind), OTHER_KIND);
   readonly workers = new Interned<WorkerPlace>(({ workerId, host = '' }) => `${workerId} ${host}`, {
     workerId: '(others)',
@@ -72,12 +82,34 @@ export class IndexRows {
   /** The row of a task that is there or is made now: then it waits, and nothing is known of it. */
   findOrAdd(taskId: TaskId): { readonly row: number; readonly how: 'found' | 'added' } {
     const known = this.find(taskId);
-    if (known >= 0 && this.columns.state[known] !== STATE_NUMBERS.gone) return { row: known, how: 'found' };
+    if (known >= 0 && this.columns.cell[known] !== NO_CELL) return { row: known, how: 'found' };
     const row = known >= 0 ? known : this.#append();
     if (known >= 0) this.#gone -= 1;
-    this.columns.state[row] = STATE_NUMBERS.waiting;
+    this.change(row, { state: STATE_NUMBERS.waiting });
     this.columns.tookMs[row] = -1;
     return { row, how: 'added' };
+  }
+
+  /** The number of the state of a row. */
+  stateAt(row: number): number {
+    return this.cells.state[this.columns.cell[row] as number] as number;
+  }
+
+  /** What a task has in common with the others of its cell. */
+  valuesAt(row: number): CellValues {
+    const { state, kind, worker, cause } = this.cells.at(this.columns.cell[row] as number);
+    return {
+      state: STATES[state] as IndexedState,
+      kind: this.kinds.at(kind),
+      worker: this.workers.at(worker),
+      cause: this.causes.at(cause),
+    };
+  }
+
+  /** Gives a task another state, kind, worker or cause. */
+  change(row: number, change: Partial<Cell>): void {
+    const { cell } = this.columns;
+    cell[row] = this.cells.move(cell[row] as number, change);
   }
 
   /** What goes into a task and what it is found by never changes. */
@@ -130,10 +162,9 @@ export class IndexRows {
   /** It is there no more. */
   remove(row: number): void {
     const { columns } = this;
-    if (columns.state[row] === STATE_NUMBERS.gone) return;
-    for (const column of [columns.state, columns.unread, columns.kind, columns.worker, columns.cause, columns.attempts])
-      column[row] = 0;
-    columns.at[row] = 0;
+    if (columns.cell[row] === NO_CELL) return;
+    this.change(row, { state: STATE_NUMBERS.gone });
+    for (const column of [columns.unread, columns.attempts, columns.at]) column[row] = 0;
     this.dropKeys(row);
     this.tags.remove(row);
     this.payloads.remove(row);
@@ -147,11 +178,11 @@ export class IndexRows {
   tidy(): void {
     const order = this.oldestFirst();
     if (this.#gone + this.#order.scattered < Math.max(UNTIDY_MIN, UNTIDY_SHARE * order.length)) return;
-    const { state } = this.columns;
+    const { cell } = this.columns;
     const kept = new Uint32Array(this.tasks);
     for (let from = 0, to = 0; to < kept.length; from += 1) {
       kept[to] = order[from] as number;
-      if (state[kept[to] as number] !== STATE_NUMBERS.gone) to += 1;
+      if (cell[kept[to] as number] !== NO_CELL) to += 1;
     }
     this.columns = this.columns.picked(kept, order.length);
     this.tags.renumber(kept);
@@ -159,9 +190,8 @@ export class IndexRows {
     this.#order.renumber(kept.length);
     this.#finder.rebuild(this.columns.ids, kept.length);
     this.#gone = 0;
-    this.#forget(this.kinds, this.columns.kind);
-    this.#forget(this.workers, this.columns.worker);
-    this.#forget(this.causes, this.columns.cause);
+    // Names of workers change with each start: those that no task has are forgotten.
+    this.cells.renumber({ kind: this.kinds, worker: this.workers, cause: this.causes });
     this.#forgetKeys();
   }
 
@@ -181,12 +211,9 @@ export class IndexRows {
 
   taskAt(row: number): IndexedTask {
     const { columns } = this;
-    const state = STATES[columns.state[row] as number] as IndexedState;
+    const { state, kind, worker, cause } = this.valuesAt(row);
     const at = columns.at[row] as number;
     const tookMs = columns.tookMs[row] as number;
-    const kind = this.kinds.at(columns.kind[row] as number);
-    const worker = this.workers.at(columns.worker[row] as number);
-    const cause = this.causes.at(columns.cause[row] as number);
     const tags = tagsOfText(this.tags.at(row) ?? '');
     const hasEnded = state !== 'waiting' && state !== 'running' && at > 0;
     return {
@@ -214,16 +241,12 @@ export class IndexRows {
   }
 
   #forgetKeys(): void {
-    this.#forget(this.keys, this.columns.keys);
-    this.#keysLeft = 0;
-  }
-
-  /** Names of workers change with each start: those that no task has are forgotten. */
-  #forget<T>(table: Interned<T>, column: Uint16Array): void {
-    const used = new Uint8Array(table.size);
+    const { keys } = this.columns;
+    const used = new Uint8Array(this.keys.size);
     const rows = this.#order.length;
-    for (let row = 0; row < rows; row += 1) used[column[row] as number] = 1;
-    const moved = table.keepOnly(used);
-    for (let row = 0; row < rows; row += 1) column[row] = moved[column[row] as number] as number;
+    for (let row = 0; row < rows; row += 1) used[keys[row] as number] = 1;
+    const moved = this.keys.keepOnly(used);
+    for (let row = 0; row < rows; row += 1) keys[row] = moved[keys[row] as number] as number;
+    this.#keysLeft = 0;
   }
 }

@@ -47,13 +47,14 @@ function countInto(
   rows: IndexRows,
   now: number,
 ): void {
-  const { keys, state, at } = rows.columns;
+  const { keys, at } = rows.columns;
   const { length } = rows.oldestFirst();
   for (let row = 0; row < length; row += 1) {
     const number = keys[row] as number;
     if (number === 0) continue;
-    if (state[row] === STATE_NUMBERS.running) running[number] = (running[number] as number) + 1;
-    else if (state[row] === STATE_NUMBERS.waiting && (at[row] as number) <= now)
+    const state = rows.stateAt(row);
+    if (state === STATE_NUMBERS.running) running[number] = (running[number] as number) + 1;
+    else if (state === STATE_NUMBERS.waiting && (at[row] as number) <= now)
       ready[number] = (ready[number] as number) + 1;
   }
 }

@@ -6,7 +6,8 @@ import type { Interned } from './interned.ts';
 import { searchable } from './payload-text.ts';
 import { RowSelection, type RowTest, withinRange, withValue } from './row-selection.ts';
 import { textOfLink, textOfTag } from './tag-text.ts';
-import { type IndexedState, STATE_NUMBERS, STATES } from './task-row.ts';
+import { NO_CELL } from './task-cells.ts';
+import { STATE_NUMBERS, STATES } from './task-row.ts';
 
 /**
  * The tags or payloads that a filter asks for are kept of tasks that were submitted since then, milliseconds since the epoch;
@@ -34,51 +35,57 @@ export function stillFitting(rows: IndexRows, filter: IndexFilter, taskIds: read
   return Array.from(fitting, (row) => rows.idOf(row));
 }
 
-/** Passes the rows of tasks that are in one of these states. */
-export function inState({ columns }: IndexRows, wanted: readonly IndexedState[]): RowTest {
-  const fitting = new Uint8Array(STATES.length);
-  for (const state of wanted) fitting[STATE_NUMBERS[state]] = 1;
-  return withValue(columns.state, fitting);
-}
-
-const ANY_STATE = STATES.filter((state) => state !== 'gone');
-
-/** Finds out once which values fit, so that a task takes some comparisons of numbers. */
-function testsOf(rows: IndexRows, filter: IndexFilter): readonly RowTest[] {
-  const { columns } = rows;
-  const { finishedSince = Number.NEGATIVE_INFINITY, finishedUntil = Number.POSITIVE_INFINITY } = filter;
-  const isByEnd = Number.isFinite(finishedSince) || Number.isFinite(finishedUntil);
-  const states = (filter.state ?? ANY_STATE).filter(
-    (state) => !isByEnd || STATE_NUMBERS[state] > STATE_NUMBERS.running,
-  );
-  const isAnyState = filter.state === undefined && !isByEnd && rows.tasks === rows.length;
-  const tests: RowTest[] = [
-    // Where all rows would pass, none is looked at.
-    ...(isAnyState ? [] : [inState(rows, states)]),
-    ...testOf(rows.kinds, columns.kind, [
+/** 1 for each cell whose state, kind, worker and cause fit. */
+export function cellsOf(rows: IndexRows, filter: IndexFilter): Uint8Array {
+  return rows.cells.fitting({
+    state: statesOf(filter),
+    kind: fittingIn(rows.kinds, [
       isAmong(filter.queue, ({ queue }) => queue),
       isAmong(filter.handler, ({ handler }) => handler),
       isAmong(filter.command, ({ command }) => command),
       isAmong(filter.schedule, ({ schedule }) => schedule),
       isAmong(filter.repeat && [filter.repeat], ({ repeat }) => repeat),
     ]),
-    ...testOf(rows.workers, columns.worker, [
+    worker: fittingIn(rows.workers, [
       isAmong(filter.worker, ({ workerId }) => workerId),
       isAmong(filter.host, ({ host }) => host),
       isAmong(filter.release, (worker) => rows.releaseOf(worker)),
     ]),
-    ...testOf(rows.keys, columns.keys, [filter.key && ((keys) => keys.some((key) => filter.key?.includes(key)))]),
-    ...testOf(rows.causes, columns.cause, [isAmong(filter.cause, ({ id }) => id)]),
-    ...Object.entries(filter.tag ?? {}).map(([name, values]) =>
-      rows.tags.having(values.map((value) => textOfTag(name, value))),
-    ),
-  ];
+    cause: fittingIn(rows.causes, [isAmong(filter.cause, ({ id }) => id)]),
+  });
+}
+
+function statesOf(filter: IndexFilter): Uint8Array | undefined {
+  const least = endsOf(filter) === undefined ? STATE_NUMBERS.waiting : STATE_NUMBERS.running + 1;
+  if (filter.state === undefined && least === STATE_NUMBERS.waiting) return undefined;
+  const isAsked = (state: string) => filter.state?.some((asked) => asked === state) ?? true;
+  return Uint8Array.from(STATES, (state, number) => Number(number >= least && isAsked(state)));
+}
+
+/** From when to when tasks are to have ended; `undefined`: they need not have. */
+function endsOf({ finishedSince, finishedUntil }: IndexFilter): readonly [number, number] | undefined {
+  if (finishedSince === undefined && finishedUntil === undefined) return undefined;
+  return [finishedSince ?? Number.NEGATIVE_INFINITY, finishedUntil ?? Number.POSITIVE_INFINITY];
+}
+
+/** Finds out once which values fit, so that a task takes some comparisons of numbers. */
+function testsOf(rows: IndexRows, filter: IndexFilter): readonly RowTest[] {
+  const { columns } = rows;
+  const cells = cellsOf(rows, filter);
+  // Where all rows would pass, none is looked at.
+  const isAnyRow = rows.tasks === rows.length && !cells.includes(0, NO_CELL + 1);
+  const tests: RowTest[] = isAnyRow ? [] : [withValue(columns.cell, cells)];
+  const keys = fittingIn(rows.keys, [filter.key && ((all) => all.some((key) => filter.key?.includes(key)))]);
+  if (keys !== undefined) tests.push(withValue(columns.keys, keys));
+  for (const [name, values] of Object.entries(filter.tag ?? {}))
+    tests.push(rows.tags.having(values.map((value) => textOfTag(name, value))));
   for (const link of ['parent', 'retryOf'] as const) {
     const taskIds = filter[link];
     if (taskIds !== undefined) tests.push(rows.tags.having(taskIds.map((taskId) => textOfLink(link, taskId))));
   }
   if (filter.text !== undefined) tests.push(rows.payloads.having(filter.text.map(searchable)));
-  if (isByEnd) tests.push(withinRange(columns.at, [finishedSince, finishedUntil]));
+  const ends = endsOf(filter);
+  if (ends !== undefined) tests.push(withinRange(columns.at, ends));
   return tests;
 }
 
@@ -89,15 +96,10 @@ function isAmong<T>(wanted: readonly string[] | undefined, read: (value: T) => s
   return (value) => wanted.includes(read(value) ?? '');
 }
 
-function testOf<T>(table: Interned<T>, column: Uint16Array, all: readonly Fits<T>[]): readonly RowTest[] {
+/** 1 for each number whose value fits in all ways; `undefined` where nothing is asked of it. */
+function fittingIn<T>(table: Interned<T>, all: readonly Fits<T>[]): Uint8Array | undefined {
   const asked = all.filter((fits) => fits !== undefined);
-  if (asked.length === 0) return [];
-  return [
-    withValue(
-      column,
-      table.fitting((value) => asked.every((fits) => fits(value))),
-    ),
-  ];
+  return asked.length === 0 ? undefined : table.fitting((value) => asked.every((fits) => fits(value)));
 }
 
 /** Ids are in order of time: what is too old or too new is not even looked at. */

@@ -1,5 +1,5 @@
 /** So many rows are looked at together: they stay in the processor's cache from one test to the next. */
-export const BLOCK_ROWS = 4_096;
+const BLOCK_ROWS = 4_096;
 
 /** Moves the rows that pass to the beginning of a block, in their order, and gives that part of it. */
 export type RowTest = (block: Uint32Array) => Uint32Array;
@@ -64,7 +64,7 @@ export function* spansOf(rows: number): Generator<RowSpan> {
 }
 
 /** Passes rows by their number in a column. @param fitting 1 for each number that passes, 0 for all others */
-export function withValue(column: Uint8Array | Uint16Array, fitting: Uint8Array): RowTest {
+export function withValue(column: Uint8Array | Uint16Array | Uint32Array, fitting: Uint8Array): RowTest {
   return (block) => {
     let passed = 0;
     for (let at = 0; at < block.length; at += 1) {

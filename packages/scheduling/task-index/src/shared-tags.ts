@@ -1,6 +1,5 @@
 import type { IndexRows } from './index-rows.ts';
 import { rowsOf } from './row-filter.ts';
-import { withValue } from './row-selection.ts';
 import { tagsOfText, textOfTag } from './tag-text.ts';
 
 /** So much of a group makes a thing common. */
@@ -65,14 +64,16 @@ export function sharedTags(
 
 /** Successes of these works, of the time since when the tags of all are kept. */
 function successesOf(rows: IndexRows, asked: ReadonlySet<number>, works: Uint16Array): ReadonlyMap<number, RowSample> {
-  const { kind } = rows.columns;
+  const { cell } = rows.columns;
+  const { kind } = rows.cells;
   const ofWork = new Map([...asked].map((work) => [work, new RowSample()]));
   const samples = Array.from(works, (work) => ofWork.get(work));
-  const isAsked = Uint8Array.from(works, (work) => Number(asked.has(work)));
-  const since = rows.tags.missingUntil + 1;
-  const successes = rowsOf(rows, { state: ['succeeded'], since }).where(withValue(kind, isAsked));
+  const successes = rowsOf(rows, { state: ['succeeded'], since: rows.tags.missingUntil + 1 });
   const add = (block: Uint32Array) => {
-    for (let at = 0; at < block.length; at += 1) samples[kind[block[at] as number] as number]?.add(block[at] as number);
+    for (let at = 0; at < block.length; at += 1) {
+      const row = block[at] as number;
+      samples[kind[cell[row] as number] as number]?.add(row);
+    }
   };
   for (const block of successes.oldestFirst()) add(block);
   return new Map([...ofWork].filter(([, sample]) => sample.rows.length > 0));

@@ -1,8 +1,8 @@
 import type { TaskId } from '@reeve/tasks';
 import { timeOfWords, WORDS } from './id-words.ts';
 import type { IndexRows } from './index-rows.ts';
+import { cellsOf } from './row-filter.ts';
 import { type RowSpan, spansOf } from './row-selection.ts';
-import type { TaskColumns } from './task-columns.ts';
 import { type IndexedState, STATE_NUMBERS, STATES, type TaskKind } from './task-row.ts';
 
 /** How many tasks there are in each state. */
@@ -28,51 +28,50 @@ export interface Survey {
   readonly open: readonly OpenTasks[];
 }
 
-/** Numbers by state, or by kind. */
+/** Numbers by kind. */
 interface Tallies {
-  readonly counts: Uint32Array;
-  readonly ready: Uint32Array;
   readonly delayed: Uint32Array;
-  readonly running: Uint32Array;
   readonly since: Float64Array;
   readonly oldest: Uint32Array;
 }
 
-/** Looks at each task once: some milliseconds for a million. */
+/** The cells have the numbers. Each waiting task is looked at, as the time says whether it is ready. */
 export function surveyOf(rows: IndexRows, now: number): Survey {
+  const { cells } = rows;
   const size = rows.kinds.size;
-  const counts = new Uint32Array(STATES.length);
-  const [ready, delayed, running] = [new Uint32Array(size), new Uint32Array(size), new Uint32Array(size)];
+  const waiting = cells.tasksBy('kind', cellsOf(rows, { state: ['waiting'] }));
+  const running = cells.tasksBy('kind', cellsOf(rows, { state: ['running'] }));
   const since = new Float64Array(size).fill(Number.POSITIVE_INFINITY);
-  const oldest = new Uint32Array(size);
-  const tallies = { counts, ready, delayed, running, since, oldest };
-  for (const span of spansOf(rows.length)) countInto(tallies, rows.columns, { ...span, now });
+  const tallies = { delayed: new Uint32Array(size), since, oldest: new Uint32Array(size) };
+  for (const span of spansOf(rows.length)) countInto(tallies, rows, { ...span, now });
   const open: OpenTasks[] = [];
   for (let of = 1; of < size; of += 1) {
-    const counted = { ready: ready[of] as number, delayed: delayed[of] as number, running: running[of] as number };
+    const delayed = tallies.delayed[of] as number;
+    const counted = { ready: (waiting[of] as number) - delayed, delayed, running: running[of] as number };
     if (counted.ready + counted.delayed + counted.running === 0) continue;
     const first =
-      counted.ready === 0 ? {} : { readySince: since[of] as number, oldest: rows.idOf(oldest[of] as number) };
+      counted.ready === 0 ? {} : { readySince: since[of] as number, oldest: rows.idOf(tallies.oldest[of] as number) };
     open.push({ kind: rows.kinds.at(of) as TaskKind, ...counted, ...first });
   }
-  return { counts: countsOf(counts), open };
+  return { counts: countsOf(cells.tasksBy('state')), open };
 }
 
 function countInto(
-  { counts, ready, delayed, running, since, oldest }: Tallies,
-  { ids, state, kind, at }: TaskColumns,
+  { delayed, since, oldest }: Tallies,
+  { columns: { ids, cell, at }, cells: { state, kind } }: IndexRows,
   { from, to, now }: RowSpan & { readonly now: number },
 ): void {
-  const { waiting: WAITING, running: RUNNING } = STATE_NUMBERS;
+  const { waiting } = STATE_NUMBERS;
   for (let row = from; row < to; row += 1) {
-    const number = state[row] as number;
-    counts[number] = (counts[number] as number) + 1;
-    if (number !== WAITING && number !== RUNNING) continue;
-    const of = kind[row] as number;
-    const column = number === RUNNING ? running : (at[row] as number) > now ? delayed : ready;
-    column[of] = (column[of] as number) + 1;
-    if (column !== ready) continue;
-    const readyAt = Math.max(timeOfWords(ids, row * WORDS), at[row] as number);
+    const number = cell[row] as number;
+    if (state[number] !== waiting) continue;
+    const of = kind[number] as number;
+    const notBefore = at[row] as number;
+    if (notBefore > now) {
+      delayed[of] = (delayed[of] as number) + 1;
+      continue;
+    }
+    const readyAt = Math.max(timeOfWords(ids, row * WORDS), notBefore);
     if (readyAt >= (since[of] as number)) continue;
     since[of] = readyAt;
     oldest[of] = row;

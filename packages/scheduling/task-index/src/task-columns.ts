@@ -5,33 +5,20 @@ const ROWS_MIN = 1_024;
 /** Room grows by half: the last third of it may be empty, and while it grows both are there. */
 const GROWTH = 1.5;
 /** The columns that have one number for each row. */
-const NUMBER_COLUMNS = [
-  'state',
-  'unread',
-  'seen',
-  'kind',
-  'worker',
-  'cause',
-  'attempts',
-  'keys',
-  'at',
-  'tookMs',
-] as const;
+const NUMBER_COLUMNS = ['cell', 'unread', 'seen', 'attempts', 'keys', 'at', 'tookMs'] as const;
 
 type Column = TaskColumns['ids' | (typeof NUMBER_COLUMNS)[number]];
 
-/** One array for each thing that is known of tasks: 45 bytes for each of them. */
+/** One array for each thing that is known of tasks: 38 bytes for each of them. */
 export class TaskColumns {
   readonly capacity: number;
   readonly ids: Uint32Array;
-  readonly state: Uint8Array;
+  /** Its state, kind, worker and cause, as one number. */
+  readonly cell: Uint32Array;
   /** What is still to be read of it, as bits. */
   readonly unread: Uint8Array;
   /** In which comparison with the coordinator it was last seen. */
   readonly seen: Uint8Array;
-  readonly kind: Uint16Array;
-  readonly worker: Uint16Array;
-  readonly cause: Uint16Array;
   readonly attempts: Uint16Array;
   /** The keys that limit it, as long as it is open. */
   readonly keys: Uint16Array;
@@ -43,12 +30,9 @@ export class TaskColumns {
   constructor(capacity: number = ROWS_MIN) {
     this.capacity = capacity;
     this.ids = new Uint32Array(capacity * WORDS);
-    this.state = new Uint8Array(capacity);
+    this.cell = new Uint32Array(capacity);
     this.unread = new Uint8Array(capacity);
     this.seen = new Uint8Array(capacity);
-    this.kind = new Uint16Array(capacity);
-    this.worker = new Uint16Array(capacity);
-    this.cause = new Uint16Array(capacity);
     this.attempts = new Uint16Array(capacity);
     this.keys = new Uint16Array(capacity);
     this.at = new Float64Array(capacity);

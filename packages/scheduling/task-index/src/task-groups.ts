@@ -1,11 +1,10 @@
 import type { TaskId } from '@reeve/tasks';
 import type { Cause } from './cause.ts';
+import { DenseNumbers } from './dense-numbers.ts';
 import type { IndexFilter } from './index-filter.ts';
-import type { IndexRows } from './index-rows.ts';
+import type { CellValues, IndexRows } from './index-rows.ts';
 import type { Interned } from './interned.ts';
-import { NumberMap } from './number-map.ts';
-import { rowsOf } from './row-filter.ts';
-import { BLOCK_ROWS } from './row-selection.ts';
+import { cellsOf, rowsOf } from './row-filter.ts';
 import { type IndexedState, STATES, type TaskKind } from './task-row.ts';
 
 /** By what tasks can be put together. */
@@ -34,75 +33,103 @@ export interface TaskGroups {
 /** So many groups are told apart. */
 const GROUPS_MAX = 1_000;
 
-interface Tally {
-  tasks: number;
-  readonly first: number;
-  last: number;
+/** By the number of a group: how many tasks it has, and the rows of the oldest and the newest. */
+interface Tallies {
+  readonly tasks: Uint32Array;
+  readonly first: Uint32Array;
+  readonly last: Uint32Array;
+  /** The groups that have tasks, in the order of their oldest. */
+  readonly found: number[];
 }
 
 /** Counts the tasks that fit, by one to three things. */
 export function groupTasks(rows: IndexRows, filter: IndexFilter, by: readonly GroupKey[]): TaskGroups {
-  const numberings = numberingsOf(rows, by);
-  const tallies = new NumberMap<Tally>(numberings.reduce((product, { size }) => product * size, 1));
-  const numbers = new Float64Array(BLOCK_ROWS);
-  for (const block of rowsOf(rows, filter).oldestFirst()) {
-    numbers.fill(0);
-    for (const numbering of numberings) addDigit(numbers, block, numbering);
-    countInto(tallies, block, numbers);
-  }
-  const found = tallies.values();
-  const tasks = found.reduce((sum, tally) => sum + tally.tasks, 0);
-  // Of groups that are as large, that with the oldest task stays first: on each console the same.
-  const largest = found.sort((a, b) => b.tasks - a.tasks).slice(0, GROUPS_MAX);
-  return { groups: largest.map((tally) => groupOf(rows, tally, by)), tasks };
+  const { ofCell, size } = groupsOfCells(rows, rows.cells.among(cellsOf(rows, filter)), by);
+  const [tasks, first, last] = [new Uint32Array(size), new Uint32Array(size), new Uint32Array(size)];
+  const tallies: Tallies = { tasks, first, last, found: [] };
+  const groups = { cell: rows.columns.cell, ofCell };
+  for (const block of rowsOf(rows, filter).oldestFirst()) countInto(tallies, block, groups);
+  return {
+    groups: largestOf(tallies).map((group) => groupOf(rows, { ...tallies, group }, by)),
+    tasks: tasks.reduce((sum, count) => sum + count, 0),
+  };
 }
 
-/** @param numbers of the groups of these rows */
-function countInto(tallies: NumberMap<Tally>, block: Uint32Array, numbers: Float64Array): void {
+function countInto(
+  { tasks, first, last, found }: Tallies,
+  block: Uint32Array,
+  { cell, ofCell }: { readonly cell: Uint32Array; readonly ofCell: Uint32Array },
+): void {
   for (let at = 0; at < block.length; at += 1) {
     const row = block[at] as number;
-    const number = numbers[at] as number;
-    const tally = tallies.get(number) ?? tallies.add(number, { tasks: 0, first: row, last: row });
-    tally.tasks += 1;
-    tally.last = row;
+    const group = ofCell[cell[row] as number] as number;
+    const before = tasks[group] as number;
+    tasks[group] = before + 1;
+    last[group] = row;
+    if (before > 0) continue;
+    first[group] = row;
+    found.push(group);
   }
 }
 
-function groupOf(rows: IndexRows, { tasks, first, last }: Tally, by: readonly GroupKey[]): TaskGroup {
-  const values = Object.fromEntries(by.map((key) => [key, valueIn(rows, key, last)]));
-  const cause = by.includes('cause') ? rows.causes.at(rows.columns.cause[last] as number) : undefined;
+/** Of groups that are as large, that with the oldest task stays first: on each console the same. */
+function largestOf({ tasks, found }: Tallies): readonly number[] {
+  const least = tasks.slice().sort().at(-GROUPS_MAX) ?? 0;
+  const large = found.filter((group) => (tasks[group] as number) >= least);
+  return large.sort((a, b) => (tasks[b] as number) - (tasks[a] as number)).slice(0, GROUPS_MAX);
+}
+
+function groupOf(rows: IndexRows, tallies: Tallies & { readonly group: number }, by: readonly GroupKey[]): TaskGroup {
+  const { group } = tallies;
+  const last = tallies.last[group] as number;
+  const all = rows.valuesAt(last);
+  const values = by.map((key) => [key, valueIn(all, key)]).filter(([, value]) => value !== undefined);
+  const cause = by.includes('cause') ? all.cause : undefined;
   return {
-    ...(Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as Partial<TaskGroup>),
+    ...(Object.fromEntries(values) as Partial<TaskGroup>),
     ...(cause && { error: { code: cause.code, message: cause.message } }),
-    tasks,
-    firstAt: rows.timeOf(first),
+    tasks: tallies.tasks[group] as number,
+    firstAt: rows.timeOf(tallies.first[group] as number),
     lastAt: rows.timeOf(last),
     latest: rows.idOf(last),
   };
 }
 
-function valueIn({ columns, kinds, workers, causes }: IndexRows, key: GroupKey, row: number): string | undefined {
-  if (key === 'state') return STATES[columns.state[row] as number];
-  if (key === 'cause') return causes.at(columns.cause[row] as number)?.id;
-  const worker = workers.at(columns.worker[row] as number);
+function valueIn({ state, kind, worker, cause }: CellValues, key: GroupKey): string | undefined {
+  if (key === 'state') return state;
+  if (key === 'cause') return cause?.id;
   if (key === 'worker') return worker?.workerId;
-  return key === 'host' ? worker?.host : kinds.at(columns.kind[row] as number)?.[key];
+  return key === 'host' ? worker?.host : kind?.[key];
 }
 
-/** Gives each row a number that stands for some of its values. */
+/** Gives some cells the numbers of their groups, which are below `size`. */
+function groupsOfCells(
+  rows: IndexRows,
+  cells: Uint32Array,
+  by: readonly GroupKey[],
+): { readonly ofCell: Uint32Array; readonly size: number } {
+  const ofCell = new Uint32Array(rows.cells.size);
+  let size = 1;
+  // Each dimension divides the groups of those before it.
+  for (const { column, values, size: parts } of numberingsOf(rows, by)) {
+    const divided = new DenseNumbers(size * parts);
+    for (let at = 0; at < cells.length; at += 1) {
+      const cell = cells[at] as number;
+      ofCell[cell] = divided.numberOf((ofCell[cell] as number) * parts + (values[column[cell] as number] as number));
+    }
+    size = Math.max(1, divided.size);
+  }
+  return { ofCell, size };
+}
+
+/** Gives each cell a number that stands for some of its values. */
 interface Numbering extends Table {
-  readonly column: Uint8Array | Uint16Array;
-}
-
-/** The number of a group has a digit for each column. */
-function addDigit(numbers: Float64Array, block: Uint32Array, { column, values, size }: Numbering): void {
-  for (let at = 0; at < block.length; at += 1)
-    numbers[at] = (numbers[at] as number) * size + (values[column[block[at] as number] as number] as number);
+  readonly column: Uint16Array;
 }
 
 /** What stands in one column is looked up together. */
 function numberingsOf(rows: IndexRows, by: readonly GroupKey[]): readonly Numbering[] {
-  const { state, cause, kind, worker } = rows.columns;
+  const { state, cause, kind, worker } = rows.cells;
   const ofKind = by.filter((key) => !['state', 'cause', 'worker', 'host'].includes(key));
   const ofWorker = by.filter((key) => key === 'worker' || key === 'host');
   return [

@@ -21,7 +21,7 @@ export interface IndexPage {
 }
 
 /**
- * All tasks, some 55 bytes each. It is told what happens, in any order that ends with the truth, and says what is still to
+ * All tasks, some 50 bytes each. It is told what happens, in any order that ends with the truth, and says what is still to
  * be read. Time is what it is given.
  */
 export class TaskIndex {
@@ -55,7 +55,7 @@ export class TaskIndex {
   /** Where a task stands, as far as this index knows. */
   stateOf(taskId: TaskId): IndexedState | undefined {
     const row = this.rows.find(taskId);
-    const state = row < 0 ? 'gone' : (STATES[this.rows.columns.state[row] as number] ?? 'gone');
+    const state = row < 0 ? 'gone' : (STATES[this.rows.stateAt(row)] ?? 'gone');
     return state === 'gone' ? undefined : state;
   }
 
@@ -67,16 +67,14 @@ export class TaskIndex {
   /** A worker has it. */
   assigned(taskId: TaskId, worker: WorkerPlace, since: number): void {
     const row = this.#rowOf(taskId);
-    const { columns } = this.rows;
-    columns.state[row] = STATE_NUMBERS.running;
-    columns.worker[row] = this.rows.workerOf(worker);
-    columns.at[row] = since;
+    this.rows.change(row, { state: STATE_NUMBERS.running, worker: this.rows.workerOf(worker) });
+    this.rows.columns.at[row] = since;
   }
 
   /** Its worker has it no more, and it has not ended: it waits for another attempt. */
   released(taskId: TaskId): void {
     const row = this.#rowOf(taskId);
-    this.rows.columns.state[row] = STATE_NUMBERS.waiting;
+    this.rows.change(row, { state: STATE_NUMBERS.waiting });
     this.rows.columns.at[row] = 0;
     this.#unread.add(row, 'retry');
   }
@@ -84,24 +82,23 @@ export class TaskIndex {
   /** Earlier attempts have left something behind. */
   triedBefore(taskId: TaskId): void {
     const row = this.rows.find(taskId);
-    if (row >= 0 && this.rows.columns.state[row] === STATE_NUMBERS.waiting) this.#unread.add(row, 'retry');
+    if (row >= 0 && this.rows.stateAt(row) === STATE_NUMBERS.waiting) this.#unread.add(row, 'retry');
   }
 
   /** It has no final status any more: it runs again, or is about to be forgotten. */
   reopened(taskId: TaskId): void {
     const row = this.#rowOf(taskId);
     const { columns } = this.rows;
-    columns.state[row] = STATE_NUMBERS.waiting;
+    this.rows.change(row, { state: STATE_NUMBERS.waiting, cause: 0 });
     columns.at[row] = 0;
     columns.attempts[row] = 0;
-    columns.cause[row] = 0;
     this.#unread.add(row, 'spec');
   }
 
   /** What is asked of it has changed, such as its queue. */
   rewritten(taskId: TaskId): void {
     const row = this.rows.find(taskId);
-    if (row >= 0 && this.rows.columns.state[row] !== STATE_NUMBERS.gone) this.#unread.add(row, 'spec');
+    if (row >= 0 && this.rows.stateAt(row) !== STATE_NUMBERS.gone) this.#unread.add(row, 'spec');
   }
 
   /** It has ended, and how is still to be read. */
@@ -116,12 +113,11 @@ export class TaskIndex {
     const { columns } = this.rows;
     const isNews = !this.#hasEnded(row);
     const { outcome, startedAt, finishedAt, attempts, error } = status;
-    columns.state[row] = STATE_NUMBERS[outcome];
+    const cause = error === undefined ? 0 : this.rows.causeOf(error);
+    this.rows.change(row, { state: STATE_NUMBERS[outcome], worker: this.rows.workerOf(status), cause });
     columns.at[row] = finishedAt;
     columns.tookMs[row] = startedAt === undefined ? -1 : Math.max(0, finishedAt - startedAt);
     columns.attempts[row] = Math.min(attempts, ATTEMPTS_MAX);
-    columns.worker[row] = this.rows.workerOf(status);
-    columns.cause[row] = error === undefined ? 0 : this.rows.causeOf(error);
     this.rows.dropKeys(row);
     this.#unread.keepOnly(row, 'spec');
     if (isNews) this.#countEnd(row);
@@ -136,15 +132,15 @@ export class TaskIndex {
   /** What was asked; `undefined`: there is no such task any more. */
   learnSpec(taskId: TaskId, spec: TaskSpec | undefined): void {
     const row = this.rows.find(taskId);
-    if (row < 0 || this.rows.columns.state[row] === STATE_NUMBERS.gone) return;
+    if (row < 0 || this.rows.stateAt(row) === STATE_NUMBERS.gone) return;
     this.version += 1;
     if (spec === undefined) return this.#remove(row);
     const { columns, kinds } = this.rows;
-    const isNews = columns.kind[row] === 0;
-    columns.kind[row] = kinds.numberOf(kindOf(spec));
+    const isNews = this.rows.valuesAt(row).kind === undefined;
+    this.rows.change(row, { kind: kinds.numberOf(kindOf(spec)) });
     this.rows.learnTexts(row, spec);
     if (!this.#hasEnded(row)) this.rows.learnKeys(row, spec);
-    if (columns.state[row] === STATE_NUMBERS.waiting)
+    if (this.rows.stateAt(row) === STATE_NUMBERS.waiting)
       columns.at[row] = Math.max(columns.at[row] as number, spec.notBefore);
     if (!isNews) return;
     this.rates.note(spec.queue, 'submitted', this.rows.timeOf(row));
@@ -158,11 +154,11 @@ export class TaskIndex {
     this.version += 1;
     const { columns } = this.rows;
     columns.attempts[row] = Math.min(record.attempts, ATTEMPTS_MAX);
-    if (record.lastError !== undefined) columns.cause[row] = this.rows.causeOf(record.lastError);
-    if (columns.state[row] !== STATE_NUMBERS.waiting) return;
+    if (record.lastError !== undefined) this.rows.change(row, { cause: this.rows.causeOf(record.lastError) });
+    if (this.rows.stateAt(row) !== STATE_NUMBERS.waiting) return;
     columns.at[row] = record.notBefore;
     const last = record.history?.at(-1);
-    if (last !== undefined) columns.worker[row] = this.rows.workerOf(last);
+    if (last !== undefined) this.rows.change(row, { worker: this.rows.workerOf(last) });
   }
 
   /** Which release a worker runs: failures are compared by it. */
@@ -183,7 +179,7 @@ export class TaskIndex {
   putBack(tasks: readonly UnreadTask[]): void {
     for (const { taskId, parts } of tasks) {
       const row = this.rows.find(taskId);
-      if (row >= 0 && this.rows.columns.state[row] !== STATE_NUMBERS.gone)
+      if (row >= 0 && this.rows.stateAt(row) !== STATE_NUMBERS.gone)
         for (const part of parts) this.#unread.add(row, part);
     }
   }
@@ -195,9 +191,9 @@ export class TaskIndex {
   }
 
   endComparison(): void {
-    const { seen, state } = this.rows.columns;
+    const { seen } = this.rows.columns;
     for (const row of this.rows.oldestFirst())
-      if (seen[row] !== this.#comparison && state[row] !== STATE_NUMBERS.gone) this.#remove(row);
+      if (seen[row] !== this.#comparison && this.rows.stateAt(row) !== STATE_NUMBERS.gone) this.#remove(row);
     this.rows.tidy();
   }
 
@@ -264,15 +260,14 @@ export class TaskIndex {
   }
 
   #hasEnded(row: number): boolean {
-    return (this.rows.columns.state[row] as number) > STATE_NUMBERS.running;
+    return this.rows.stateAt(row) > STATE_NUMBERS.running;
   }
 
   #countEnd(row: number): void {
-    const { columns, kinds } = this.rows;
-    const kind = kinds.at(columns.kind[row] as number);
+    const { state, kind } = this.rows.valuesAt(row);
     // Counted when it is known of which queue it is.
-    if (kind === undefined) return;
-    const what = columns.state[row] === STATE_NUMBERS.succeeded ? 'succeeded' : 'failed';
-    if (columns.state[row] !== STATE_NUMBERS.cancelled) this.rates.note(kind.queue, what, columns.at[row] as number);
+    if (kind === undefined || state === 'cancelled') return;
+    const what = state === 'succeeded' ? 'succeeded' : 'failed';
+    this.rates.note(kind.queue, what, this.rows.columns.at[row] as number);
   }
 }

@@ -11,17 +11,20 @@ const PATHS = [
   '/failures',
   '/tasks',
   '/tasks?state=cancelled',
-  '/tasks?tag.customer=c42',
-  '/tasks?text=page-4711',
   '/tasks/groups?by=state',
   '/tasks/groups?by=state&handler=resize&state=failed',
-  '/tasks/groups?by=state&text=page',
   '/tasks/groups?by=handler,cause,worker',
   '/tasks/groups?by=worker,handler,command&state=running',
   '/tasks/groups?by=host&state=failed&state=lost&finishedSince=24h',
   '/queues',
   '/workflows',
 ];
+/** What was looked for is remembered: each round looks for something else. The last texts are in all payloads. */
+const SEARCHES = {
+  '/tasks?tag.customer=': ['c41', 'c42', 'c43', 'c44', 'c45'],
+  '/tasks?text=': ['page-4711', 'page-4712', 'page-4713', 'page-4714', 'page-4715'],
+  '/tasks/groups?by=state&text=': ['page', 'text', 'age-', 'xxx', 'ext'],
+};
 const CUSTOMERS = 5_000;
 /** One task of so many is for a queue that nobody serves. */
 const UNSERVED = 5;
@@ -47,7 +50,11 @@ export async function benchConsole(count: number, say: Say): Promise<void> {
     const served = await fleet.addConsole();
     await knowsAll(served, count);
     say(`read by another console in ${secondsSince(startedAt)} s: up to ${served.process.peakMb.toFixed(0)} MiB`);
-    for (const path of PATHS) say(await timesOf(served, path));
+    for (const path of PATHS) say(`${path}: ${await timesOf(served, new Array<string>(ROUNDS).fill(path))}`);
+    for (const [path, values] of Object.entries(SEARCHES)) {
+      const paths = values.map((value) => `${path}${value}`);
+      say(`${path}…: ${await timesOf(served, paths)}`);
+    }
     await freezeCoordinator(fleet, served, say);
     say(`in all: up to ${served.process.peakMb.toFixed(0)} MiB`);
   } finally {
@@ -79,15 +86,15 @@ async function knowsAll(served: ServedConsole, count: number): Promise<void> {
   throw new RangeError(`the console does not know ${count} tasks after ${DEADLINE_MS / 60_000} minutes`);
 }
 
-async function timesOf(served: ServedConsole, path: string): Promise<string> {
+async function timesOf(served: ServedConsole, paths: readonly string[]): Promise<string> {
   const times: number[] = [];
-  for (let round = 0; round < ROUNDS; round += 1) {
+  for (const path of paths) {
     await sleep(PAUSE_MS);
     const askedAt = performance.now();
     await ask(served, path);
     times.push(performance.now() - askedAt);
   }
-  return `${path}: ${median(times).toFixed(0)} ms, at most ${Math.max(...times).toFixed(0)}`;
+  return `${median(times).toFixed(0)} ms, at most ${Math.max(...times).toFixed(0)}`;
 }
 
 /** Longer than a session lasts: all tasks are compared anew. */

@@ -90,16 +90,14 @@ export function withinRange(column: Float64Array, [least, most]: readonly [numbe
   };
 }
 
-/** Passes rows that have a 1 in one of these; they may end before the rows do. */
-export function markedIn(marks: readonly Uint8Array[]): RowTest {
+/** Passes rows that have a 1 there; the marks may end before the rows do. */
+export function markedIn(marks: Uint8Array): RowTest {
   return (block) => {
     let passed = 0;
     for (let at = 0; at < block.length; at += 1) {
       const row = block[at] as number;
-      let mark = 0;
-      for (let which = 0; which < marks.length; which += 1) mark |= (marks[which] as Uint8Array)[row] ?? 0;
       block[passed] = row;
-      passed += mark;
+      if (row < marks.length) passed += marks[row] as number;
     }
     return block.subarray(0, passed);
   };

@@ -55,7 +55,7 @@ export class RowTexts {
 
   /** Passes the rows that have one of these in their texts. */
   having(parts: readonly string[]): RowTest {
-    return markedIn(parts.map((part) => this.#search(part)));
+    return markedIn(this.#search(parts));
   }
 
   /** Rows get other numbers. @param kept the old ones, in the order of the new; those of all texts are among them */
@@ -69,12 +69,13 @@ export class RowTexts {
     for (const number of this.#chunks.keys()) this.#pack(number, (row) => numbers[row] as number);
   }
 
-  #search(part: string): Uint8Array {
-    const search = this.#searches.get(part) ?? new TextMatches(part);
+  #search(parts: readonly string[]): Uint8Array {
+    const key = JSON.stringify(parts);
+    const search = this.#searches.get(key) ?? new TextMatches(parts);
     // The last one asked for stands last.
-    this.#searches.delete(part);
-    this.#searches.set(part, search);
-    const [oldest = part] = this.#searches.keys();
+    this.#searches.delete(key);
+    this.#searches.set(key, search);
+    const [oldest = key] = this.#searches.keys();
     if (this.#searches.size > SEARCHES_KEPT) this.#searches.delete(oldest);
     return search.marks(this.#chunks, this.#places.length);
   }

@@ -7,11 +7,14 @@ export const TEXT_BYTES_MAX = 65_535;
 const HEAD = 6;
 const NO_ROW = 0xffff_ffff;
 /** After so many texts without a hit the next one is probably far away. */
-const MISSES_MAX = 8;
+const MISSES_MAX = 3;
+/** For each page of so many bytes it is known which text it begins in: from there a hit is some steps away. */
+const PAGE_BYTES = 512;
 
-/** Texts of some thousand rows, one behind the other: to search them all takes a millisecond. */
+/** Texts of some thousand rows, one behind the other: to search them all takes some milliseconds. */
 export class TextChunk {
   readonly #bytes: Buffer;
+  readonly #pages = new Uint32Array(CHUNK_BYTES / PAGE_BYTES);
   #end = 0;
   #gone = 0;
   #newest = 0;
@@ -45,38 +48,29 @@ export class TextChunk {
   }
 
   textAt(place: number): string {
-    return this.#bytes.toString('utf8', place + HEAD, this.#next(place));
+    return this.#bytes.toString('utf8', place + HEAD, placeBehind(this.#bytes, place));
   }
 
   remove(place: number): void {
     this.#bytes.writeUInt32BE(NO_ROW, place);
-    this.#gone += this.#next(place) - place;
+    this.#gone += placeBehind(this.#bytes, place) - place;
   }
 
-  /** Finds the rows that have this in their texts, from a place on. */
-  search(part: Uint8Array, from: number, found: (row: number) => void): void {
+  /** Marks the rows that have this in their texts with 1, from a place on. */
+  search(part: Uint8Array, from: number, marks: Uint8Array): void {
     const texts = this.#bytes.subarray(0, this.#end);
-    let place = from;
-    for (let misses = MISSES_MAX; place < this.#end; misses += 1) {
-      if (misses >= MISSES_MAX) {
-        // As fast as memory is read, but each such search costs as much as to look at some texts one by one.
-        const hit = texts.indexOf(part, place);
-        if (hit < 0) return;
-        while (this.#next(place) <= hit) place = this.#next(place);
-      }
-      const next = this.#next(place);
-      if (this.#has(part, place + HEAD, next)) {
-        found(this.#rowAt(place));
-        misses = 0;
-      }
-      place = next;
+    for (let place = from; place < texts.length; ) {
+      // As fast as memory is read, but each such search costs as much as to look at some texts one by one.
+      const hit = texts.indexOf(part, place);
+      if (hit < 0) return;
+      place = markNear(texts, { from: this.#placeAround(hit), part, marks });
     }
   }
 
   /** The rows that it has texts of. */
   *rows(): Generator<{ readonly row: number; readonly place: number }> {
-    for (let place = 0; place < this.#end; place = this.#next(place)) {
-      const row = this.#rowAt(place);
+    for (let place = 0; place < this.#end; place = placeBehind(this.#bytes, place)) {
+      const row = rowAt(this.#bytes, place);
       if (row !== NO_ROW) yield { row, place };
     }
   }
@@ -91,8 +85,8 @@ export class TextChunk {
     const packed = this.emptied();
     for (let place = 0, next = 0; place < this.#end; place = next) {
       // Read before the text moves over its own head.
-      const row = this.#rowAt(place);
-      next = this.#next(place);
+      const row = rowAt(this.#bytes, place);
+      next = placeBehind(this.#bytes, place);
       if (row === NO_ROW) continue;
       const number = numberOf(row);
       this.#bytes.copyWithin(packed.#end + HEAD, place + HEAD, next);
@@ -107,30 +101,50 @@ export class TextChunk {
     this.#bytes.writeUInt32BE(row, place);
     this.#bytes[place + 4] = length >>> 8;
     this.#bytes[place + 5] = length & 0xff;
-    this.#end = this.#next(place);
+    this.#end = placeBehind(this.#bytes, place);
+    for (let page = Math.ceil(place / PAGE_BYTES); page * PAGE_BYTES < this.#end; page += 1) this.#pages[page] = place;
     this.#newest = Math.max(this.#newest, time);
     return place;
   }
 
-  #has(part: Uint8Array, from: number, to: number): boolean {
-    const bytes = this.#bytes;
-    const first = part[0];
-    const last = to - part.length;
-    for (let at = from; at <= last; at += 1) {
-      if (bytes[at] !== first) continue;
-      let same = 1;
-      while (same < part.length && bytes[at + same] === part[same]) same += 1;
-      if (same === part.length) return true;
+  /** The place of the text that a byte belongs to. */
+  #placeAround(byte: number): number {
+    let place = this.#pages[Math.floor(byte / PAGE_BYTES)] as number;
+    while (placeBehind(this.#bytes, place) <= byte) place = placeBehind(this.#bytes, place);
+    return place;
+  }
+}
+
+/** Looks at texts one by one, until some in a row have no hit. Says where to go on. */
+function markNear(
+  texts: Uint8Array,
+  { from, part, marks }: { readonly from: number; readonly part: Uint8Array; readonly marks: Uint8Array },
+): number {
+  const { length } = part;
+  const first = part[0];
+  let place = from;
+  for (let misses = 0; misses < MISSES_MAX && place < texts.length; ) {
+    const next = placeBehind(texts, place);
+    let same = 0;
+    for (let at = place + HEAD; at + length <= next && same < length; at += 1) {
+      if (texts[at] !== first) continue;
+      for (same = 1; same < length && texts[at + same] === part[same]; ) same += 1;
     }
-    return false;
+    if (same === length) {
+      const row = rowAt(texts, place);
+      if (row !== NO_ROW) marks[row] = 1;
+      misses = 0;
+    } else misses += 1;
+    place = next;
   }
+  return place;
+}
 
-  #rowAt(place: number): number {
-    return this.#bytes.readUInt32BE(place);
-  }
+function rowAt(bytes: Uint8Array, place: number): number {
+  const high = (bytes[place] as number) * 256 + (bytes[place + 1] as number);
+  return high * 65_536 + (bytes[place + 2] as number) * 256 + (bytes[place + 3] as number);
+}
 
-  #next(place: number): number {
-    const bytes = this.#bytes;
-    return place + HEAD + (bytes[place + 4] as number) * 256 + (bytes[place + 5] as number);
-  }
+function placeBehind(bytes: Uint8Array, place: number): number {
+  return place + HEAD + (bytes[place + 4] as number) * 256 + (bytes[place + 5] as number);
 }

@@ -45,6 +45,26 @@ describe('texts of rows', () => {
     );
   });
 
+  test('are found among thousands, far apart and side by side, short and longer than a page', () => {
+    const text = fc.record({
+      gap: fc.oneof(fc.nat(8), fc.nat(1_500)),
+      end: fc.constantFrom('', '', '', '', 'ab', 'ba'),
+    });
+    fc.assert(
+      fc.property(fc.array(text, { minLength: 1_000, maxLength: 2_000 }), (made) => {
+        const texts = new RowTexts(CHUNK_BYTES);
+        const all = made.map(({ gap, end }) => `${'a'.repeat(gap)}${end}`);
+        for (const [row, one] of all.entries()) texts.add(row, one, 1);
+        const rows = [...all.keys()];
+        for (const parts of [['b'], ['aab'], ['ba', 'ab'], ['\u0000'], ['\u0001a']]) {
+          const expected = rows.filter((row) => parts.some((part) => all[row]?.includes(part)));
+          expect([...texts.having(parts)(Uint32Array.from(rows))]).toEqual(expected);
+        }
+      }),
+      { numRuns: 5, endOnFailure: true },
+    );
+  });
+
   const large = (text: string) => text.padEnd(TEXT_BYTES_MAX, '.');
 
   test('of the oldest tasks give way where there is no room for all, and it is known since when they are whole', () => {

@@ -4,8 +4,7 @@ import { DenseNumbers } from './dense-numbers.ts';
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import { type Place, PlaceCounts } from './place-counts.ts';
-import { cellsOf, rowsOf } from './row-filter.ts';
-import { withValue } from './row-selection.ts';
+import { cellsOf, inCells, rowsOf } from './row-filter.ts';
 import { RowSample, sharedTags } from './shared-tags.ts';
 import { STATE_NUMBERS, STATES, type TaskKind } from './task-row.ts';
 
@@ -106,7 +105,7 @@ function tallyOf(
     }
   };
   const failing = cells.fitting({ state: FAILING, cause: rows.causes.fitting(() => true) });
-  for (const block of rowsOf(rows, filter).where(withValue(cell, failing)).oldestFirst()) add(block);
+  for (const block of rowsOf(rows, filter).where(inCells(rows, failing)).oldestFirst()) add(block);
   return { tallies: tallies.sort((a, b) => b.tasks + b.again - a.tasks - a.again).slice(0, GROUPS_MAX), counted };
 }
 

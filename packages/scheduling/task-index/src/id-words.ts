@@ -31,7 +31,7 @@ export function readWords(words: Uint32Array, at: number): TaskId {
 
 /** When an id was made, milliseconds since the epoch. */
 export function timeOfWords(words: Uint32Array, at: number): number {
-  return (words[at] as number) * LOW_TIME_BITS + Math.floor((words[at + 1] as number) / LOW_TIME_BITS);
+  return (words[at] as number) * LOW_TIME_BITS + ((words[at + 1] as number) >>> 16);
 }
 
 /** Below 0 when the first id is the older one. */

@@ -55,6 +55,12 @@ export function cellsOf(rows: IndexRows, filter: IndexFilter): Uint8Array {
   });
 }
 
+/** Passes the rows of some cells; where these have no tasks, it looks at none. @param cells 1 for each of them */
+export function inCells(rows: IndexRows, cells: Uint8Array): RowTest {
+  const hasTasks = rows.cells.tasks.some((tasks, cell) => tasks > 0 && cells[cell] === 1);
+  return hasTasks ? withValue(rows.columns.cell, cells) : (block) => block.subarray(0, 0);
+}
+
 function statesOf(filter: IndexFilter): Uint8Array | undefined {
   const least = endsOf(filter) === undefined ? STATE_NUMBERS.waiting : STATE_NUMBERS.running + 1;
   if (filter.state === undefined && least === STATE_NUMBERS.waiting) return undefined;
@@ -74,7 +80,7 @@ function testsOf(rows: IndexRows, filter: IndexFilter): readonly RowTest[] {
   const cells = cellsOf(rows, filter);
   // Where all rows would pass, none is looked at.
   const isAnyRow = rows.tasks === rows.length && !cells.includes(0, NO_CELL + 1);
-  const tests: RowTest[] = isAnyRow ? [] : [withValue(columns.cell, cells)];
+  const tests: RowTest[] = isAnyRow ? [] : [inCells(rows, cells)];
   const keys = fittingIn(rows.keys, [filter.key && ((all) => all.some((key) => filter.key?.includes(key)))]);
   if (keys !== undefined) tests.push(withValue(columns.keys, keys));
   for (const [name, values] of Object.entries(filter.tag ?? {}))

@@ -6,8 +6,8 @@ export const TEXT_BYTES_MAX = 65_535;
 /** Before each text stand the number of its row and its length. */
 const HEAD = 6;
 const NO_ROW = 0xffff_ffff;
-/** After so many texts without a hit the next one is probably far away. */
-const MISSES_MAX = 3;
+/** Behind a hit so many bytes are searched as a string: there each further hit costs a fraction of what it does in a buffer. */
+const WINDOW_BYTES = 16_384;
 /** For each page of so many bytes it is known which text it begins in: from there a hit is some steps away. */
 const PAGE_BYTES = 512;
 
@@ -57,13 +57,14 @@ export class TextChunk {
   }
 
   /** Marks the rows that have this in their texts with 1, from a place on. */
-  search(part: Uint8Array, from: number, marks: Uint8Array): void {
+  search(part: Buffer, from: number, marks: Uint8Array): void {
     const texts = this.#bytes.subarray(0, this.#end);
-    for (let place = from; place < texts.length; ) {
-      // As fast as memory is read, but each such search costs as much as to look at some texts one by one.
+    for (let place = from; place < this.#end; ) {
       const hit = texts.indexOf(part, place);
       if (hit < 0) return;
-      place = markNear(texts, { from: this.#placeAround(hit), part, marks });
+      const last = this.#placeAround(Math.min(hit + WINDOW_BYTES, this.#end - 1));
+      place = placeBehind(texts, last);
+      markIn(texts.subarray(this.#placeAround(hit), place), part, marks);
     }
   }
 
@@ -115,29 +116,31 @@ export class TextChunk {
   }
 }
 
-/** Looks at texts one by one, until some in a row have no hit. Says where to go on. */
-function markNear(
-  texts: Uint8Array,
-  { from, part, marks }: { readonly from: number; readonly part: Uint8Array; readonly marks: Uint8Array },
-): number {
-  const { length } = part;
-  const first = part[0];
-  let place = from;
-  for (let misses = 0; misses < MISSES_MAX && place < texts.length; ) {
-    const next = placeBehind(texts, place);
-    let same = 0;
-    for (let at = place + HEAD; at + length <= next && same < length; at += 1) {
-      if (texts[at] !== first) continue;
-      for (same = 1; same < length && texts[at + same] === part[same]; ) same += 1;
-    }
-    if (same === length) {
-      const row = rowAt(texts, place);
-      if (row !== NO_ROW) marks[row] = 1;
-      misses = 0;
-    } else misses += 1;
+/** Marks the rows of some whole texts that have a part in them. */
+function markIn(texts: Buffer, part: Buffer, marks: Uint8Array): void {
+  const window = texts.toString('latin1');
+  const letters = part.toString('latin1');
+  // Payloads of one handler are alike: what all have stands mostly where it stood in the one before.
+  let offset = HEAD;
+  for (let place = 0; place < window.length; ) {
+    const guess = place + offset;
+    const isGuessed = guess + part.length <= placeBehind(texts, place) && standsAt(texts, guess, part);
+    const hit = isGuessed ? guess : window.indexOf(letters, place + HEAD);
+    if (hit < 0) return;
+    let next = placeBehind(texts, place);
+    for (; next <= hit; next = placeBehind(texts, place)) place = next;
+    // The bytes of a head may look like anything.
+    if (hit < place + HEAD) continue;
+    const row = rowAt(texts, place);
+    if (hit + part.length <= next && row !== NO_ROW) marks[row] = 1;
+    offset = hit - place;
     place = next;
   }
-  return place;
+}
+
+function standsAt(bytes: Uint8Array, place: number, part: Uint8Array): boolean {
+  for (let at = 0; at < part.length; at += 1) if (bytes[place + at] !== part[at]) return false;
+  return true;
 }
 
 function rowAt(bytes: Uint8Array, place: number): number {

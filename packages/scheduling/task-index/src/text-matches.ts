@@ -2,7 +2,7 @@ import type { TextChunk } from './text-chunk.ts';
 
 /** The rows that have one of some parts in their texts. Asked again, it looks only at what has come since. */
 export class TextMatches {
-  readonly #parts: readonly Uint8Array[];
+  readonly #parts: readonly Buffer[];
   #marks = new Uint8Array(0);
   /** How far each chunk was searched. */
   readonly #searched = new WeakMap<TextChunk, number>();

@@ -22,7 +22,7 @@ npm run bench -- waiting [--at-once 200,2000]
 npm run bench -- crash [--rounds 9]
 npm run bench -- fairness [--tasks 50000]
 npm run bench -- backlog [--tasks 1000000]
-npm run bench -- console [--tasks 1000000]
+npm run bench -- console [--tasks 50000]
 npm run bench -- tabs
 npm run bench -- [--tasks 50000] [--reps 3] [--masters 1] [--slots CORES] [--peer 'COMMAND']
                 [--worker processes|shared|program]

@@ -14,6 +14,9 @@ const questions = {
   queue: ['queue', 'ls', 'mail', '--json'],
 };
 
+/** What a release wrote grows older each day, and a master deletes finished tasks for their age: ten years is its most. */
+const KEEP_ALL = ['--retain', '3650d', '--retain-failed', '3650d'];
+
 /** A line that a command has printed. */
 type Line = Readonly<Record<string, unknown>>;
 
@@ -100,7 +103,7 @@ async function expectEndings(connect: string, tasks: readonly Line[]): Promise<v
   const due = (tasks as unknown as readonly TaskSummary[]).map((task) => [task.taskId, endingOf(task)]);
   const common = ['--connect', connect, '--log-level', 'error'];
   const handlers = join(releasedDirectory, 'handlers.mjs');
-  await startProcess(reeve('master', ...common));
+  await startProcess(reeve('master', ...KEEP_ALL, ...common));
   await startProcess(
     reeve('worker', '--handlers', handlers, '--commands', '--queues', 'default', 'images', 'bulk', ...common),
   );

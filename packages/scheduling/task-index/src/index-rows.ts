@@ -1,4 +1,4 @@
-import type { TaskError, TaskId, TaskSpec } from '@reeve/tasks';
+import { BUCKETS, type TaskError, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { asWorded, type Cause, causeOf } from './cause.ts';
 import { readWords, timeOfWords, WORDS, writeWords } from './id-words.ts';
 import { Interned } from './interned.ts';
@@ -164,7 +164,7 @@ export class IndexRows {
     const { columns } = this;
     if (columns.cell[row] === NO_CELL) return;
     this.change(row, { state: STATE_NUMBERS.gone });
-    for (const column of [columns.unread, columns.attempts, columns.at]) column[row] = 0;
+    for (const column of [columns.unread, columns.suspect, columns.attempts, columns.at]) column[row] = 0;
     this.dropKeys(row);
     this.tags.remove(row);
     this.payloads.remove(row);
@@ -202,6 +202,11 @@ export class IndexRows {
 
   idOf(row: number): TaskId {
     return readWords(this.columns.ids, row * WORDS);
+  }
+
+  /** The number of the bucket of a task: the last byte of its id. */
+  bucketAt(row: number): number {
+    return (this.columns.ids[row * WORDS + WORDS - 1] as number) % BUCKETS;
   }
 
   /** When the id of a task was made. */

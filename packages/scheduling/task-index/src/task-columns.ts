@@ -5,11 +5,11 @@ const ROWS_MIN = 1_024;
 /** Room grows by half: the last third of it may be empty, and while it grows both are there. */
 const GROWTH = 1.5;
 /** The columns that have one number for each row. */
-const NUMBER_COLUMNS = ['cell', 'unread', 'seen', 'attempts', 'keys', 'at', 'tookMs'] as const;
+const NUMBER_COLUMNS = ['cell', 'unread', 'seen', 'suspect', 'attempts', 'keys', 'at', 'tookMs'] as const;
 
 type Column = TaskColumns['ids' | (typeof NUMBER_COLUMNS)[number]];
 
-/** One array for each thing that is known of tasks: 38 bytes for each of them. */
+/** One array for each thing that is known of tasks: 39 bytes for each of them. */
 export class TaskColumns {
   readonly capacity: number;
   readonly ids: Uint32Array;
@@ -19,6 +19,8 @@ export class TaskColumns {
   readonly unread: Uint8Array;
   /** In which comparison with the coordinator it was last seen. */
   readonly seen: Uint8Array;
+  /** 1 where it may have changed without notice, and is to be read again. */
+  readonly suspect: Uint8Array;
   readonly attempts: Uint16Array;
   /** The keys that limit it, as long as it is open. */
   readonly keys: Uint16Array;
@@ -33,6 +35,7 @@ export class TaskColumns {
     this.cell = new Uint32Array(capacity);
     this.unread = new Uint8Array(capacity);
     this.seen = new Uint8Array(capacity);
+    this.suspect = new Uint8Array(capacity);
     this.attempts = new Uint16Array(capacity);
     this.keys = new Uint16Array(capacity);
     this.at = new Float64Array(capacity);

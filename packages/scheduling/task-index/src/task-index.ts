@@ -1,4 +1,4 @@
-import { type RetryRecord, type TaskId, type TaskSpec, type TaskStatus, timeOf } from '@reeve/tasks';
+import { BUCKETS, buckets, type RetryRecord, type TaskId, type TaskSpec, type TaskStatus, timeOf } from '@reeve/tasks';
 import type { IndexFilter } from './index-filter.ts';
 import { IndexRoom } from './index-room.ts';
 import { IndexRows } from './index-rows.ts';
@@ -32,6 +32,8 @@ export class TaskIndex {
   /** Grows with each change. */
   version = 0;
   #comparison = 0;
+  /** 1 for the number of each bucket that is compared. */
+  #compared = bucketTable([]);
 
   /** @param tasksMax beyond so many, the oldest that have ended are left out */
   constructor({ tasksMax }: { readonly tasksMax?: number | undefined } = {}) {
@@ -95,10 +97,10 @@ export class TaskIndex {
     this.#unread.add(row, 'spec');
   }
 
-  /** What is asked of it has changed, such as its queue. */
+  /** What is asked of it has changed, such as its queue or its time. */
   rewritten(taskId: TaskId): void {
     const row = this.rows.find(taskId);
-    if (row >= 0 && this.rows.stateAt(row) !== STATE_NUMBERS.gone) this.#unread.add(row, 'spec');
+    if (row >= 0 && this.rows.stateAt(row) !== STATE_NUMBERS.gone) this.#readAgain(row);
   }
 
   /** It has ended, and how is still to be read. */
@@ -140,8 +142,7 @@ export class TaskIndex {
     this.rows.change(row, { kind: kinds.numberOf(kindOf(spec)) });
     this.rows.learnTexts(row, spec);
     if (!this.#hasEnded(row)) this.rows.learnKeys(row, spec);
-    if (this.rows.stateAt(row) === STATE_NUMBERS.waiting)
-      columns.at[row] = Math.max(columns.at[row] as number, spec.notBefore);
+    if (this.rows.stateAt(row) === STATE_NUMBERS.waiting) columns.at[row] = spec.notBefore;
     if (!isNews) return;
     this.rates.note(spec.queue, 'submitted', this.rows.timeOf(row));
     if (this.#hasEnded(row)) this.#countEnd(row);
@@ -184,17 +185,57 @@ export class TaskIndex {
     }
   }
 
-  /** All tasks that are not seen between this and `endComparison` are gone. */
-  startComparison(): void {
+  /** All tasks of these buckets that are not seen between this and `endComparison` are gone. */
+  startComparison(names: readonly string[] = buckets): void {
     this.#comparison = (this.#comparison % COMPARISONS) + 1;
-    this.#room.reset();
+    this.#compared = bucketTable(names);
+    if (names.length === BUCKETS) this.#room.reset();
+  }
+
+  /** Takes a task for seen where it is known to be so, as nearly all are in a comparison, and says whether it is. */
+  confirm(taskId: TaskId, listedAs: 'open' | 'ended'): boolean {
+    const row = this.rows.find(taskId);
+    if (row < 0 || this.rows.stateAt(row) === STATE_NUMBERS.gone) return false;
+    if (this.#hasEnded(row) !== (listedAs === 'ended')) return false;
+    this.rows.columns.seen[row] = this.#comparison;
+    return true;
   }
 
   endComparison(): void {
-    const { seen } = this.rows.columns;
-    for (const row of this.rows.oldestFirst())
-      if (seen[row] !== this.#comparison && this.rows.stateAt(row) !== STATE_NUMBERS.gone) this.#remove(row);
-    this.rows.tidy();
+    const { rows } = this;
+    const { seen } = rows.columns;
+    for (let row = 0; row < rows.length; row += 1) {
+      if (this.#compared[rows.bucketAt(row)] === 0) seen[row] = this.#comparison;
+      else if (seen[row] !== this.#comparison && rows.stateAt(row) !== STATE_NUMBERS.gone) this.#remove(row);
+    }
+    rows.tidy();
+  }
+
+  /**
+   * News were missed that no comparison of names shows: any open task may have been moved, and in these buckets one that
+   * had ended may have run again. They stay as they are known until `recheck` comes to them.
+   */
+  suspect(rerunIn: readonly string[]): void {
+    const { rows } = this;
+    const hasRerun = bucketTable(rerunIn);
+    for (let row = 0; row < rows.length; row += 1) {
+      const isSuspect = this.#hasEnded(row)
+        ? hasRerun[rows.bucketAt(row)] === 1
+        : rows.stateAt(row) !== STATE_NUMBERS.gone && !this.#unread.has(row, 'spec');
+      if (isSuspect) rows.columns.suspect[row] = 1;
+    }
+  }
+
+  /** Makes some of the suspect tasks unread, the newer ones first, and says how many. */
+  recheck(limit: number): number {
+    const { suspect } = this.rows.columns;
+    let count = 0;
+    for (let row = suspect.lastIndexOf(1); row >= 0 && count < limit; row = suspect.lastIndexOf(1, row)) {
+      suspect[row] = 0;
+      this.#readAgain(row);
+      count += 1;
+    }
+    return count;
   }
 
   /** The tasks that a worker has, as far as this index knows. */
@@ -246,6 +287,13 @@ export class TaskIndex {
     return row;
   }
 
+  /** The time of a next attempt counts more than the one that was asked for: it is read with it, and told behind it. */
+  #readAgain(row: number): void {
+    this.#unread.add(row, 'spec');
+    if (this.#hasEnded(row)) this.#unread.add(row, 'status');
+    else if (this.rows.stateAt(row) === STATE_NUMBERS.waiting) this.#unread.add(row, 'retry');
+  }
+
   #makeRoom(): void {
     const rows = this.#room.toGiveUp(this.rows);
     if (rows.length === 0) return;
@@ -270,4 +318,10 @@ export class TaskIndex {
     const what = state === 'succeeded' ? 'succeeded' : 'failed';
     this.rates.note(kind.queue, what, this.rows.columns.at[row] as number);
   }
+}
+
+function bucketTable(names: readonly string[]): Uint8Array {
+  const table = new Uint8Array(BUCKETS);
+  for (const name of names) table[Number.parseInt(name, 16)] = 1;
+  return table;
 }

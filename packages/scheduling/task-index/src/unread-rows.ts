@@ -40,6 +40,10 @@ export class UnreadRows {
     return this.#count;
   }
 
+  has(row: number, part: UnreadPart): boolean {
+    return (this.#bitsOf(row) & BITS[part]) !== 0;
+  }
+
   add(row: number, part: UnreadPart): void {
     this.#set(row, this.#bitsOf(row) | BITS[part]);
   }

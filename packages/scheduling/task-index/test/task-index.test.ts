@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
+import { bucketOf, newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec, type TaskStatus } from '@reeve/tasks';
 import fc from 'fast-check';
 import { causeOf, failuresSince, groupTasks, surveyOf, TaskIndex } from '../src/index.ts';
 
@@ -142,6 +142,35 @@ describe('an index of tasks', () => {
     index.submitted(comes);
     index.endComparison();
     expect([stays, goes, comes].map((taskId) => index.has(taskId))).toEqual([true, false, true]);
+  });
+
+  test('forgets nothing of a bucket that is not compared, however often others are', () => {
+    const index = new TaskIndex();
+    const [compared, other] = [idOf(1), idOf(2)];
+    for (const taskId of [compared, other]) index.submitted(taskId);
+    const compare = (taskId: TaskId) => {
+      index.startComparison([bucketOf(taskId)]);
+      index.endComparison();
+      return [index.has(compared), index.has(other)];
+    };
+    // So many that the number of the comparison comes round.
+    for (let round = 0; round < 254; round += 1) expect(compare(compared)).toEqual([false, true]);
+    expect(compare(other)).toEqual([false, false]);
+  });
+
+  test('reads again what may have changed unseen, bit by bit, and shows it as it was until then', () => {
+    const index = new TaskIndex();
+    const [waits, rerun, ended] = [idOf(1), idOf(2), idOf(3)];
+    index.submitted(waits);
+    for (const taskId of [rerun, ended]) index.ended(taskId, endOf('failed'));
+    for (const { taskId } of index.takeUnread(10)) index.learnSpec(taskId, specOf('resize'));
+    index.suspect([bucketOf(rerun)]);
+    expect([index.unreadTasks, index.stateOf(rerun)]).toEqual([0, 'failed']);
+    expect([1, 2, 3].map(() => [index.recheck(1), ...index.takeUnread(10)])).toEqual([
+      [1, { taskId: rerun, parts: ['spec', 'status'] }],
+      [1, { taskId: waits, parts: ['spec', 'retry'] }],
+      [0],
+    ]);
   });
 
   test('gives up the room of tasks that are gone, and still finds the others', () => {

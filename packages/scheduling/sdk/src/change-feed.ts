@@ -26,6 +26,8 @@ export interface WatchOptions {
 export interface FeedOptions extends WatchOptions {
   /** Called at once when what is asked of a task was written anew: it has another queue, say. */
   readonly onRewritten?: (taskId: TaskId) => void;
+  /** Called at once with each event of the watch, in the order of the replies to the same link. */
+  readonly onEvent?: (event: WatchedEvent) => void;
 }
 
 type Armed = Extract<TaskChange, { readonly kind: 'armed' }>;
@@ -92,6 +94,7 @@ export class ChangeFeed {
   }
 
   #onEvent(event: WatchedEvent): void {
+    this.#options.onEvent?.(event);
     if (event.type === 'data_changed') this.#tellRewritten(event.path);
     const told = this.#progress?.toldBy(event);
     if (told !== undefined) return this.#offer(told);

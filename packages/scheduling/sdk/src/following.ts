@@ -1,4 +1,5 @@
 /** What a process needs that follows all tasks, beside what programs are offered. */
+export { type BucketStats, readBucketStats } from './bucket-stats.ts';
 export { ChangeFeed } from './change-feed.ts';
 export { childTime } from './child-id.ts';
 export { explainTasks } from './explain-tasks.ts';
@@ -27,7 +28,7 @@ export {
 } from './queue-changes.ts';
 export { sessionOf } from './session-of.ts';
 export { SubmittedTask } from './submitted-task.ts';
-export { listFolders, type Running, scanAssignments, scanBuckets } from './task-scan.ts';
+export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './task-scan.ts';
 export { busyWorkers } from './waiting-reasons.ts';
 export { type WorkerChange, type WorkerSaid, workerSaid } from './worker-change.ts';
 export { workflowReportOf } from './workflows.ts';

@@ -1,9 +1,19 @@
 import { type Backoff, backoffMs, type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
+import type { WatchedEvent } from '@reeve/client';
 import type { Reeve, TaskChange, TaskId } from '@reeve/sdk';
-import { ChangeFeed, listFolders, scanAssignments, scanBuckets, sessionOf } from '@reeve/sdk/following';
+import {
+  type Bucket,
+  ChangeFeed,
+  listFolders,
+  readBucketStats,
+  scanAssignments,
+  scanBuckets,
+  sessionOf,
+} from '@reeve/sdk/following';
 import type { TaskIndex } from '@reeve/task-index';
 import { buckets } from '@reeve/tasks';
+import { BucketVersions } from './bucket-versions.ts';
 import { TaskReader } from './task-reader.ts';
 
 const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.2 };
@@ -20,12 +30,15 @@ export interface FollowerOptions {
 }
 
 /**
- * Keeps an index like the tree. Each time the watch is armed, names are compared; what happens meanwhile is told by the
- * watch, and counts more than what was read.
+ * Keeps an index like the tree. Each time the watch is armed, names are compared in the buckets that have changed unseen;
+ * what happens meanwhile is told by the watch, and counts more than what was read.
  */
 export class TaskFollower {
   readonly #options: FollowerOptions;
   readonly #reader: TaskReader;
+  readonly #versions: BucketVersions;
+  /** Buckets that have changed unseen, until a comparison has come to its end. */
+  readonly #behind = new Set<string>();
   readonly #stopping = new AbortController();
   /** Tasks of which the watch told while names are compared. */
   #touched: Set<TaskId> | undefined;
@@ -38,6 +51,7 @@ export class TaskFollower {
       if (this.#phase === 'reading') this.#phase = 'following';
     };
     this.#reader = new TaskReader({ ...options, onAllRead });
+    this.#versions = new BucketVersions(sessionOf(options.reeve).layout);
   }
 
   /** `reading`: not all tasks are known yet. */
@@ -62,14 +76,16 @@ export class TaskFollower {
       this.#options.onRewritten(taskId);
       this.#reader.wake();
     };
+    const onEvent = (event: WatchedEvent) => this.#versions.count(event);
     for (let failures = 1; !signal.aborted; failures += 1) {
       try {
-        for await (const change of new ChangeFeed(link, layout, { signal, onRewritten }).read()) {
+        for await (const change of new ChangeFeed(link, layout, { signal, onRewritten, onEvent }).read()) {
           failures = 1;
           this.#apply(change);
           this.#options.onChange(change);
         }
       } catch (error) {
+        this.#versions.forget();
         this.#options.logger.warn(
           { event: 'console_watch_lost', reason: messageOf(error) },
           'lost track of the tasks; comparing all of them again',
@@ -111,7 +127,8 @@ export class TaskFollower {
     this.#touched = new Set();
     try {
       await sessionOf(reeve).link.run((client, request) => this.#readNames(client, request), { signal });
-      logger.debug({ tasks: index.size }, 'knows the names of all tasks');
+      logger.debug({ tasks: index.size, bucketsListed: this.#behind.size }, 'knows the names of all tasks');
+      this.#behind.clear();
     } catch (error) {
       if (signal.aborted) return;
       logger.warn(
@@ -133,18 +150,14 @@ export class TaskFollower {
   ): Promise<void> {
     const { index, reeve } = this.#options;
     const { layout } = sessionOf(reeve);
-    index.startComparison();
+    const { changed, rerun } = this.#versions.catchUp(await readBucketStats(client, { layout, request }));
+    for (const name of changed) this.#behind.add(name);
+    const names = [...this.#behind];
+    index.suspect(rerun);
+    index.startComparison(names);
     const hasRun = index.running();
     const running = await scanAssignments(client, { layout, request });
-    for await (const { asked, finished } of scanBuckets(client, { layout, request })) {
-      for (const taskId of asked) {
-        const state = index.stateOf(taskId);
-        const isOpen = state === undefined || state === 'waiting' || state === 'running';
-        if (finished.has(taskId)) index.endedSomehow(taskId);
-        else if (isOpen || this.#isTouched(taskId)) index.submitted(taskId);
-        else index.reopened(taskId);
-      }
-    }
+    for await (const bucket of scanBuckets(client, { layout, request }, names)) this.#compareBucket(bucket);
     for (const [taskId, workerId] of running)
       if (index.stateOf(taskId) === 'waiting' && !this.#isTouched(taskId)) index.assigned(taskId, { workerId }, 0);
     for (const taskId of hasRun)
@@ -153,6 +166,17 @@ export class TaskFollower {
     const folders = buckets.map((bucket) => `${layout.retries}/${bucket}`);
     for (const taskId of (await listFolders(client, folders, request)).flat()) index.triedBefore(taskId);
     index.endComparison();
+  }
+
+  #compareBucket({ asked, finished }: Bucket): void {
+    const { index } = this.#options;
+    for (const taskId of asked) {
+      const listedAs = finished.has(taskId) ? 'ended' : 'open';
+      if (index.confirm(taskId, listedAs)) continue;
+      if (listedAs === 'ended') index.endedSomehow(taskId);
+      else if (!index.has(taskId) || this.#isTouched(taskId)) index.submitted(taskId);
+      else index.reopened(taskId);
+    }
   }
 
   #isTouched(taskId: TaskId): boolean {

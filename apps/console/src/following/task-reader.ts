@@ -9,8 +9,8 @@ import type { TaskIndex, UnreadTask } from '@reeve/task-index';
 const BATCH = 500;
 /** Changes that come close together are read together, milliseconds. */
 const GATHER_MS = 50;
-/** The coordinator has others to serve: between two batches it rests for as long as one took. */
-const REST_SHARE = 1;
+/** The most that it rests between two batches, milliseconds. */
+const REST_MS_MAX = 250;
 
 const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.2 };
 
@@ -23,7 +23,15 @@ interface ReaderOptions {
   readonly onAllRead: () => void;
 }
 
-/** Reads what an index does not know yet, the newest tasks first. */
+/**
+ * The coordinator has others to serve: a reader rests for as long as a batch took. But one that took long has waited for a
+ * coordinator that was away, and people wait for what has happened since.
+ */
+export function restMsAfter(tookMs: number): number {
+  return Math.min(tookMs, REST_MS_MAX);
+}
+
+/** Reads what an index does not know yet, the newest tasks first; when there is nothing else, what it suspects. */
 export class TaskReader {
   readonly #reeve: Reeve;
   readonly #index: TaskIndex;
@@ -54,6 +62,7 @@ export class TaskReader {
         await this.#readAll(signal);
         failures = 1;
         this.#onAllRead();
+        if (this.#index.recheck(BATCH) > 0) this.wake();
       } catch (error) {
         if (signal.aborted) return;
         this.#logger.warn(
@@ -76,7 +85,7 @@ export class TaskReader {
         this.#index.putBack(unread);
         throw error;
       }
-      if (unread.length === BATCH) await sleep((performance.now() - startedAt) * REST_SHARE, { signal });
+      if (unread.length === BATCH) await sleep(restMsAfter(performance.now() - startedAt), { signal });
     }
   }
 

@@ -1,0 +1,10 @@
+import { expect, test } from '@jest/globals';
+import { restMsAfter } from '../src/following/task-reader.ts';
+
+test.each([
+  [40, 40],
+  [250, 250],
+  [30_000, 250],
+])('a reader whose batch took %d ms rests for %d', (tookMs, restMs) => {
+  expect(restMsAfter(tookMs)).toBe(restMs);
+});

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Overview, TaskPage } from '@reeve/console/answers';
+import type { Overview, TaskGroupsAnswer, TaskPage } from '@reeve/console/answers';
 import { connect, type TaskRequest } from '@reeve/sdk';
 import { eventually } from '@reeve/testkit';
 import { Fleet, type ServedConsole } from './fleet.ts';
@@ -33,6 +33,8 @@ const ROUNDS = 5;
 const PAUSE_MS = 300;
 const LOOK_MS = 1_000;
 const FROZEN_MS = 30_000;
+/** So many tasks fall into every bucket. */
+const UNSEEN = 2_000;
 const DEADLINE_MS = 1_800_000;
 
 type Say = (line: string) => void;
@@ -56,6 +58,7 @@ export async function benchConsole(count: number, say: Say): Promise<void> {
       say(`${path}…: ${await timesOf(served, paths)}`);
     }
     await freezeCoordinator(fleet, served, say);
+    await freezeConsole(fleet, served, say);
     say(`in all: up to ${served.process.peakMb.toFixed(0)} MiB`);
   } finally {
     await fleet.stop();
@@ -97,7 +100,7 @@ async function timesOf(served: ServedConsole, paths: readonly string[]): Promise
   return `${median(times).toFixed(0)} ms, at most ${Math.max(...times).toFixed(0)}`;
 }
 
-/** Longer than a session lasts: all tasks are compared anew. */
+/** Longer than a session lasts: the watch is armed anew. */
 async function freezeCoordinator(fleet: Fleet, served: ServedConsole, say: Say): Promise<void> {
   await fleet.coordinator.frozen(async () => {
     for (const end = performance.now() + FROZEN_MS; performance.now() < end; await sleep(LOOK_MS)) {
@@ -118,6 +121,24 @@ async function freezeCoordinator(fleet: Fleet, served: ServedConsole, say: Say):
   const isCompared = async () => (await ask<TaskPage>(served, '/tasks?limit=1')).reading === undefined;
   await eventually(isCompared, { what: 'all tasks are compared', deadlineMs: DEADLINE_MS });
   say(`all others are compared after ${secondsSince(backAt)} s`);
+}
+
+/** The worst that a console can miss: it has to list all tasks. */
+async function freezeConsole(fleet: Fleet, served: ServedConsole, say: Say): Promise<void> {
+  await served.process.frozen(async () => {
+    await sleep(FROZEN_MS);
+    const reeve = await connect({ connect: fleet.connect });
+    const requests = Array.from({ length: UNSEEN }, () => ({ handler: 'noop', queue: 'unseen' }));
+    for await (const handles of reeve.submitMany(requests)) void handles;
+    await reeve.close();
+  });
+  const backAt = performance.now();
+  const isRight = async () => {
+    const { tasks, reading } = await ask<TaskGroupsAnswer>(served, '/tasks/groups?queue=unseen');
+    return tasks === UNSEEN && reading === undefined;
+  };
+  await eventually(isRight, { what: 'the console shows what it has missed', deadlineMs: DEADLINE_MS });
+  say(`the console frozen while ${UNSEEN} tasks come: all are shown ${secondsSince(backAt)} s after it is back`);
 }
 
 async function ask<T>({ origin, key }: ServedConsole, path: string): Promise<T> {

@@ -88,6 +88,16 @@ export class Intake {
     this.#listing = false;
   }
 
+  /**
+   * The worker has ended an assignment, or given it back. The event of that may have been lost with a connection, so an
+   * answer that is under way is not believed. The task may be assigned anew already: it is read once more.
+   */
+  released(taskId: TaskId): void {
+    if (!this.#reading.has(taskId)) return;
+    this.#overtaken.add(taskId);
+    this.#new.add(taskId);
+  }
+
   /** Resolves when all that is known to be there has been read. */
   async settled(): Promise<void> {
     if (this.#isSettled()) return;
@@ -113,6 +123,7 @@ export class Intake {
   #compare({ taskIds, batches }: AssignedNames, held: Iterable<HeldTask>): void {
     const there = new Set(taskIds);
     const names = new Set(batches);
+    for (const name of this.#reading) if (!there.has(name as TaskId) && !names.has(name)) this.#overtaken.add(name);
     for (const { taskId, batch } of held) {
       if (batch !== undefined) {
         if (!there.has(taskId) && !names.has(batch)) this.#parts.events.gone(taskId);

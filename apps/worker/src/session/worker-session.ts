@@ -421,6 +421,7 @@ export class WorkerSession {
     const holding = this.#holdings.get(taskId);
     const report = holding?.report;
     this.#holdings.delete(taskId);
+    this.#intake.released(taskId);
     if (holding?.leftover !== undefined) this.#writer.handBack([taskId]);
     this.#progress.forget(taskId);
     this.#parts.remote?.onReleased(taskId, result);

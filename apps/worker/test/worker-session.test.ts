@@ -1,0 +1,171 @@
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
+import { connect } from '@reeve/client';
+import {
+  encodeAssignment,
+  initialise,
+  Layout,
+  newTaskId,
+  SPEC_DEFAULTS,
+  type TaskId,
+  TaskStore,
+  WorkerStore,
+} from '@reeve/tasks';
+import {
+  atTestEnd,
+  behind,
+  type Engine,
+  eventually,
+  startFaultProxy,
+  startReeveCoordinator,
+  temporaryDirectory,
+} from '@reeve/testkit';
+import { Pool } from '../src/pool/pool.ts';
+import { WorkerSession } from '../src/session/worker-session.ts';
+import { completeOptions } from '../src/worker-options.ts';
+
+jest.setTimeout(60_000);
+
+const WORKER = 'w';
+
+let coordinator: Engine;
+
+beforeAll(async () => {
+  coordinator = await startReeveCoordinator();
+});
+
+/** Holds up those who pass while it is shut. */
+class Gate {
+  #opened = deferred();
+  #reached = deferred();
+
+  constructor() {
+    this.open();
+  }
+
+  /** Resolves when somebody waits at it. */
+  shut(): Promise<void> {
+    [this.#opened, this.#reached] = [deferred(), deferred()];
+    return this.#reached.promise;
+  }
+
+  open(): void {
+    this.#opened.resolve();
+  }
+
+  readonly pass = (): Promise<void> => {
+    this.#reached.resolve();
+    return this.#opened.promise;
+  };
+}
+
+/** A session behind a proxy, with gates before it writes an end, and behind the answers to its reads and lists. */
+async function begin() {
+  const layout = new Layout(`/session-${randomBytes(4).toString('hex')}`);
+  const proxy = await startFaultProxy(coordinator.port);
+  const open = (servers: string) => connect({ servers, sessionTimeoutMs: 30_000 });
+  const [direct, client] = await Promise.all([open(coordinator.address), open(proxy.address)]);
+  await initialise(direct, layout);
+  const gates = { finish: new Gate(), read: new Gate(), list: new Gate() };
+  class GatedStore extends WorkerStore {
+    override async finish(...args: Parameters<WorkerStore['finish']>) {
+      await gates.finish.pass();
+      return super.finish(...args);
+    }
+  }
+  const store = behind(
+    behind(new GatedStore(client, WORKER, layout), 'read', gates.read.pass),
+    'assignedNames',
+    gates.list.pass,
+  );
+  const written = deferred();
+  const onAttempt = () => written.resolve();
+  const settings = completeOptions({
+    connect: proxy.address,
+    root: layout.root,
+    commands: 'allowed',
+    slots: 1,
+    onAttempt,
+  });
+  const { logger, resultBytesMax, graceMs } = settings;
+  const pool = new Pool({
+    slots: 1,
+    memoryMaxMb: undefined,
+    logger,
+    settings: { modules: [], resultBytesMax, graceMs },
+    onEnd: (execution, end) => session.ended(execution, end),
+  });
+  const session = new WorkerSession({
+    client,
+    store,
+    pool,
+    settings,
+    logger,
+    handlers: () => [],
+    startedAt: 0,
+    onLost() {},
+  });
+  atTestEnd(async () => {
+    session.end();
+    await Promise.all([pool.stop(), client.close(), direct.close()]);
+  });
+  await pool.start();
+  await session.begin();
+
+  const log = join(temporaryDirectory(), 'ran');
+  const give = async (name: string) => {
+    const taskId = newTaskId(Date.now(), randomBytes(10));
+    const work = { kind: 'command', argv: ['sh', '-c', 'echo "$0" >> "$1"', name, log] } as const;
+    await new TaskStore(direct, layout).submit([{ taskId, spec: { ...SPEC_DEFAULTS, work, submittedAt: Date.now() } }]);
+    const assignment = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable' });
+    await direct.create(layout.assignment(WORKER, taskId), assignment);
+    return taskId;
+  };
+  const ended = (taskId: TaskId) =>
+    eventually(() => direct.exists(layout.status(taskId)), { what: 'the task has ended' });
+  /** What has run, when all that was given is done. */
+  const ran = async () => {
+    await ended(await give('last'));
+    return readFileSync(log, 'utf8').trim().split('\n').slice(0, -1);
+  };
+  const takeAway = (taskId: TaskId) => direct.delete(layout.assignment(WORKER, taskId));
+  return { proxy, gates, give, takeAway, ended, ran, written: written.promise };
+}
+
+describe('an answer that is older than a lost connection', () => {
+  test('does not start a task again whose end has been written', async () => {
+    const { proxy, gates, give, ended, ran, written } = await begin();
+    const [, taskId] = await Promise.all([gates.finish.shut(), give('once')]);
+    const isRead = gates.read.shut();
+    proxy.cut();
+    await isRead;
+    // The end is written, but neither the answer nor the event arrives.
+    const isListed = gates.list.shut();
+    proxy.stall('to_client');
+    gates.finish.open();
+    await ended(taskId);
+    proxy.cut();
+    proxy.resume();
+    await Promise.all([written, isListed]);
+    gates.read.open();
+    expect(await ran()).toEqual(['once']);
+  });
+
+  test('does not start a task that has been taken away', async () => {
+    const { proxy, gates, give, takeAway, ran } = await begin();
+    const [, taskId] = await Promise.all([gates.read.shut(), give('taken')]);
+    await proxy.refuse();
+    await takeAway(taskId);
+    const isListed = gates.list.shut();
+    await proxy.accept();
+    await isListed;
+    gates.list.open();
+    await nextTurn();
+    gates.read.open();
+    expect(await ran()).toEqual([]);
+  });
+});

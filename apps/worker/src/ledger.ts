@@ -8,11 +8,13 @@ import { makeTemporaryDirectory } from './temporary-directory.ts';
  * without the other's event loop: a handler may block its runner for a minute.
  *
  *   0 … 7    the highest `n` that is revoked, written by the worker
+ *   8 … 15   the highest `n` that had started when the journal was begun anew, written by the runner
  *   64 …     reports that are not certain to have reached the pipe, written by the runner, one line of JSON each
  *
  * The runner writes `started n` and then reads what is revoked; the worker writes what is revoked and then reads what
  * has started. Whichever comes second sees the other, so an attempt that the worker took back never runs.
  */
+const STARTED_AT = 8;
 const JOURNAL_START = 64;
 
 /** Above this the runner starts the journal anew. */
@@ -30,10 +32,14 @@ export class Ledger {
     rmSync(directory, { recursive: true, force: true });
   }
 
-  /** Forbids the runner to start anything up to and including `n`. */
-  revoke(n: number): void {
+  /** Forbids the runner to start anything up to and including `n`. Returns the highest that it may have started before. */
+  revoke(n: number): number {
     this.#head.writeDoubleLE(n);
     writeSync(this.descriptor, this.#head, 0, 8, 0);
+    // The journal first: the runner notes what it had started before it empties it.
+    const last = this.read().findLast((report) => report.kind === 'started');
+    readSync(this.descriptor, this.#head.fill(0), 0, 8, STARTED_AT);
+    return Math.max(last?.n ?? 0, this.#head.readDoubleLE());
   }
 
   /** The reports of the journal, oldest first; some of them may have come through the pipe as well. */
@@ -83,7 +89,10 @@ export class LedgerWriter {
   }
 
   /** Starts the journal anew. All of it must have reached the pipe, and nothing must be running. */
-  restart(): void {
+  restart(lastStarted: number): void {
+    const head = Buffer.alloc(8);
+    head.writeDoubleLE(lastStarted);
+    writeSync(this.#descriptor, head, 0, 8, STARTED_AT);
     ftruncateSync(this.#descriptor, JOURNAL_START);
     this.#end = JOURNAL_START;
   }

@@ -40,8 +40,19 @@ test('it is full at some time, and empty when it was started anew', () => {
   const { ledger, writer } = open();
   ledger.revoke(3);
   while (!writer.isFull) writer.append(lineOf(started(5)));
-  writer.restart();
+  writer.restart(5);
   writer.append(lineOf(started(6)));
   expect(ledger.read()).toEqual([started(6)]);
   expect(writer.isRevoked(3)).toBe(true);
+});
+
+test('who revokes learns what has started, also while the journal is empty', () => {
+  const { ledger, writer } = open();
+  expect(ledger.revoke(9)).toBe(0);
+  writer.append(lineOf(started(4)) + lineOf(started(5)));
+  expect(ledger.revoke(9)).toBe(5);
+  writer.restart(5);
+  expect(ledger.revoke(9)).toBe(5);
+  writer.append(lineOf(started(6)));
+  expect(ledger.revoke(9)).toBe(6);
 });

@@ -29,8 +29,8 @@ const END_MS_MAX = 18_000;
 /** The grace where a runner or a command is expected to obey, however busy the machine is. */
 export const AMPLE_GRACE_MS = 15_000;
 
-const build = new URL('../dist/runner/', import.meta.url);
-const fixture = (name: string) => resolve(fileURLToPath(new URL('./fixtures', import.meta.url)), name);
+export const build = new URL('../dist/runner/', import.meta.url);
+export const fixture = (name: string) => resolve(fileURLToPath(new URL('./fixtures', import.meta.url)), name);
 
 /** A pool with real runners, from the build, and a record of what it said. */
 export class PoolHarness {

@@ -31,9 +31,14 @@ interface Sent {
   readonly execution: Execution;
   readonly expectedMs: number;
   startedAt: number | undefined;
+  /** It is to be stopped as soon as it is known to be the one that runs. */
+  abortFor: AbortReason | undefined;
 }
 
-/** One runner of handlers, and what it has been sent. Its inbox is worked off in order, so only the head can run. */
+/**
+ * One runner of handlers, and what it has been sent. Its inbox is worked off in order. The runner may be far beyond the head,
+ * as long as its reports lie unread in the pipe.
+ */
 export class HandlerSlot {
   readonly #options: HandlerHostOptions<HandlerSlotEvents>;
   readonly #ledger = new Ledger();
@@ -100,7 +105,7 @@ export class HandlerSlot {
     this.#sent += 1;
     const n = this.#sent;
     if (this.#inbox.length === 0) this.#newHead();
-    this.#inbox.push({ n, execution, expectedMs, startedAt: undefined });
+    this.#inbox.push({ n, execution, expectedMs, startedAt: undefined, abortFor: undefined });
     this.#backlogMs += expectedMs < SHORT_MS ? expectedMs : Number.POSITIVE_INFINITY;
     this.#runner.send(orderOf(execution, n));
   }
@@ -121,21 +126,24 @@ export class HandlerSlot {
     if (others.length > 0) this.#options.events.returned(others);
     if (others.length < unstarted.length) {
       this.#options.events.ended(execution, { kind: 'failed', error: abortError(reason), hope: 'retry' }, 0);
-    } else if (this.#inbox[0]?.execution === execution) this.#abortHead(reason);
+    }
+    for (const sent of this.#inbox) if (sent.execution === execution) sent.abortFor ??= reason;
+    this.#abortHead();
     return 'aborting';
   }
 
   /** Stops whatever runs here. */
   abortAny(reason: AbortReason): void {
-    if (this.#inbox.length > 0) this.#abortHead(reason);
+    for (const sent of this.#inbox) sent.abortFor ??= reason;
+    this.#abortHead();
   }
 
   /** Takes back what has not started. The runner cannot start it any more, even if its event loop is blocked. */
   takeBack(): readonly Execution[] {
     if (this.#inbox.length === 0) return [];
-    this.#ledger.revoke(this.#sent);
+    const lastStarted = this.#ledger.revoke(this.#sent);
     this.#readLedger();
-    const kept = this.#inbox[0]?.startedAt === undefined ? 0 : 1;
+    const kept = this.#inbox.filter(({ n }) => n <= lastStarted).length;
     // What runs now may run for long: nothing is put behind it again.
     this.#backlogMs = kept === 0 ? 0 : Number.POSITIVE_INFINITY;
     return this.#inbox.splice(kept).map((sent) => sent.execution);
@@ -149,7 +157,8 @@ export class HandlerSlot {
       if (unstarted.length > 0) this.#options.events.returned(unstarted);
     }
     const overdue = this.#overdue(nowMs);
-    if (overdue === undefined) return;
+    // Where the next has started, the end of the head is in the pipe.
+    if (overdue === undefined || this.#inbox.length > 1) return;
     // It may have ended meanwhile, and be unable to say so.
     const head = this.#inbox[0];
     this.#readLedger();
@@ -181,9 +190,10 @@ export class HandlerSlot {
     this.#runner.kill();
   }
 
-  #abortHead(reason: AbortReason): void {
+  #abortHead(): void {
     const [head] = this.#inbox;
-    if (head === undefined || this.#aborted !== undefined) return;
+    if (head?.abortFor === undefined || this.#aborted !== undefined) return;
+    const reason = head.abortFor;
     this.#aborted = { error: abortError(reason), atMs: performance.now() };
     this.#runner.send({ kind: 'abort', n: head.n, reason });
     this.#runner.flush();
@@ -202,6 +212,7 @@ export class HandlerSlot {
     this.#newsMs = this.#headMs;
     this.#aborted = undefined;
     if (this.#inbox.length === 0) this.#backlogMs = 0;
+    else this.#abortHead();
   }
 
   #readLedger(): void {

@@ -56,7 +56,7 @@ export class Reporter {
     if (this.#ledger === undefined) return;
     if (this.#ledger.isFull) {
       this.flush();
-      this.#ledger.restart();
+      this.#ledger.restart(n - 1);
     }
     this.#ledger.append(`${this.#unjournaled}{"kind":"started","n":${n},"at":${at}}\n`);
     this.#unjournaled = '';

@@ -25,7 +25,11 @@ const config = ['reconfigEnabled=true', ...lasting];
 const ensembles: readonly Subject[] = [
   { name: 'an ensemble of Apache ZooKeepers', chapters: ['ensemble'], start: () => startApacheEnsemble({ config }) },
   { name: 'an ensemble of Reeve', chapters: ['ensemble'], start: () => startReeveEnsemble({ config }) },
-  { name: 'an ensemble of Reeve', chapters: ['calm'], start: () => startReeveEnsemble({ observers: 1 }) },
+  {
+    name: 'an ensemble of Reeve',
+    chapters: ['calm'],
+    start: () => startReeveEnsemble({ observers: 1, faults: 'none' }),
+  },
 ];
 
 describe("ZooKeeper's and Curator's Java clients", () => {

@@ -49,7 +49,7 @@ async function onCoordinators(running: Running): Promise<void> {
 async function onEnsembles(running: Running): Promise<void> {
   const readOnly = ['readonlymode.enabled=true', 'localSessionsEnabled=true', 'localSessionsUpgradingEnabled=true'];
   const shaken = startReeveEnsemble({ ...settings, config: [...settings.config, ...readOnly] });
-  const quiet = startReeveEnsemble({ ...settings, observers: 1 });
+  const quiet = startReeveEnsemble({ ...settings, observers: 1, faults: 'none' });
   const undisturbed = shares([...reconfigurations, ...calm]).map((share) => run(running, quiet, share));
   await Promise.all([run(running, shaken, [...severalServers, ...stopping]), ...undisturbed]);
 }

@@ -14,6 +14,8 @@ export interface EnsembleOptions {
   readonly observers?: number;
   /** Milliseconds of a tick: sessions last 2 to 20 of them. 500 unless given. */
   readonly tickMs?: number;
+  /** `none`: no member is to fail, so none is given up because the machine holds it up for some seconds. */
+  readonly faults?: 'none';
   /** Further lines of every `zoo.cfg`. */
   readonly config?: readonly string[];
   /** `breakable` puts a `PeerNetwork` between the members; `plain` unless given. */
@@ -152,5 +154,6 @@ function configOf({ votes: own }: Seat, { seats, hosts, kind, options }: ConfigF
     return `server.${id}=${host}:${ports.join(':')}:${votes};127.0.0.1:${clientPort}`;
   });
   const observing = own === 'observer' ? ['peerType=observer'] : [];
-  return ['initLimit=20', 'syncLimit=5', ...observing, ...servers, ...(options.config ?? [])];
+  const limits = options.faults === 'none' ? ['initLimit=60', 'syncLimit=40'] : ['initLimit=20', 'syncLimit=5'];
+  return [...limits, ...observing, ...servers, ...(options.config ?? [])];
 }

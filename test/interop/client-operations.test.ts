@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { type Client, connect, type WatchedEvent } from '@reeve/client';
 import { atTestEnd, type Engine, engineKinds, eventually } from '@reeve/testkit';
+import { LASTING_MS } from './session-times.ts';
 
 describe.each(engineKinds)('a client of $name', ({ start }) => {
   let engine: Engine;
@@ -9,7 +10,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
   let nth = 0;
 
   async function open(servers = engine.address): Promise<Client> {
-    const opened = await connect({ servers, sessionTimeoutMs: 4_000 });
+    const opened = await connect({ servers, sessionTimeoutMs: LASTING_MS });
     atTestEnd(() => opened.close());
     return opened;
   }

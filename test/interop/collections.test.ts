@@ -32,7 +32,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
   let root: string;
   let nth = 0;
 
-  async function open(servers: string, sessionTimeoutMs = SESSION_MS): Promise<Client> {
+  async function open(servers: string, sessionTimeoutMs = LASTING_MS): Promise<Client> {
     const opened = await connect({ servers, sessionTimeoutMs, connectTimeoutMs: 500 });
     atTestEnd(() => opened.close());
     return opened;
@@ -40,7 +40,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
 
   beforeAll(async () => {
     engine = await start({ tickMs: 500 });
-    witness = await open(engine.address, LASTING_MS);
+    witness = await open(engine.address);
   }, 60_000);
 
   beforeEach(async () => {
@@ -123,7 +123,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
     });
 
     test('tells who waits when the session is over, and gives up in time', async () => {
-      const client = await open(proxy.address);
+      const client = await open(proxy.address, SESSION_MS);
       const counter = new Counter(client, at());
       await counter.add(1);
       await proxy.refuse();
@@ -414,7 +414,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
     });
 
     test('a consumer out of touch is told before another one can have the item', async () => {
-      const client = await open(proxy.address);
+      const client = await open(proxy.address, SESSION_MS);
       const queue = queueOf(client);
       await queue.put(bytes('a'));
       const item = await queue.take();
@@ -435,7 +435,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
     });
 
     test('an item that was lost out of touch is free when the session lives on', async () => {
-      const queue = queueOf(await open(proxy.address), { safetyMs: SESSION_MS });
+      const queue = queueOf(await open(proxy.address), { safetyMs: LASTING_MS });
       await queue.put(bytes('a'));
       const item = await queue.take();
       await proxy.refuse();

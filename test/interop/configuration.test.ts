@@ -29,8 +29,7 @@ import {
   temporaryDirectory,
 } from '@reeve/testkit';
 import { z } from 'zod';
-
-const SESSION_MS = 2_000;
+import { LASTING_MS, SESSION_MS } from './session-times.ts';
 
 describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
   let engine: Engine;
@@ -41,10 +40,11 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
   let rollouts: ConfigRollouts;
   let nth = 0;
 
-  const client = (servers: string) => createClient({ servers, sessionTimeoutMs: SESSION_MS, connectTimeoutMs: 500 });
+  const client = (servers: string, sessionTimeoutMs = LASTING_MS) =>
+    createClient({ servers, sessionTimeoutMs, connectTimeoutMs: 500 });
 
-  async function open(servers: string): Promise<Client> {
-    const opened = await connect({ servers, sessionTimeoutMs: SESSION_MS, connectTimeoutMs: 500 });
+  async function open(servers: string, sessionTimeoutMs = LASTING_MS): Promise<Client> {
+    const opened = await connect({ servers, sessionTimeoutMs, connectTimeoutMs: 500 });
     atTestEnd(() => opened.close());
     return opened;
   }
@@ -369,8 +369,8 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
 
     test('keeps its values when its session is over, and with a way to open sessions goes on', async () => {
       await publisher.publish({ set: { 'billing/max': 1 } });
-      const bound = follow(await open(proxy.address));
-      const steady = follow(() => client(proxy.address));
+      const bound = follow(await open(proxy.address, SESSION_MS));
+      const steady = follow(() => client(proxy.address, SESSION_MS));
       await Promise.all([bound.follower.start(), steady.follower.start()]);
       const reports = async () => (await witness.getChildren(`${path}/followers`)).length;
       await eventually(async () => (await reports()) === 2, { what: 'both report' });

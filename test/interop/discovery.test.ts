@@ -33,24 +33,24 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
   let root: string;
   let nth = 0;
 
-  const connectTo = (servers: string, sessionTimeoutMs = SESSION_MS) =>
+  const connectTo = (servers: string, sessionTimeoutMs: number) =>
     connect({ servers, sessionTimeoutMs, connectTimeoutMs: 500 });
 
-  async function open(servers: string, sessionTimeoutMs = SESSION_MS): Promise<Client> {
+  async function open(servers: string, sessionTimeoutMs = LASTING_MS): Promise<Client> {
     const opened = await connectTo(servers, sessionTimeoutMs);
     atTestEnd(() => opened.close());
     return opened;
   }
 
-  async function openSessions(servers: string): Promise<Sessions> {
-    const sessions = await Sessions.open(() => connectTo(servers));
+  async function openSessions(servers: string, sessionTimeoutMs = LASTING_MS): Promise<Sessions> {
+    const sessions = await Sessions.open(() => connectTo(servers, sessionTimeoutMs));
     atTestEnd(() => sessions.close());
     return sessions;
   }
 
   beforeAll(async () => {
     engine = await start({ tickMs: 500 });
-    witness = await open(engine.address, LASTING_MS);
+    witness = await open(engine.address);
   }, 60_000);
 
   beforeEach(async () => {
@@ -141,7 +141,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
     });
 
     test('comes back in another session when its own has expired, with what was said meanwhile', async () => {
-      const sessions = await openSessions(proxy.address);
+      const sessions = await openSessions(proxy.address, SESSION_MS);
       const registration = registrationOf(sessions, 'a');
       const events: string[] = [];
       registration.events.subscribe(({ kind }) => events.push(kind));
@@ -188,7 +188,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
 
     test('refuses an id that another session holds and keeps', async () => {
       await register(await open(engine.address), 'a');
-      const rival = registrationOf(await open(engine.address), 'a');
+      const rival = registrationOf(await open(engine.address, SESSION_MS), 'a');
       await expect(rival.start()).rejects.toMatchObject({ code: 'name_taken' });
       expect(rival.state).toBe('lost');
     });
@@ -299,7 +299,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
     test('tells after a lost connection what it has missed', async () => {
       const a = await register(await open(engine.address), 'a');
       await register(await open(engine.address), 'b');
-      const { all } = await view(await open(proxy.address, LASTING_MS));
+      const { all } = await view(await open(proxy.address));
       all.length = 0;
       await proxy.refuse();
       await toldIs(all, 'stale');
@@ -313,7 +313,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
     test('goes on in another session when its own has expired', async () => {
       const a = await register(await open(engine.address), 'a');
       await register(await open(engine.address), 'b', { port: 82 });
-      const sessions = await openSessions(proxy.address);
+      const sessions = await openSessions(proxy.address, SESSION_MS);
       const own = await register(sessions, 'own', { port: 84 });
       const { view: seen, all } = await view(sessions);
       all.length = 0;

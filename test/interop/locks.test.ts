@@ -21,7 +21,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
   let path: string;
   let nth = 0;
 
-  async function open(servers = engine.address, sessionTimeoutMs = SESSION_MS): Promise<Client> {
+  async function open(servers = engine.address, sessionTimeoutMs = LASTING_MS): Promise<Client> {
     const opened = await connect({ servers, sessionTimeoutMs, connectTimeoutMs: 500 });
     atTestEnd(() => opened.close());
     return opened;
@@ -29,7 +29,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
 
   beforeAll(async () => {
     engine = await start({ tickMs: 500 });
-    witness = await open(engine.address, LASTING_MS);
+    witness = await open(engine.address);
     await witness.create('/locks', null);
   }, 60_000);
 
@@ -178,7 +178,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
     };
 
     test('a holder out of touch is told before its session can have expired, and the next gets it after', async () => {
-      const lease = await mutexOf(await open(proxy.address)).acquire();
+      const lease = await mutexOf(await open(proxy.address, SESSION_MS)).acquire();
       const told: LeaseEvent[] = [];
       lease.events.subscribe((event) => told.push(event));
       const next = handOver(lease);
@@ -194,7 +194,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
     });
 
     test('a holder whose server is silent, while its connection stands, is told as well', async () => {
-      const lease = await mutexOf(await open(proxy.address)).acquire();
+      const lease = await mutexOf(await open(proxy.address, SESSION_MS)).acquire();
       const next = handOver(lease);
       await lineIs(2);
       proxy.stall();

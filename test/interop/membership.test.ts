@@ -13,7 +13,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
   let root: string;
   let nth = 0;
 
-  async function open(servers: string, sessionTimeoutMs = SESSION_MS): Promise<Client> {
+  async function open(servers: string, sessionTimeoutMs = LASTING_MS): Promise<Client> {
     const opened = await connect({ servers, sessionTimeoutMs, connectTimeoutMs: 500 });
     atTestEnd(() => opened.close());
     return opened;
@@ -21,7 +21,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
 
   beforeAll(async () => {
     engine = await start({ tickMs: 500 });
-    witness = await open(engine.address, LASTING_MS);
+    witness = await open(engine.address);
   }, 60_000);
 
   beforeEach(async () => {
@@ -81,7 +81,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
     });
 
     test('a name is waited for while an earlier session may still end, and refused while it lives', async () => {
-      const earlier = await open(proxy.address);
+      const earlier = await open(proxy.address, SESSION_MS);
       const lives = member(earlier, 'w1', 'earlier');
       await lives.start();
       const heir = member(await open(engine.address), 'w1', 'later');
@@ -89,7 +89,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       await proxy.refuse();
       await starting;
       expect(String((await witness.getData(heir.path)).data)).toBe('later');
-      const rival = member(await open(engine.address), 'w1', 'rival');
+      const rival = member(await open(engine.address, SESSION_MS), 'w1', 'rival');
       await expect(rival.start()).rejects.toMatchObject({ code: 'name_taken' });
       expect([heir.state, rival.state]).toEqual(['joined', 'lost']);
     });
@@ -150,7 +150,10 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
     });
 
     test('ends with its session, and says so', async () => {
-      const kept = new PersistentEphemeral(await open(proxy.address), { path: `${root}/e`, data: bytes('1') });
+      const kept = new PersistentEphemeral(await open(proxy.address, SESSION_MS), {
+        path: `${root}/e`,
+        data: bytes('1'),
+      });
       const told: string[] = [];
       kept.events.subscribe(({ kind }) => told.push(kind));
       await kept.start();

@@ -17,7 +17,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
   let fences: Map<string, number>;
   let overlaps: string[];
 
-  async function open(servers: string, sessionTimeoutMs = SESSION_MS): Promise<Client> {
+  async function open(servers: string, sessionTimeoutMs = LASTING_MS): Promise<Client> {
     const opened = await connect({ servers, sessionTimeoutMs, connectTimeoutMs: 500 });
     atTestEnd(() => opened.close());
     return opened;
@@ -25,7 +25,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
 
   beforeAll(async () => {
     engine = await start({ tickMs: 500 });
-    witness = await open(engine.address, LASTING_MS);
+    witness = await open(engine.address);
   }, 60_000);
 
   beforeEach(async () => {
@@ -117,7 +117,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
   });
 
   test('goes on without a member that is out of touch, which knows in time and comes back', async () => {
-    const away = await join(await open(proxy.address), 'away');
+    const away = await join(await open(proxy.address, SESSION_MS), 'away');
     const here = await join(await open(engine.address), 'here');
     await isSplit([away, here], 6, 6);
     await proxy.refuse();

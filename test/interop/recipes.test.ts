@@ -21,7 +21,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
   let root: string;
   let nth = 0;
 
-  async function open(servers: string, sessionTimeoutMs = SESSION_MS): Promise<Client> {
+  async function open(servers: string, sessionTimeoutMs = LASTING_MS): Promise<Client> {
     const opened = await connect({ servers, sessionTimeoutMs, connectTimeoutMs: 500 });
     atTestEnd(() => opened.close());
     return opened;
@@ -29,7 +29,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
 
   beforeAll(async () => {
     engine = await start({ tickMs: 500 });
-    witness = await open(engine.address, LASTING_MS);
+    witness = await open(engine.address);
   }, 60_000);
 
   beforeEach(async () => {
@@ -109,7 +109,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
     });
 
     test('a leader out of touch stops before its session can have expired, and another is elected after', async () => {
-      const client = await open(proxy.address);
+      const client = await open(proxy.address, SESSION_MS);
       const { election, events } = stand(client, 'a');
       await election.start();
       await leads(election);
@@ -124,7 +124,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
 
     test('a leader that stopped leading out of touch withdraws when its session lives on', async () => {
       const client = await open(proxy.address);
-      const options = { path: `${root}/masters`, data: bytes('a'), safetyMs: SESSION_MS };
+      const options = { path: `${root}/masters`, data: bytes('a'), safetyMs: LASTING_MS };
       const election = new LeaderElection(client, options);
       await election.start();
       await leads(election);

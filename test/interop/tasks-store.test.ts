@@ -23,6 +23,7 @@ import {
   WorkerStore,
 } from '@reeve/tasks';
 import { atTestEnd, type Engine, engineKinds, eventually } from '@reeve/testkit';
+import { LASTING_MS } from './session-times.ts';
 
 const succeeded: TaskStatus = { outcome: 'succeeded', result: 7, attempts: 1, finishedAt: 5 };
 const ONCE = { attempt: 1, workersLost: 0, repeat: 'once' } as const;
@@ -44,7 +45,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
   let nth = 0;
 
   async function open(): Promise<Client> {
-    const opened = await connect({ servers: engine.address, sessionTimeoutMs: 4_000 });
+    const opened = await connect({ servers: engine.address, sessionTimeoutMs: LASTING_MS });
     atTestEnd(() => opened.close());
     return opened;
   }

@@ -108,6 +108,19 @@ export class WorkerStage {
     return await eventually(read, { what: `task ${taskId} has a status`, deadlineMs: 20_000 });
   }
 
+  /** The status of a repeatable task, which is assigned again when a worker that was held up hands it back. */
+  async insist(workerId: string, taskId: TaskId): Promise<TaskStatus> {
+    const again = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable' });
+    const hasEnded = async () => {
+      if (await this.isAssigned(workerId, taskId)) return false;
+      if (await this.hasStatus(taskId)) return true;
+      await this.client.create(this.layout.assignment(workerId, taskId), again);
+      return false;
+    };
+    await eventually(hasEnded, { what: `task ${taskId} has ended`, deadlineMs: 20_000 });
+    return await this.status(taskId);
+  }
+
   async hasStatus(taskId: TaskId): Promise<boolean> {
     return (await this.client.exists(this.layout.status(taskId))) !== undefined;
   }

@@ -63,18 +63,20 @@ class Gate {
   };
 }
 
-/** A session behind a proxy, with gates before it writes an end, and behind the answers to its reads and lists. */
+/** A session behind a proxy, with gates before it writes an end, and behind the answers to that, to reads and to lists. */
 async function begin() {
   const layout = new Layout(`/session-${randomBytes(4).toString('hex')}`);
   const proxy = await startFaultProxy(coordinator.port);
   const open = (servers: string) => connect({ servers, sessionTimeoutMs: 30_000 });
   const [direct, client] = await Promise.all([open(coordinator.address), open(proxy.address)]);
   await initialise(direct, layout);
-  const gates = { finish: new Gate(), read: new Gate(), list: new Gate() };
+  const gates = { finish: new Gate(), finished: new Gate(), read: new Gate(), list: new Gate() };
   class GatedStore extends WorkerStore {
     override async finish(...args: Parameters<WorkerStore['finish']>) {
       await gates.finish.pass();
-      return super.finish(...args);
+      const results = await super.finish(...args);
+      await gates.finished.pass();
+      return results;
     }
   }
   const store = behind(
@@ -117,13 +119,18 @@ async function begin() {
   await session.begin();
 
   const log = join(temporaryDirectory(), 'ran');
+  const assignment = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable' });
+  const assign = (taskId: TaskId) => direct.create(layout.assignment(WORKER, taskId), assignment);
   const give = async (name: string) => {
     const taskId = newTaskId(Date.now(), randomBytes(10));
     const work = { kind: 'command', argv: ['sh', '-c', 'echo "$0" >> "$1"', name, log] } as const;
     await new TaskStore(direct, layout).submit([{ taskId, spec: { ...SPEC_DEFAULTS, work, submittedAt: Date.now() } }]);
-    const assignment = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable' });
-    await direct.create(layout.assignment(WORKER, taskId), assignment);
+    await assign(taskId);
     return taskId;
+  };
+  const giveAgain = async (taskId: TaskId) => {
+    await direct.delete(layout.status(taskId));
+    await assign(taskId);
   };
   const ended = (taskId: TaskId) =>
     eventually(() => direct.exists(layout.status(taskId)), { what: 'the task has ended' });
@@ -133,16 +140,26 @@ async function begin() {
     return readFileSync(log, 'utf8').trim().split('\n').slice(0, -1);
   };
   const takeAway = (taskId: TaskId) => direct.delete(layout.assignment(WORKER, taskId));
-  return { proxy, gates, give, takeAway, ended, ran, written: written.promise };
+  /** Lets the worker connect again, and compare what it holds with what is there. */
+  const reconnect = async () => {
+    const isListed = gates.list.shut();
+    await proxy.accept();
+    await isListed;
+    gates.list.open();
+    await nextTurn();
+  };
+  return { proxy, gates, give, giveAgain, reconnect, takeAway, ended, ran, written: written.promise };
 }
 
 describe('an answer that is older than a lost connection', () => {
   test('does not start a task again whose end has been written', async () => {
-    const { proxy, gates, give, ended, ran, written } = await begin();
-    const [, taskId] = await Promise.all([gates.finish.shut(), give('once')]);
-    const isRead = gates.read.shut();
-    proxy.cut();
-    await isRead;
+    const { proxy, gates, give, reconnect, ended, ran, written } = await begin();
+    const [, taskId] = await Promise.all([gates.read.shut(), give('once')]);
+    await proxy.refuse();
+    await reconnect();
+    // It was listed while it was read: so it is read a second time, while it runs.
+    gates.read.open();
+    await Promise.all([gates.read.shut(), gates.finish.shut()]);
     // The end is written, but neither the answer nor the event arrives.
     const isListed = gates.list.shut();
     proxy.stall('to_client');
@@ -156,16 +173,23 @@ describe('an answer that is older than a lost connection', () => {
   });
 
   test('does not start a task that has been taken away', async () => {
-    const { proxy, gates, give, takeAway, ran } = await begin();
+    const { proxy, gates, give, reconnect, takeAway, ran } = await begin();
     const [, taskId] = await Promise.all([gates.read.shut(), give('taken')]);
     await proxy.refuse();
     await takeAway(taskId);
-    const isListed = gates.list.shut();
-    await proxy.accept();
-    await isListed;
-    gates.list.open();
-    await nextTurn();
+    await reconnect();
     gates.read.open();
     expect(await ran()).toEqual([]);
   });
+});
+
+test('a task that is given again unseen, while its end is being written, runs again', async () => {
+  const { proxy, gates, give, giveAgain, reconnect, ended, ran } = await begin();
+  const [, taskId] = await Promise.all([gates.finished.shut(), give('again')]);
+  await proxy.refuse();
+  await giveAgain(taskId);
+  await reconnect();
+  gates.finished.open();
+  await ended(taskId);
+  expect(await ran()).toEqual(['again', 'again']);
 });

@@ -5,9 +5,11 @@ import type { Ending, EndingResult, TaskId, WorkerStore } from '@reeve/tasks';
 /** How many writes are under way together; what ends meanwhile goes into the next one. */
 const WRITES_IN_FLIGHT_MAX = 3;
 
-/** The most endings of one write. After a failure it is halved: over a poor connection, small requests get through. */
+/**
+ * The most endings of one write. After a failure it is halved, down to one: each that was written already takes a request
+ * to find out, and a poor connection may not last for several.
+ */
 const BATCH_MAX = 500;
-const BATCH_MIN = 8;
 
 const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
@@ -128,7 +130,7 @@ export class EndingWriter {
       this.#batchMax = Math.min(BATCH_MAX, this.#batchMax * 2);
       return answer;
     } catch (error) {
-      this.#batchMax = Math.max(BATCH_MIN, Math.ceil(batch.length / 2));
+      this.#batchMax = Math.ceil(batch.length / 2);
       this.#retryLater(error);
       return undefined;
     } finally {

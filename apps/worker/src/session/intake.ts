@@ -1,7 +1,8 @@
 import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import type { Coordination, Watch, WatchedEvent } from '@reeve/client';
-import type { AssignedNames, AssignedTask, Assignment, HeldTask, Reading, TaskId, WorkerStore } from '@reeve/tasks';
+import type { AssignedNames, AssignedTask, Assignment, Reading, TaskId, WorkerStore } from '@reeve/tasks';
+import type { Holding } from './holding.ts';
 
 /** How many reads are under way together; what comes meanwhile goes into the next one. */
 const READS_IN_FLIGHT_MAX = 3;
@@ -44,6 +45,8 @@ export class Intake {
   readonly #reading = new Set<string>();
   /** Deleted while they were read: the answer may be from before. */
   readonly #overtaken = new Set<string>();
+  /** Listed while their end was being written, and read after that: before, the reads would stand in its way. */
+  readonly #deferred = new Set<TaskId>();
   #listing = false;
   #inFlight = 0;
   #failures = 0;
@@ -71,7 +74,7 @@ export class Intake {
    * Compares what is held with what is there: a watch may have missed something while there was no connection. To be
    * called after each reconnect. A list that is under way will be answered by the new connection: it does for both.
    */
-  async reconcile(held: () => Iterable<HeldTask>): Promise<void> {
+  async reconcile(held: () => Iterable<Holding>): Promise<void> {
     if (this.#listing) return;
     this.#listing = true;
     for (let failures = 1; !this.#closed; failures += 1) {
@@ -93,9 +96,11 @@ export class Intake {
    * answer that is under way is not believed. The task may be assigned anew already: it is read once more.
    */
   released(taskId: TaskId): void {
-    if (!this.#reading.has(taskId)) return;
-    this.#overtaken.add(taskId);
+    const wasDeferred = this.#deferred.delete(taskId);
+    if (this.#reading.has(taskId)) this.#overtaken.add(taskId);
+    else if (!wasDeferred) return;
     this.#new.add(taskId);
+    this.#schedule();
   }
 
   /** Resolves when all that is known to be there has been read. */
@@ -120,12 +125,14 @@ export class Intake {
     for (const watch of this.#watches) watch.close().catch(() => undefined);
   }
 
-  #compare({ taskIds, batches }: AssignedNames, held: Iterable<HeldTask>): void {
+  #compare({ taskIds, batches }: AssignedNames, held: Iterable<Holding>): void {
     const there = new Set(taskIds);
     const names = new Set(batches);
     for (const name of this.#reading) if (!there.has(name as TaskId) && !names.has(name)) this.#overtaken.add(name);
-    for (const { taskId, batch } of held) {
-      if (batch !== undefined) {
+    for (const { taskId, batch, phase } of held) {
+      if (phase !== 'open') {
+        if (there.delete(taskId)) this.#deferred.add(taskId);
+      } else if (batch !== undefined) {
         if (!there.has(taskId) && !names.has(batch)) this.#parts.events.gone(taskId);
       } else if (there.delete(taskId)) this.#changed.add(taskId);
       else this.#parts.events.gone(taskId);

@@ -9,7 +9,6 @@ import {
   coordinatorClock,
   type EndingResult,
   endAttempt,
-  type HeldTask,
   LOG_BYTES_MAX,
   placeOf,
   type Reading,
@@ -466,11 +465,7 @@ export class WorkerSession {
     );
     this.#writer.wake();
     this.#catchUp();
-    void this.#intake.reconcile(() => this.#open());
-  }
-
-  *#open(): Iterable<HeldTask> {
-    for (const holding of this.#holdings.values()) if (holding.phase === 'open') yield holding;
+    void this.#intake.reconcile(() => this.#holdings.values());
   }
 
   #record(): WorkerRecord {

@@ -49,8 +49,8 @@ async function make({ name, extensions, authority }: Wanted): Promise<Certificat
   });
   const certificate = pki.createCertificate();
   certificate.publicKey = pki.publicKeyFromPem(publicKey);
-  // Positive, as the standard wants it.
-  certificate.serialNumber = `00${randomBytes(16).toString('hex')}`;
+  // Positive, as the standard wants it, and without leading zeros, for which OpenSSL refuses a certificate.
+  certificate.serialNumber = `01${randomBytes(16).toString('hex')}`;
   const { notBefore, notAfter } = certificate.validity;
   notBefore.setTime(Date.now() - CLOCKS_DIFFER_MS);
   notAfter.setFullYear(notBefore.getFullYear() + YEARS);

@@ -1,6 +1,8 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { connect } from '@reeve/sdk';
-import { atTestEnd, eventually, startReeveCoordinator } from '@reeve/testkit';
+import { atTestEnd, eventually, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { Member } from './fleet.ts';
 
 /** No session expires within a test. */
@@ -51,15 +53,16 @@ describe('after kill -9 nobody waits for a session to expire:', () => {
     const { start, reeve } = await members();
     await start('master', 'm1');
     const first = await start('worker', 'w1', '--commands');
-    const task = await reeve.submitCommand(['sh', '-c', 'sleep 0.5; echo done']);
-    const runs = async () => (await task.describe()).state === 'running';
-    await eventually(runs, { what: 'it runs' });
-    const second = await start('worker', 'w2', '--commands');
+    const directory = temporaryDirectory();
+    const line = 'touch begun; until [ -e release ]; do sleep 0.1; done; echo "$REEVE_ATTEMPT" >> ended';
+    const task = await reeve.submitCommand(['sh', '-c', line], { cwd: directory });
+    await eventually(() => existsSync(join(directory, 'begun')), { what: 'it has begun' });
+    await start('worker', 'w2', '--commands');
     await first.kill();
-    const moved = async () =>
-      (await task.describe()).assignment?.workerId.startsWith('w2') || (await task.describe()).status;
+    const moved = async () => (await task.describe()).assignment?.workerId.startsWith('w2');
     await eventually(moved, { what: 'it has moved', deadlineMs: SOON_MS });
+    writeFileSync(join(directory, 'release'), '');
     await task.result();
-    expect(second.running).toBe(true);
+    expect(readFileSync(join(directory, 'ended'), 'utf8')).toBe('2\n');
   }, 60_000);
 });

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect as connectClient } from '@reeve/client';
@@ -61,16 +61,18 @@ describe('whoever is named when a task is submitted', () => {
   test('is told of its end, whoever writes that, by a signed message', async () => {
     const { url, received } = await startReceiver();
     const notify = `${url}/hook?for=me`;
+    const begun = join(temporaryDirectory(), 'begun');
     const [done, failed, cancelled, replaced, lost] = await Promise.all([
       reeve.submitCommand(['echo', 'hello'], { notify }),
       reeve.submitCommand(['false'], { notify }),
       reeve.submitCommand(['true'], { notify, queue: 'nobody' }),
       reeve.submitCommand(['true'], { notify, queue: 'nobody', unique: REPLACING }),
-      reeve.submitCommand(['sleep', '60'], { notify, repeat: 'once' }),
+      reeve.submitCommand(['sh', '-c', `touch ${begun}; exec sleep 60`], { notify, repeat: 'once' }),
     ]);
     await cancelled?.cancel({ by: 'ada', reason: 'nobody needs it' });
     await reeve.submitCommand(['true'], { queue: 'nobody', unique: REPLACING });
-    await eventually(async () => (await lost?.describe())?.state === 'running', { what: 'the long task runs' });
+    // It counts as running from when it is assigned, but is lost only if it has begun.
+    await eventually(() => existsSync(begun), { what: 'the long task has begun' });
     await worker.kill();
     worker.start();
     const expected = [

@@ -163,13 +163,15 @@ function livesIn(file: string): readonly { readonly from: number; readonly to: n
   return [...lives.values()];
 }
 
-// It takes 100 ms where the machine has nothing else to do, and what does not stop by itself a little longer.
+/** Sooner than the session of a killed worker expires, and than the slow handler stops by itself. */
+const AT_ONCE_MS = 4_000;
+
 test.each([
-  ['stop when they are told to', { stopMs: 0, mostMs: 500 }],
-  ['do not', { stopMs: 5_000, mostMs: 1_500 }],
+  ['stop when they are told to', 0],
+  ['do not', 5_000],
 ])(
   'the tasks of a killed worker run elsewhere at once, and never in two places, where they %s',
-  async (_, { stopMs, mostMs }) => {
+  async (_, stopMs) => {
     const fleet = { fleet: 'killed', handlers: 'handlers.mjs', slots: 5, count: 2, queues: 'killed', roll: QUICK };
     await stage.deploy({ ...fleet, hosts: { host: ['h1'] }, release: releaseOf({ version: 1, code: NOTING }) });
     const directory = temporaryDirectory();
@@ -193,7 +195,7 @@ test.each([
     const moved = files.map(livesIn).filter(({ length }) => length === 2);
     expect(moved.filter(([first, second]) => (second?.from ?? 0) <= (first?.to ?? 0))).toEqual([]);
     const tookMs = moved.map(([, second]) => (second?.from ?? 0) - killedAt).toSorted((a, b) => a - b);
-    expect(tookMs[Math.floor(tookMs.length / 2)]).toBeLessThan(mostMs);
+    expect(tookMs[Math.floor(tookMs.length / 2)]).toBeLessThan(AT_ONCE_MS);
   },
   TEST_MS,
 );

@@ -45,7 +45,7 @@ describe.each([
     process.kill(box.pid as number, 'SIGINT');
     expect(await box.exited).toEqual({ code: 0, signal: null });
     expect(performance.now() - at).toBeLessThan(STOP_MS_MAX);
-    expect(box.stderr).not.toContain('no coordinator answers');
+    expect(box.stderr).not.toMatch(/no coordinator answers|has not started/);
     expect(started.filter(isAlive)).toEqual([]);
   });
 
@@ -54,6 +54,14 @@ describe.each([
     process.kill(box.pid as number, 'SIGKILL');
     await eventually(() => !started.some(isAlive), { what: 'all of them have ended', deadlineMs: 20_000 });
   });
+});
+
+test('reeve up that is stopped as soon as it is up complains of nothing that was still starting', async () => {
+  const box = up();
+  await box.line(/up at (\S+):/, 60_000);
+  process.kill(box.pid as number, 'SIGINT');
+  expect(await box.exited).toEqual({ code: 0, signal: null });
+  expect(box.stderr).not.toContain('has not started');
 });
 
 test('a reeve up of which each process is signalled, as by systemd, and twice, as by npm, finishes what runs', async () => {

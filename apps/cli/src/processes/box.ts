@@ -87,9 +87,7 @@ export class Box {
     await withConsole;
     // Nobody waits for it: a fleet is for later.
     this.#agent = this.#keep('agent', () => this.#agentArgs());
-    this.#agent.ready().catch((error: unknown) => {
-      this.#onEvent({ kind: 'not_started', name: 'agent', reason: messageOf(error) });
-    });
+    this.#agent.ready().catch((error: unknown) => this.#tellNotStarted('agent', messageOf(error)));
   }
 
   /** Ends all of them: workers first, so that they can hand back what they have not started. */
@@ -116,7 +114,12 @@ export class Box {
     // Another Reeve that was started at the same moment may have taken the usual port since.
     const isAgain = failure !== undefined && consolePort === 'any' && !this.#options.stop.aborted;
     if (isAgain) failure = await this.#tryConsole(await getPort({ host: CONSOLE_HOST }));
-    if (failure !== undefined) this.#onEvent({ kind: 'not_started', name: 'console', reason: failure });
+    if (failure !== undefined) this.#tellNotStarted('console', failure);
+  }
+
+  /** Whoever has stopped all of it needs no word of what was still starting. */
+  #tellNotStarted(name: string, reason: string): void {
+    if (!this.#options.stop.aborted) this.#onEvent({ kind: 'not_started', name, reason });
   }
 
   /** Says why it does not start. The port was chosen once: links are to hold when it is started again. */

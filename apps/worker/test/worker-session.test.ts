@@ -7,6 +7,7 @@ import { deferred } from '@reeve/base';
 import { connect } from '@reeve/client';
 import {
   encodeAssignment,
+  encodeBatch,
   initialise,
   Layout,
   newTaskId,
@@ -63,14 +64,15 @@ class Gate {
   };
 }
 
-/** A session behind a proxy, with gates before it writes an end, and behind the answers to that, to reads and to lists. */
+/** A session behind a proxy, with gates before it hands back or writes an end, and behind the answers to ends, reads and lists. */
 async function begin() {
   const layout = new Layout(`/session-${randomBytes(4).toString('hex')}`);
   const proxy = await startFaultProxy(coordinator.port);
   const open = (servers: string) => connect({ servers, sessionTimeoutMs: 30_000 });
   const [direct, client] = await Promise.all([open(coordinator.address), open(proxy.address)]);
   await initialise(direct, layout);
-  const gates = { finish: new Gate(), finished: new Gate(), read: new Gate(), list: new Gate() };
+  await direct.create(layout.batchesOf(WORKER), null);
+  const gates = { handBack: new Gate(), finish: new Gate(), finished: new Gate(), read: new Gate(), list: new Gate() };
   class GatedStore extends WorkerStore {
     override async finish(...args: Parameters<WorkerStore['finish']>) {
       await gates.finish.pass();
@@ -78,12 +80,14 @@ async function begin() {
       await gates.finished.pass();
       return results;
     }
+
+    override async handBack(...args: Parameters<WorkerStore['handBack']>) {
+      await gates.handBack.pass();
+      await super.handBack(...args);
+    }
   }
-  const store = behind(
-    behind(new GatedStore(client, WORKER, layout), 'read', gates.read.pass),
-    'assignedNames',
-    gates.list.pass,
-  );
+  const reading = behind(new GatedStore(client, WORKER, layout), 'read', gates.read.pass);
+  const store = behind(behind(reading, 'readBatch', gates.read.pass), 'assignedNames', gates.list.pass);
   const written = deferred();
   const onAttempt = () => written.resolve();
   const settings = completeOptions({
@@ -120,17 +124,18 @@ async function begin() {
 
   const log = join(temporaryDirectory(), 'ran');
   const assignment = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable' });
-  const assign = (taskId: TaskId) => direct.create(layout.assignment(WORKER, taskId), assignment);
-  const give = async (name: string) => {
+  const assign = (taskId: TaskId, data = assignment) => direct.create(layout.assignment(WORKER, taskId), data);
+  const give = async (name: string, data = assignment) => {
     const taskId = newTaskId(Date.now(), randomBytes(10));
     const work = { kind: 'command', argv: ['sh', '-c', 'echo "$0" >> "$1"', name, log] } as const;
     await new TaskStore(direct, layout).submit([{ taskId, spec: { ...SPEC_DEFAULTS, work, submittedAt: Date.now() } }]);
-    await assign(taskId);
+    await assign(taskId, data);
     return taskId;
   };
-  const giveAgain = async (taskId: TaskId) => {
+  const giveAgain = async (taskId: TaskId, how: 'alone' | 'in a batch' = 'alone') => {
     await direct.delete(layout.status(taskId));
-    await assign(taskId);
+    if (how === 'alone') await assign(taskId);
+    else await direct.create(layout.batch(WORKER, 'b'), encodeBatch({ taskIds: [taskId] }));
   };
   const ended = (taskId: TaskId) =>
     eventually(() => direct.exists(layout.status(taskId)), { what: 'the task has ended' });
@@ -140,6 +145,7 @@ async function begin() {
     return readFileSync(log, 'utf8').trim().split('\n').slice(0, -1);
   };
   const takeAway = (taskId: TaskId) => direct.delete(layout.assignment(WORKER, taskId));
+  const isAssigned = async (taskId: TaskId) => (await direct.exists(layout.assignment(WORKER, taskId))) !== undefined;
   /** Lets the worker connect again, and compare what it holds with what is there. */
   const reconnect = async () => {
     const isListed = gates.list.shut();
@@ -148,7 +154,19 @@ async function begin() {
     gates.list.open();
     await nextTurn();
   };
-  return { proxy, gates, give, giveAgain, reconnect, takeAway, ended, ran, written: written.promise };
+  return {
+    proxy,
+    gates,
+    give,
+    assign,
+    giveAgain,
+    reconnect,
+    takeAway,
+    isAssigned,
+    ended,
+    ran,
+    written: written.promise,
+  };
 }
 
 describe('an answer that is older than a lost connection', () => {
@@ -183,13 +201,39 @@ describe('an answer that is older than a lost connection', () => {
   });
 });
 
-test('a task that is given again unseen, while its end is being written, runs again', async () => {
-  const { proxy, gates, give, giveAgain, reconnect, ended, ran } = await begin();
-  const [, taskId] = await Promise.all([gates.finished.shut(), give('again')]);
-  await proxy.refuse();
-  await giveAgain(taskId);
-  await reconnect();
-  gates.finished.open();
-  await ended(taskId);
-  expect(await ran()).toEqual(['again', 'again']);
+describe('a task that is given again while its end is being written', () => {
+  test('runs again though that was not seen', async () => {
+    const { proxy, gates, give, giveAgain, reconnect, ended, ran } = await begin();
+    const [, taskId] = await Promise.all([gates.finished.shut(), give('again')]);
+    await proxy.refuse();
+    await giveAgain(taskId);
+    await reconnect();
+    gates.finished.open();
+    await ended(taskId);
+    expect(await ran()).toEqual(['again', 'again']);
+  });
+
+  test.each(['alone', 'in a batch'] as const)('%s, runs again and ends', async (how) => {
+    const { gates, give, giveAgain, ended, ran } = await begin();
+    const [, taskId] = await Promise.all([gates.finished.shut(), give('again')]);
+    await Promise.all([gates.read.shut(), giveAgain(taskId, how)]);
+    gates.read.open();
+    await nextTurn();
+    gates.finished.open();
+    await ended(taskId);
+    expect(await ran()).toEqual(['again', 'again']);
+  });
+});
+
+test('a task does not start by an assignment that the worker is about to hand back', async () => {
+  const { gates, give, assign, takeAway, isAssigned, ran } = await begin();
+  const [, taskId] = await Promise.all([gates.handBack.shut(), give('returned', Buffer.from('unreadable'))]);
+  // As if a first try had been written, and its answer lost.
+  await takeAway(taskId);
+  await Promise.all([gates.read.shut(), assign(taskId)]);
+  gates.read.open();
+  const before = await ran();
+  gates.handBack.open();
+  await eventually(async () => !(await isAssigned(taskId)), { what: 'it is handed back' });
+  expect(before).toEqual([]);
 });

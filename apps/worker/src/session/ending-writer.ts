@@ -31,6 +31,8 @@ export class EndingWriter {
   #returns: TaskId[] = [];
   /** Written, perhaps: the connection was lost before the answer. */
   readonly #doubtful = new Set<TaskId>();
+  /** How many writes for each task are not answered yet. */
+  readonly #unanswered = new Map<TaskId, number>();
   #batchMax = BATCH_MAX;
   #inFlight = 0;
   #failures = 0;
@@ -44,14 +46,21 @@ export class EndingWriter {
   }
 
   finish(ending: Ending): void {
+    this.#count(ending.taskId, 1);
     this.#endings.push(ending);
     this.#schedule();
   }
 
   handBack(taskIds: readonly TaskId[]): void {
     if (taskIds.length === 0) return;
+    for (const taskId of taskIds) this.#count(taskId, 1);
     this.#returns.push(...taskIds);
     this.#schedule();
+  }
+
+  /** Whether a write for this task is still to be answered. Tried again, it removes whichever assignment the task has then. */
+  has(taskId: TaskId): boolean {
+    return this.#unanswered.has(taskId);
   }
 
   /** Resolves when all that was given is written, or the writer was stopped. */
@@ -99,7 +108,7 @@ export class EndingWriter {
   }
 
   async #writeEndings(batch: Ending[]): Promise<void> {
-    const { store, onReleased } = this.#parts;
+    const { store } = this.#parts;
     const results = await this.#attempt(batch, () => store.finish(batch));
     if (results === undefined) {
       for (const { taskId } of batch) this.#doubtful.add(taskId);
@@ -107,18 +116,29 @@ export class EndingWriter {
     } else if (!this.#stopped) {
       for (const [i, { taskId }] of batch.entries()) {
         const wasDoubtful = this.#doubtful.delete(taskId);
-        onReleased(taskId, wasDoubtful ? 'written' : (results[i] ?? 'taken'));
+        this.#release(taskId, wasDoubtful ? 'written' : (results[i] ?? 'taken'));
       }
     }
     this.#writeMore();
   }
 
   async #writeReturns(batch: TaskId[]): Promise<void> {
-    const { store, onReleased } = this.#parts;
+    const { store } = this.#parts;
     const done = await this.#attempt(batch, () => store.handBack(batch).then(() => 'done'));
     if (done === undefined) this.#returns.unshift(...batch);
-    else if (!this.#stopped) for (const taskId of batch) onReleased(taskId, 'handed_back');
+    else if (!this.#stopped) for (const taskId of batch) this.#release(taskId, 'handed_back');
     this.#writeMore();
+  }
+
+  #release(taskId: TaskId, result: EndingResult | 'handed_back'): void {
+    this.#count(taskId, -1);
+    this.#parts.onReleased(taskId, result);
+  }
+
+  #count(taskId: TaskId, change: 1 | -1): void {
+    const writes = (this.#unanswered.get(taskId) ?? 0) + change;
+    if (writes === 0) this.#unanswered.delete(taskId);
+    else this.#unanswered.set(taskId, writes);
   }
 
   /** What the write answered; undefined when it is to be tried again. */

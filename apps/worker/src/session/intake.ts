@@ -45,8 +45,10 @@ export class Intake {
   readonly #reading = new Set<string>();
   /** Deleted while they were read: the answer may be from before. */
   readonly #overtaken = new Set<string>();
-  /** Listed while their end was being written, and read after that: before, the reads would stand in its way. */
+  /** Seen while their end was being written, and read after that: before, the reads would stand in its way. */
   readonly #deferred = new Set<TaskId>();
+  /** The same for tasks of batches, which are not read again. */
+  readonly #deferredOfBatches = new Map<TaskId, { readonly task: AssignedTask; readonly batch: string }>();
   #listing = false;
   #inFlight = 0;
   #failures = 0;
@@ -91,16 +93,29 @@ export class Intake {
     this.#listing = false;
   }
 
+  /** Tells of a task again when its earlier assignment is `released`, if the new one is still there then. */
+  defer(task: AssignedTask): void {
+    const { taskId, batch } = task;
+    if (batch === undefined) this.#deferred.add(taskId);
+    else this.#deferredOfBatches.set(taskId, { task, batch });
+  }
+
   /**
    * The worker has ended an assignment, or given it back. The event of that may have been lost with a connection, so an
    * answer that is under way is not believed. The task may be assigned anew already: it is read once more.
    */
   released(taskId: TaskId): void {
     const wasDeferred = this.#deferred.delete(taskId);
-    if (this.#reading.has(taskId)) this.#overtaken.add(taskId);
-    else if (!wasDeferred) return;
-    this.#new.add(taskId);
-    this.#schedule();
+    const isBeingRead = this.#reading.has(taskId);
+    if (isBeingRead) this.#overtaken.add(taskId);
+    if (isBeingRead || wasDeferred) {
+      this.#new.add(taskId);
+      this.#schedule();
+    }
+    const given = this.#deferredOfBatches.get(taskId);
+    if (given === undefined) return;
+    this.#deferredOfBatches.delete(taskId);
+    if (this.#knownBatches.has(given.batch)) this.#parts.events.assigned(given.task);
   }
 
   /** Resolves when all that is known to be there has been read. */

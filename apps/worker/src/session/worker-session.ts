@@ -305,6 +305,7 @@ export class WorkerSession {
     // Otherwise its batch was gone before it was read here, and the attempt is still to begin.
     const wasKnown = held !== undefined || task.attempt === 'over';
     if (assignment.value.batch !== undefined && wasKnown) return this.#separated(taskId, assignment);
+    if (this.#writer.has(taskId)) return this.#intake.defer(task);
     if (held !== undefined) this.#onGone(taskId);
     const holding = holdingOf(task, this.workerId, performance.now());
     this.#holdings.set(taskId, holding);
@@ -420,11 +421,12 @@ export class WorkerSession {
     const holding = this.#holdings.get(taskId);
     const report = holding?.report;
     this.#holdings.delete(taskId);
-    this.#intake.released(taskId);
     if (holding?.leftover !== undefined) this.#writer.handBack([taskId]);
     this.#progress.forget(taskId);
     this.#parts.remote?.onReleased(taskId, result);
     if (result === 'written' && report !== undefined) this.#parts.settings.onAttempt(report);
+    // Last: the task may begin anew by this.
+    this.#intake.released(taskId);
     if (result !== 'taken') return;
     this.#parts.logger.warn(
       { event: 'result_discarded', workerId: this.workerId, taskId },

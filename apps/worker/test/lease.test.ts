@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, jest, test } from '@jest/globals';
@@ -51,6 +52,59 @@ describe('the lease', () => {
     const { endMs } = leaseOf(client, 5_000);
     spy.mockRestore();
     expect(sessionEndMs - endMs).toBeGreaterThan(199);
+  });
+});
+
+/** Waits until a process is stopped, or a zombie. The pool hears of nothing meanwhile. */
+function blockUntil(pid: number, state: 'T' | 'Z'): void {
+  const line = `until ps -o stat= -p ${pid} | grep -q ${state}; do sleep 0.02; done`;
+  expect(spawnSync('sh', ['-c', line], { timeout: 10_000 }).status).toBe(0);
+}
+
+describe.each(['handler', 'command'] as const)('the runner of a %s', (kind) => {
+  /** Long enough for a busy machine to stop a runner within it, milliseconds. */
+  const LEASE_MS = 4_000;
+
+  async function begin() {
+    const own = new PoolHarness();
+    await own.pool.start();
+    const [log, file] = [own.file('begun'), own.file('end')];
+    const runner = async () =>
+      kind === 'handler'
+        ? Number(await own.result(own.handle('act', { does: 'pid' })))
+        : Number(((await own.result(own.shell('echo $PPID'))) as { stdout: string }).stdout);
+    const linger = async () => {
+      const line = `echo yes > '${log}'; until [ -e '${file}' ]; do sleep 0.05; done`;
+      const execution = kind === 'handler' ? own.handle('linger', { log, file }) : own.shell(line);
+      await eventually(() => own.lines('begun').length > 0, { what: 'the attempt runs' });
+      return execution;
+    };
+    return { own, pid: await runner(), linger, release: () => writeFileSync(file, '') };
+  }
+
+  test('goes on after it stood still, when its lease was renewed meanwhile', async () => {
+    const { own, pid, linger, release } = await begin();
+    const endMs = monotonicMs() + LEASE_MS;
+    own.pool.renewLease(endMs);
+    const execution = await linger();
+    // The thread that watches over a handler starts beside it, and tells nobody what it has read.
+    await eventually(() => monotonicMs() > endMs - LEASE_MS + 1_000, { what: 'it has had time to read its lease' });
+    process.kill(pid, 'SIGSTOP');
+    blockUntil(pid, 'T');
+    own.pool.renewLease(endMs + 60_000);
+    await eventually(() => monotonicMs() > endMs, { what: 'the lease that it knows is over' });
+    process.kill(pid, 'SIGCONT');
+    release();
+    expect(await own.end(execution)).toMatchObject({ kind: 'succeeded' });
+  });
+
+  test('is known to have ended for its lease, though a renewal came just after', async () => {
+    const { own, pid, linger } = await begin();
+    const execution = await linger();
+    own.pool.renewLease(monotonicMs());
+    blockUntil(pid, 'Z');
+    own.pool.renewLease(monotonicMs() + 60_000);
+    expect(await own.error(execution)).toMatchObject({ code: 'worker_lost' });
   });
 });
 

@@ -23,6 +23,9 @@ const STDERR_CHARACTERS_MAX = 4_096;
 /** What a dead runner has written is read that long, milliseconds; longer only if somebody else holds its pipes. */
 const REMAINS_WAIT_MS = 1_000;
 
+/** A runner whose end is heard within so many milliseconds of a late renewal has not waited for that. */
+const LAPSE_MS = 2 * REMAINS_WAIT_MS;
+
 /** How a runner ended. */
 export interface RunnerExit {
   readonly code: number | null;
@@ -60,6 +63,8 @@ export class RunnerProcess {
   readonly #child: ChildProcess;
   readonly #options: RunnerOptions;
   #leaseMs: number;
+  /** When a lease was renewed that was over already. */
+  #lapsedMs = Number.NEGATIVE_INFINITY;
   #outgoing = '';
   #stderr = '';
 
@@ -88,8 +93,10 @@ export class RunnerProcess {
 
   /** Lets it live until `leaseMs` of the monotonic clock. */
   renewLease(leaseMs: number): void {
-    this.#leaseMs = leaseMs;
     this.#pipe(DESCRIPTORS.lease)?.write(`${leaseMs}\n`);
+    const nowMs = monotonicMs();
+    if (nowMs >= this.#leaseMs) this.#lapsedMs = nowMs;
+    this.#leaseMs = leaseMs;
   }
 
   /** Lets it end by itself, when what it runs has ended. */
@@ -149,7 +156,8 @@ export class RunnerProcess {
       ended = true;
       clearTimeout(timer);
       for (const stream of this.#child.stdio) stream?.destroy();
-      const leaseExpired = monotonicMs() >= this.#leaseMs;
+      const nowMs = monotonicMs();
+      const leaseExpired = nowMs >= this.#leaseMs || nowMs < this.#lapsedMs + LAPSE_MS;
       this.#options.onExit({ code, signal, stderr: this.#stderr, leaseExpired });
     };
     this.#child.once('error', (error) => {

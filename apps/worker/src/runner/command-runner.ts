@@ -1,12 +1,10 @@
 import { unreachable } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { LineSplitter } from '../line-splitter.ts';
 import type { RunnerSettings, RunOrder, ToRunner } from '../message.ts';
 import { startFailure } from '../start-failure.ts';
 import { abortError, type Outcome, timeoutError } from './attempt.ts';
 import { AttemptOutput } from './attempt-output.ts';
 import { Command, launchOf } from './command.ts';
-import { Deadline } from './deadline.ts';
 import type { Reporter } from './reporter.ts';
 import { StopSignals } from './stop-signals.ts';
 
@@ -16,7 +14,6 @@ export class CommandRunner {
   readonly #settings: RunnerSettings;
   readonly #leave: () => void;
   readonly #running = new Map<number, Command>();
-  readonly #lease = new Deadline(() => this.end());
   readonly #signals = new StopSignals();
   #orphaned = false;
 
@@ -38,11 +35,6 @@ export class CommandRunner {
       default:
         unreachable(message);
     }
-  }
-
-  /** Takes renewals of the lease: lines that hold a moment of the monotonic clock, at which everything must be over. */
-  leaseLines(): LineSplitter {
-    return new LineSplitter((line) => this.#lease.set(Number(line)));
   }
 
   /** The worker is gone: nobody will take a result. */

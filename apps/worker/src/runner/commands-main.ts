@@ -1,17 +1,14 @@
-import { Socket } from 'node:net';
 import { DESCRIPTORS, type RunnerSettings } from '../message.ts';
 import { CommandRunner } from './command-runner.ts';
 import { readOrders } from './orders.ts';
 import { Reporter } from './reporter.ts';
+import { RunnerLease } from './runner-lease.ts';
 
 const settings = JSON.parse(process.argv[2] ?? '{}') as RunnerSettings;
 const reporter = new Reporter(DESCRIPTORS.reports);
 const runner = new CommandRunner({ reporter, settings, leave: () => process.exit(0) });
 
-const lease = new Socket({ fd: DESCRIPTORS.lease, readable: true, writable: false });
-const renewals = runner.leaseLines();
-lease.setEncoding('utf8').on('data', (text: string) => renewals.push(text));
-lease.on('error', () => {});
+new RunnerLease(DESCRIPTORS.lease, { onOver: () => runner.end() });
 
 reporter.report({ kind: 'ready', handlers: [] });
 readOrders(

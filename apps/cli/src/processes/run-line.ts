@@ -16,10 +16,10 @@ const LOOK_MS = 25;
 const BURIAL_MS_MAX = 500;
 
 /**
- * Waits until its input ends. A line before that says that all is well; otherwise whoever had the other end of the pipe
- * was killed, and the command must not outlive it.
+ * Reads the id of the command, and waits until its input ends. A line before that says that all is well; otherwise whoever
+ * had the other end of the pipe was killed, and the command must not outlive it.
  */
-const ORPHAN_GUARD = 'read -r _ || { kill -TERM "$0"; sleep 1; kill -KILL "$0"; }';
+const ORPHAN_GUARD = 'read -r id || exit; read -r _ || { kill -TERM "$id"; sleep 1; kill -KILL "$id"; }';
 
 /** How a command is ended. */
 export interface EndOptions {
@@ -49,7 +49,7 @@ export async function runLine(
   const stdin = input === undefined ? 'inherit' : 'pipe';
   const stdio = [stdin, 'inherit', 'inherit'] as const;
   const all = { ...process.env, ...env };
-  const child = spawn(file, rest, { stdio: [...stdio], detached: group === 'own', env: all });
+  const child = guarded(() => spawn(file, rest, { stdio: [...stdio], detached: group === 'own', env: all }), group);
   await new Promise<void>((resolve, reject) => {
     child.once('spawn', resolve);
     child.once('error', (error) => reject(cannotRun(file, error, all)));
@@ -71,11 +71,9 @@ export class RunningLine {
   constructor(child: ChildProcess, group: 'own' | 'ours') {
     this.pid = child.pid as number;
     this.#group = group;
-    const allIsWell = guardOrphan(group === 'own' ? -this.pid : this.pid);
     this.ended = new Promise((resolve) => {
       child.once('exit', (code, signal) => {
         this.#hasEnded = 'yes';
-        allIsWell();
         resolve(code ?? SIGNALLED + constants.signals[signal as NodeJS.Signals]);
       });
     });
@@ -107,18 +105,26 @@ export class RunningLine {
   }
 }
 
-/** Has a process, or with a negative id a group, ended when we are killed. Call the returned function when it has ended. */
-function guardOrphan(id: number): () => void {
-  const guard = spawn('/bin/sh', ['-c', ORPHAN_GUARD, String(id)], {
-    stdio: ['pipe', 'ignore', 'ignore'],
-    detached: true,
-  });
+/** Starts a process that is ended when we are killed, with its group if it has its own. */
+function guarded(start: () => ChildProcess, group: 'own' | 'ours'): ChildProcess {
+  // The guard comes first: while it starts, the command would run unguarded.
+  const guard = spawn('/bin/sh', ['-c', ORPHAN_GUARD], { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
   // Where there is no shell, it may outlive us.
   guard.on('error', () => undefined);
   guard.stdin?.on('error', () => undefined);
   guard.unref();
   (guard.stdin as Socket | null)?.unref();
-  return () => guard.stdin?.end('\n');
+  let child: ChildProcess | undefined;
+  try {
+    child = start();
+    return child;
+  } finally {
+    if (child?.pid === undefined) guard.stdin?.end();
+    else {
+      guard.stdin?.write(`${group === 'own' ? -child.pid : child.pid}\n`);
+      child.once('exit', () => guard.stdin?.end('\n'));
+    }
+  }
 }
 
 function send(id: number, signal: NodeJS.Signals | 0): 'sent' | 'gone' {

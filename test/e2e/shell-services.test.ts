@@ -128,12 +128,13 @@ describe('reeve service', () => {
       '--',
       'sh',
       '-c',
-      'trap "echo asked to end; exit" TERM; sleep 60 & wait',
+      'trap "echo asked to end; exit" TERM; echo serving; sleep 60 & wait',
     );
+    await Promise.all([running.line(/^serving$/m), watching.line(/appeared {2}10\.0\.0\.1:80/)]);
     running.kill('SIGINT');
     await watching.line(/changed .*10\.0\.0\.1:80 .*draining\n[^\n]*gone/);
     expect(await running.exited).toEqual({ code: 130, signal: null });
-    expect(running.stdout).toBe('asked to end\n');
+    expect(running.stdout).toBe('serving\nasked to end\n');
   });
 
   test('has an instance passed over while its probe does not find it well', async () => {

@@ -1,17 +1,21 @@
-import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { connect, type Reeve, type TaskHandle, type Workflow } from '@reeve/sdk';
-import { atTestEnd, eventually, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
+import { eventually, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { Member } from './fleet.ts';
 
 const TEST_MS = 90_000;
 
 let address: string;
 let reeve: Reeve;
+const members: Member[] = [];
 
 beforeAll(async () => {
   address = (await startReeveCoordinator({ tickMs: 100 })).address;
   reeve = await connect({ connect: address });
 }, TEST_MS);
+
+// Those of the next test have the same names.
+afterEach(() => Promise.all(members.splice(0).map((member) => member.stop())), TEST_MS);
 
 afterAll(() => reeve.close());
 
@@ -19,7 +23,7 @@ afterAll(() => reeve.close());
 async function start(role: 'master' | 'worker', name: string, ...words: readonly string[]): Promise<Member> {
   const member = new Member(role, name, ['--connect', address, ...words]);
   member.start();
-  atTestEnd(() => member.stop());
+  members.push(member);
   await member.ready();
   return member;
 }

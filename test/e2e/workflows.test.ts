@@ -10,7 +10,7 @@ let reeve: Reeve;
 const members: Member[] = [];
 
 beforeAll(async () => {
-  address = (await startReeveCoordinator({ tickMs: 100 })).address;
+  address = (await startReeveCoordinator({ tickMs: 500 })).address;
   reeve = await connect({ connect: address });
 }, TEST_MS);
 

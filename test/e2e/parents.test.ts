@@ -19,11 +19,9 @@ test('commands that wait for tasks of their own in the only two slots are named 
   atTestEnd(() => session.close());
   const parent = reeve('submit', '--connect', servers, '--wait', 'child');
   for (const _ of [1, 2]) await session.submitCommand(parent);
-  const reason = await eventually(async () => (await session.status()).reasons.find(({ tasks }) => tasks === 2), {
-    what: 'both children wait',
-    deadlineMs: 20_000,
-  });
-  expect(reason.code).toBe('slots_held_by_parents');
+  const areHeldUp = async () =>
+    (await session.status()).reasons.some(({ code, tasks }) => code === 'slots_held_by_parents' && tasks === 2);
+  await eventually(areHeldUp, { what: 'both children wait for the slots of their parents', deadlineMs: 20_000 });
   const check = new TestProcess(reeve('status', '--check', '--connect', servers), {});
   expect(await check.exited).toMatchObject({ code: 1 });
   expect(check.stdout).toContain(

@@ -1,5 +1,5 @@
 # Alerts for Reeve. In prometheus.yml: rule_files: [reeve.rules.yaml]
-# They need the metrics of all masters, workers, consoles and coordinators (docs/metrics.md). Change numbers to what you promise.
+# They need the metrics of all masters, workers, consoles and coordinators (docs/reference/metrics.md). Change numbers to what you promise.
 groups:
   - name: reeve
     rules:

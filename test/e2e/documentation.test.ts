@@ -9,7 +9,7 @@ import { runExample } from './documentation/run-example.ts';
 import { typeProblems } from './documentation/type-problems.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
-const directory = join(repository, 'docs/services');
+const directory = join(repository, 'docs/coordination');
 
 const pages = readdirSync(directory)
   .filter((name) => name.endsWith('.md'))

@@ -8,7 +8,7 @@ import { runExample } from './documentation/run-example.ts';
 import { reeve } from './fleet.ts';
 import { programKey } from './program-key.ts';
 
-const page = readFileSync(new URL('../../docs/http.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/guides/http-api.md', import.meta.url), 'utf8');
 // The first says where the console is: here that is another place.
 const [, ...examples] = examplesIn('http.md', page);
 

@@ -141,7 +141,7 @@ describe('whoever is named when a task is submitted', () => {
   });
 
   test('knows the sender by what the documentation says', async () => {
-    const page = readFileSync(new URL('../../docs/notifications.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../docs/guides/webhooks.md', import.meta.url), 'utf8');
     const port = await freePort();
     const file = join(temporaryDirectory(), 'receiver.mjs');
     writeFileSync(file, (/```js\n([\s\S]+?)```/.exec(page)?.[1] ?? '').replace('8080', `${port}, '127.0.0.1'`));

@@ -84,7 +84,7 @@ describe('masters and workers', () => {
   }, 60_000);
 
   test('have each of their metrics explained in the documentation', async () => {
-    const page = readFileSync(new URL('../../docs/metrics.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../docs/reference/metrics.md', import.meta.url), 'utf8');
     const rows = page.split('\n').filter((line) => line.startsWith('| `reeve_'));
     const explained = rows.flatMap((row) => (row.split('|')[1] ?? '').match(/reeve_(?!coordinator)\w+/g) ?? []);
     const texts = await Promise.all([master, worker].map(async ({ url }) => (await fetch(`${url}/metrics`)).text()));

@@ -1,3 +1,3 @@
 import { describePage } from './documentation/one-terminal.ts';
 
-describePage('schedules.md');
+describePage('guides/schedules.md');

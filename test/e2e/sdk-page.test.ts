@@ -1,3 +1,3 @@
 import { describePage } from './documentation/one-terminal.ts';
 
-describePage('sdk.md', 'foreseen');
+describePage('reference/sdk.md', 'foreseen');

@@ -8,7 +8,7 @@ import { alike, inWordsOf } from './documentation/output.ts';
 import { examplesIn } from './documentation/page.ts';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
-const page = readFileSync(join(checkout, 'docs/three-machines.md'), 'utf8');
+const page = readFileSync(join(checkout, 'docs/operations/three-machines.md'), 'utf8');
 const examples = examplesIn('three-machines.md', page.replaceAll('10.0.0.', '127.0.0.'));
 
 const EXAMPLE_MS_MAX = 150_000;

@@ -1,3 +1,3 @@
 import { describePage } from './documentation/one-terminal.ts';
 
-describePage('workflows.md');
+describePage('guides/workflows.md');

@@ -11,7 +11,7 @@ import {
 } from '@reeve/testkit';
 import { reeve } from '../e2e/fleet.ts';
 
-const guide = new URL('../../docs/migrating-from-zookeeper.md', import.meta.url);
+const guide = new URL('../../docs/migration/zookeeper.md', import.meta.url);
 
 /** The commands of the guide, in order, as words. */
 function commands(): readonly (readonly string[])[] {

@@ -11,10 +11,10 @@ function loggedEvents(): Set<string> {
 }
 
 function documentedEvents(): string[] {
-  const text = read('docs/log-events.md') ?? '';
+  const text = read('docs/reference/log-events.md') ?? '';
   return [...text.matchAll(/^\| `([a-z0-9_]+)` \|/gm)].map(([, event]) => event as string);
 }
 
-test('docs/log-events.md has one row for each event of a warning or an error, and no other', () => {
+test('docs/reference/log-events.md has one row for each event of a warning or an error, and no other', () => {
   expect(documentedEvents().sort()).toEqual([...loggedEvents()].sort());
 });

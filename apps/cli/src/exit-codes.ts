@@ -1,4 +1,4 @@
-/** What a command tells the shell that started it. `docs/cli.md` has the same table. */
+/** What a command tells the shell that started it. `docs/reference/cli.md` has the same table. */
 export const EXIT_CODES = {
   ok: 0,
   /** A task did not succeed, or the demo counted a difference. */

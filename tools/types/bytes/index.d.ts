@@ -1,5 +1,5 @@
 // The only thing a core package sees of Node: `Buffer` as a byte value, never as I/O.
-// A subset of @types/node's declaration, so core and shell packages agree on the type (docs/adr/0008).
+// A subset of @types/node's declaration, so core and shell packages agree on the type (docs/internals/adr/0008).
 // `slice` is left out of use on purpose: Node's shares memory, the standard's copies. Use `subarray`.
 
 type BufferEncoding = 'utf8' | 'utf-8' | 'utf16le' | 'latin1' | 'ascii' | 'hex' | 'base64' | 'base64url';

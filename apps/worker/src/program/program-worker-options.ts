@@ -7,7 +7,7 @@ import type { TaskId } from '@reeve/tasks';
 
 /** What `onError` is told beside the error. */
 export interface WorkerErrorFacts {
-  /** What has happened, by a stable name: `handler_failed`, or an event of the log (docs/log-events.md). */
+  /** What has happened, by a stable name: `handler_failed`, or an event of the log (docs/reference/log-events.md). */
   readonly event: string;
   /** The task that it is about, where there is one. */
   readonly taskId?: TaskId;

@@ -61,7 +61,7 @@ describe('metrics', () => {
   });
 
   test('are each explained in the documentation, and of one alone nothing else is', async () => {
-    const page = readFileSync(new URL('../../../../docs/metrics.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../../docs/reference/metrics.md', import.meta.url), 'utf8');
     const [alone = ''] = page.split('## Members of an ensemble');
     const rows = alone.split('\n').filter((line) => line.startsWith('| `'));
     const explained = rows.flatMap((row) => (row.split('|')[1] ?? '').match(/[a-z_]+/g) ?? []);

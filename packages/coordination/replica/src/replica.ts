@@ -455,7 +455,7 @@ export class Replica {
     this.#connections.close(connection);
   }
 
-  /** What is outstanding has no certain fate: whoever waits for it must not hear that it failed (docs/adr/0014). */
+  /** What is outstanding has no certain fate: whoever waits for it must not hear that it failed (docs/internals/adr/0014). */
   #journalFailed(fault: JournalFault): void {
     this.#context.fault = fault;
     this.#frames.waitingBytes = 0;

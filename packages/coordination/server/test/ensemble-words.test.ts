@@ -110,7 +110,7 @@ describe('the figures of a member of several', () => {
   });
 
   test('are each explained in the documentation, and nothing else is', () => {
-    const page = readFileSync(new URL('../../../../docs/metrics.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../../docs/reference/metrics.md', import.meta.url), 'utf8');
     const [members = ''] = (page.split('## Members of an ensemble')[1] ?? '').split('\n## ');
     const rows = members.matchAll(/^\| (`.*?) \|/gm);
     const explained = [...rows].flatMap(([, names]) => names?.match(/[a-z_]+/g) ?? []);

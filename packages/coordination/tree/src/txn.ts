@@ -87,7 +87,7 @@ const createSession = record({ timeoutMs: int });
 const closeSession = record({ ephemerals: vector(ustring) });
 
 /**
- * A write in the form that is agreed upon and logged: results, not questions (docs/adr/0003). A refusal is one too, so
+ * A write in the form that is agreed upon and logged: results, not questions (docs/internals/adr/0003). A refusal is one too, so
  * that answers keep their order.
  */
 export type Txn =

@@ -84,7 +84,7 @@ type RecordOf<F extends Fields> = { readonly [K in keyof F]: ValueOf<F[K]> };
  * A jute record: its fields in wire order.
  *
  * The schema is compiled once, at load, into straight-line code, so that each record has one hidden class and each
- * field's codec one call site; see docs/adr/0007-no-enums-and-compiled-schemas.md.
+ * field's codec one call site; see docs/internals/adr/0007-no-enums-and-compiled-schemas.md.
  *
  * @example
  * const checkRequest = record({ path: ustring, version: int });

@@ -29,7 +29,7 @@ export interface Plan {
   readonly deeds: readonly Deed[];
 }
 
-/** What can be done to the world; docs/simulator.md explains each. */
+/** What can be done to the world; docs/internals/simulator.md explains each. */
 export const DEED_NAMES = [
   'crash',
   'start',

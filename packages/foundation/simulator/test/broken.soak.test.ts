@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { planOfSeed, run, variants } from '@reeve/simulator';
 
-/** From seed 1 on; docs/simulator.md says how many each really took. */
+/** From seed 1 on; docs/internals/simulator.md says how many each really took. */
 const RUNS_MAX = 60;
 const TIMEOUT_MS = 120_000;
 

@@ -25,7 +25,7 @@ interface Trap {
   readonly isLost: boolean;
 }
 
-/** Plays the commands of a scenario file on a world; docs/simulator.md explains them. */
+/** Plays the commands of a scenario file on a world; docs/internals/simulator.md explains them. */
 export class Script {
   #world: World | undefined;
   readonly #traps: Trap[] = [];

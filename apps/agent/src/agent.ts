@@ -6,10 +6,10 @@ import { type Client, type Coordination, connect, isFinal, type SessionKey } fro
 import { type Guest, Sessions } from '@reeve/discovery';
 import { type AgentRecord, decodeRecord, encodeRecord, FleetPlaces, type FleetSpec, FleetStore } from '@reeve/fleets';
 import { NodeMirror, PersistentEphemeral } from '@reeve/recipes';
-import { noteSession, takeDirectory } from './agent-note.ts';
 import { type AgentOptions, type AgentSettings, completeOptions } from './agent-options.ts';
 import { AgentServer } from './agent-server.ts';
-import { endLife } from './end-life.ts';
+import { noteSession, takeDirectory } from './agent-state-file.ts';
+import { endLife } from './expire-session.ts';
 import { localAddress } from './local-address.ts';
 import { ReleaseStore } from './release-store.ts';
 import { Supervisor } from './supervisor.ts';

@@ -11,7 +11,7 @@ import {
 } from '@reeve/fleets';
 import { lastLines, rotate } from './log-file.ts';
 import { identityOf, isAlive, type ProcessIdentity } from './process-identity.ts';
-import { removeWorkerNote, type WorkerNote, writeWorkerNote } from './worker-note.ts';
+import { removeWorkerNote, type WorkerNote, writeWorkerNote } from './worker-state-file.ts';
 import { readWorkerStatus, type WorkerStatus, waitsForOnce } from './worker-status.ts';
 
 /** A worker is started again after a second, later after a minute at most; it is never given up. */

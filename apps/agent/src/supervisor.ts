@@ -12,7 +12,7 @@ import {
 import { AgentError } from './agent-error.ts';
 import { isAlive } from './process-identity.ts';
 import { type Launch, STATUS_FILE, type StopLimits, SupervisedWorker } from './supervised-worker.ts';
-import { readWorkerNote, removeWorkerNote, type WorkerNote } from './worker-note.ts';
+import { readWorkerNote, removeWorkerNote, type WorkerNote } from './worker-state-file.ts';
 import type { WorkerStatus } from './worker-status.ts';
 
 /** So many folders of workers are kept that are not there any more, for their logs. */

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { groups } from './command-table.ts';
-import { type Act, examples } from './commands/act.ts';
+import { type Act, examples } from './commands/action.ts';
 import { withPlace } from './settings.ts';
 
 const EXIT_CODES_HELP = `

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { Act } from './commands/act.ts';
+import type { Act } from './commands/action.ts';
 
 /** Adds commands to the program. `line` is what stands after "--", where a command takes a command line. */
 type Add = (program: Command, act: Act, line?: readonly string[]) => void;
@@ -22,70 +22,97 @@ export const groups: readonly Group[] = [
   {
     heading: 'Run Reeve:',
     rows: [
-      { names: ['up'], load: async () => (await import('./commands/up.ts')).addUp },
-      { names: ['coordinator'], load: async () => (await import('./commands/coordinator.ts')).addCoordinator },
-      { names: ['master'], load: async () => (await import('./commands/master.ts')).addMaster },
-      { names: ['worker'], load: async () => (await import('./commands/worker.ts')).addWorker },
-      { names: ['agent'], load: async () => (await import('./commands/agent.ts')).addAgent },
-      { names: ['init'], load: async () => (await import('./commands/init.ts')).addInit },
-      { names: ['console'], load: async () => (await import('./commands/console.ts')).addConsole },
-      { names: ['migrate'], load: async () => (await import('./commands/migrate.ts')).addMigrate },
+      { names: ['up'], load: async () => (await import('./commands/cluster/up-command.ts')).addUp },
+      { names: ['coordinator'], load: async () => (await import('./commands/coordinator/command.ts')).addCoordinator },
+      { names: ['master'], load: async () => (await import('./commands/cluster/master-command.ts')).addMaster },
+      { names: ['worker'], load: async () => (await import('./commands/cluster/worker-command.ts')).addWorker },
+      { names: ['agent'], load: async () => (await import('./commands/fleets/agent-command.ts')).addAgent },
+      { names: ['init'], load: async () => (await import('./commands/coordinator/init-command.ts')).addInit },
+      { names: ['console'], load: async () => (await import('./commands/cluster/console-command.ts')).addConsole },
+      { names: ['migrate'], load: async () => (await import('./commands/coordinator/migrate-command.ts')).addMigrate },
     ],
   },
   {
     heading: 'Use it:',
     rows: [
-      { names: ['submit'], lines: ['submit'], load: async () => (await import('./commands/submit.ts')).addSubmit },
-      { names: ['tasks'], load: async () => (await import('./commands/tasks.ts')).addTasks },
+      {
+        names: ['submit'],
+        lines: ['submit'],
+        load: async () => (await import('./commands/tasks/submit-command.ts')).addSubmit,
+      },
+      { names: ['tasks'], load: async () => (await import('./commands/tasks/command.ts')).addTasks },
       {
         names: ['schedules'],
         lines: ['schedules put'],
-        load: async () => (await import('./commands/schedules.ts')).addSchedules,
+        load: async () => (await import('./commands/schedules/command.ts')).addSchedules,
       },
-      { names: ['workflows'], load: async () => (await import('./commands/workflows.ts')).addWorkflows },
-      { names: ['queues'], load: async () => (await import('./commands/queues.ts')).addQueuesOfTasks },
-      { names: ['handlers'], load: async () => (await import('./commands/handlers.ts')).addHandlers },
-      { names: ['status'], load: async () => (await import('./commands/status.ts')).addStatus },
-      { names: ['workers', 'masters'], load: async () => (await import('./commands/fleet.ts')).addFleet },
-      { names: ['fleet'], load: async () => (await import('./commands/fleets.ts')).addFleets },
+      { names: ['workflows'], load: async () => (await import('./commands/workflows/command.ts')).addWorkflows },
+      { names: ['queues'], load: async () => (await import('./commands/tasks/queues-command.ts')).addQueuesOfTasks },
+      { names: ['handlers'], load: async () => (await import('./commands/tasks/handlers-command.ts')).addHandlers },
+      { names: ['status'], load: async () => (await import('./commands/cluster/status-command.ts')).addStatus },
+      {
+        names: ['workers', 'masters'],
+        load: async () => (await import('./commands/cluster/members-command.ts')).addFleet,
+      },
+      { names: ['fleet'], load: async () => (await import('./commands/fleets/command.ts')).addFleets },
       {
         names: ['namespaces'],
-        load: async () => (await import('./commands/namespaces.ts')).addNamespaces,
+        load: async () => (await import('./commands/access/namespaces-command.ts')).addNamespaces,
       },
-      { names: ['access'], load: async () => (await import('./commands/access.ts')).addAccess },
-      { names: ['notify'], load: async () => (await import('./commands/notify.ts')).addNotify },
-      { names: ['token'], load: async () => (await import('./commands/token.ts')).addToken },
-      { names: ['hosts'], load: async () => (await import('./commands/hosts.ts')).addHosts },
-      { names: ['completion'], load: async () => (await import('./commands/completion.ts')).addCompletion },
+      { names: ['access'], load: async () => (await import('./commands/access/command.ts')).addAccess },
+      { names: ['notify'], load: async () => (await import('./commands/cluster/notify-command.ts')).addNotify },
+      { names: ['token'], load: async () => (await import('./commands/access/token-command.ts')).addToken },
+      { names: ['hosts'], load: async () => (await import('./commands/fleets/hosts-command.ts')).addHosts },
+      { names: ['completion'], load: async () => (await import('./completion/command.ts')).addCompletion },
     ],
   },
   {
     heading: 'Coordinate:',
     rows: [
-      { names: ['lock'], lines: ['lock'], load: async () => (await import('./commands/lock.ts')).addLock },
+      {
+        names: ['lock'],
+        lines: ['lock'],
+        load: async () => (await import('./commands/recipes/lock-command.ts')).addLock,
+      },
       {
         names: ['semaphore'],
         lines: ['semaphore'],
-        load: async () => (await import('./commands/semaphore.ts')).addSemaphore,
+        load: async () => (await import('./commands/recipes/semaphore-command.ts')).addSemaphore,
       },
-      { names: ['elect'], lines: ['elect'], load: async () => (await import('./commands/elect.ts')).addElect },
-      { names: ['queue'], lines: ['queue take'], load: async () => (await import('./commands/queue.ts')).addQueue },
+      {
+        names: ['elect'],
+        lines: ['elect'],
+        load: async () => (await import('./commands/recipes/elect-command.ts')).addElect,
+      },
+      {
+        names: ['queue'],
+        lines: ['queue take'],
+        load: async () => (await import('./commands/recipes/queue-command.ts')).addQueue,
+      },
       {
         names: ['barrier'],
         lines: ['barrier enter'],
-        load: async () => (await import('./commands/barrier.ts')).addBarrier,
+        load: async () => (await import('./commands/recipes/barrier-command.ts')).addBarrier,
       },
-      { names: ['config'], lines: ['config exec'], load: async () => (await import('./commands/config.ts')).addConfig },
+      {
+        names: ['config'],
+        lines: ['config exec'],
+        load: async () => (await import('./commands/config/command.ts')).addConfig,
+      },
       {
         names: ['service'],
         lines: ['service register'],
-        load: async () => (await import('./commands/service.ts')).addService,
+        load: async () => (await import('./commands/services/command.ts')).addService,
       },
-      { names: ['znode'], lines: ['znode create'], load: async () => (await import('./commands/znode.ts')).addZnode },
+      {
+        names: ['znode'],
+        lines: ['znode create'],
+        load: async () => (await import('./commands/znode/command.ts')).addZnode,
+      },
     ],
   },
   {
     heading: 'See it survive:',
-    rows: [{ names: ['demo'], load: async () => (await import('./commands/demo.ts')).addDemo }],
+    rows: [{ names: ['demo'], load: async () => (await import('./commands/cluster/demo-command.ts')).addDemo }],
   },
 ];

@@ -6,7 +6,7 @@ import { clientTls } from './input/tls-files.ts';
 import { colorsFor } from './output/colors.ts';
 import { Output } from './output/output.ts';
 import { interruptible } from './processes/interruptible.ts';
-import { type Reach, reach } from './processes/reach.ts';
+import { type Reach, reach } from './processes/wait-for-coordinator.ts';
 import { type RawSettings, type Settings, settingsOf } from './settings.ts';
 
 /** What a command works with: what it was told, where it writes, and what calls it off. */

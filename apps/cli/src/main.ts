@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { readFileSync } from 'node:fs';
 import { setTimeout } from '@reeve/base/timers';
-import { hideSecrets } from './processes/hide-secrets.ts';
+import { hideSecrets } from './processes/redact-secrets.ts';
 import { stopSignal } from './processes/stop-signal.ts';
 
 /** How long the process may live on after its command has ended, milliseconds: to write out what it has said. */
@@ -24,7 +24,7 @@ setTimeout(() => process.exit(), LINGER_MS).unref();
 
 /** Does what the command line says. A question for the version waits for nothing of this. */
 async function obey(): Promise<number> {
-  const code = process.pid === 1 ? await (await import('./processes/process-one.ts')).runBelowReaper() : undefined;
+  const code = process.pid === 1 ? await (await import('./processes/pid1.ts')).runBelowReaper() : undefined;
   if (code !== undefined) return code;
   const { run } = await import('./program.ts');
   return run(argv, { version, stop });

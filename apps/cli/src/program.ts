@@ -2,16 +2,16 @@ import { CodedError, codeOf, withoutPasswords } from '@reeve/base';
 import { type Command, CommanderError } from 'commander';
 import { buildProgram } from './build-program.ts';
 import { type CliError, interrupted, usageError } from './cli-error.ts';
-import type { Act, Work } from './commands/act.ts';
+import type { Act, Work } from './commands/action.ts';
 import { COMPLETE } from './completion/scripts.ts';
 import { contextOf } from './context.ts';
 import { EXIT_CODES, type ExitCode } from './exit-codes.ts';
-import { namingRole } from './naming-role.ts';
+import { ownOptions } from './misplaced-options.ts';
 import { colorsFor } from './output/colors.ts';
 import { plainText, terminalJson, terminalText } from './output/terminal-text.ts';
-import { ownOptions } from './own-options.ts';
 import { speaksForUs, tellParent } from './processes/parent.ts';
 import { besides, formatReport, reportOf } from './report-error.ts';
+import { namingRole } from './role-hint.ts';
 
 /** What the program is told beside its arguments. */
 export interface Surroundings {

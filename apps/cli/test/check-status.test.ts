@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { CodedError } from '@reeve/base';
 import type { Overview } from '@reeve/sdk';
-import { monitorLine, type Verdict, verdictOn, verdictOnFailure } from '../src/commands/check-status.ts';
+import { monitorLine, type Verdict, verdictOn, verdictOnFailure } from '../src/commands/cluster/check-status.ts';
 
 const well: Overview = {
   primary: { masterId: 'm1', host: 'box', pid: 1, since: 0, epoch: 3 },

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { ensembleView, type MemberView, memberView, placesOf } from '@reeve/console/ensemble';
-import { formatEnsemble } from '../src/commands/coordinator-status.ts';
+import { formatEnsemble } from '../src/commands/coordinator/status-command.ts';
 import { colorsFor } from '../src/output/colors.ts';
 
 const output = { colors: colorsFor({ isTTY: false, env: {} }), width: undefined };

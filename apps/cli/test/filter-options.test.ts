@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { Command } from 'commander';
-import { filterOf, type RawFilter, withFilter } from '../src/commands/filter-options.ts';
+import { filterOf, type RawFilter, withFilter } from '../src/commands/tasks/filter-options.ts';
 
 function given(...words: readonly string[]) {
   const command = withFilter(new Command()).exitOverride();

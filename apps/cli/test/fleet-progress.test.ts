@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { FleetSpec, StoredFleet, StoredHost } from '@reeve/fleets';
-import { progressOf } from '../src/fleets/follow-roll.ts';
+import { progressOf } from '../src/fleets/follow-rollout.ts';
 
 const NOW = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;

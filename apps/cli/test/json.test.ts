@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { readJson } from '@reeve/base';
 import fc from 'fast-check';
-import { assignmentsOf } from '../src/commands/config-assignments.ts';
+import { assignmentsOf } from '../src/commands/config/assignments.ts';
 
 describe('JSON that is given to a command', () => {
   test.each([

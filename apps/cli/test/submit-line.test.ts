@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
-import { requestOf, type SubmitLine } from '../src/commands/submit.ts';
+import { requestOf, type SubmitLine } from '../src/commands/tasks/submit-command.ts';
 
 const line = (parts: Partial<SubmitLine>): SubmitLine => ({ raw: {}, words: [], command: undefined, ...parts });
 const stdin = (text = '') => Readable.from([text]);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Overview, TaskId, TaskReport } from '@reeve/sdk';
-import { formatReport } from '../src/commands/get-task.ts';
-import { formatOverview } from '../src/commands/status.ts';
+import { formatOverview } from '../src/commands/cluster/status-command.ts';
+import { formatReport } from '../src/commands/tasks/get-task.ts';
 import type { DemoResult } from '../src/demo/demo.ts';
 import { renderResult } from '../src/demo/view.ts';
 import { colorsFor } from '../src/output/colors.ts';

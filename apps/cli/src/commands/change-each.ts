@@ -1,7 +1,7 @@
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
-import { namingRole } from '../naming-role.ts';
 import { formatReport, reportOf } from '../report-error.ts';
+import { namingRole } from '../role-hint.ts';
 
 /** What came of a change: for programs, and in a line for people. */
 export interface Changed {

@@ -1,7 +1,7 @@
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
-import { answerTo } from './answer.ts';
 import { bashReplies, readBashLine } from './bash-line.ts';
-import type { Candidate } from './place.ts';
+import { answerTo } from './candidates.ts';
+import type { Candidate } from './cursor.ts';
 
 /** Answers the script of a shell. Ends the process: what is left of a connection keeps nobody waiting. */
 export async function complete(question: readonly string[], stop: AbortSignal): Promise<ExitCode> {

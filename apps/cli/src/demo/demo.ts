@@ -5,9 +5,9 @@ import { makeTemporaryDirectory } from '@reeve/worker/temporary-directory';
 import { interruptible } from '../processes/interruptible.ts';
 import { Cluster } from './cluster.ts';
 import { type Corpus, findCorpus } from './corpus.ts';
-import { type Evidence, gatherEvidence } from './evidence.ts';
 import { hashedBytesPerMs } from './measure.ts';
-import { type DemoEvent, type Recovery, Story } from './story.ts';
+import { type DemoEvent, type Recovery, Story } from './scenario.ts';
+import { type Evidence, gatherEvidence } from './verification.ts';
 
 /** What the demo is told. */
 export interface DemoOptions {

@@ -4,8 +4,8 @@ import { renderDetails } from '../output/details.ts';
 import type { Output } from '../output/output.ts';
 import { SESSION_TIMEOUT_MS } from './cluster.ts';
 import type { DemoResult, Plan } from './demo.ts';
-import { holds } from './evidence.ts';
-import type { DemoEvent } from './story.ts';
+import type { DemoEvent } from './scenario.ts';
+import { holds } from './verification.ts';
 
 /** What recovery may take: the session time-out, and this much to notice its end and to act on it. */
 const BOUND_MS = SESSION_TIMEOUT_MS + 300;

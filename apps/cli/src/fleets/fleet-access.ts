@@ -2,7 +2,7 @@ import type { FleetStore, FleetWritten, StoredFleet } from '@reeve/fleets';
 import { CliError } from '../cli-error.ts';
 import { type Context, withClient } from '../context.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
-import { ownName } from '../input/own-name.ts';
+import { ownName } from '../input/local-identity.ts';
 
 /** How often a change is made again that somebody else's came before. */
 const TRIES = 5;

@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { messageOf } from '@reeve/base';
 import type { ReadEntry } from 'tar';
 import { usageError } from '../cli-error.ts';
-import { needsIn, type ReleaseNeeds } from './release-needs.ts';
+import { needsIn, type ReleaseNeeds } from './release-dependencies.ts';
 
 const MANIFEST = 'package.json';
 

@@ -1,7 +1,7 @@
 import { messageOf, nearest } from '@reeve/base';
 import type { SubmitOptions, TaskRequest } from '@reeve/sdk';
 import * as z from 'zod';
-import { UNIQUE_SCOPES, UNIQUE_THENS, UNIQUE_WHILES } from '../commands/unique-options.ts';
+import { UNIQUE_SCOPES, UNIQUE_THENS, UNIQUE_WHILES } from '../commands/tasks/unique-options.ts';
 import { defined } from './defined.ts';
 import { DURATION_MS_MAX, parseDuration } from './duration.ts';
 import { parseMemory } from './memory.ts';

@@ -1,6 +1,6 @@
 import type { InspectItem, PartFacts, TxnFacts, ZnodeFacts } from '@reeve/archive';
+import { zxidText } from './format.ts';
 import type { Output } from './output.ts';
-import { zxidText } from './words.ts';
 import { permsText } from './znode.ts';
 
 type Item<K extends InspectItem['kind']> = Extract<InspectItem, { kind: K }>;

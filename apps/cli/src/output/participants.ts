@@ -1,7 +1,7 @@
 import type { Participant } from '@reeve/recipes';
+import { ago } from './format.ts';
 import type { Output } from './output.ts';
 import { type Column, renderTable } from './table.ts';
-import { ago } from './words.ts';
 
 /** Someone in a line, as `--who` shows it to programs. */
 interface Shown {

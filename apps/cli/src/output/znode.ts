@@ -1,7 +1,7 @@
 import type { Acl, Stat } from '@reeve/client';
 import { NO_SESSION } from '@reeve/wire';
 import type { Detail } from './details.ts';
-import { count, formatTime, zxidText } from './words.ts';
+import { count, formatTime, zxidText } from './format.ts';
 
 const LETTERS = 'rwcda';
 

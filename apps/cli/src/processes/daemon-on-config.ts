@@ -6,7 +6,7 @@ import { CliError } from '../cli-error.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
 import { environmentOf } from './config-environment.ts';
 import type { ConfigFile } from './config-file.ts';
-import { type RunningLine, runLine } from './run-line.ts';
+import { type RunningLine, runLine } from './run-command.ts';
 
 /** A command that runs on values. */
 export interface DaemonOptions {

@@ -2,7 +2,7 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { readAll } from '@reeve/tasks';
 import { decodeRecord, type Records } from './codec.ts';
 import { type HostDrain, isDrained } from './fleet.ts';
-import { FleetPlaces } from './places.ts';
+import { FleetPlaces } from './paths.ts';
 
 /** What follows the name of a worker in its id: a hyphen and ten digits. */
 const SUFFIX_LENGTH = 11;

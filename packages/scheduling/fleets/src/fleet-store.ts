@@ -3,7 +3,7 @@ import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
 import { readAll } from '@reeve/tasks';
 import { decodeRecord, encodeRecord, type Records } from './codec.ts';
 import type { AgentRecord, FleetRecord, FleetState, HostRecord } from './fleet.ts';
-import { type FleetFolder, FleetPlaces } from './places.ts';
+import { type FleetFolder, FleetPlaces } from './paths.ts';
 
 /** A fleet as it is stored. */
 export interface StoredFleet {

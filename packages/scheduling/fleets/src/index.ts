@@ -1,11 +1,11 @@
 /** Fleets: which workers are to run where, how one release follows another, and how that is stored. */
 export * from './codec.ts';
+export { type Demand, howMany, isAsleep } from './desired-count.ts';
 export * from './drained-hosts.ts';
 export * from './fleet.ts';
 export * from './fleet-store.ts';
-export { type Demand, howMany, isAsleep } from './how-many.ts';
+export * from './paths.ts';
 export { fits, workerLabels, workerOffers } from './placement.ts';
-export * from './places.ts';
 export { FIRST_ATTEMPTS } from './plan-fleet.ts';
 export { type FleetSteps, type FleetWorld, planHosts, specKey } from './plan-hosts.ts';
 export { withRevision } from './revisions.ts';

@@ -1,0 +1,74 @@
+import type { NamespaceReport } from '@reeve/sdk';
+import { atPlatform, type Context, withReeve } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { renderDetails } from '../../output/details.ts';
+import { ago, count, withThousands } from '../../output/format.ts';
+import type { Output } from '../../output/output.ts';
+import { type Column, renderTable } from '../../output/table.ts';
+
+/** `reeve namespaces list`. */
+export async function listNamespaces(context: Context): Promise<ExitCode> {
+  const { output, signal } = context;
+  const found = await withReeve(atPlatform(context), ({ namespaces }) => namespaces.list({ signal }));
+  if (output.format === 'json') for (const report of found) await output.json(report);
+  else await output.line(renderTable(columnsOf(output), found, output));
+  return EXIT_CODES.ok;
+}
+
+/** `reeve namespaces get`. */
+export async function showNamespace(context: Context, name: string): Promise<ExitCode> {
+  const { output, signal } = context;
+  const report = await withReeve(atPlatform(context), ({ namespaces }) => namespaces.get(name, { signal }));
+  await output.show(report, () => detailsOf(report, output));
+  return EXIT_CODES.ok;
+}
+
+function detailsOf(report: NamespaceReport, output: Output): string {
+  const { name, root, createdAt, workers, unfinished } = report;
+  return renderDetails(
+    [
+      ['namespace', name],
+      ['root', root],
+      ['created', createdAt === undefined ? undefined : `${ago(createdAt, Date.now())} ago`],
+      ['primary', leaderOf(report)],
+      ['backups', backupsOf(report)],
+      ['workers', String(workers)],
+      ['tasks', `${withThousands(unfinished)} unfinished`],
+      ['bounds', boundsText(report)],
+    ],
+    output,
+  );
+}
+
+function columnsOf({ colors }: Output): readonly Column<NamespaceReport>[] {
+  return [
+    { head: 'NAMESPACE', text: ({ name }) => name },
+    {
+      head: 'PRIMARY',
+      text: leaderOf,
+      paint: ({ primary }) => (primary === undefined ? colors.red : colors.green),
+    },
+    { head: 'BACKUPS', text: backupsOf },
+    { head: 'WORKERS', text: ({ workers }) => String(workers), align: 'right' },
+    { head: 'UNFINISHED', text: ({ unfinished }) => withThousands(unfinished), align: 'right' },
+  ];
+}
+
+/** How much it may have, in words. */
+export function boundsText({ bounds = {} }: NamespaceReport): string {
+  const { tasks, bytes, workers } = bounds;
+  const parts = [
+    ...(tasks === undefined ? [] : [count(tasks, 'unfinished task')]),
+    ...(bytes === undefined ? [] : [`${withThousands(Math.round(bytes / 1024 / 1024))} MiB`]),
+    ...(workers === undefined ? [] : [count(workers, 'worker')]),
+  ];
+  return parts.length === 0 ? 'none' : `at most ${parts.join(', ')}`;
+}
+
+function leaderOf({ primary, phase }: NamespaceReport): string {
+  return phase === 'deleting' ? 'being deleted' : (primary ?? 'none');
+}
+
+function backupsOf({ backups }: NamespaceReport): string {
+  return backups.length === 0 ? 'none' : backups.join(', ');
+}

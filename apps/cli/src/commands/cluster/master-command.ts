@@ -1,0 +1,122 @@
+import type { Logger } from '@reeve/base';
+import type { MasterCount } from '@reeve/master';
+import type { Command } from 'commander';
+import { type Context, checkNamespace } from '../../context.ts';
+import type { ExitCode } from '../../exit-codes.ts';
+import { duration, sessionDuration } from '../../input/duration.ts';
+import { memoryWithin } from '../../input/memory.ts';
+import { plainName } from '../../input/names.ts';
+import { wholeNumber } from '../../input/numbers.ts';
+import { clientTls } from '../../input/tls-files.ts';
+import { createLogger } from '../../logger.ts';
+import { type RawMetrics, withMetrics } from '../../metrics/metrics-options.ts';
+import { serveMetrics } from '../../metrics/serve-metrics.ts';
+import { CrashWatch } from '../../processes/crash-watch.ts';
+import { interruptible } from '../../processes/interruptible.ts';
+import { serve } from '../../processes/serve.ts';
+import { reach } from '../../processes/wait-for-coordinator.ts';
+import { withSettings } from '../../settings.ts';
+import { type Act, examples } from '../action.ts';
+
+interface RawMaster extends RawMetrics {
+  readonly name?: string;
+  readonly sessionTimeout?: number;
+  readonly rank?: number;
+  readonly handOverAfter?: number;
+  readonly retain?: number;
+  readonly retainMax?: number;
+  readonly retainSize?: number;
+  readonly retainFailed?: number;
+}
+
+const MEBIBYTE = 1024 * 1024;
+
+/** A master has nothing to wait for but its last writes. */
+const STOP_MS_MAX = 5_000;
+
+/** `reeve master`: a process that stands for primary and plans. */
+export function addMaster(program: Command, act: Act): void {
+  const command = program
+    .command('master')
+    .summary('run a master')
+    .description(
+      'Runs a master: one of all masters is primary and gives tasks to workers, the others stand by. Where there are several ' +
+        'namespaces, masters share them: each leads some, and stands by for the others.',
+    )
+    .option('--name <name>', 'what it is called (default: host and process)', plainName)
+    .option(
+      '--session-timeout <duration>',
+      'out of touch for so long, and another takes over (default: 6s)',
+      sessionDuration,
+    )
+    .option(
+      '--rank <number>',
+      'the master with the lowest number leads (default: 100)',
+      wholeNumber({ min: 1, max: 1_000 }),
+    )
+    .option(
+      '--hand-over-after <duration>',
+      'go on leading until the master that is to lead has stood by for so long (default: 30s)',
+      duration,
+    )
+    .option('--retain <duration>', 'keep finished tasks for so long, if there is room (default: 7d)', duration)
+    .option(
+      '--retain-max <number>',
+      'keep no more than so many (default: 100000)',
+      wholeNumber({ min: 1, max: 10_000_000 }),
+    )
+    .option(
+      '--retain-size <amount>',
+      'keep no more than so much of what they were given and have returned (default: 512M)',
+      memoryWithin({ min: 1, max: 1_048_576 }),
+    )
+    .option('--retain-failed <duration>', 'keep those that failed longer, for so long (default: 30d)', duration);
+  withSettings(withMetrics(command))
+    .addHelpText(
+      'after',
+      examples('reeve master', 'reeve master --rank 1', 'reeve master --connect a:2181,b:2181,c:2181 --retain 1d'),
+    )
+    .action((raw: RawMaster, self: Command) => act(self, (context) => master(context, raw)));
+}
+
+async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
+  const { connect, root, auth, tls, logLevel } = context.settings;
+  await checkNamespace(context);
+  const { runMaster } = await import('@reeve/master');
+  const logger = await createLogger({ name: raw.name ?? 'master', level: logLevel });
+  const options = {
+    connect,
+    root,
+    auth,
+    ...clientTls(tls),
+    logger,
+    ...(raw.name === undefined ? {} : { name: raw.name }),
+    ...(raw.sessionTimeout === undefined ? {} : { sessionTimeoutMs: raw.sessionTimeout }),
+    ...(raw.rank === undefined ? {} : { rank: raw.rank }),
+    ...(raw.handOverAfter === undefined ? {} : { handOverAfterMs: Math.max(1, raw.handOverAfter) }),
+    ...(raw.retain === undefined ? {} : { retainFinishedMs: Math.max(1, raw.retain) }),
+    ...(raw.retainMax === undefined ? {} : { retainFinishedMax: raw.retainMax }),
+    ...(raw.retainSize === undefined ? {} : { retainFinishedBytes: raw.retainSize * MEBIBYTE }),
+    ...(raw.retainFailed === undefined ? {} : { retainFailedMs: Math.max(1, raw.retainFailed) }),
+  };
+  const served = await serveMetrics(raw, () => loadMetrics(logger), logger);
+  const onCount = (count: MasterCount) => served?.metrics.count(count);
+  const watch = new CrashWatch(context.settings);
+  const running = await interruptible(
+    reach(context.settings, () => runMaster({ ...options, onCount, onSession: (session) => watch.session(session) })),
+    context.stop,
+  );
+  served?.metrics.watch(running);
+  const facts = { masterId: running.masterId, connect, metricsPort: served?.port, pid: process.pid };
+  const sentence = `master ${running.masterId} stands for primary at ${connect}`;
+  const stop = async () => {
+    await running.stop().finally(() => served?.stop());
+    watch.stop();
+  };
+  return serve(context, { facts, sentence, stop, stopMsMax: STOP_MS_MAX });
+}
+
+async function loadMetrics(logger: Logger) {
+  const { MasterMetrics } = await import('../../metrics/master-metrics.ts');
+  return new MasterMetrics(logger);
+}

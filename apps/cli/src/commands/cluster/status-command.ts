@@ -1,0 +1,130 @@
+import { sleep } from '@reeve/base/timers';
+import type { NamespaceLead, Overview, QueueSummary, TaskState } from '@reeve/sdk';
+import { type Command, Option } from 'commander';
+import { type Context, withReeve } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { renderDetails } from '../../output/details.ts';
+import { ago, count, paintState, withThousands } from '../../output/format.ts';
+import type { Output } from '../../output/output.ts';
+import { renderTable } from '../../output/table.ts';
+import { withSettings } from '../../settings.ts';
+import { type Act, examples } from '../action.ts';
+import { CHECK_LEVELS, type CheckLevel, checkStatus } from './check-status.ts';
+
+const WATCH_PAUSE_MS = 1_000;
+/** How many lost workers or reasons to wait fit into a glance. */
+const LINES_MAX = 10;
+
+/** The options of `reeve status`, as commander gives them. */
+interface RawStatus {
+  readonly watch?: true;
+  readonly check?: CheckLevel;
+}
+
+/** `reeve status`: everything at a glance. */
+export function addStatus(program: Command, act: Act): void {
+  const command = program
+    .command('status')
+    .summary('everything at a glance')
+    .description('Shows everything at a glance: who decides, who works, what waits and why.')
+    .option('-w, --watch', 'show it again every second, until Ctrl-C')
+    .addOption(
+      new Option('--check [level]', 'one line and an exit code for a monitor: 0 well, 1 warning, 2 critical, 3 unknown')
+        .choices(CHECK_LEVELS)
+        .preset('warning')
+        .conflicts('watch'),
+    );
+  withSettings(command)
+    .addHelpText(
+      'after',
+      examples('reeve status', 'reeve status --watch', 'reeve status --check', 'reeve status --json | jq .tasks'),
+    )
+    .action((raw: RawStatus, self: Command) =>
+      act(self, (context) => {
+        if (raw.check !== undefined) return checkStatus(context, raw.check);
+        return raw.watch === true ? watchStatus(context) : showStatus(context);
+      }),
+    );
+}
+
+async function showStatus(context: Context): Promise<ExitCode | undefined> {
+  const { output, signal } = context;
+  const overview = await withReeve(context, (reeve) => reeve.status({ signal }));
+  await output.show(overview, () => formatOverview(overview, output, Date.now()));
+  return undefined;
+}
+
+async function watchStatus(context: Context): Promise<ExitCode> {
+  const { output, signal } = context;
+  return withReeve(context, async (reeve) => {
+    while (!signal.aborted) {
+      const overview = await reeve.status({ signal });
+      if (output.format === 'text') await output.clear();
+      await output.show(overview, () => formatOverview(overview, output, Date.now()));
+      await sleep(WATCH_PAUSE_MS, { signal }).catch(() => {});
+    }
+    return output.gone.aborted ? EXIT_CODES.ok : EXIT_CODES.interrupted;
+  });
+}
+
+/** Everything at a glance, for people. */
+export function formatOverview(overview: Overview, output: Pick<Output, 'colors' | 'width'>, now: number): string {
+  const { colors } = output;
+  const { primary, masters, workers, slots, tasks, oldestWaitingSince } = overview;
+  const since = primary === undefined ? '' : `, epoch ${primary.epoch}, for ${ago(primary.since, now)}`;
+  const oldest = oldestWaitingSince === undefined ? '' : colors.dim(`  oldest for ${ago(oldestWaitingSince, now)}`);
+  const details = renderDetails(
+    [
+      ['primary', primary === undefined ? colors.red('none') : `${colors.green(primary.masterId)}${since}`],
+      ['masters', String(masters)],
+      ['workers', `${workers}, ${tasks.running} of ${count(slots, 'slot')} busy`],
+      ['tasks', tasksLine(overview, output) + oldest],
+      ['lost', lostLines(overview)],
+      ['waiting', reasonLines(overview)],
+    ],
+    output,
+  );
+  const queues = overview.queues.length === 0 ? [] : [renderTable(queueColumns, overview.queues, output)];
+  const { namespaces = [] } = overview;
+  const leads = namespaces.length === 0 ? [] : [renderTable(leadColumns, namespaces, output)];
+  return [details, ...queues, ...leads].join('\n\n');
+}
+
+const leadColumns = [
+  { head: 'NAMESPACE', text: ({ name }: NamespaceLead) => name },
+  { head: 'PRIMARY', text: ({ primary }: NamespaceLead) => primary ?? 'none' },
+  { head: 'STANDING BY', text: ({ backups }: NamespaceLead) => backups.join(', ') || 'none' },
+] as const;
+
+function lostLines({ lostWorkers = [] }: Overview): string | undefined {
+  const lines = lostWorkers.map(({ workerId, tasks }) => `${workerId}, which had ${count(tasks, 'task')}`);
+  return shortened(lines, 'lost workers');
+}
+
+function reasonLines({ reasons }: Overview): string | undefined {
+  const lines = reasons.map(({ tasks, message }) => `${withThousands(tasks)} ×  ${message}`);
+  return shortened(lines, 'reasons');
+}
+
+function shortened(lines: readonly string[], what: string): string | undefined {
+  if (lines.length === 0) return undefined;
+  const more = lines.length > LINES_MAX ? [`and ${lines.length - LINES_MAX} more ${what}: see them with --json`] : [];
+  return [...lines.slice(0, LINES_MAX), ...more].join('\n');
+}
+
+function tasksLine({ tasks, counts }: Overview, { colors }: Pick<Output, 'colors'>): string {
+  const states = Object.entries(tasks) as [TaskState, number][];
+  const parts = states
+    .filter(([, number]) => number > 0)
+    .map(([state, number]) => {
+      const near = counts === 'estimated' && state !== 'waiting' && state !== 'running' ? '~' : '';
+      return `${near}${withThousands(number)} ${paintState(state, colors)(state)}`;
+    });
+  return parts.length === 0 ? 'none' : parts.join('  ');
+}
+
+const queueColumns = [
+  { head: 'QUEUE', text: ({ queue }: QueueSummary) => queue },
+  { head: 'WAITING', text: ({ waiting }: QueueSummary) => withThousands(waiting), align: 'right' },
+  { head: 'RUNNING', text: ({ running }: QueueSummary) => withThousands(running), align: 'right' },
+] as const;

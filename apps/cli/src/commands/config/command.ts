@@ -1,0 +1,27 @@
+import type { Command } from 'commander';
+import type { Act } from '../action.ts';
+import { addConfigExec } from './exec-command.ts';
+import { addConfigHistory } from './history-command.ts';
+import { addConfigRead } from './read-command.ts';
+import { addConfigRollout } from './rollout-command.ts';
+import { addConfigSchema } from './schema-command.ts';
+import { addConfigWatch } from './watch-command.ts';
+import { addConfigWrite } from './write-command.ts';
+
+/** `reeve config …`: publishes values and follows them. `line` is what stands after "--". */
+export function addConfig(program: Command, act: Act, line?: readonly string[]): void {
+  const config = program
+    .command('config')
+    .summary('publish values and follow them')
+    .description(
+      'Publishes values to keys such as billing/limits/max, keeps their history, checks them by schemas, rolls them out in ' +
+        'stages, and follows them.',
+    );
+  addConfigRead(config, act);
+  addConfigWrite(config, act);
+  addConfigWatch(config, act);
+  addConfigHistory(config, act);
+  addConfigExec(config, act, line);
+  addConfigSchema(config, act);
+  addConfigRollout(config, act);
+}

@@ -1,0 +1,144 @@
+import {
+  type FleetSpec,
+  type FleetStore,
+  fits,
+  latestOf,
+  type StoredFleet,
+  type StoredHost,
+  withRevision,
+  workerKind,
+} from '@reeve/fleets';
+import { CliError, usageError } from '../../cli-error.ts';
+import type { Context } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { authorOf, untilWritten, withFleets } from '../../fleets/fleet-access.ts';
+import { type FleetFile, readFleets } from '../../fleets/fleet-file.ts';
+import { followRoll } from '../../fleets/follow-rollout.ts';
+import { type PackedRelease, packRelease } from '../../fleets/pack.ts';
+import { lackOf, type ReleaseNeeds } from '../../fleets/release-dependencies.ts';
+import { shipRelease } from '../../fleets/upload-release.ts';
+import { nameOfInput } from '../../input/contents.ts';
+import { formatDuration } from '../../input/duration.ts';
+import { readText } from '../../input/text-input.ts';
+import { count } from '../../output/format.ts';
+
+/** The options of `reeve fleet apply`, as commander gives them. */
+export interface RawApply {
+  readonly dryRun?: true;
+  readonly wait: boolean;
+  readonly comment?: string;
+  readonly author?: string;
+}
+
+/** A fleet of a file, with the release that it ships. */
+interface Wanted {
+  readonly name: string;
+  readonly spec: FleetSpec;
+  readonly release: PackedRelease | undefined;
+}
+
+/** `reeve fleet apply`. */
+export async function applyFleets(context: Context, files: readonly string[], raw: RawApply): Promise<ExitCode> {
+  const fleets = (await Promise.all(files.map(readFile))).flat();
+  const wanted: Wanted[] = [];
+  try {
+    for (const fleet of fleets) wanted.push(await packed(fleet));
+    return await withFleets(context, async (store) => {
+      const changed: string[] = [];
+      for (const fleet of wanted) if (await apply({ context, store, raw }, fleet)) changed.push(fleet.name);
+      if (raw.dryRun === true || !raw.wait) return EXIT_CODES.ok;
+      return followRoll(context, store, changed);
+    });
+  } finally {
+    for (const { release } of wanted) release?.remove();
+  }
+}
+
+async function readFile(file: string): Promise<readonly FleetFile[]> {
+  return readFleets(await readText(file), nameOfInput(file));
+}
+
+async function packed({ name, spec, ships }: FleetFile): Promise<Wanted> {
+  if (ships === undefined) return { name, spec, release: undefined };
+  const release = await packRelease(ships, spec.handlers);
+  if (spec.release === undefined || spec.release === release.digest)
+    return { name, spec: { ...spec, release: release.digest }, release };
+  release.remove();
+  throw usageError(`the release ${ships} has the SHA-256 ${release.digest}, not that of the file`);
+}
+
+interface Applying {
+  readonly context: Context;
+  readonly store: FleetStore;
+  readonly raw: RawApply;
+}
+
+/** Whether there is anything to follow. */
+async function apply({ context, store, raw }: Applying, { name, spec, release }: Wanted): Promise<boolean> {
+  const { output } = context;
+  let change: Change | undefined;
+  let isShipped = false;
+  await untilWritten(async () => {
+    const before = await store.fleet(name);
+    change = changeOf(before, spec);
+    if (change === undefined) return 'written';
+    if (release?.needs !== undefined) requireFitHosts({ name, spec }, release.needs, await store.hosts());
+    if (raw.dryRun === true) return 'written';
+    if (release !== undefined && !isShipped) {
+      await shipRelease(store, release);
+      isShipped = true;
+    }
+    const { comment } = raw;
+    const next = { spec, at: Date.now(), author: authorOf(raw), ...(comment !== undefined && { comment }) };
+    return store.write(name, withRevision(before?.record, next, before?.state.good), before);
+  });
+  const { revision, text } = change ?? { revision: undefined, text: 'is as the file says' };
+  const result = change === undefined ? 'unchanged' : raw.dryRun === true ? 'planned' : 'applied';
+  await output.show({ name, result, ...(revision !== undefined && { revision }) }, () => `${name}  ${text}`);
+  return change !== undefined;
+}
+
+/** Otherwise the roll would find out, one host after the other. @throws CliError `refused` */
+function requireFitHosts(
+  { name, spec }: Pick<Wanted, 'name' | 'spec'>,
+  needs: ReleaseNeeds,
+  hosts: readonly StoredHost[],
+): void {
+  const agents = hosts.flatMap(({ agent }) => (agent !== undefined && fits(spec, agent) ? [agent] : []));
+  const unfit = agents.flatMap((agent) => {
+    const lack = lackOf(needs, agent);
+    return lack === undefined ? [] : [`${agent.host} ${lack}`];
+  });
+  if (unfit.length === 0) return;
+  const advice =
+    'Upgrade them, name the labels of others ("hosts" in the file), or correct the package.json of the release.';
+  const facts = { code: 'refused', exitCode: EXIT_CODES.refused, advice } as const;
+  throw new CliError(facts, `not every host can run the release of ${name}:\n${unfit.join('\n')}`);
+}
+
+interface Change {
+  readonly revision: number;
+  readonly text: string;
+}
+
+/** What a file changes, in a sentence; undefined when that is nothing. */
+function changeOf(before: StoredFleet | undefined, spec: FleetSpec): Change | undefined {
+  const many = spec.per === 'host' ? `${count(spec.count, 'worker')} on each host` : count(spec.count, 'worker');
+  const release = spec.release === undefined ? '' : `, release ${spec.release.slice(0, 12)}`;
+  if (before === undefined) return { revision: 1, text: `revision 1: starts ${many}${release}` };
+  const { revision, spec: old } = latestOf(before.record);
+  if (JSON.stringify(sorted(old)) === JSON.stringify(sorted(spec))) return undefined;
+  const next = revision + 1;
+  if (workerKind(old) === workerKind(spec))
+    return { revision: next, text: `revision ${next}: ${many}; those that run stay` };
+  const { parallel, drainMs } = { parallel: spec.roll.parallel, drainMs: spec.drainMs };
+  const pace = `${parallel} at a time, tasks may finish within ${formatDuration(drainMs)}`;
+  return { revision: next, text: `revision ${next}: replaces ${many}${release}; ${pace}` };
+}
+
+/** The same whatever the order of its fields. */
+function sorted(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+  const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return entries.map(([name, one]) => [name, sorted(one)]);
+}

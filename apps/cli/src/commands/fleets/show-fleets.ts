@@ -1,0 +1,111 @@
+import { latestOf, type StoredFleet, type StoredHost, type WorkerProcess } from '@reeve/fleets';
+import type { Context } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { fleetNamed, withFleets } from '../../fleets/fleet-access.ts';
+import { isEmpty, progressOf } from '../../fleets/follow-rollout.ts';
+import { formatTime } from '../../output/format.ts';
+import { renderTable } from '../../output/table.ts';
+
+/** `reeve fleet list`. */
+export async function listFleets({ output, ...rest }: Context): Promise<ExitCode> {
+  const { fleets, hosts } = await withFleets({ output, ...rest }, async (store) => ({
+    fleets: await store.fleets(),
+    hosts: await store.hosts(),
+  }));
+  if (output.format === 'json') {
+    for (const fleet of fleets) await output.json(reportOf(fleet, hosts));
+    return EXIT_CODES.ok;
+  }
+  if (fleets.length === 0) output.note('no fleets: make one with "reeve fleet apply FILE"');
+  else await output.line(renderTable(columns(hosts), fleets, output));
+  return EXIT_CODES.ok;
+}
+
+/** `reeve fleet get`. */
+export async function getFleet(context: Context, name: string): Promise<ExitCode> {
+  const { output } = context;
+  const { fleet, hosts } = await withFleets(context, async (store) => ({
+    fleet: await fleetNamed(store, name),
+    hosts: await store.hosts(),
+  }));
+  const { record, state } = fleet;
+  await output.show({ ...reportOf(fleet, hosts), revisions: record.revisions, workers: workersOf(name, hosts) }, () => {
+    const workers = renderTable(WORKER_COLUMNS, workersOf(name, hosts), output);
+    const revisions = record.revisions.toReversed().map(({ revision, at, author, comment = '' }) => {
+      const mark = revision === state.good ? 'good' : '';
+      return {
+        revision: String(revision),
+        mark,
+        at: formatTime(at, Date.now()),
+        author,
+        comment: comment.split('\n')[0] ?? '',
+      };
+    });
+    const history = renderTable(REVISION_COLUMNS, revisions, output);
+    return [output.colors.bold(name), state.problem, workers, '', history]
+      .filter((part) => part !== undefined)
+      .join('\n');
+  });
+  return EXIT_CODES.ok;
+}
+
+function reportOf(fleet: StoredFleet, hosts: readonly StoredHost[]): object {
+  const { revision, spec } = latestOf(fleet.record);
+  return { name: fleet.name, revision, ...progressOf(fleet, hosts), ...fleet.state, spec };
+}
+
+type Running = WorkerProcess & { readonly host: string };
+
+function workersOf(name: string, hosts: readonly StoredHost[]): readonly Running[] {
+  return hosts
+    .flatMap(({ host, agent }) => (agent?.workers ?? []).map((worker) => ({ ...worker, host })))
+    .filter(({ fleet }) => fleet === name);
+}
+
+function columns(hosts: readonly StoredHost[]) {
+  return [
+    { head: 'FLEET', text: ({ name }: StoredFleet) => name },
+    {
+      head: 'HEALTHY',
+      text: (fleet: StoredFleet) => {
+        const { healthy, wanted } = progressOf(fleet, hosts);
+        return `${healthy}/${wanted}`;
+      },
+      align: 'right' as const,
+    },
+    { head: 'REVISION', text: ({ record }: StoredFleet) => String(latestOf(record).revision), align: 'right' as const },
+    {
+      head: 'RELEASE',
+      text: ({ record }: StoredFleet) => {
+        const { release, handlers } = latestOf(record).spec;
+        return release?.slice(0, 12) ?? (handlers.length > 0 ? 'files of the hosts' : 'none: commands');
+      },
+    },
+    { head: 'STATE', text: (fleet: StoredFleet) => stateText(fleet, hosts) },
+  ];
+}
+
+function stateText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
+  const { record, state } = fleet;
+  if (state.problem !== undefined) return state.problem.split('\n')[0] ?? '';
+  if (isEmpty(progressOf(fleet, hosts))) return 'no workers wanted';
+  return state.good === latestOf(record).revision ? 'healthy' : 'rolling';
+}
+
+const WORKER_COLUMNS = [
+  { head: 'WORKER', text: ({ name }: Running) => name },
+  { head: 'HOST', text: ({ host }: Running) => host },
+  { head: 'PHASE', text: ({ phase }: Running) => phase },
+  { head: 'ENDED', text: ({ exits }: Running) => String(exits), align: 'right' as const },
+  { head: 'REASON', text: ({ reason = '' }: Running) => reason.split('\n')[0] ?? '' },
+];
+
+type Row = Readonly<Record<'revision' | 'mark' | 'at' | 'author' | 'comment', string>>;
+
+const REVISION_COLUMNS = [
+  { head: 'REVISION', text: ({ revision }: Row) => revision, align: 'right' as const },
+  { head: '', text: ({ mark }: Row) => mark },
+  { head: 'AT', text: ({ at }: Row) => at },
+  { head: 'BY', text: ({ author }: Row) => author },
+  { head: 'COMMENT', text: ({ comment }: Row) => comment },
+];

@@ -1,0 +1,162 @@
+import { messageOf } from '@reeve/base';
+import { setTimeout } from '@reeve/base/timers';
+import { endpointOf, Registration, type RegistrationEvent, type RegistrationOptions } from '@reeve/discovery';
+import { usageError } from '../../cli-error.ts';
+import type { Context } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import type { Address } from '../../input/address.ts';
+import type { Pairs } from '../../input/pairs.ts';
+import { probeCheck } from '../../input/probe-line.ts';
+import { type RunningLine, runLine } from '../../processes/run-command.ts';
+import { servicesRoot, withSessions } from './sessions.ts';
+
+/** How long a person waits without a word before it is said what is waited for, milliseconds. */
+const PATIENCE_MS = 1_000;
+const GRACE_MS = 5_000;
+
+/** The options of `reeve service register`, as commander gives them. */
+export interface RawRegister {
+  readonly address?: Address;
+  readonly sslPort?: number;
+  readonly id?: string;
+  readonly meta?: Pairs;
+  readonly label?: Pairs;
+  readonly weight?: number;
+  readonly uriSpec?: string;
+  readonly probe?: string;
+  readonly probeInterval?: number;
+  readonly probeTimeout?: number;
+  readonly grace?: number;
+  readonly sessionTimeout?: number;
+}
+
+interface Asked {
+  readonly name: string;
+  readonly raw: RawRegister;
+  readonly line: readonly string[] | undefined;
+}
+
+/** `reeve service register`: one instance, as long as this, or a command, runs. */
+export async function registerInstance(context: Context, asked: Asked): Promise<ExitCode> {
+  const { raw, line } = asked;
+  const { grace: graceMs = GRACE_MS } = raw;
+  const options = optionsOf(context, asked);
+  const work = async (registration: Registration) => {
+    const running = line === undefined ? undefined : await runLine(line, environmentOf(registration));
+    try {
+      return await offer(context, { registration, running, graceMs });
+    } finally {
+      await registration.stop();
+      await running?.end({ graceMs });
+    }
+  };
+  return withSessions(context, (sessions) => work(new Registration(sessions, options)), {
+    sessionTimeoutMs: raw.sessionTimeout,
+  });
+}
+
+interface Offer {
+  readonly registration: Registration;
+  readonly running: RunningLine | undefined;
+  readonly graceMs: number;
+}
+
+/** Registered until the command ends, or somebody stops us: then it drains, while the command goes on. */
+async function offer(context: Context, { registration, running, graceMs }: Offer): Promise<ExitCode> {
+  const commandEnded = new AbortController();
+  void running?.ended.then(() => commandEnded.abort());
+  const lost = new Promise<never>((_, reject) => {
+    registration.events.subscribe((event) => {
+      void tell(context, registration, event, running);
+      if (event.kind === 'lost') reject(event.cause);
+    });
+  });
+  lost.catch(() => undefined);
+  const end = AbortSignal.any([context.stop, commandEnded.signal]);
+  const stillWaiting = setTimeout(() => context.output.note(waitingNote(registration)), PATIENCE_MS);
+  try {
+    await registration.start({ signal: end });
+  } catch (error) {
+    if (!end.aborted) throw error;
+  } finally {
+    clearTimeout(stillWaiting);
+  }
+  await Promise.race([aborted(end), lost]);
+  if (!commandEnded.signal.aborted) await registration.drain({ graceMs, signal: commandEnded.signal });
+  if (running === undefined) return EXIT_CODES.ok;
+  return commandEnded.signal.aborted && !context.stop.aborted ? running.ended : EXIT_CODES.interrupted;
+}
+
+function waitingNote({ instance }: Registration): string {
+  return `not registered yet: ${instance.id} may be held by a session that has not ended, or no server is in touch`;
+}
+
+function aborted(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) resolve();
+    signal.addEventListener('abort', () => resolve(), { once: true });
+  });
+}
+
+/** On standard output; beside that of a command on standard error. */
+async function tell(
+  { output }: Context,
+  { instance }: Registration,
+  event: RegistrationEvent,
+  running: RunningLine | undefined,
+): Promise<void> {
+  const text = `${instance.service}: ${wordsOf(event, instance)}`;
+  if (running !== undefined) output.note(text);
+  else if (event.kind !== 'lost') await output.show({ ...withMessage(event), instance, at: Date.now() }, () => text);
+}
+
+function withMessage(event: RegistrationEvent): object {
+  return 'cause' in event ? { ...event, cause: messageOf(event.cause) } : event;
+}
+
+function wordsOf(event: RegistrationEvent, instance: Registration['instance']): string {
+  switch (event.kind) {
+    case 'registered':
+      return `registered ${endpointOf(instance)} as ${instance.id}`;
+    case 'interrupted':
+      return 'not registered any more; it will be again';
+    case 'state':
+      return event.cause === undefined ? event.state : `${event.state}: ${messageOf(event.cause)}`;
+    case 'lost':
+      return 'lost';
+  }
+}
+
+function environmentOf({ instance }: Registration): Readonly<Record<string, string>> {
+  return {
+    REEVE_SERVICE: instance.service,
+    REEVE_INSTANCE: instance.id,
+    REEVE_ADDRESS: endpointOf(instance),
+  };
+}
+
+function optionsOf({ settings }: Context, { name, raw }: Asked): RegistrationOptions {
+  const { address: own, probe, probeInterval, probeTimeout } = raw;
+  if (own === undefined)
+    throw usageError('--address is missing', 'Say where callers reach the instance: --address HOST:PORT.');
+  const probing =
+    probe === undefined
+      ? undefined
+      : {
+          check: probeCheck(probe, own),
+          ...(probeInterval !== undefined && { intervalMs: probeInterval }),
+          ...(probeTimeout !== undefined && { timeoutMs: probeTimeout }),
+        };
+  return {
+    ...own,
+    service: name,
+    root: servicesRoot(settings),
+    id: raw.id,
+    sslPort: raw.sslPort,
+    metadata: raw.meta,
+    labels: raw.label,
+    weight: raw.weight,
+    uriSpec: raw.uriSpec,
+    probe: probing,
+  };
+}

@@ -1,0 +1,77 @@
+import type { CallOptions, TaskHandle, TaskReport, TaskStatus } from '@reeve/sdk';
+import type { Context } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { describeStatus, paintState } from '../../output/format.ts';
+import type { Output } from '../../output/output.ts';
+import { barStream, showTaskProgress } from '../../output/progress.ts';
+import { endedEarly } from './early-exit.ts';
+import { explainWaiting } from './explain-waiting.ts';
+
+/** A worker keeps so much of what a command writes, and puts `…` before it where there was more. */
+const KEPT_BYTES = 8 * 1024;
+
+/** A task to wait for, and how long. */
+export interface Awaiting {
+  readonly task: TaskHandle;
+  readonly wait: CallOptions;
+}
+
+/** Waits for a task and prints what it came to: its result on standard output, the rest on standard error. */
+export async function awaitTask({ output }: Context, { task, wait }: Awaiting): Promise<ExitCode> {
+  const { taskId } = task;
+  const status = await finalStatus(output, { task, wait });
+  if (output.format === 'json') await output.json({ taskId, status });
+  else {
+    await printResult(output, status);
+    output.note(
+      `task ${taskId} ${paintState(status.outcome, output.colors)(status.outcome)}  ${describeStatus(status)}`,
+    );
+  }
+  return status.outcome === 'succeeded' ? EXIT_CODES.ok : EXIT_CODES.failed;
+}
+
+async function finalStatus(output: Output, { task, wait }: Awaiting): Promise<TaskStatus> {
+  const over = new AbortController();
+  const bar = showTaskProgress(barStream(output));
+  const notes = { note: (text: string) => bar.giveWay(() => output.note(text)) };
+  const onReport = output.format === 'text' ? { onReport: ({ progress }: TaskReport) => bar.show(progress) } : {};
+  void explainWaiting(notes, { task: () => task, name: () => `task ${task.taskId}`, over: over.signal, ...onReport });
+  try {
+    return await task.finished(wait);
+  } catch (error) {
+    throw endedEarly(error, { tasks: [task], timeoutMs: wait.timeoutMs });
+  } finally {
+    over.abort();
+    bar.stop();
+  }
+}
+
+/** What a task leaves: a command its output, byte by byte and each on its own stream, a handler its result as JSON. */
+async function printResult(output: Output, { result, error }: TaskStatus): Promise<void> {
+  if (error === undefined && !isCommandOutput(result)) {
+    if (result !== undefined && result !== null) await output.line(JSON.stringify(result, undefined, 2));
+    return;
+  }
+  const { stdout = '', stderr = '' } = error ?? (result as CommandOutput);
+  await output.bytes(Buffer.from(stdout));
+  output.errorBytes(Buffer.from(stderr));
+  const cut = [isCut(stdout) ? 'output' : [], isCut(stderr) ? 'error' : []].flat();
+  if (cut.length === 0) return;
+  const what = cut.map((stream) => `standard ${stream}`).join(' and ');
+  output.note(`only the last ${KEPT_BYTES / 1024} KiB of its ${what} are kept: have it write more to a file`);
+}
+
+function isCut(text: string): boolean {
+  return text.startsWith('…') && Buffer.byteLength(text) >= KEPT_BYTES;
+}
+
+interface CommandOutput {
+  readonly stdout?: string;
+  readonly stderr?: string;
+}
+
+function isCommandOutput(result: unknown): result is CommandOutput {
+  return (
+    typeof result === 'object' && result !== null && 'exitCode' in result && 'stdout' in result && 'stderr' in result
+  );
+}

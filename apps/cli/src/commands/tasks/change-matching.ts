@@ -1,0 +1,155 @@
+import { setTimeout } from '@reeve/base/timers';
+import type { Reeve, TaskId } from '@reeve/sdk';
+import type { ChangeProgress } from '@reeve/sdk/changing';
+import type { Change, ChangeChoice, ChangeCounts, IndexFilter, TaskIdList } from '@reeve/task-index';
+import { usageError } from '../../cli-error.ts';
+import { type Context, withReeve } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { ownName } from '../../input/local-identity.ts';
+import { askPerson } from '../../input/prompt.ts';
+import { countsText, DONE, outcomeText, QUESTIONS } from '../../output/bulk-change.ts';
+import { count } from '../../output/format.ts';
+import { barStream, showProgress } from '../../output/progress.ts';
+import { FILTER_OPTIONS, filterOf, type RawFilter } from './filter-options.ts';
+
+/** What was begun when Ctrl-C came may go on for so long, milliseconds: so it can be said what was done. */
+const GRACE_MS = 3_000;
+
+/** The options of a change of many tasks, as commander gives them. */
+export interface RawChange extends RawFilter {
+  readonly all?: true;
+  readonly yes?: true;
+  readonly dryRun?: true;
+  readonly includeOnce?: true;
+  readonly perSecond?: number;
+  readonly limit?: number;
+  readonly upTo?: number;
+  readonly reason?: string;
+  readonly to?: string;
+}
+
+/** They mean nothing where tasks are named. */
+const OF_MANY = [...FILTER_OPTIONS, 'all', 'dryRun', 'includeOnce', 'perSecond', 'limit', 'upTo'] as const;
+
+/** Whether a command names tasks, or says which. @throws CliError `usage` where it does both, or neither */
+export function isByFilter(ids: readonly string[], raw: RawChange): boolean {
+  const given = OF_MANY.filter((name) => raw[name] !== undefined);
+  const isFiltered = raw.all === true || FILTER_OPTIONS.some((name) => raw[name] !== undefined);
+  if (ids.length > 0 && given.length > 0)
+    throw usageError('ids of tasks and options that choose tasks do not go together', 'Give one or the other.');
+  if (ids.length === 0 && !isFiltered)
+    throw usageError(
+      'it does not say which tasks',
+      'Give their ids, or what they have in common: --state, --handler …, or --all.',
+    );
+  return isFiltered;
+}
+
+/** Does one thing to all tasks that fit: says how many, and asks. */
+export async function changeMatching(context: Context, what: Change, raw: RawChange): Promise<ExitCode> {
+  const { output } = context;
+  const mayAsk = process.stdin.isTTY === true && output.format === 'text';
+  if (raw.yes === undefined && raw.dryRun === undefined && !mayAsk)
+    throw usageError('nobody is there to be asked: nothing was changed', 'Add --yes, or --dry-run to see how many.');
+  const filter = (await filterOf(raw)) ?? {};
+  const once = raw.includeOnce === true ? { once: 'too' as const } : {};
+  const choice: ChangeChoice = { do: what, filter, upTo: raw.upTo ?? Date.now(), ...once };
+  return withReeve(context, async (reeve) => {
+    const { chosenBy } = await import('@reeve/task-index');
+    const chosen = chosenBy(choice);
+    const { taskIds, counts } = await countTasks(context, reeve, { choice, chosen });
+    const { limit = Number.POSITIVE_INFINITY } = raw;
+    if (raw.dryRun === true) await output.show({ ...counts, upTo: choice.upTo }, () => countsText(counts, output));
+    else if (output.format === 'text') await output.line(countsText(counts, output));
+    if (raw.dryRun === true || (counts.tasks === 0 && output.format === 'text')) return EXIT_CODES.ok;
+    const tasks = Math.min(taskIds.length, limit);
+    if (raw.yes === undefined && !(await ask(context, questionOf(what, { ...raw, tasks, all: taskIds.length }))))
+      return EXIT_CODES.ok;
+    const some = { length: tasks, slice: (start: number, end: number) => taskIds.slice(start, Math.min(end, tasks)) };
+    return changeAll(context, reeve, { raw, what, chosen, taskIds: some });
+  });
+}
+
+interface Chosen {
+  readonly choice: ChangeChoice;
+  readonly chosen: IndexFilter;
+}
+
+async function countTasks(
+  { output, signal }: Context,
+  reeve: Reeve,
+  { choice, chosen }: Chosen,
+): Promise<{ readonly taskIds: TaskIdList; readonly counts: ChangeCounts }> {
+  const [{ MatchingTasks }, { ChangeCount, TaskIdList }] = await Promise.all([
+    import('@reeve/sdk/changing'),
+    import('@reeve/task-index'),
+  ]);
+  const counted = new ChangeCount(choice);
+  const taskIds = new TaskIdList();
+  const progress = showProgress({ label: 'tasks looked at', total: 0, stream: barStream(output) });
+  try {
+    for await (const index of new MatchingTasks(reeve, chosen).all(signal)) {
+      counted.add(index.rows);
+      for (const taskId of index.ids(chosen)) taskIds.add(taskId);
+      progress.advance(index.size);
+    }
+  } finally {
+    progress.stop();
+  }
+  return { taskIds, counts: counted.counts };
+}
+
+interface Asked {
+  readonly tasks: number;
+  readonly all: number;
+  readonly to?: string;
+}
+
+function questionOf(what: Change, { tasks, all, to }: Asked): string {
+  const which = tasks < all ? `the newest ${count(tasks, 'task')}` : 'them';
+  return QUESTIONS[what](which, to);
+}
+
+async function ask({ output, signal }: Context, question: string): Promise<boolean> {
+  if (/^y(es)?$/i.test(await askPerson(`${question} [y/N] `, signal))) return true;
+  output.note('nothing was changed');
+  return false;
+}
+
+interface Work {
+  readonly raw: RawChange;
+  readonly what: Change;
+  readonly chosen: IndexFilter;
+  readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
+}
+
+async function changeAll(context: Context, reeve: Reeve, { raw, what, chosen, taskIds }: Work): Promise<ExitCode> {
+  const { output, signal: stop } = context;
+  const { MatchingTasks, changeTasks } = await import('@reeve/sdk/changing');
+  const now = new MatchingTasks(reeve, chosen);
+  const late = new AbortController();
+  stop.addEventListener('abort', () => setTimeout(() => late.abort(), GRACE_MS).unref(), { once: true });
+  const { signal } = late;
+  const stillFitting = async (some: readonly TaskId[]) => (await now.read(some, signal)).ids(chosen);
+  const { to, perSecond, reason } = raw;
+  const order = { do: what, to, perSecond, reason, by: ownName(), taskIds, stillFitting };
+  const progress = showProgress({ label: DONE[what], total: taskIds.length, stream: barStream(output) });
+  let last: ChangeProgress = { done: 0, skipped: 0, failed: 0, tasks: taskIds.length };
+  const looked = ({ done, skipped, failed }: ChangeProgress) => done + skipped + failed;
+  try {
+    for await (const told of changeTasks(reeve, order, { signal, stop })) {
+      progress.advance(looked(told) - looked(last));
+      last = told;
+      if (output.format === 'json') await output.json(told);
+    }
+  } catch (error) {
+    progress.stop();
+    if (last.done > 0) output.note(outcomeText(what, last));
+    throw error;
+  } finally {
+    progress.stop();
+  }
+  output.note(outcomeText(what, last));
+  if (looked(last) < taskIds.length) return EXIT_CODES.interrupted;
+  return last.failed > 0 ? EXIT_CODES.refused : EXIT_CODES.ok;
+}

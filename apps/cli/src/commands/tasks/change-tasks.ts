@@ -1,0 +1,118 @@
+import type { RequestOptions } from '@reeve/client';
+import type { Reeve, TaskHandle, TaskId } from '@reeve/sdk';
+import { taskIdOf } from '@reeve/sdk/requests';
+import type { TaskChangesStore } from '@reeve/tasks';
+import { CliError, usageError } from '../../cli-error.ts';
+import { type Context, withReeve } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { ownName } from '../../input/local-identity.ts';
+import { changeEach } from '../change-each.ts';
+import { changeMatching, isByFilter, type RawChange } from './change-matching.ts';
+import { endedEarly } from './early-exit.ts';
+
+/** The options of `reeve tasks cancel`, as commander gives them. */
+export interface RawCancel extends RawChange {
+  readonly waitTimeout?: number;
+}
+
+/** The options of `reeve tasks move`, as commander gives them. */
+export interface RawMove extends RawChange {
+  readonly to: string;
+}
+
+/** `reeve tasks cancel`: asks for it; with a time-out, also waits until they have ended. */
+export async function cancelTasks(context: Context, ids: readonly string[], raw: RawCancel): Promise<ExitCode> {
+  const { waitTimeout: waitTimeoutMs, reason } = raw;
+  if (isByFilter(ids, raw)) {
+    if (waitTimeoutMs === undefined) return changeMatching(context, 'cancel', raw);
+    throw usageError('--wait-timeout goes with ids of tasks', 'Leave it out: "reeve tasks list" says how they stand.');
+  }
+  const { signal } = context;
+  const by = ownName();
+  return changeTasks(context, ids, async (task) => {
+    await task.cancel({ signal, by, ...(reason !== undefined && { reason }) });
+    if (waitTimeoutMs === undefined) return 'cancel requested';
+    const ended = task.finished({ signal, timeoutMs: waitTimeoutMs }).catch((error) => {
+      throw endedEarly(error, { tasks: [task], timeoutMs: waitTimeoutMs });
+    });
+    return (await ended).outcome;
+  });
+}
+
+/** `reeve tasks start`. */
+export function startTasks(context: Context, ids: readonly string[]): Promise<ExitCode> {
+  return changeTasks(context, ids, async (task) => {
+    await task.start({ signal: context.signal });
+    return 'starts as soon as a worker is free';
+  });
+}
+
+/** `reeve tasks retry`. */
+export async function retryTasks(context: Context, ids: readonly string[], raw: RawChange): Promise<ExitCode> {
+  if (isByFilter(ids, raw)) return changeMatching(context, 'retry', raw);
+  const by = ownName();
+  return changeTasks(context, ids, async (task) => {
+    await task.retry({ signal: context.signal, by });
+    return 'waiting again';
+  });
+}
+
+/** `reeve tasks move`. */
+export async function moveTasks(context: Context, ids: readonly string[], raw: RawMove): Promise<ExitCode> {
+  if (isByFilter(ids, raw)) return changeMatching(context, 'move', raw);
+  const { to } = raw;
+  return changeTasks(context, ids, async (task, reeve) => {
+    const moved = await inStore(context, reeve, (store, request) => store.move([task.taskId], to, request));
+    if (moved.length === 0) throw await unfit(task, 'only one that waits, and was never tried, can be moved');
+    return `moved to ${to}`;
+  });
+}
+
+/** `reeve tasks delete`. */
+export async function deleteTasks(context: Context, ids: readonly string[], raw: RawChange): Promise<ExitCode> {
+  if (isByFilter(ids, raw)) return changeMatching(context, 'delete', raw);
+  return changeTasks(context, ids, async (task, reeve) => {
+    const deleted = await inStore(context, reeve, (store, request) => store.remove([task.taskId], request));
+    if (deleted.length === 0) throw await unfit(task, 'only one that has ended can be deleted');
+    return 'deleted';
+  });
+}
+
+type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<readonly TaskId[]>;
+
+async function inStore({ signal }: Context, reeve: Reeve, work: StoreWork): Promise<readonly TaskId[]> {
+  const [{ sessionOf }, { TaskChangesStore: Store }] = await Promise.all([
+    import('@reeve/sdk/following'),
+    import('@reeve/tasks'),
+  ]);
+  const { link, layout } = sessionOf(reeve);
+  return link.run((client, request) => work(new Store(client, layout), request), { signal });
+}
+
+/** Why a task stays as it is. @throws ReeveError `task_unknown` */
+async function unfit(task: TaskHandle, rule: string): Promise<CliError> {
+  const { state } = await task.describe();
+  return new CliError(
+    { code: 'refused', exitCode: EXIT_CODES.refused, taskId: task.taskId },
+    `task ${task.taskId} is ${state}: ${rule}`,
+  );
+}
+
+async function changeTasks(
+  context: Context,
+  ids: readonly string[],
+  change: (task: TaskHandle, reeve: Reeve) => Promise<string>,
+): Promise<ExitCode> {
+  const taskIds = ids.map(taskIdOf);
+  return withReeve(context, (reeve) => {
+    const tasks = taskIds.map((taskId) => reeve.task(taskId));
+    return changeEach(context, tasks, {
+      about: ({ taskId }) => ({ taskId }),
+      change: async (task) => {
+        const { taskId } = task;
+        const done = await change(task, reeve);
+        return { value: { taskId, done }, text: `${taskId}  ${done}` };
+      },
+    });
+  });
+}

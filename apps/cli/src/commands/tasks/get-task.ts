@@ -1,0 +1,96 @@
+import type { TaskReport } from '@reeve/sdk';
+import { taskIdOf } from '@reeve/sdk/requests';
+import { type Context, withReeve } from '../../context.ts';
+import type { ExitCode } from '../../exit-codes.ts';
+import { formatDuration } from '../../input/duration.ts';
+import { type Detail, renderDetails } from '../../output/details.ts';
+import { demandsText, describeState, describeWork, formatTime, paintState, tagsText } from '../../output/format.ts';
+import type { Output } from '../../output/output.ts';
+
+/** `reeve tasks get`. */
+export async function getTask(context: Context, id: string): Promise<ExitCode | undefined> {
+  const { output, signal } = context;
+  const taskId = taskIdOf(id);
+  const report = await withReeve(context, (reeve) => reeve.task(taskId).describe({ signal }));
+  await output.show(report, () => formatReport(report, output, Date.now()));
+  return undefined;
+}
+
+/** All that is known of a task, for people. */
+export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, now: number): string {
+  const { spec, state, status } = task;
+  const note = describeState(task);
+  const painted = paintState(state, output.colors)(state);
+  const details: readonly Detail[] = [
+    ['task', task.taskId],
+    ['state', note === '' ? painted : `${painted}  ${note}`],
+    ['cancel', task.cancel === undefined ? undefined : 'requested'],
+    [spec.work.kind, describeWork(spec)],
+    ['queue', spec.priority === 0 ? spec.queue : `${spec.queue}, priority ${spec.priority}`],
+    ['keys', spec.keys?.join(', ')],
+    ['unique', uniqueOf(spec.unique)],
+    ['tags', tagsText(spec.tags)],
+    ['only on', demandsText(spec)],
+    ['submitted', formatTime(spec.submittedAt, now)],
+    ['by', spec.by],
+    ['by task', spec.parent],
+    ['retry of', spec.retryOf],
+    ['retried', retriedText(task, now)],
+    ['not before', spec.notBefore > now ? formatTime(spec.notBefore, now) : undefined],
+    ['policy', policyOf(task)],
+    ['attempts', attemptsOf(task)],
+    ['history', historyOf(task, now)],
+    ['finished', status === undefined ? undefined : formatTime(status.finishedAt, now)],
+    ['worker', status?.workerId === undefined ? undefined : placeText(status)],
+    ['result', status?.result === undefined ? undefined : JSON.stringify(status.result, undefined, 2)],
+    ['stdout', status?.error?.stdout || undefined],
+    ['stderr', status?.error?.stderr || undefined],
+    ['stack', status?.error?.stack],
+  ];
+  return renderDetails(details, output);
+}
+
+function uniqueOf(unique: TaskReport['spec']['unique']): string | undefined {
+  if (unique === undefined) return undefined;
+  const among = unique.scope === 'all' ? ', among all tasks' : '';
+  const until = unique.while === 'waiting' ? ', until a worker has it' : '';
+  return `${unique.key}${among}${until}${unique.forMs === undefined ? '' : `, for at least ${formatDuration(unique.forMs)}`}`;
+}
+
+function policyOf({ spec }: TaskReport): string {
+  const { attemptsMax, backoffMs } = spec.retry;
+  const retries =
+    attemptsMax === 1 ? 'no retries' : `${attemptsMax} attempts, ${formatDuration(backoffMs)} apart at first`;
+  const repeat = spec.repeat === 'once' ? ['never started twice'] : [];
+  const timeout = spec.timeoutMs === 0 ? [] : [`${formatDuration(spec.timeoutMs)} each`];
+  return [retries, ...timeout, ...repeat].join(', ');
+}
+
+function retriedText({ retried }: TaskReport, now: number): string | undefined {
+  if (retried === undefined) return undefined;
+  return `${formatTime(retried.at, now)}${retried.by === undefined ? '' : `, by ${retried.by}`}`;
+}
+
+/** The attempts that are over, a line for each; none where the last says all. */
+function historyOf({ attempts, status }: TaskReport, now: number): string | undefined {
+  if (attempts.length === 0 || (status !== undefined && attempts.length === 1)) return undefined;
+  const lines = attempts.map((past) => {
+    const { attempt, startedAt, endedAt, code, message } = past;
+    const took = startedAt === undefined ? '' : `, took ${formatDuration(Math.max(0, endedAt - startedAt))}`;
+    return `${attempt}  ${formatTime(endedAt, now)}${took}  ${placeText(past)}  ${code}${message === undefined ? '' : `: ${message}`}`;
+  });
+  return lines.join('\n');
+}
+
+/** Where an attempt ran, and what: its worker may be gone. */
+function placeText({ workerId, host, release }: Partial<TaskReport['attempts'][number]>): string {
+  const on = host === undefined || workerId?.startsWith(host) ? '' : ` on ${host}`;
+  return `${workerId}${on}${release === undefined ? '' : `, release ${release}`}`;
+}
+
+function attemptsOf({ status, assignment, retry }: TaskReport): string {
+  const attempts = status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
+  const lastError = status === undefined ? retry?.lastError : undefined;
+  const lost = retry === undefined || retry.workersLost === 0 ? '' : `, ${retry.workersLost} ended with their worker`;
+  return `${attempts}${lost}${lastError === undefined ? '' : `, the last failed: ${lastError.message}`}`;
+}

@@ -1,0 +1,54 @@
+import type { Client } from '@reeve/client';
+import type { Pausable } from '@reeve/sdk/following';
+import type { Layout, QueuePause } from '@reeve/tasks';
+import { type Context, withClient } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { ownName } from '../../input/local-identity.ts';
+import { ago } from '../../output/format.ts';
+
+/** The options of `reeve queues pause` and `reeve handlers pause`, as commander gives them. */
+export interface RawPause {
+  readonly reason?: string;
+}
+
+/** Has nobody be given tasks of these. */
+export async function pauseEach(context: Context, all: readonly Pausable[], { reason }: RawPause): Promise<ExitCode> {
+  const { pauseTasks } = await import('@reeve/sdk/following');
+  const { output, signal } = context;
+  return withEach(context, all, async (client, layout, of) => {
+    const paused = await pauseTasks(client, layout, { of, by: ownName(), reason, signal });
+    await output.show({ ...of, paused }, () => `${nameOf(of)}  paused`);
+  });
+}
+
+/** Lets these go on. */
+export async function resumeEach(context: Context, all: readonly Pausable[]): Promise<ExitCode> {
+  const { resumeTasks } = await import('@reeve/sdk/following');
+  const { output, signal } = context;
+  return withEach(context, all, async (client, layout, of) => {
+    const done = await resumeTasks(client, layout, { of, by: ownName(), signal });
+    await output.show({ ...of, done }, () => `${nameOf(of)}  ${done}`);
+  });
+}
+
+/** For how long it is paused, by whom and why. */
+export function pausedFor({ since, by, reason }: QueuePause): string {
+  const who = by === undefined ? '' : ` by ${by}`;
+  return `for ${ago(since, Date.now())}${who}${reason === undefined ? '' : `: ${reason}`}`;
+}
+
+type Change<T> = (client: Client, layout: Layout, one: T) => Promise<void>;
+
+/** Changes one after the other, in one session. */
+export async function withEach<T>(context: Context, all: readonly T[], change: Change<T>): Promise<ExitCode> {
+  const { Layout } = await import('@reeve/tasks');
+  const layout = new Layout(context.settings.root);
+  await withClient(context, async (client) => {
+    for (const one of all) await change(client, layout, one);
+  });
+  return EXIT_CODES.ok;
+}
+
+function nameOf(of: Pausable): string {
+  return 'queue' in of ? of.queue : of.handler;
+}

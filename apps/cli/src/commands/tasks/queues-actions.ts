@@ -1,0 +1,89 @@
+import type { QueueSummary } from '@reeve/sdk';
+import type { QueuePause } from '@reeve/tasks';
+import { usageError } from '../../cli-error.ts';
+import { type Context, withReeve } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { formatDuration } from '../../input/duration.ts';
+import { ownName } from '../../input/local-identity.ts';
+import { withThousands } from '../../output/format.ts';
+import { renderTable } from '../../output/table.ts';
+import { pausedFor, withEach } from './pause-actions.ts';
+
+/** The options of `reeve queues set`, as commander gives them. */
+export interface RawSet {
+  readonly limit?: number | 'none';
+  readonly late?: number | 'none';
+}
+
+interface Queue extends QueueSummary {
+  readonly limit?: number;
+  readonly lateMs?: number;
+  readonly paused?: QueuePause;
+}
+
+/** `reeve queues list`. */
+export async function listQueues(context: Context): Promise<ExitCode> {
+  const { output, signal } = context;
+  const { readQueueLateness, readQueueLimits, readQueuePauses, sessionOf } = await import('@reeve/sdk/following');
+  const queues = await withReeve(context, async (reeve) => {
+    const { link, layout } = sessionOf(reeve);
+    const [{ queues: open }, limits, lateness, pauses] = await Promise.all([
+      reeve.status({ signal }),
+      link.run((client, request) => readQueueLimits(client, layout, request), { signal }),
+      link.run((client, request) => readQueueLateness(client, layout, request), { signal }),
+      link.run((client, request) => readQueuePauses(client, layout, request), { signal }),
+    ]);
+    const settled = new Set([...pauses.keys(), ...limits.keys(), ...lateness.keys()]);
+    const idle = [...settled].filter((name) => open.every(({ queue }) => queue !== name));
+    return [...open, ...idle.map((queue) => ({ queue, waiting: 0, running: 0 }))].map((queue): Queue => {
+      const [limit, lateMs, paused] = [limits.get(queue.queue), lateness.get(queue.queue), pauses.get(queue.queue)];
+      return {
+        ...queue,
+        ...(limit !== undefined && { limit }),
+        ...(lateMs !== undefined && { lateMs }),
+        ...(paused && { paused }),
+      };
+    });
+  });
+  if (output.format === 'json') for (const queue of queues) await output.json(queue);
+  else if (queues.length > 0) await output.line(renderTable(COLUMNS, queues, output));
+  else output.note('nothing waits, and nothing runs');
+  return EXIT_CODES.ok;
+}
+
+/** `reeve queues set`. */
+export async function setQueues(
+  context: Context,
+  names: readonly string[],
+  { limit, late }: RawSet,
+): Promise<ExitCode> {
+  if (limit === undefined && late === undefined)
+    throw usageError('nothing is to be set', 'Say --limit, --late or both.');
+  if (late === 0) throw usageError('a queue cannot be late at once', 'Say --late 1s or more.');
+  const { limitQueue, setQueueLateness } = await import('@reeve/sdk/following');
+  const { output, signal } = context;
+  return withEach(context, names, async (client, layout, queue) => {
+    const change = { queue, by: ownName(), signal };
+    if (limit !== undefined) await limitQueue(client, layout, { ...change, limit });
+    if (late !== undefined) await setQueueLateness(client, layout, { ...change, lateMs: late });
+    const set = { ...(typeof limit === 'number' && { limit }), ...(typeof late === 'number' && { lateMs: late }) };
+    await output.show({ queue, ...set }, () => `${queue}  set`);
+  });
+}
+
+const COLUMNS = [
+  { head: 'QUEUE', text: ({ queue }: Queue) => queue },
+  { head: 'WAITING', text: ({ waiting }: Queue) => withThousands(waiting), align: 'right' as const },
+  { head: 'RUNNING', text: ({ running }: Queue) => withThousands(running), align: 'right' as const },
+  {
+    head: 'LIMIT',
+    text: ({ limit }: Queue) => (limit === undefined ? '' : withThousands(limit)),
+    align: 'right' as const,
+  },
+  { head: 'LATE AFTER', text: ({ lateMs }: Queue) => (lateMs === undefined ? '' : formatDuration(lateMs)) },
+  { head: 'PAUSED', text: pauseText },
+];
+
+function pauseText({ paused }: Queue): string {
+  return paused === undefined ? '' : pausedFor(paused);
+}

@@ -1,0 +1,109 @@
+import type { StepSummary, WorkflowReport } from '@reeve/sdk';
+import { type Context, withReeve } from '../../context.ts';
+import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
+import { defined } from '../../input/defined.ts';
+import { formatDuration } from '../../input/duration.ts';
+import { readPayload } from '../../input/json-input.ts';
+import { ownName } from '../../input/local-identity.ts';
+import type { Pairs } from '../../input/pairs.ts';
+import { readWorkflow } from '../../input/workflow-file.ts';
+import { describeState, paintState, withThousands } from '../../output/format.ts';
+import type { Output } from '../../output/output.ts';
+import { type Column, renderTable } from '../../output/table.ts';
+import { awaitTask } from '../tasks/await-task.ts';
+import { overElections } from '../tasks/election-wait.ts';
+import { idOf } from '../tasks/submitted-id.ts';
+
+/** The options of `reeve workflows submit`, as commander gives them. */
+export interface RawSubmitWorkflow {
+  readonly input?: string;
+  readonly name?: string;
+  readonly queue?: string;
+  readonly timeout?: number;
+  readonly tag?: Pairs;
+  readonly id?: string;
+  readonly wait?: true;
+  readonly waitTimeout?: number;
+}
+
+/** The options of `reeve workflows retry`, as commander gives them. */
+export interface RawRetryWorkflow {
+  readonly from?: string;
+}
+
+/** `reeve workflows submit`. */
+export async function submitWorkflow(context: Context, file: string, raw: RawSubmitWorkflow): Promise<ExitCode> {
+  const { signal, output } = context;
+  const { name, workflow } = await readWorkflow(file, raw.name);
+  const input = raw.input === undefined ? undefined : await readPayload(raw.input, process.stdin, '--input');
+  const { queue, timeout: timeoutMs, tag: tags, id } = raw;
+  const options = { ...defined({ queue, timeoutMs, tags, id }), signal };
+  const isWaiting = raw.wait === true || raw.waitTimeout !== undefined;
+  return withReeve(
+    context,
+    async (reeve) => {
+      const task = await reeve.workflows.submit(name, workflow, input, options);
+      if (isWaiting) return awaitTask(context, { task, wait: { signal, timeoutMs: raw.waitTimeout } });
+      await output.show(idOf(task), () => task.taskId);
+      return EXIT_CODES.ok;
+    },
+    overElections(context),
+  );
+}
+
+/** `reeve workflows get`. */
+export async function getWorkflow(context: Context, id: string): Promise<ExitCode> {
+  const { output, signal } = context;
+  const report = await withReeve(context, (reeve) => reeve.workflows.get(id, { signal }));
+  await output.show(report, () => outlineText(report, output));
+  return EXIT_CODES.ok;
+}
+
+/** `reeve workflows retry`. */
+export async function retryWorkflow(context: Context, id: string, { from }: RawRetryWorkflow): Promise<ExitCode> {
+  const { output, signal } = context;
+  await withReeve(context, (reeve) => reeve.workflows.retry(id, { signal, from, by: ownName() }));
+  await output.show({ taskId: id, done: 'waiting again' }, () => `${id} runs again`);
+  return EXIT_CODES.ok;
+}
+
+function outlineText({ name, task, steps }: WorkflowReport, output: Output): string {
+  const paint = paintState(task.state, output.colors);
+  const note = describeState(task);
+  const head = `${name} ${task.taskId}  ${paint(task.state)}${note === '' ? '' : `  ${note}`}`;
+  return `${head}\n\n${renderTable(columnsOf(output), steps, output)}`;
+}
+
+function columnsOf({ colors }: Output): readonly Column<StepSummary>[] {
+  const paint = ({ state }: StepSummary) => {
+    if (state === 'open' || state === 'skipped') return colors.dim;
+    return paintState(state, colors);
+  };
+  return [
+    { head: 'STEP', text: ({ name }) => name },
+    { head: 'AFTER', text: ({ after }) => after.join(', ') || '-', widthMax: 30 },
+    { head: 'STATE', text: ({ state }) => state, paint },
+    { head: 'TOOK', text: tookText, align: 'right' },
+    { head: 'TASKS', text: tasksText },
+    { head: 'NOTE', text: noteText },
+  ];
+}
+
+function tookText({ startedAt, finishedAt }: StepSummary): string {
+  return startedAt === undefined || finishedAt === undefined
+    ? '-'
+    : formatDuration(Math.max(0, finishedAt - startedAt));
+}
+
+/** Its task, or how many of its tasks stand how. */
+function tasksText({ tasks, taskId }: StepSummary): string {
+  const counts = Object.entries(tasks);
+  const all = counts.reduce((sum, [, number]) => sum + number, 0);
+  if (all <= 1) return taskId ?? '-';
+  return counts.map(([state, number]) => `${withThousands(number)} ${state}`).join(', ');
+}
+
+function noteText({ message = '', tasks, taskId }: StepSummary): string {
+  const isOneOfMany = message !== '' && Object.values(tasks).reduce((sum, number) => sum + number, 0) > 1;
+  return isOneOfMany ? `${taskId}: ${message}` : message;
+}

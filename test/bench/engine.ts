@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { createClient } from '@reeve/client';
 import { fourLetterWord, freePort } from '@reeve/testkit';
 
-const cli = fileURLToPath(new URL('../../../apps/cli/dist/main.js', import.meta.url));
+const cli = fileURLToPath(new URL('../../../bin/reeve.js', import.meta.url));
 /** Where Debian's zookeeper and libzookeeper-java packages put their jars. */
 const jars = ['zookeeper', 'zookeeper-jute', 'slf4j-api', 'slf4j-nop', 'metrics-core', 'snappy-java'];
 const START_MS_MAX = 120_000;

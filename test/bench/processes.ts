@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-const cli = fileURLToPath(new URL('../../../apps/cli/dist/main.js', import.meta.url));
+const cli = fileURLToPath(new URL('../../../bin/reeve.js', import.meta.url));
 /** Linux counts CPU time in hundredths of a second (USER_HZ). */
 const LOG_CHARACTERS_MAX = 16 * 1024;
 const TICK_S = 0.01;

@@ -5,7 +5,7 @@ import { connect } from '@reeve/sdk';
 import { atTestEnd, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { Member } from './fleet.ts';
 
-const sdk = new URL('../../packages/scheduling/sdk/dist/index.js', import.meta.url).href;
+const sdk = new URL('../../dist/index.js', import.meta.url).href;
 
 /** The sum of a tree: each node waits for the tasks of its branches. */
 const handlers = (address: string) => `

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { atTestEnd, eventually, freePort, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { atTestEnd, eventually, freePort, pathWithReeve, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { parse } from 'yaml';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
@@ -44,7 +44,7 @@ class ServiceHere {
     this.#env = {
       ...this.#service.environment,
       HOSTNAME: ADDRESSES[name as keyof typeof ADDRESSES] ?? '127.0.0.1',
-      PATH: `${join(repository, 'node_modules/.bin')}:${process.env.PATH}`,
+      PATH: pathWithReeve(),
     };
     mkdirSync(join(this.#directory, 'data'));
     for (const { source, target } of this.#service.configs ?? []) {

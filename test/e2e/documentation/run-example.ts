@@ -1,16 +1,12 @@
 import { writeFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { join } from 'node:path';
+import { pathWithReeve, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { transform } from '@swc/core';
 import { linkModules } from './modules.ts';
 import type { Example } from './page.ts';
 
 /** How long an example may take, milliseconds, on a machine with much to do. */
 const EXAMPLE_MS_MAX = 60_000;
-
-/** Where `reeve` is. */
-const commands = fileURLToPath(new URL('../../../node_modules/.bin', import.meta.url));
 
 /** How an example ended, and what a reader sees of it: both outputs, as on a terminal. */
 export interface Ran {
@@ -36,7 +32,7 @@ export async function runExample(
     TZ: 'UTC',
     REEVE_ROOT: '/reeve',
     NO_COLOR: '1',
-    PATH: [commands, process.env.PATH].join(delimiter),
+    PATH: pathWithReeve(),
   });
   const late = signal === 'SIGKILL' ? `(killed after ${EXAMPLE_MS_MAX} ms: an example ends by itself)\n` : '';
   return { code, printed: printed + late };

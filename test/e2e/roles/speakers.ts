@@ -1,9 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Reeve } from '@reeve/sdk';
-import { temporaryDirectory, thisBuild } from '@reeve/testkit';
+import { temporaryDirectory } from '@reeve/testkit';
+import { compileProgram } from '../../told/compile-program.ts';
 import { ToldProcess } from '../../told/told-process.ts';
+import { findProgramChunk } from '../bundle.ts';
 import { type CommandRow, PREPARATIONS } from './commands.ts';
 import type { CommandEnd } from './obey-lines.ts';
 import { authOf, EVERYBODY, type Stage } from './stage.ts';
@@ -23,7 +24,7 @@ const FILES = {
     .join(''),
 };
 
-const obeyLines = fileURLToPath(new URL('../../dist/e2e/roles/obey-lines.js', import.meta.url));
+const obeyLines = compileProgram(new URL('./obey-lines.ts', import.meta.url));
 
 /** Gives a command, in which `{role}` and the like stand for what is known. */
 type Speak = (
@@ -81,8 +82,7 @@ export class Speakers {
     const submitter = sessions.get('submitter') as Reeve;
     const { taskId: waiting } = await submitter.submit('nothing', null, { queue: 'nobody' });
     const env = { REEVE_CONNECT: connect, REEVE_AUTH: authOf(own), REEVE_LOG_LEVEL: 'warn' };
-    const program = join(thisBuild.directory, 'apps/cli/dist/program.js');
-    const told = await ToldProcess.start(own, [process.execPath, obeyLines, program]);
+    const told = await ToldProcess.start(own, [process.execPath, obeyLines, findProgramChunk()]);
     return (line, { until, role = own } = {}) => {
       const known = { role, files: this.#files, done, waiting, connect };
       const words = line.split(' ').map((word) => filledIn(word, known));

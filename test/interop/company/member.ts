@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import { compileProgram } from '../../told/compile-program.ts';
 import { type Told, ToldProcess } from '../../told/told-process.ts';
 import { classPath, javaFlags } from '../java.ts';
 
@@ -16,7 +17,7 @@ export interface MemberOptions {
   readonly classes: string;
 }
 
-const ours = fileURLToPath(new URL('../../dist/interop/company/reeve/main.js', import.meta.url));
+const ours = compileProgram(new URL('./reeve/main.ts', import.meta.url));
 const kazoos = fileURLToPath(new URL('../kazoo/company.py', import.meta.url));
 
 const commands: Readonly<Record<Library, (options: MemberOptions) => readonly string[]>> = {

@@ -1,7 +1,7 @@
 import { describe, test } from '@jest/globals';
 import { startApacheZooKeeper } from '@reeve/testkit';
-import { onEngine } from '../e2e/chaos.ts';
-import { SESSION_TIMEOUT_MS, SURVIVAL_DEADLINE_MS, seed, survive } from '../e2e/survival.ts';
+import { onEngine } from '../e2e/chaos/chaos.ts';
+import { SESSION_TIMEOUT_MS, SURVIVAL_DEADLINE_MS, seed, survive } from '../e2e/chaos/survival.ts';
 
 describe(`chaos with seed ${seed} (CHAOS_SEED=${seed} repeats its choices)`, () => {
   test(

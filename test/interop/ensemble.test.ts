@@ -1,5 +1,5 @@
 import { describe } from '@jest/globals';
 import { startApacheEnsemble } from '@reeve/testkit';
-import { ensembleCases } from '../e2e/ensemble-cases.ts';
+import { ensembleCases } from '../e2e/coordinator/ensemble-cases.ts';
 
 describe('an ensemble of Apache ZooKeepers', () => void ensembleCases(startApacheEnsemble));

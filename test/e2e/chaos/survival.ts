@@ -1,0 +1,129 @@
+import { fileURLToPath } from 'node:url';
+import { expect } from '@jest/globals';
+import { connect as openSession } from '@reeve/client';
+import { connect, type Reeve, type TaskHandle, type TaskRequest, type TaskStatus } from '@reeve/sdk';
+import { Layout } from '@reeve/tasks';
+import { eventually, seededRandom, temporaryDirectory } from '@reeve/testkit';
+import { faultsOf } from '../faults-of.ts';
+import { Member } from '../fleet.ts';
+import { ledgerCommand, readLedgers, witnessedOf } from '../ledger.ts';
+import { type Ground, helperDeeds, killedRunners, wreakHavoc } from './chaos.ts';
+
+const CHAOS_MS = Number(process.env.CHAOS_SECONDS ?? 20) * 1_000;
+const BATCH = 50;
+/** About 50 a second, while they are submitted. */
+const TASKS = Math.ceil(CHAOS_MS / 1_500) * BATCH;
+/** The session time-out of the fleet under chaos, milliseconds: four ticks of the engine. */
+export const SESSION_TIMEOUT_MS = 2_000;
+const DEADLINE_MS = 120_000;
+/** How long a whole run may take, milliseconds. */
+export const SURVIVAL_DEADLINE_MS = CHAOS_MS + DEADLINE_MS + 60_000;
+/** What the chaos draws from; CHAOS_SEED repeats its choices. */
+export const seed = Number(process.env.CHAOS_SEED ?? Date.now() % 1_000_000);
+const handlers = fileURLToPath(new URL('../fixtures/ledger-handlers.mjs', import.meta.url));
+
+interface Submitted {
+  readonly request: TaskRequest;
+  readonly handle: TaskHandle;
+}
+
+/** Runs a fleet under chaos, and holds what the tasks witnessed against what Reeve recorded. */
+export async function survive(ground: Ground): Promise<void> {
+  const random = seededRandom(seed);
+  const directory = temporaryDirectory();
+  const members = fleetOf(ground);
+  for (const member of members) member.start();
+  await Promise.all(members.map((member) => member.ready()));
+  const reeve = await connect({ connect: ground.address, timeoutMs: DEADLINE_MS });
+  const submitting = submitDuring(reeve, { directory, random: seededRandom(seed + 1) });
+  const deeds = await wreakHavoc({
+    ground: { ...ground, deeds: [...ground.deeds, ...helperDeeds] },
+    members,
+    random,
+    durationMs: CHAOS_MS,
+    sessionTimeoutMs: SESSION_TIMEOUT_MS,
+  });
+  const submitted = await submitting;
+  const statuses = await Promise.all(submitted.map(({ handle }) => handle.finished({ timeoutMs: DEADLINE_MS })));
+  await expectOneEndEach(ground, submitted);
+  expectWitnesses(submitted, statuses, directory);
+  // A process may have run many: none of them is charged for its end but one that was alone there.
+  expect(chargedForExits(statuses)).toBeLessThanOrEqual(killedRunners(deeds));
+  await reeve.close();
+  await Promise.all(members.map((member) => member.stop()));
+  await ground.stop();
+  const kills = deeds.filter((deed) => deed.includes(' killed ')).length;
+  const charged = `${chargedForExits(statuses)} attempts charged for ${killedRunners(deeds)} killed processes of handlers`;
+  console.info(
+    [`seed ${seed}, ${deeds.length} deeds, ${kills} kills`, tally(statuses), charged, ...deeds].join('\n  '),
+  );
+}
+
+function fleetOf({ address }: Ground): readonly Member[] {
+  const common = ['--connect', address, '--session-timeout', `${SESSION_TIMEOUT_MS}ms`];
+  const worker = [...common, '--handlers', handlers, '--commands'];
+  return [
+    ...[1, 2, 3].map((n) => new Member('master', `master-${n}`, common)),
+    ...[1, 2].map((n) => new Member('worker', `worker-${n}`, [...worker, '--slots', '4'])),
+    ...[3, 4].map((n) => new Member('worker', `worker-${n}`, [...worker, '--concurrency', '20'])),
+  ];
+}
+
+/** Submits all tasks, a few at a time, over two thirds of the chaos. */
+async function submitDuring(
+  reeve: Reeve,
+  { directory, random }: { directory: string; random: () => number },
+): Promise<readonly Submitted[]> {
+  const submitted: Submitted[] = [];
+  const started = Date.now();
+  while (submitted.length < TASKS) {
+    const requests = Array.from({ length: BATCH }, (_, i) => requestOf(submitted.length + i, { directory, random }));
+    const handles = await reeve.submitAll(requests);
+    submitted.push(...handles.map((handle, i) => ({ handle, request: requests[i] as TaskRequest })));
+    const due = started + (submitted.length / TASKS) * CHAOS_MS * 0.66;
+    await eventually(() => Date.now() >= due, { deadlineMs: CHAOS_MS, what: 'the next batch is due' });
+  }
+  return submitted;
+}
+
+/** Every fourth task must not run twice; every tenth is a command; most are short, some are long. */
+function requestOf(n: number, { directory, random }: { directory: string; random: () => number }): TaskRequest {
+  const ms = Math.round(random() < 0.9 ? random() * 150 : random() * 2_000);
+  const often = n % 4 === 0 ? { repeat: 'once' as const } : { retries: 10, backoffMs: 50 };
+  if (n % 10 !== 5) return { handler: 'work', payload: { directory, ms }, ...often };
+  return { ...ledgerCommand({ directory, ms }), ...often };
+}
+
+/** A final status is created once and never written again: version 0, and changed by its creation only. */
+async function expectOneEndEach({ address }: Ground, submitted: readonly Submitted[]): Promise<void> {
+  const session = await openSession({ servers: address });
+  const layout = new Layout();
+  const stats = await Promise.all(submitted.map(({ handle }) => session.exists(layout.status(handle.taskId))));
+  expect(stats.filter((stat) => stat?.version !== 0 || stat.mzxid !== stat.czxid)).toEqual([]);
+  await session.close();
+}
+
+function expectWitnesses(submitted: readonly Submitted[], statuses: readonly TaskStatus[], directory: string): void {
+  const ledgers = readLedgers(directory);
+  const faults = submitted.flatMap(({ handle: { taskId }, request }, i) =>
+    faultsOf({
+      taskId,
+      request,
+      status: statuses[i] as TaskStatus,
+      witnessed: witnessedOf(ledgers, taskId),
+      runners: 'killed',
+    }),
+  );
+  expect(faults).toEqual([]);
+}
+
+/** How many attempts count as failed because the process of their handler ended. */
+function chargedForExits(statuses: readonly TaskStatus[]): number {
+  const ends = statuses.flatMap(({ error, history = [] }) => [error, ...history]);
+  return ends.filter((end) => end?.code === 'handler_exited').length;
+}
+
+function tally(statuses: readonly TaskStatus[]): string {
+  const count = (outcome: string) => statuses.filter((status) => status.outcome === outcome).length;
+  return `${count('succeeded')} succeeded, ${count('lost')} lost (once), ${statuses.length} in all`;
+}

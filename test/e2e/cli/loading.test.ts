@@ -1,0 +1,44 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from '@jest/globals';
+import { startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { sourcesIn } from '../bundle.ts';
+import { reeve } from '../fleet.ts';
+
+const noteLoaded = fileURLToPath(new URL('../fixtures/note-loaded.mjs', import.meta.url));
+
+/** Runs a command, and returns the packages whose code it loaded. */
+async function runAndListPackages(words: readonly string[], variables: Readonly<Record<string, string>> = {}) {
+  const LOADED = join(temporaryDirectory(), 'loaded');
+  const env = { ...variables, LOADED, NODE_OPTIONS: `--import=${noteLoaded}` };
+  const { code } = await new TestProcess(reeve(...words), { env }).exited;
+  const urls = readFileSync(LOADED, 'utf8').trim().split('\n');
+  const sources = urls.flatMap((url) => sourcesIn(fileURLToPath(url)));
+  const packages = sources.map((source) => /^(?:packages\/[^/]+|.*node_modules)\/([^/]+)/.exec(source)?.[1] ?? []);
+  return { code, packages: [...new Set(packages.flat())] };
+}
+
+test('--version loads only the base package', async () => {
+  expect(await runAndListPackages(['--version'])).toEqual({ code: 0, packages: ['base'] });
+});
+
+test('--help loads the command definitions, but no client, server or schema library', async () => {
+  const { code, packages } = await runAndListPackages(['--help']);
+  expect(code).toBe(0);
+  expect(packages).toContain('commander');
+  const large = ['client', 'server', 'sdk', 'recipes', 'configuration', 'discovery', 'zod', 'pino', 'fastify', 'yaml'];
+  expect(packages.filter((name) => large.includes(name))).toEqual([]);
+});
+
+test('task commands do not load the schedule code', async () => {
+  const { address } = await startReeveCoordinator();
+  const tasks = join(temporaryDirectory(), 'tasks.ndjson');
+  writeFileSync(tasks, '{"argv": ["ls"]}\n');
+  for (const line of ['submit -- ls', `submit --from ${tasks}`, 'status', 'tasks list']) {
+    const { packages } = await runAndListPackages(line.split(' '), { REEVE_CONNECT: address });
+    expect(packages).toContain('client');
+    expect(packages).not.toContain('cron-parser');
+    expect(packages).not.toContain('schedules');
+  }
+}, 60_000);

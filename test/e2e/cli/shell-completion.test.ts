@@ -1,0 +1,134 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { delimiter, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { connect } from '@reeve/client';
+import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { reeve } from '../fleet.ts';
+
+// Each test starts several processes.
+jest.setTimeout(60_000);
+
+const handlers = fileURLToPath(new URL('../fixtures/cli-handlers.mjs', import.meta.url));
+/** A name that says something else in every shell, unless it is quoted. */
+const ODD = `it's $HOME: "a" \`b\` !1 *`;
+let address = '';
+
+beforeAll(async () => {
+  const dataDir = join(temporaryDirectory(), 'data');
+  const argv = reeve('up', '--port', '0', '--data-dir', dataDir, '--workers', '1', '--masters', '1');
+  const up = await startProcess([...argv, '--handlers', handlers], {
+    ready: /Reeve is up at \S+:/,
+    readyDeadlineMs: 60_000,
+  });
+  address = /up at (\S+):/.exec(up.stdout)?.[1] ?? '';
+  const client = await connect({ servers: address });
+  const paths = ['/odd', `/odd/${ODD}`, '/reeve/locks', '/reeve/locks/night:ly'];
+  for (const path of paths) await client.create(path, Buffer.from('found it'));
+  await client.close();
+  await run('submit', 'add', '--queue', 'mail');
+  await run('config', 'set', 'shop/max=3', 'shop/min=1');
+  await run('queue', 'put', 'par:cels', 'a');
+  await run('schedules', 'put', 'nightly', '--cron', '@daily', '--', 'ls');
+}, 90_000);
+
+async function run(...words: readonly string[]): Promise<TestProcess> {
+  const child = new TestProcess(reeve(...words), { env: { REEVE_CONNECT: address } });
+  expect({ ...(await child.exited), stderr: child.stderr }).toMatchObject({ code: 0 });
+  return child;
+}
+
+describe('names of the running Reeve', () => {
+  const uuid = expect.stringMatching(/^[0-9a-f-]{36}$/);
+  test.each<[string, readonly unknown[]]>([
+    ['submit ', ['add', 'fail', 'untilCancelled']],
+    ['submit --queue ', ['default', 'mail']],
+    ['tasks list --queue=', ['--queue=default', '--queue=mail']],
+    ['worker --queues mail ', ['default', 'mail']],
+    ['tasks get ', [uuid]],
+    ['tasks list --before ', [uuid]],
+    ['config get ', ['shop/max', 'shop/min']],
+    ['config delete shop/max ', ['shop/min']],
+    ['config set ', ['shop/max=', 'shop/min=']],
+    ['queue take ', ['par:cels']],
+    ['schedules pause ', ['nightly']],
+    ['lock --shared ', ['night:ly']],
+    ['znode get /odd/', [`/odd/${ODD}`]],
+  ])('stand behind "reeve %s"', async (line, names) => {
+    const told = async () => {
+      const { stdout } = await run('__complete', 'zsh', ...line.split(' '));
+      const [, ...rows] = stdout.trimEnd().split('\n');
+      expect(rows.map((row) => row.split('\t')[0])).toEqual(names);
+      return true;
+    };
+    // A busy machine may take longer than a person waits, who then presses the key again.
+    await eventually(told, { what: `${names} are offered`, deadlineMs: 30_000 });
+  });
+
+  test('are asked where the line says that Reeve is, and left out in silence when it does not answer', async () => {
+    const mute = createServer(() => {}).listen(0, '127.0.0.1');
+    atTestEnd(() => void mute.close());
+    await eventually(() => mute.listening, { what: 'it listens' });
+    const asked = new Promise((resolve) => mute.once('connection', resolve));
+    const { port } = mute.address() as { port: number };
+    const { stdout, stderr } = await run('__complete', 'zsh', 'znode', 'get', '-c', `127.0.0.1:${port}`, '/');
+    await asked;
+    expect({ stdout, stderr }).toEqual({ stdout: 'open\n', stderr: '' });
+  });
+});
+
+/** The line of the manual that installs the completion for a shell. */
+function installing(shell: string): string {
+  const manual = readFileSync(new URL('../../../docs/reference/cli.md', import.meta.url), 'utf8');
+  return new RegExp(`^(echo .*) # ${shell}$`, 'm').exec(manual)?.[1] ?? '';
+}
+
+const isInstalled = (name: string) =>
+  (process.env.PATH ?? '').split(delimiter).some((folder) => existsSync(join(folder, name)));
+
+// `script` gives a shell a terminal.
+describe.each(['bash', 'zsh', 'fish'].filter((shell) => isInstalled(shell) && isInstalled('script')))('%s', (shell) => {
+  let terminal: TestProcess;
+
+  beforeAll(async () => {
+    const home = temporaryDirectory();
+    const bin = join(home, 'bin');
+    mkdirSync(bin);
+    // Without it, fish begins to write completions for the whole system.
+    mkdirSync(join(home, '.local/share/fish/generated_completions'), { recursive: true });
+    writeFileSync(join(bin, 'reeve'), `#!/bin/sh\nexec '${reeve().join("' '")}' "$@"\n`);
+    chmodSync(join(bin, 'reeve'), 0o755);
+    const PATH = `${bin}${delimiter}${process.env.PATH}`;
+    const env = { PATH, HOME: home, TERM: 'xterm', REEVE_CONNECT: address, NO_COLOR: '1' };
+    execFileSync(shell, ['-c', installing(shell)], { env: { ...process.env, ...env } });
+    terminal = new TestProcess(['script', '-qec', `${shell} -i`, '/dev/null'], { env, answer: () => undefined });
+    await terminal.line(/\S/);
+  }, 60_000);
+
+  // A shell writes into its home until it has ended.
+  afterAll(async () => {
+    const isOver = () => {
+      if (terminal.running) terminal.write('\u0015exit\r');
+      return !terminal.running;
+    };
+    await eventually(isOver, { what: `${shell} ends`, deadlineMs: 20_000 });
+  }, 30_000);
+
+  /** Types a line, in which a tab completes, until the shell has answered so. */
+  const type = (line: string, answer: RegExp) => {
+    const seen = terminal.stdout.length;
+    const typed = async () => {
+      terminal.write(line);
+      return eventually(() => answer.test(terminal.stdout.slice(seen)), { what: `${answer}`, deadlineMs: 8_000 });
+    };
+    return eventually(typed, { what: `${line} comes to ${answer}: ${terminal.stdout}`, deadlineMs: 40_000 });
+  };
+
+  test('completes a command and its option', () => type('reeve stat\t--js\t', /"masters":1/));
+
+  test('completes a name so that the command gets it as it is', () => type('reeve znode get /odd/i\t', /found it/));
+
+  test('completes a name with a colon', () => type('reeve queue stats par:\t--json', /"queue":"par:cels"/));
+});

@@ -1,0 +1,443 @@
+import { hostname } from 'node:os';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { sleep } from '@reeve/base/timers';
+import type { AuditAnswer, ChangePreview, Failures, Overview, TaskPage } from '@reeve/console/answers';
+import { runWorker } from '@reeve/library';
+import { startReeve, type TestReeve } from '@reeve/library/testing';
+import { newTaskId } from '@reeve/sdk';
+import { atTestEnd, eventually, startFaultProxy } from '@reeve/testkit';
+import { startConsole, type TestConsole } from '../console-stage.ts';
+
+jest.setTimeout(60_000);
+
+const broken = new Set(['disk']);
+const handlers = {
+  add: ({ a, b }: { readonly a: number; readonly b: number }) => a + b,
+  write: ({ to }: { readonly to: string }) => {
+    if (broken.has(to)) throw new TypeError(`no space left on ${to}, write '/tmp/${Math.random()}'`);
+    return 'written';
+  },
+  album: (pages: number, { submit }: { readonly submit: (handler: string) => Promise<unknown> }) =>
+    Promise.all(Array.from({ length: pages }, () => submit('page'))).then(() => pages),
+  page: () => 'printed',
+  hold: (_: null, { signal }: { readonly signal: AbortSignal }) =>
+    new Promise<void>((resolve) => {
+      signal.addEventListener('abort', () => resolve(), { once: true });
+    }),
+};
+
+let reeve: TestReeve;
+let it: TestConsole;
+
+beforeAll(async () => {
+  reeve = await startReeve({ handlers, onError: () => {} });
+  atTestEnd(reeve.stop);
+  it = await startConsole(reeve.connect);
+}, 90_000);
+
+/** The tasks that fit, as soon as there are so many. */
+async function tasksOf(filter: string, count: number): Promise<TaskPage['tasks']> {
+  let page: TaskPage | undefined;
+  await eventually(
+    async () => {
+      page = await it.ask<TaskPage>(`/tasks?${filter}`);
+      return page.tasks.length === count;
+    },
+    { what: `${count} tasks fit ${filter}` },
+  );
+  return page?.tasks ?? [];
+}
+
+describe('the API', () => {
+  test('submits a task and waits for its result', async () => {
+    const { taskId } = await it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 2 } });
+    const report = await it.ask(`/tasks/${taskId}?waitMs=30000`);
+    expect(report).toMatchObject({ state: 'succeeded', status: { result: 3 } });
+  });
+
+  test('says where the task is that it has made', async () => {
+    const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/json' };
+    const body = JSON.stringify({ handler: 'add', payload: { a: 1, b: 2 } });
+    const made = await it.send('/api/v1/tasks', { method: 'POST', headers, body });
+    const { taskId } = JSON.parse(made.body) as { readonly taskId: string };
+    expect([made.status, made.headers.location]).toEqual([201, `/api/v1/tasks/${taskId}`]);
+  });
+
+  test('makes one task of one id, however often it is told, and refuses another under that id', async () => {
+    const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/json' };
+    const submit = async (id: string, task: object) => {
+      const body = JSON.stringify({ handler: 'add', ...task });
+      const answer = await it.send(`/api/v1/tasks/${id}`, { method: 'PUT', headers, body });
+      return [answer.status, (JSON.parse(answer.body) as { readonly taskId: string }).taskId];
+    };
+    const [id, unique] = [newTaskId(), newTaskId()];
+    const payload = { a: 1, b: 2 };
+    const atOnce = await Promise.all([submit(id, { payload }), submit(id, { payload })]);
+    expect(atOnce.map(([status]) => status).toSorted()).toEqual([200, 201]);
+    expect(await submit(id, { payload })).toEqual([200, id]);
+    expect(await submit(id, { payload: 3 })).toEqual([409, id]);
+    const held = { queue: 'nowhere', unique: 'sum' };
+    expect([await submit(unique, held), await submit(unique, held)]).toEqual([201, 200].map((how) => [how, unique]));
+    expect(await submit(newTaskId(), held)).toEqual([200, unique]);
+    await it.ask(`/tasks/${unique}/cancel`, {});
+  });
+
+  test('takes a task a line, and says of each what came of it', async () => {
+    const lines = [
+      '{"handler":"add","payload":{"a":1,"b":1},"queue":"default"}',
+      '{"handler":',
+      '',
+      '{"handler":"add","retris":1}',
+    ];
+    const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/x-ndjson' };
+    const { body } = await it.send('/api/v1/tasks', { method: 'POST', headers, body: [...lines, lines[0]].join('\n') });
+    const answers = body
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line) as Record<string, unknown>);
+    expect(answers).toEqual([
+      { line: 1, taskId: expect.any(String) },
+      { line: 2, problem: expect.objectContaining({ code: 'invalid_argument' }) },
+      { line: 4, problem: expect.objectContaining({ advice: 'Did you mean "retries"?' }) },
+      { line: 5, taskId: expect.any(String) },
+    ]);
+  });
+
+  test('says that there is no such task, schedule or call', async () => {
+    expect(await it.ask(`/tasks/${newTaskId()}?waitMs=1000`)).toMatchObject({ status: 404, code: 'task_unknown' });
+    expect(await it.ask('/schedules/none')).toMatchObject({ status: 404, code: 'schedule_unknown' });
+    expect(await it.ask('/nothing')).toMatchObject({ status: 404, code: 'not_found' });
+  });
+
+  test('describes itself: each call with the schemas that check it', async () => {
+    const { openapi, paths } = await it.ask<{ openapi: string; paths: Record<string, object> }>('/openapi.json');
+    expect(openapi).toBe('3.1.0');
+    expect(paths['/api/v1/tasks']).toMatchObject({
+      get: { parameters: expect.arrayContaining([expect.objectContaining({ name: 'state', in: 'query' })]) },
+      post: { requestBody: { content: { 'application/json': { schema: { anyOf: expect.any(Array) } } } } },
+    });
+    expect(paths['/api/v1/tasks/{id}']).toMatchObject({
+      put: { responses: { 200: { description: 'it was there already' }, 201: { description: 'done' } } },
+    });
+  });
+});
+
+describe('tasks that fail for one cause', () => {
+  test('are one line, are counted before they are retried, and later ones are left alone', async () => {
+    const write = () => it.ask('/tasks', { handler: 'write', payload: { to: 'disk' } });
+    await Promise.all([write(), write(), write()]);
+    await tasksOf('state=failed&handler=write', 3);
+    const { causes } = await it.ask<Failures>('/failures?handler=write');
+    expect(causes).toMatchObject([
+      { tasks: 3, error: { code: 'handler_failed', message: "no space left on disk, write '…'" } },
+    ]);
+    const { problems } = await it.ask<Overview>('/overview');
+    expect(problems).toMatchObject([{ code: 'failing', tasks: 3, retry: 'possible' }]);
+
+    const filter = { handler: 'write', cause: causes[0]?.error.cause };
+    const preview = await it.ask<ChangePreview>('/tasks/change', { do: 'retry', filter, dryRun: true });
+    expect(preview).toMatchObject({ tasks: 3, leftOut: { once: 0 }, by: [{ handler: 'write', tasks: 3 }] });
+    const { taskId: later } = await write();
+    await tasksOf('state=failed&handler=write', 4);
+    broken.clear();
+    const { upTo } = preview;
+    expect(await it.ask('/tasks/change', { do: 'retry', filter, upTo })).toEqual({
+      done: 3,
+      skipped: 0,
+      failed: 0,
+      tasks: 3,
+    });
+    const [again] = await tasksOf('state=succeeded&handler=write', 3);
+    expect(await it.ask(`/tasks/${again?.taskId}`)).toMatchObject({ retried: { by: 'the console' } });
+    expect(await tasksOf('state=failed&handler=write', 1)).toMatchObject([{ taskId: later }]);
+  });
+});
+
+test('tasks are found by their tags, by everybody who may read, and changed by them', async () => {
+  const submit = (customer: string) =>
+    it.ask('/tasks', { handler: 'nobody', queue: 'tagged', tags: { customer, region: 'eu' } });
+  const [{ taskId }] = await Promise.all([submit('42'), submit('421')]);
+  const [found] = await tasksOf('tag.customer=42&queue=tagged', 1);
+  expect(found).toMatchObject({ taskId, spec: { tags: { customer: '42', region: 'eu' } } });
+  await tasksOf('tag.customer=42&tag.customer=421&tag.region=eu', 2);
+  await tasksOf('tag.customer=42&tag.region=us', 0);
+  expect(await it.ask('/tasks/groups?by=queue&tag.customer=42')).toMatchObject({ tasks: 1 });
+  const change = { do: 'cancel', filter: { 'tag.customer': '42' } };
+  expect(await it.ask('/tasks/change', change)).toMatchObject({ done: 1, tasks: 1 });
+  await tasksOf('state=cancelled&tag.region=eu', 1);
+  expect(await it.ask('/tasks?tag=customer')).toMatchObject({ detail: '"tag": must name a tag: tag.customer=42' });
+  expect(await it.ask('/tasks', { handler: 'add', tags: { 'no tag': 'x' } })).toMatchObject({
+    code: 'invalid_task',
+    detail: expect.stringContaining('no tag'),
+  });
+  await it.ask('/tasks/change', { do: 'cancel', filter: { queue: 'tagged' } });
+});
+
+test('tasks are found by the one that has submitted them, however its id is written', async () => {
+  const submit = (payload: number) => it.ask('/tasks', { handler: 'album', payload });
+  const [{ taskId }] = await Promise.all([submit(2), submit(1)]);
+  await tasksOf(`state=succeeded&parent=${String(taskId).toUpperCase()}`, 2);
+  expect(await it.ask(`/tasks/groups?by=handler&parent=${taskId}`)).toMatchObject({
+    groups: [{ handler: 'page', tasks: 2 }],
+    tasks: 2,
+  });
+  expect(await it.ask('/tasks?parent=album')).toMatchObject({ code: 'invalid_task' });
+});
+
+test('a task that repeats another one with changes names it, and is found by it', async () => {
+  const { taskId } = await it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 2 } });
+  const { taskId: again } = await it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 3 }, retryOf: taskId });
+  expect(await it.ask(`/tasks/${again}?waitMs=30000`)).toMatchObject({ spec: { retryOf: taskId } });
+  expect(await tasksOf(`retryOf=${taskId}`, 1)).toMatchObject([{ taskId: again }]);
+  await tasksOf(`retryOf=${again}`, 0);
+  const task = { handler: 'add', retryOf: taskId };
+  expect(await it.ask('/schedules/again', { cron: '@daily', task }, 'PUT')).toMatchObject({
+    detail: expect.stringContaining('leave out "id", "delayMs", "retryOf" and "trace"'),
+  });
+});
+
+test('tasks are found by the release that ran them', async () => {
+  const place = { connect: reeve.connect, queues: ['released'], signals: [], drainMs: 1 };
+  const worker = await runWorker({ ...place, labels: { release: '4f2a' }, handlers: { print: () => 'printed' } });
+  atTestEnd(() => worker.stop());
+  const { taskId } = await it.ask('/tasks', { handler: 'print', queue: 'released' });
+  const found = () => it.ask<TaskPage>('/tasks?release=4f2a&state=succeeded');
+  await eventually(async () => (await found()).tasks[0]?.taskId === taskId, {
+    what: 'it is found',
+    deadlineMs: 40_000,
+  });
+  expect((await it.ask<TaskPage>('/tasks?release=4f2b')).tasks).toEqual([]);
+  await worker.stop();
+  expect(await it.ask(`/tasks/${taskId}`)).toMatchObject({ attempts: [{ host: hostname(), release: '4f2a' }] });
+  const later = await startConsole(reeve.connect);
+  const isFound = async () => (await later.ask<TaskPage>('/tasks?release=4f2a')).tasks.length === 1;
+  await eventually(isFound, { what: 'a console finds it that has never seen the worker', deadlineMs: 40_000 });
+});
+
+test('tasks are found by what is in their payloads, by those who may see these', async () => {
+  const payload = { order: 'Z-4711', to: 'Ada Lovelace' };
+  const { taskId } = await it.ask('/tasks', { handler: 'nobody', queue: 'searched', payload });
+  expect(await tasksOf('text=ada%20love&queue=searched', 1)).toMatchObject([{ taskId }]);
+  const { taskId: command } = await it.ask('/tasks', { argv: ['convert', 'z-4711.png'], queue: 'searched' });
+  expect(await tasksOf('text=z-4711&command=convert', 1)).toMatchObject([{ taskId: command }]);
+
+  const { key } = await it.ask<{ key: string }>('/tokens', { name: 'looks', may: ['read', 'operate'] });
+  const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json' };
+  const body = JSON.stringify({ do: 'cancel', filter: { text: 'ada' }, dryRun: true });
+  const answers = [
+    await it.send('/api/v1/tasks?text=ada', { headers }),
+    await it.send('/api/v1/tasks/groups?text=ada', { headers }),
+    await it.send('/api/v1/failures?text=ada', { headers }),
+    await it.send('/api/v1/tasks/change', { method: 'POST', headers, body }),
+  ];
+  for (const { status, body: told } of answers)
+    expect([status, JSON.parse(told)]).toMatchObject([403, { detail: expect.stringContaining('right "payloads"') }]);
+  await it.ask('/tasks/change', { do: 'cancel', filter: { text: 'z-4711' } });
+  await tasksOf('state=cancelled&queue=searched', 2);
+});
+
+test('the same header Idempotency-Key makes one task, and refuses another', async () => {
+  const id = newTaskId();
+  const send = (key: string, body: object = {}) => {
+    const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/json', 'idempotency-key': key };
+    return it.send('/api/v1/tasks', {
+      method: 'POST',
+      headers,
+      body: JSON.stringify({ handler: 'nobody', queue: 'nowhere', ...body }),
+    });
+  };
+  const answers = [await send(id), await send(`"${id}"`)];
+  expect(answers.map(({ status, body }) => [status, JSON.parse(body)])).toEqual(
+    [1, 2].map(() => [201, { taskId: id }]),
+  );
+  const texts = [await send('order-7'), await send('"order-7"'), await send('order-8')];
+  const [first, again, other] = texts.map(({ body }) => JSON.parse(body) as { taskId: string });
+  expect(again).toEqual({ taskId: first?.taskId, joined: true });
+  expect(other?.taskId).not.toBe(first?.taskId);
+  for (const taskId of [id, first?.taskId, other?.taskId]) await it.ask(`/tasks/${taskId}/cancel`, {});
+  // It holds when the task is over as well.
+  await it.ask(`/tasks/${first?.taskId}?waitMs=30000`);
+  expect(JSON.parse((await send('order-7')).body)).toEqual(again);
+  expect(await send('order-7', { payload: 1 })).toMatchObject({ status: 409 });
+  expect(await send('order-9', { unique: '9' })).toMatchObject({ status: 400, body: expect.stringContaining('UUID') });
+  expect(await send(' ')).toMatchObject({ status: 400 });
+});
+
+test('schedules are made, changed and deleted, by whoever may submit their tasks', async () => {
+  const put = (body: object) => it.ask('/schedules/weekly', body, 'PUT');
+  const task = { handler: 'write', payload: 1 };
+  expect(await put({ cron: '@weekly', task })).toMatchObject({ result: 'created', next: expect.any(Array) });
+  expect(await put({ cron: '@weekly', task })).toMatchObject({ result: 'unchanged' });
+  const { next } = await it.ask<{ next: readonly number[] }>('/schedules/weekly/next?count=53');
+  expect([next.length, (next[52] ?? 0) - (next[0] ?? 0)]).toEqual([53, 52 * 7 * 24 * 3_600_000]);
+  const wrong = [
+    [{ cron: '@weekly' }, /task/],
+    [{ cron: '@weekly', task: { ...task, delayMs: 5 } }, /delayMs/],
+    [{ cron: '@weekly', task: { ...task, retris: 5 } }, /"task": "retris" is not known/],
+    [{ cron: '61 * * * *', task }, /61/],
+    [{ corn: '@weekly', task }, /corn/],
+  ] as const;
+  for (const [body, detail] of wrong)
+    expect(await put(body)).toMatchObject({ status: 400, detail: expect.stringMatching(detail) });
+  const { key } = await it.ask<{ key: string }>('/tokens', { name: 'planner', may: ['operate', 'submit'] });
+  const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json' };
+  const body = JSON.stringify({ cron: '@weekly', task: { argv: ['true'] } });
+  expect(await it.send('/api/v1/schedules/other', { method: 'PUT', headers, body })).toMatchObject({ status: 403 });
+  expect(await it.ask('/schedules/weekly', undefined, 'DELETE')).toEqual({ name: 'weekly', done: 'deleted' });
+  expect(await it.ask('/schedules/weekly', undefined, 'DELETE')).toMatchObject({ code: 'schedule_unknown' });
+});
+
+describe('a backfill of a schedule', () => {
+  const day = { from: '2026-01-01', until: '2026-01-02' };
+  const backfill = (body: object) => it.ask('/schedules/hourly/backfill', body);
+
+  beforeAll(async () => {
+    const task = { handler: 'add', payload: { a: 1, b: 2 } };
+    await it.ask('/schedules/hourly', { cron: '0 * * * *', timeZone: 'Europe/Berlin', overlap: 'allow', task }, 'PUT');
+  });
+
+  test('is counted first, then submitted once, however often it is sent, and kept among the changes', async () => {
+    const [firstAt, lastAt] = [Date.UTC(2025, 11, 31, 23), Date.UTC(2026, 0, 1, 22)];
+    const told = { name: 'hourly', tasks: 24, firstAt, lastAt };
+    expect(await backfill({ ...day, dryRun: true })).toEqual(told);
+    expect(await it.ask('/tasks/groups?schedule=hourly&until=2026-01-03')).toMatchObject({ tasks: 0 });
+    expect([await backfill(day), await backfill(day)]).toEqual([told, told]);
+    await eventually(
+      async () => (await it.ask<{ tasks: number }>('/tasks/groups?schedule=hourly&until=2026-01-03')).tasks === 24,
+      { what: 'its tasks are there' },
+    );
+    const { entries } = await it.ask<AuditAnswer>('/audit');
+    const noted = entries.filter(({ call }) => call === 'POST /schedules/{name}/backfill');
+    expect(noted).toMatchObject([{ about: { schedule: 'hourly', ...day }, times: 2 }]);
+  });
+
+  test.each<[string, object, RegExp]>([
+    ['more ticks than it may have', { ...day, until: '2027-12-31', from: '2020-01-01' }, /more than 10000 ticks/],
+    ['a time without an end after its beginning', { ...day, until: '2025-12-31' }, /not after its beginning/],
+    ['what is no time', { ...day, from: 'last week' }, /write 2026-12-31/],
+    ['a time that is not over', { from: Date.now(), until: Date.now() + 7_200_000 }, /is not over yet/],
+  ])('is refused for %s, already when it is counted', async (_, body, detail) => {
+    const refused = { status: 400, detail: expect.stringMatching(detail) };
+    expect(await backfill({ ...body, dryRun: true })).toMatchObject(refused);
+    expect(await backfill(body)).toMatchObject(refused);
+  });
+
+  test('is refused to whoever may only look', async () => {
+    const headers = { authorization: `Bearer ${it.readOnlyKey}`, 'content-type': 'application/json' };
+    const asking = { method: 'POST', headers, body: JSON.stringify({ ...day, dryRun: true }) };
+    expect(await it.send('/api/v1/schedules/hourly/backfill', asking)).toMatchObject({ status: 403 });
+  });
+});
+
+test('tasks that nobody can run are named as a problem, and cancelled by a filter', async () => {
+  await Promise.all([1, 2].map((payload) => it.ask('/tasks', { handler: 'thumbnail', payload, queue: 'images' })));
+  await tasksOf('state=waiting&queue=images', 2);
+  const problem = async () => {
+    const { problems } = await it.ask<Overview>('/overview');
+    return problems.find(({ code }) => code === 'cannot_start');
+  };
+  await eventually(async () => (await problem()) !== undefined, { what: 'the problem is named', deadlineMs: 20_000 });
+  expect((await problem())?.message).toBe('2 tasks cannot start: no worker serves queue images');
+  await it.ask('/tasks/change', { do: 'cancel', filter: { queue: 'images' }, reason: 'no such handler' });
+  const [cancelled] = await tasksOf('state=cancelled&queue=images', 2);
+  const { status } = await it.ask<{ status: object }>(`/tasks/${cancelled?.taskId}`);
+  expect(status).toMatchObject({ cancellation: { by: 'the console', reason: 'no such handler' } });
+});
+
+test('the first page knows that tasks wait for others with the same key', async () => {
+  const submit = () => it.ask('/tasks', { handler: 'hold', keys: ['serial:ada'] });
+  await Promise.all([submit(), submit(), submit()]);
+  await tasksOf('state=running&handler=hold', 1);
+  const held = async () => (await it.ask<Overview>('/overview')).reasons.find(({ code }) => code === 'key_limited');
+  await eventually(async () => (await held()) !== undefined, { what: 'the reason is told', deadlineMs: 40_000 });
+  expect(await held()).toMatchObject({
+    tasks: 2,
+    message: expect.stringMatching(/^their keys are full; the first of them: serial:ada admits one task at a time: /),
+  });
+  await it.ask('/tasks/change', { do: 'cancel', filter: { handler: 'hold' } });
+});
+
+test('tasks that wait are moved to a queue that is served, and deleted when they have ended', async () => {
+  const submit = () => it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 1 }, queue: 'slow' });
+  const [one, two] = await Promise.all([submit(), submit()]);
+  await tasksOf('state=waiting&queue=slow', 2);
+  const move = { do: 'move', filter: { queue: 'slow' } };
+  expect(await it.ask('/tasks/change', move)).toMatchObject({ code: 'invalid_argument' });
+  expect(await it.ask('/tasks/change', { ...move, to: 'default', dryRun: true })).toMatchObject({ tasks: 2 });
+  expect(await it.ask('/tasks/change', { ...move, to: 'default' })).toMatchObject({ done: 2, skipped: 0 });
+  for (const { taskId } of [one, two])
+    expect(await it.ask(`/tasks/${taskId}?waitMs=20000`)).toMatchObject({
+      state: 'succeeded',
+      spec: { queue: 'default' },
+    });
+  const areFound = async () => {
+    const page = await it.ask<TaskPage>('/tasks?queue=default&handler=add&state=succeeded');
+    return [one, two].every(({ taskId }) => page.tasks.some((task) => task.taskId === taskId));
+  };
+  await eventually(areFound, { what: 'the console knows their new queue' });
+  const ended = { do: 'delete', filter: { queue: 'default', handler: 'add', state: 'succeeded' } };
+  const { tasks, upTo } = await it.ask<ChangePreview>('/tasks/change', { ...ended, dryRun: true });
+  expect(tasks).toBeGreaterThanOrEqual(2);
+  expect(await it.ask('/tasks/change', { ...ended, upTo })).toMatchObject({ done: tasks, skipped: 0 });
+  expect(await it.ask(`/tasks/${one.taskId}`)).toMatchObject({ status: 404 });
+  await tasksOf('state=succeeded&handler=add', 0);
+});
+
+test('every console finds a task in the queue that it was moved to by one of them', async () => {
+  const other = await startConsole(reeve.connect);
+  await it.ask('/tasks', { handler: 'add', queue: 'here' });
+  const countIn = async (queue: string) => (await other.ask<TaskPage>(`/tasks?queue=${queue}`)).tasks.length;
+  await eventually(async () => (await countIn('here')) === 1, { what: 'the other console knows it' });
+  await tasksOf('queue=here', 1);
+  expect(await it.ask('/tasks/change', { do: 'move', to: 'there', filter: { queue: 'here' } })).toMatchObject({
+    done: 1,
+  });
+  await tasksOf('queue=there', 1);
+  await eventually(async () => (await countIn('there')) === 1, { what: 'the other console has heard of it' });
+});
+
+test('tasks that were there before the console are known as well', async () => {
+  const later = await startConsole(reeve.connect);
+  const groups = ({ ask }: TestConsole) => ask<object>('/tasks/groups?by=state,handler');
+  await eventually(async () => !('reading' in (await groups(later))), {
+    what: 'the second console has read all tasks',
+  });
+  expect(await groups(later)).toEqual(await groups(it));
+});
+
+test('where there are more tasks than it keeps, a console says since when it has all', async () => {
+  const small = await startConsole(reeve.connect, { tasksMax: 10 });
+  await Promise.all(Array.from({ length: 12 }, () => it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 1 } })));
+  const page = () => small.ask<TaskPage>('/tasks?state=succeeded&handler=add');
+  await eventually(async () => (await page()).completeTo !== undefined, { what: 'some are left out' });
+  expect((await page()).tasks.length).toBeLessThanOrEqual(10);
+  expect(await small.ask('/failures')).toMatchObject({ completeTo: expect.any(Number) });
+  expect(await small.ask('/overview')).toMatchObject({ completeTo: expect.any(Number) });
+  expect(await it.ask<TaskPage>('/tasks')).not.toHaveProperty('completeTo');
+});
+
+test('while no coordinator answers all stays as it was, and is right again soon after', async () => {
+  const proxy = await startFaultProxy(Number(reeve.connect.split(':')[1]));
+  const cutOff = await startConsole(proxy.address);
+  const overview = () => cutOff.ask<Overview>('/overview');
+  await eventually(async () => (await overview()).reading === undefined, { what: 'all tasks are known' });
+  const before = await overview();
+  const list = await cutOff.ask<TaskPage>('/tasks');
+  proxy.stall('to_server', 'to_client');
+  await eventually(async () => (await overview()).away !== undefined, { what: 'it is missed', deadlineMs: 20_000 });
+  const { problems, tasks } = await overview();
+  const failures = before.problems.filter(({ code }) => code === 'failing' || code === 'lost');
+  expect(problems).toMatchObject([{ code: 'no_coordinator' }, ...failures]);
+  expect({ tasks, list: await cutOff.ask('/tasks') }).toEqual({ tasks: before.tasks, list });
+  expect((await cutOff.send('/healthz')).status).toBe(503);
+
+  // Longer than its session lasts: the watch is gone, and tells nothing of this one.
+  const { taskId } = await it.ask('/tasks', { handler: 'add', payload: { a: 3, b: 3 } });
+  await sleep(8_000);
+  proxy.resume();
+  const isRight = async () => {
+    const [newest] = (await cutOff.ask<TaskPage>('/tasks?limit=1')).tasks;
+    return (await overview()).away === undefined && newest?.taskId === taskId && newest?.state === 'succeeded';
+  };
+  await eventually(isRight, { what: 'the console knows the task that came meanwhile', deadlineMs: 15_000 });
+});

@@ -1,0 +1,87 @@
+import { statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { connect as openSession } from '@reeve/client';
+import { startReeve } from '@reeve/library/testing';
+import { initialise, Layout } from '@reeve/tasks';
+import { atTestEnd, startProcess, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { reeve } from '../fleet.ts';
+
+jest.setTimeout(60_000);
+
+let connect = '';
+
+beforeAll(async () => {
+  const started = await startReeve();
+  atTestEnd(started.stop);
+  connect = started.connect;
+}, 60_000);
+
+/** Starts a console, and does something while it runs. */
+async function during<T>(words: readonly string[], work: (link: string) => Promise<T>): Promise<T> {
+  const argv = reeve('console', '--connect', connect, '--port', '0', '--json', ...words);
+  const running = await startProcess(argv, { ready: /"console":.*\n/, readyDeadlineMs: 60_000 });
+  try {
+    return await work((JSON.parse(running.stdout) as { readonly console: string }).console);
+  } finally {
+    await running.stop();
+  }
+}
+
+async function refusal(...words: readonly string[]): Promise<string> {
+  const child = new TestProcess(reeve('console', '--connect', connect, '--port', '0', ...words), {});
+  expect((await child.exited).code).toBe(2);
+  return child.stderr;
+}
+
+async function enter(link: string): Promise<string> {
+  const [place = '', key] = link.split('/#key=');
+  const headers = { 'content-type': 'application/json', 'sec-fetch-site': 'same-origin' };
+  const answer = await fetch(`${place}/api/v1/session`, { method: 'POST', headers, body: JSON.stringify({ key }) });
+  return answer.headers.get('set-cookie')?.split(';')[0] ?? '';
+}
+
+async function isLetIn(link: string, cookie: string): Promise<boolean> {
+  return (await fetch(`${new URL(link).origin}/api/v1/session`, { headers: { cookie } })).ok;
+}
+
+describe('reeve console', () => {
+  test('knows the browsers of before by its key file, which only its owner can read, and none without', async () => {
+    const file = join(temporaryDirectory(), 'key');
+    const cookie = await during(['--key-file', file], enter);
+    expect(await during(['--key-file', file], (link) => isLetIn(link, cookie))).toBe(true);
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect(await during([], (link) => isLetIn(link, cookie))).toBe(false);
+  });
+
+  test('gives links to where people reach it', async () => {
+    expect(await during(['--public-url', 'https://reeve.example.com'], async (link) => link)).toMatch(
+      /^https:\/\/reeve\.example\.com\/#key=/,
+    );
+  });
+
+  test('lets people in where a quota allows no more data: that is when they need it', async () => {
+    const { address } = await startReeveCoordinator({ config: ['enforceQuota=true'] });
+    const client = await openSession({ servers: address });
+    atTestEnd(() => client.close());
+    await initialise(client, new Layout('/reeve'));
+    await client.create('/zookeeper/quota/reeve', null);
+    await client.create('/zookeeper/quota/reeve/zookeeper_limits', Buffer.from('byteHardLimit=1'));
+    expect(await during(['--connect', address], enter)).toMatch(/^reeve-/);
+  });
+
+  test('refuses what would send keys in the clear, and files that hold no key', async () => {
+    expect(await refusal('--host', '*')).toMatch(/other machines would send their keys in the clear.*--plain/s);
+    const file = join(temporaryDirectory(), 'notes');
+    writeFileSync(file, 'buy milk\n');
+    expect(await refusal('--key-file', file)).toMatch(/notes cannot be used: it holds no secret of a console/);
+    expect(await refusal('--public-url', 'reeve.example.com')).toMatch(/is no address of a console/);
+  });
+
+  test('refuses origins that are none or that others can pretend to be, and a name that nobody may say', async () => {
+    for (const origin of ['*', 'http://app.example.com', 'https://app.example.com/page'])
+      expect(await refusal('--allow-origin', origin)).toContain('is no origin of pages');
+    expect(await refusal('--behind-proxy', 'proxy.internal')).toMatch(/is no address.*10\.0\.0\.5/s);
+    expect(await refusal('--user-header', 'Remote-User')).toContain('Add --behind-proxy');
+  });
+});

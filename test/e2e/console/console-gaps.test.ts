@@ -1,0 +1,130 @@
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import type { TaskPage } from '@reeve/console/answers';
+import { startReeve, type TestReeve } from '@reeve/library/testing';
+import { connect, type Reeve, type SubmitOptions, type TaskId } from '@reeve/sdk';
+import { atTestEnd, eventually, type FaultProxy, startFaultProxy } from '@reeve/testkit';
+import { startConsole, type TestConsole } from '../console-stage.ts';
+
+jest.setTimeout(90_000);
+
+const HOUR_MS = 3_600_000;
+
+let isBroken = false;
+const handlers = {
+  work: () => {
+    if (isBroken) throw new RangeError('broken');
+  },
+};
+
+let box: TestReeve;
+let reeve: Reeve;
+let proxy: FaultProxy;
+/** Reaches the coordinator through the proxy. */
+let cutOff: TestConsole;
+/** Changes tasks meanwhile. */
+let other: TestConsole;
+/** How many buckets each comparison of `cutOff` has listed. */
+const listed: number[] = [];
+
+beforeAll(async () => {
+  box = await startReeve({ handlers });
+  atTestEnd(box.stop);
+  reeve = await connect({ connect: box.connect });
+  atTestEnd(() => reeve.close());
+  proxy = await startFaultProxy(Number(box.connect.split(':').at(-1)));
+  const debug = (facts: object) => void ('bucketsListed' in facts && listed.push(Number(facts.bucketsListed)));
+  cutOff = await startConsole(proxy.address, { logger: { debug, info() {}, warn() {}, error() {} } });
+  other = await startConsole(box.connect);
+  await eventually(() => listed.length > 0, { what: 'the console has listed all tasks' });
+});
+
+/** Waits until a console shows a task so; `undefined`: not at all. */
+async function shows(it: TestConsole, taskId: TaskId, wanted: Record<string, unknown> | undefined): Promise<void> {
+  const isSo = async () => {
+    const shown = (await it.ask<TaskPage>('/tasks?limit=200')).tasks.find((task) => task.taskId === taskId);
+    if (wanted === undefined) expect(shown).toBeUndefined();
+    else expect({ notBefore: undefined, ...shown }).toMatchObject(wanted);
+    return true;
+  };
+  await eventually(isSo, { what: `the console shows ${JSON.stringify(wanted)}`, deadlineMs: 30_000 });
+}
+
+/** Submits a task, which is alone to have its tag, and waits until both consoles show it so. */
+async function known(tag: string, state: string, options: SubmitOptions = {}) {
+  const task = await reeve.submit('work', null, { ...options, tags: { tag } });
+  for (const it of [cutOff, other]) await shows(it, task.taskId, { state, spec: { tags: { tag } } });
+  return task;
+}
+
+async function change(tag: string, order: object): Promise<void> {
+  const headers = { authorization: `Bearer ${other.key}`, 'content-type': 'application/json' };
+  const body = JSON.stringify({ ...order, filter: { tag: { tag } } });
+  const answer = await other.send('/api/v1/tasks/change', { method: 'POST', headers, body });
+  expect(answer.body).toContain('"done":1');
+}
+
+/** Does something while the console is cut off, and says how many buckets it lists when it is back. */
+async function unseen(deed: () => Promise<unknown>): Promise<number | undefined> {
+  const before = listed.length;
+  await proxy.refuse();
+  await deed().finally(() => proxy.accept());
+  await eventually(() => listed.length > before, { what: 'the console has compared', deadlineMs: 30_000 });
+  return listed[before];
+}
+
+describe('a console that was cut off from the coordinator', () => {
+  test('lists no bucket where it has missed nothing, whatever it has followed before', async () => {
+    const again = await known('twice', 'succeeded');
+    await again.retry().then(() => again.finished());
+    await known('deleted', 'succeeded');
+    await change('deleted', { do: 'delete' });
+    const last = await known('last', 'succeeded');
+    expect(await unseen(async () => {})).toBe(0);
+    await shows(cutOff, last.taskId, { state: 'succeeded' });
+  });
+
+  test('shows a task that came and ended meanwhile, and lists its bucket alone', async () => {
+    const ids: TaskId[] = [];
+    const buckets = await unseen(async () => {
+      const task = await reeve.submit('work', null);
+      await task.finished();
+      ids.push(task.taskId);
+    });
+    expect(buckets).toBe(1);
+    await shows(cutOff, ids[0] as TaskId, { state: 'succeeded', spec: { queue: 'default' } });
+  });
+
+  test('forgets one that was deleted, and keeps the others', async () => {
+    const [goes, stays] = [await known('goes', 'succeeded'), await known('stays', 'succeeded')];
+    await unseen(() => change('goes', { do: 'delete' }));
+    await shows(cutOff, goes.taskId, undefined);
+    await shows(cutOff, stays.taskId, { state: 'succeeded' });
+  });
+
+  test('shows the new end of one that was run again', async () => {
+    isBroken = true;
+    const task = await known('again', 'failed');
+    isBroken = false;
+    await unseen(() => task.retry().then(() => task.finished()));
+    await shows(cutOff, task.taskId, { state: 'succeeded' });
+  });
+
+  test.each([
+    ['still waits', 'elsewhere', 'waiting'],
+    ['has run there', 'default', 'succeeded'],
+  ])('shows the new queue of one that was moved and %s', async (_, queue, state) => {
+    const task = await known(queue, 'waiting', { queue: 'nowhere' });
+    await unseen(async () => {
+      await change(queue, { do: 'move', to: queue });
+      await shows(other, task.taskId, { state, spec: { queue } });
+    });
+    await shows(cutOff, task.taskId, { state, spec: { queue } });
+  });
+
+  test('shows, as one that saw it happen, that a task which was started early waits for no time', async () => {
+    const task = await known('early', 'waiting', { queue: 'nowhere', delayMs: HOUR_MS });
+    await shows(cutOff, task.taskId, { notBefore: expect.any(Number) });
+    await unseen(() => task.start());
+    for (const it of [other, cutOff]) await shows(it, task.taskId, { state: 'waiting', notBefore: undefined });
+  });
+});

@@ -1,0 +1,80 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { startReeve } from '@reeve/library/testing';
+import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
+import { browserPath, startBrowser } from '../browser.ts';
+import { startConsole, type TestConsole } from '../console-stage.ts';
+import { Member } from '../fleet.ts';
+
+jest.setTimeout(90_000);
+
+let it: TestConsole;
+
+beforeAll(async () => {
+  const { connect, stop } = await startReeve();
+  atTestEnd(stop);
+  it = await startConsole(connect);
+  const worker = new Member('worker', 'logging', ['--queues', 'logs', '--commands', '--connect', connect]);
+  atTestEnd(() => worker.stop());
+  worker.start();
+  await worker.ready();
+}, 90_000);
+
+/** Submits a line for the shell that writes, waits for a file, and writes more. */
+async function submit(before: string, after: string, more: object = {}) {
+  const until = join(temporaryDirectory(), 'until');
+  const line = `${before}; until [ -e ${until} ]; do sleep 0.1; done; ${after}`;
+  const task = { argv: ['sh', '-c', line], queue: 'logs', ...more };
+  const { taskId } = await it.ask<{ taskId: string }>('/tasks', task);
+  return { taskId, goOn: () => writeFileSync(until, '') };
+}
+
+async function logOf(taskId: string, query = '') {
+  const headers = { authorization: `Bearer ${it.key}` };
+  const { status, headers: told, body } = await it.send(`/api/v1/tasks/${taskId}/logs?${query}`, { headers });
+  const place = ['attempt', 'from', 'bytes', 'state'].map((name) => told[`x-log-${name}`]);
+  return { status, place: place.join(' '), text: body };
+}
+
+const NUMBERS = Array.from({ length: 20_000 }, (_, at) => `${at + 1}\n`).join('');
+
+describe('the log of a task', () => {
+  test('can be followed over all attempts, and read in parts from both ends', async () => {
+    const { taskId, goOn } = await submit('echo begins', 'seq 20000; exit $((2 - REEVE_ATTEMPT))', {
+      retries: 1,
+      backoffMs: 1,
+    });
+    await eventually(async () => (await logOf(taskId)).text === 'begins\n', { what: 'it says what is there' });
+    expect((await logOf(taskId)).place).toBe('1 0 7 running');
+    // It has answered when it knows which attempt to begin with: the next may start at any moment.
+    const headers = { authorization: `Bearer ${it.key}` };
+    const followed = await fetch(`http://127.0.0.1:${it.port}/api/v1/tasks/${taskId}/logs?follow`, { headers });
+    goOn();
+    const whole = `begins\n${NUMBERS}`;
+    expect(await followed.text()).toBe(whole + whole);
+    expect(await logOf(taskId, 'attempt=1')).toEqual({ status: 200, place: `1 0 ${whole.length} over`, text: whole });
+    expect(await logOf(taskId, 'from=-6')).toMatchObject({ text: '20000\n' });
+    expect(await logOf(taskId, 'from=7&to=11')).toMatchObject({ text: '1\n2\n' });
+    expect(await logOf(taskId, 'attempt=3')).toMatchObject({ status: 404 });
+  });
+
+  const tested = browserPath === undefined ? test.skip : test;
+
+  tested('is on the page of the task: its end first, what comes, and what stood before', async () => {
+    const { taskId, goOn } = await submit("seq 20000; printf '\\033[31m<b>red</b>\\007\\n'", 'echo done');
+    const browser = await startBrowser();
+    const page = await browser.newPage();
+    await page.goto(it.link.replace('/#', `/tasks/${taskId}#`));
+    const log = page.locator('pre.log');
+    await log.locator('.red', { hasText: '<b>red</b>\\u0007' }).waitFor();
+    expect(await log.locator('b').count()).toBe(0);
+    const lines = async () => ((await log.textContent()) ?? '').trimEnd().split('\n');
+    expect((await lines()).length).toBeLessThan(12_000);
+    goOn();
+    await eventually(async () => (await lines()).at(-1) === 'done', { what: 'what comes is shown' });
+    await page.getByRole('button', { name: /^Earlier: \d+ KiB more$/ }).click();
+    await eventually(async () => (await lines())[0] === '1', { what: 'the beginning is shown' });
+    expect((await lines()).length).toBe(20_002);
+  });
+});

@@ -1,0 +1,37 @@
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { reeve } from '../fleet.ts';
+
+async function init(directory: string, hosts: string) {
+  const made = new TestProcess(reeve('init', directory, '--hosts', hosts), {});
+  const { code } = await made.exited;
+  return { code, stderr: made.stderr };
+}
+
+test('each machine gets a folder of its own, and nobody else reads what is secret', async () => {
+  const directory = join(temporaryDirectory(), 'cluster');
+  expect(await init(directory, 'alpha.example, 10.0.0.2\n::1')).toEqual({ code: 0, stderr: '' });
+  expect(readdirSync(directory)).toEqual(expect.arrayContaining(['alpha.example', '10.0.0.2', '::1', 'operator.env']));
+  expect(readFileSync(join(directory, '::1/zoo.cfg'), 'utf8')).toContain('server.3=[::1]:2888:3888');
+  const open = ['10.0.0.2/tls.pem', '10.0.0.2/jaas.conf', 'ca-key.pem', 'operator.env'].filter(
+    (file) => (statSync(join(directory, file)).mode & 0o077) !== 0,
+  );
+  expect(open).toEqual([]);
+}, 60_000);
+
+test.each([
+  ['a folder that has something in it', 'a,b,c', { code: 5, stderr: /is not empty/ }],
+  ['a machine named twice', 'a,b,a', { code: 2, stderr: /a host is named twice/ }],
+  ['what is no name of a machine', 'a,../b', { code: 2, stderr: /"\.\.\/b" is no name/ }],
+])(
+  '%s is refused',
+  async (_, hosts, { code, stderr }) => {
+    const directory = temporaryDirectory();
+    writeFileSync(join(directory, 'mine'), '');
+    expect(await init(directory, hosts)).toEqual({ code, stderr: expect.stringMatching(stderr) });
+    expect(readdirSync(directory)).toEqual(['mine']);
+  },
+  60_000,
+);

@@ -1,0 +1,175 @@
+import { spawnSync } from 'node:child_process';
+import { appendFileSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { beforeAll, describe, expect, test } from '@jest/globals';
+import {
+  type Ensemble,
+  eventually,
+  freePort,
+  startEnsemble,
+  startProcess,
+  TestProcess,
+  temporaryDirectory,
+} from '@reeve/testkit';
+import { parse } from 'yaml';
+import { reeve } from '../fleet.ts';
+import { labelsIn, metricsIn } from './metrics-queries.ts';
+
+const deploy = fileURLToPath(new URL('../../../deploy', import.meta.url));
+const RULES = join(deploy, 'prometheus/reeve.rules.yaml');
+
+// Both come with Prometheus.
+const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
+if (!hasPromtool) process.stderr.write('SKIPPED: Prometheus is not installed, and asks for nothing\n');
+
+interface Rules {
+  readonly groups: readonly { readonly rules: readonly { readonly alert: string; readonly expr: string }[] }[];
+}
+
+/** As far as it is looked at. */
+interface Dashboard {
+  readonly panels: readonly { readonly title: string; readonly targets?: readonly { readonly expr: string }[] }[];
+  readonly templating: { readonly list: readonly { readonly name: string; readonly definition?: string }[] };
+}
+
+const alerts = (parse(readFileSync(RULES, 'utf8')) as Rules).groups.flatMap(({ rules }) => rules);
+const dashboard = JSON.parse(readFileSync(join(deploy, 'grafana/reeve.json'), 'utf8')) as Dashboard;
+
+/** What the dashboard asks for, by the titles of its panels. */
+const shown = [
+  ...dashboard.panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr] as const)),
+  ...dashboard.templating.list.flatMap(({ name, definition }) => {
+    const [, selector, label] = /^label_values\((.+), (\w+)\)$/.exec(definition ?? '') ?? [];
+    return selector === undefined ? [] : [[`variable ${name}`, `sum by (${label}) (${selector})`] as const];
+  }),
+];
+
+/** Every query of both files, with what it is for. */
+const queries = [...alerts.map(({ alert, expr }) => [alert, expr] as const), ...shown];
+
+let ensemble: Ensemble;
+let urls: readonly string[];
+
+async function run(...words: readonly string[]): Promise<void> {
+  const command = new TestProcess(reeve(...words), { env: { REEVE_CONNECT: ensemble.connect } });
+  const { code } = await command.exited;
+  if (code !== 0) throw new Error(`reeve ${words.join(' ')} ended with ${code}: ${command.stderr}`);
+}
+
+async function served(...words: readonly string[]): Promise<string> {
+  const command = reeve(...words, '--connect', ensemble.connect, '--metrics-port', '0', '--json');
+  const { stdout } = await startProcess(command, { ready: /"metricsPort":\d+/ });
+  return `http://127.0.0.1:${/"metricsPort":(\d+)/.exec(stdout)?.[1]}/metrics`;
+}
+
+async function labelsNow(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
+  return labelsIn(await Promise.all(urls.map(async (url) => (await fetch(url)).text())));
+}
+
+/** One that reads from all processes each second. */
+async function startPrometheus(): Promise<string> {
+  const directory = temporaryDirectory();
+  const config = join(directory, 'prometheus.yml');
+  const targets = urls.map((url) => new URL(url).host);
+  const job = { job_name: 'reeve', scrape_interval: '1s', static_configs: [{ targets }] };
+  writeFileSync(config, JSON.stringify({ scrape_configs: [job] }));
+  const address = `127.0.0.1:${await freePort()}`;
+  const flags = [`--config.file=${config}`, `--storage.tsdb.path=${directory}`, `--web.listen-address=${address}`];
+  await startProcess(['prometheus', ...flags], {});
+  return `http://${address}`;
+}
+
+/** The values that a query gives, as Grafana puts it for somebody who has chosen nothing. */
+async function ask(prometheus: string, query: string): Promise<readonly number[]> {
+  const asked = query.replaceAll('$__rate_interval', '10s').replaceAll(/\$\w+/g, '.*');
+  const answer = await fetch(`${prometheus}/api/v1/query?${new URLSearchParams({ query: asked })}`);
+  const { data } = (await answer.json()) as { data: { result: readonly { value: readonly [number, string] }[] } };
+  return data.result.map(({ value }) => Number(value[1]));
+}
+
+beforeAll(async () => {
+  const ports = await Promise.all([freePort(), freePort(), freePort()]);
+  const ofCoordinators = ports.map((port) => `http://127.0.0.1:${port}/metrics`);
+  const provider = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider';
+  const command = (configFile: string) => {
+    const lines = [`className=${provider}`, `httpPort=${ports.pop()}`, 'httpHost=127.0.0.1'];
+    appendFileSync(configFile, lines.map((line) => `metricsProvider.${line}\n`).join(''));
+    return reeve('coordinator', '--config', configFile);
+  };
+  ensemble = await startEnsemble({ name: 'Reeve', command });
+  const ofOthers = await Promise.all([served('master'), served('worker', '--commands')]);
+  urls = [...ofCoordinators, ...ofOthers];
+  // A little of everything: most figures have labels only when there is something to tell.
+  await run('submit', '--wait', '--', 'true');
+  await run('submit', '--queue', 'nobody', '--', 'true');
+  await run('schedules', 'put', 'often', '--every', '1s', '--', 'true');
+  await run('schedules', 'put', 'in-vain', '--every', '1s', '--', 'false');
+  const fleet = join(temporaryDirectory(), 'fleet.yaml');
+  writeFileSync(fleet, JSON.stringify({ fleet: 'homeless', commands: true, count: 2 }));
+  await run('fleet', 'apply', fleet, '--no-wait');
+}, 90_000);
+
+describe('the alert rules and the dashboard', () => {
+  test('ask for metrics and labels that real processes serve', async () => {
+    const missingNow = async () => {
+      const labels = await labelsNow();
+      return queries.flatMap(([name, query]) =>
+        metricsIn(query).flatMap((asked) => {
+          const known = labels.get(asked.metric);
+          const lacks = asked.labels.filter((label) => known?.has(label) !== true);
+          return known === undefined || lacks.length > 0 ? [`${name}: ${asked.metric} ${lacks.join()}`] : [];
+        }),
+      );
+    };
+    let missing: readonly string[] = [];
+    await eventually(
+      async () => {
+        missing = await missingNow();
+        return missing.length === 0;
+      },
+      { what: 'all is told', deadlineMs: 20_000 },
+    ).catch(() => undefined);
+    expect(missing).toEqual([]);
+    expect(queries.flatMap(([, query]) => metricsIn(query)).length).toBeGreaterThan(50);
+  }, 60_000);
+
+  (hasPromtool ? test : test.skip)(
+    'Prometheus has something to show in each panel',
+    async () => {
+      const prometheus = await startPrometheus();
+      let empty: readonly string[] = shown.map(([title]) => title);
+      const areAllShown = async () => {
+        const answers = await Promise.all(shown.map(([, query]) => ask(prometheus, query)));
+        empty = shown.flatMap(([title], at) => (answers[at]?.some(Number.isFinite) ? [] : [title]));
+        return empty.length === 0;
+      };
+      await eventually(areAllShown, { what: 'all is shown', deadlineMs: 60_000 }).catch(() => undefined);
+      expect(empty).toEqual([]);
+    },
+    120_000,
+  );
+
+  (hasPromtool ? test : test.skip)('Prometheus understands the rules, and alerts when it should', () => {
+    const directory = temporaryDirectory();
+    copyFileSync(RULES, join(directory, 'reeve.rules.yaml'));
+    copyFileSync(fileURLToPath(new URL('../fixtures/rules-test.yaml', import.meta.url)), join(directory, 'test.yaml'));
+    for (const words of [
+      ['check', 'rules', 'reeve.rules.yaml'],
+      ['test', 'rules', 'test.yaml'],
+    ]) {
+      const { status, stdout, stderr } = spawnSync('promtool', words, { cwd: directory, encoding: 'utf8' });
+      expect({ status, said: status === 0 ? '' : stdout + stderr }).toEqual({ status: 0, said: '' });
+    }
+  });
+});
+
+test('what a query asks for is found in it', () => {
+  const query =
+    'sum by (le, queue) (rate(a_bucket{queue=~"x|y{",b!=""}[5m])) / 0.1 > c_total offset 10m or absent(d == 1)';
+  expect(metricsIn(query)).toEqual([
+    { metric: 'a_bucket', labels: ['le', 'queue', 'b'] },
+    { metric: 'c_total', labels: ['le', 'queue'] },
+    { metric: 'd', labels: ['le', 'queue'] },
+  ]);
+});

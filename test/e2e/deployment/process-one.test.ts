@@ -1,0 +1,48 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { eventually, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { reeve } from '../fleet.ts';
+
+/** Starts a program as process 1, as in a container without an init. */
+const CONTAINED = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child'];
+const [unshare = '', ...options] = CONTAINED;
+const isPermitted = spawnSync(unshare, [...options, 'true']).status === 0;
+
+/** Leaves a process behind that ends, and waits until nothing is left of it, not even a zombie. */
+const LEAVES_ONE = `
+(setsid sh -c 'echo $$ > "$0"' "$0" &)
+until [ -s "$0" ]; do sleep 0.02; done
+while kill -0 "$(cat "$0")" 2>/dev/null; do sleep 0.02; done
+grep -qa 'hunter[2]' /proc/1/environ && echo shown
+echo buried
+trap 'echo stopped; exit' TERM
+while :; do sleep 0.02; done`;
+
+(isPermitted ? test : test.skip)(
+  'as process 1 of a container, reeve leaves no zombies, shows no password, and stops as elsewhere',
+  async () => {
+    const { address } = await startReeveCoordinator({ tickMs: 500 });
+    const command = [
+      'lock',
+      'one',
+      '--connect',
+      address,
+      '--',
+      'sh',
+      '-c',
+      LEAVES_ONE,
+      join(temporaryDirectory(), 'pid'),
+    ];
+    const container = new TestProcess([...CONTAINED, ...reeve(...command)], {
+      env: { REEVE_AUTH: 'digest:me:hunter2' },
+    });
+    await container.line(/buried/);
+    const one = Number(spawnSync('ps', ['-o', 'pid=', '--ppid', `${container.pid}`], { encoding: 'utf8' }).stdout);
+    process.kill(one, 'SIGTERM');
+    await eventually(() => !container.running, { what: 'it has ended' });
+    expect(container.stdout).toBe('buried\nstopped\n');
+    expect(await container.exited).toEqual({ code: 130, signal: null });
+  },
+  60_000,
+);

@@ -1,0 +1,91 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { beforeAll, describe, expect, test } from '@jest/globals';
+import { TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { alike, inWordsOf } from '../documentation/output.ts';
+import { examplesIn } from '../documentation/page.ts';
+
+const checkout = fileURLToPath(new URL('../../..', import.meta.url));
+const page = readFileSync(join(checkout, 'docs/operations/three-machines.md'), 'utf8');
+const examples = examplesIn('three-machines.md', page.replaceAll('10.0.0.', '127.0.0.'));
+
+const EXAMPLE_MS_MAX = 150_000;
+
+/** A shell with a network, processes and mounts of its own: any port is free there, and nothing outlives it. */
+const SHELL = ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', 'bash'];
+/** Three machines that are there, with Debian and nothing else. `machines/bin` has what the reader calls on them and here. */
+const MACHINES = `ip link set lo up && mount -t tmpfs tmpfs "$WORLD" && mkdir "$WORLD/home" && cd "$WORLD/home" &&
+switch-on a 127.0.0.1 && switch-on b 127.0.0.2 && switch-on c 127.0.0.3`;
+const ANOTHER_B = 'rm -r "$WORLD/127.0.0.2" && switch-on b 127.0.0.2';
+const NOTHING_SAID = { code: 0, printed: '', remarks: '' };
+
+const world = temporaryDirectory();
+const env = {
+  CHECKOUT: checkout,
+  WORLD: world,
+  HOME: `${world}/home`,
+  NO_COLOR: '1',
+  PATH: `${fileURLToPath(new URL('../machines/bin', import.meta.url))}:${process.env.PATH}`,
+};
+
+const [unshare = '', ...options] = SHELL;
+const isPermitted = spawnSync(unshare, [...options, '-c', MACHINES], { env: { ...process.env, ...env } }).status === 0;
+if (!isPermitted)
+  process.stderr.write('SKIPPED: machines of their own need root and Linux, with iproute2 and systemd\n');
+
+/** The terminal into which a reader types the whole page. */
+class Terminal {
+  readonly #directory = temporaryDirectory();
+  readonly #shell = new TestProcess(SHELL, { env, answer: () => undefined });
+  #typed = 0;
+
+  /** Has lines carried out. What they wrote to standard error is there for whoever looks for a mistake. */
+  async type(lines: string): Promise<{ readonly code: number; readonly printed: string; readonly remarks: string }> {
+    this.#typed += 1;
+    const file = join(this.#directory, `${this.#typed}`);
+    writeFileSync(file, lines);
+    this.#shell.write(`. ${file} </dev/null >${file}.out 2>${file}.err; echo "${this.#typed} ended with $?"`);
+    const [, code] = await this.#shell.line(new RegExp(`^${this.#typed} ended with (\\d+)$`, 'm'), EXAMPLE_MS_MAX);
+    const [printed = '', remarks = ''] = ['out', 'err'].map((end) => readFileSync(`${file}.${end}`, 'utf8'));
+    return { code: Number(code), printed: printed.replace(/[ \t]+$/gm, ''), remarks };
+  }
+}
+
+(isPermitted ? describe : describe.skip)('the page about three machines', () => {
+  let terminal: Terminal;
+
+  beforeAll(async () => {
+    terminal = new Terminal();
+    expect(await terminal.type(MACHINES)).toEqual(NOTHING_SAID);
+  }, 60_000);
+
+  test.each(examples)(
+    '$title does what it says',
+    async ({ source, output }) => {
+      if (source.startsWith('setup $b')) expect(await terminal.type(ANOTHER_B)).toEqual(NOTHING_SAID);
+      const { code, printed, remarks } = await terminal.type(source);
+      const expected = alike(output ?? printed);
+      // A machine that is missing is a reason for another exit code.
+      const isDegraded = output?.includes('degraded') ?? false;
+      expect({ printed: inWordsOf(expected, alike(printed)), code, remarks }).toEqual({
+        printed: expected,
+        code: isDegraded ? 1 : 0,
+        remarks,
+      });
+    },
+    EXAMPLE_MS_MAX + 10_000,
+  );
+
+  test(
+    'the machine that leads can be lost as well',
+    async () => {
+      const { printed } = await terminal.type('npx reeve coordinator status');
+      const [, leader] = /whole: (\S+):2281 leads/.exec(printed) ?? [];
+      const lines = `ssh root@${leader} poweroff; npx reeve submit greet --payload '{"name": "Eve"}' --wait`;
+      expect(await terminal.type(lines)).toMatchObject({ code: 0, printed: expect.stringMatching(/^"hello Eve, /) });
+    },
+    EXAMPLE_MS_MAX + 10_000,
+  );
+});

@@ -1,0 +1,100 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, expect, test } from '@jest/globals';
+import type { TaskStatus } from '@reeve/sdk';
+import { eventually, temporaryDirectory } from '@reeve/testkit';
+import { readLedgers } from '../ledger.ts';
+import { FleetStage, type FleetWorker, goodRelease, QUICK, releaseOf } from './fleet-stage.ts';
+
+const TEST_MS = 90_000;
+let stage: FleetStage;
+
+beforeAll(async () => {
+  stage = await FleetStage.open(['h1', 'h2']);
+}, TEST_MS);
+
+test(
+  'a roll under load loses no task, runs none twice, and leaves no worker too few',
+  async () => {
+    const fleet = { fleet: 'loaded', handlers: 'handlers.mjs', slots: 2, count: 2, queues: 'loaded', roll: QUICK };
+    await stage.deploy({ ...fleet, release: goodRelease(1) });
+    const directory = temporaryDirectory();
+    const applied = stage.apply({ ...fleet, release: goodRelease(2) });
+    const ends: Promise<TaskStatus>[] = [];
+    let accepting = 2;
+    let unfinished = 0;
+    const isOver = async () => {
+      for (; unfinished < 6; unfinished += 1) {
+        const task = await stage.reeve.submit('work', { directory, ms: 1_000 }, { queue: 'loaded' });
+        ends.push(task.finished().finally(() => (unfinished -= 1)));
+      }
+      const workers = await stage.reeve.workers();
+      accepting = Math.min(accepting, workers.filter(({ record }) => record?.phase === 'accepting').length);
+      return !applied.running;
+    };
+    await eventually(isOver, { what: 'the roll is over', deadlineMs: TEST_MS });
+    expect((await applied.exited).code).toBe(0);
+    expect((await Promise.all(ends)).filter(({ outcome }) => outcome !== 'succeeded')).toEqual([]);
+    const ledgers = [...readLedgers(directory).values()];
+    expect(ledgers.filter(({ starts, ends: ended }) => starts.length !== 1 || ended.length !== 1)).toEqual([]);
+    expect(accepting).toBe(2);
+  },
+  TEST_MS,
+);
+
+test(
+  'a roll goes on when its primary is killed, at whatever step',
+  async () => {
+    const fleet = { fleet: 'bereft', handlers: 'handlers.mjs', count: 2, roll: QUICK };
+    await stage.deploy({ ...fleet, release: goodRelease(1) });
+    const applied = stage.apply({ ...fleet, release: goodRelease(2) });
+    const isNew = ({ name }: FleetWorker) => name.startsWith('bereft-2-');
+    await stage.until('bereft', 'a new worker starts', (workers) => workers.some(isNew));
+    await stage.nextPrimary();
+    const isHealthy = (worker: FleetWorker) => isNew(worker) && worker.phase === 'healthy';
+    await stage.until('bereft', 'a new worker is healthy', (workers) => workers.some(isHealthy));
+    await stage.nextPrimary();
+    await stage.until('bereft', 'the last old one ends', (workers) => workers.filter(isHealthy).length === 2);
+    await stage.nextPrimary();
+    expect((await applied.exited).code).toBe(0);
+    const workers = await stage.until('bereft', 'only new ones run', (all) => all.length === 2);
+    expect(workers.filter(isHealthy)).toHaveLength(2);
+  },
+  TEST_MS,
+);
+
+test(
+  'a file says the same however it was saved; Ctrl-C ends the following, not the roll',
+  async () => {
+    const release = goodRelease(1);
+    const fleet = { fleet: 'saved', handlers: 'handlers.mjs', release, roll: QUICK };
+    const followed = stage.apply(fleet);
+    await followed.line(/0 of 1 healthy/);
+    followed.kill('SIGINT');
+    expect(await followed.exited).toMatchObject({ code: 130 });
+    expect(followed.stderr).toMatch(/The roll goes on/);
+    await stage.until('saved', 'its worker is healthy', ([worker]) => worker?.phase === 'healthy');
+    const yaml = `fleet: saved\nhandlers: [handlers.mjs]\nrelease: ${release}\nroll: {healthyMs: 200, deadlineMs: 20s}\n`;
+    const file = join(temporaryDirectory(), 'größe.yaml');
+    for (const bytes of [`\uFEFF${yaml.replaceAll('\n', '\r\n')}`, Buffer.from(`\uFEFF${yaml}`, 'utf16le')]) {
+      writeFileSync(file, bytes);
+      const again = await stage.run('fleet', 'apply', file);
+      expect([again.exit.code, again.stdout]).toEqual([0, 'saved  is as the file says\n']);
+    }
+  },
+  TEST_MS,
+);
+
+test(
+  'what the workers of a fleet write is shown, and who asks for one that is not there is told',
+  async () => {
+    const release = releaseOf({ version: 1, code: `console.log('here I am'); export const work = () => 1;` });
+    await stage.deploy({ fleet: 'talking', handlers: 'handlers.mjs', count: 2, release, roll: QUICK });
+    const shown = await stage.run('fleet', 'logs', 'talking');
+    const speakers = [...shown.stdout.matchAll(/^(talking-1-\d) {2}here I am$/gm)].map(([, name]) => name);
+    expect(speakers.toSorted()).toEqual(['talking-1-1', 'talking-1-2']);
+    const missed = await stage.run('fleet', 'logs', 'talking', '--worker', 'talking-1-7');
+    expect([missed.stdout, missed.stderr]).toEqual(['', expect.stringMatching(/^talking has no worker talking-1-7 /)]);
+  },
+  TEST_MS,
+);

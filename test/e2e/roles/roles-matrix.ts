@@ -1,0 +1,176 @@
+import { beforeAll, describe, expect, test } from '@jest/globals';
+import { AccessStore } from '@reeve/access';
+import type { Reeve } from '@reeve/sdk';
+import { eventually, startProcess } from '@reeve/testkit';
+import { buildProgram } from '../../../apps/cli/src/build-program.ts';
+import { reeve } from '../fleet.ts';
+import { CALLS } from './calls.ts';
+import { COMMANDS, type CommandRow, WITHOUT_ROLES } from './commands.ts';
+import type { CommandEnd } from './obey-lines.ts';
+import { Speakers } from './speakers.ts';
+import { authOf, EVERYBODY, STRANGER, type Stage, startStage } from './stage.ts';
+
+const TEST_MS = 120_000;
+const ALL_COMMANDS_MS = 300_000;
+
+/** What each role may do with a whole Reeve on the coordinator that `start` starts. */
+export function describeRoles(start: () => Promise<{ readonly address: string }>): void {
+  let stage: Stage;
+  let speakers: Speakers;
+  const submitter = () => stage.sessions.get('submitter') as Reeve;
+
+  beforeAll(async () => {
+    stage = await startStage((await start()).address);
+    speakers = new Speakers(stage);
+    await speakers.prepare();
+  }, TEST_MS);
+
+  describe('a command', () => {
+    let ends: readonly ReadonlyMap<string, CommandEnd>[];
+
+    beforeAll(async () => {
+      ends = await speakers.giveAll(COMMANDS);
+    }, ALL_COMMANDS_MS);
+
+    test('has a line in the table, or needs no role', async () => {
+      const known = new Set([...COMMANDS.map(([command]) => command), ...Object.keys(WITHOUT_ROLES)]);
+      expect([...known].toSorted()).toEqual((await commandNames()).toSorted());
+    });
+
+    test.each(COMMANDS.map((row, at) => ({ line: [row[0], row[2]].join(' ').trim(), who: namesOf(row[1]), row, at })))(
+      '"$line" is for $who; all others learn which role they need',
+      ({ row, at }) => {
+        const found = EVERYBODY.map((role) => [role, verdictOn(ends[at]?.get(role), role, row)]);
+        const wanted = EVERYBODY.map((role) => [role, isAmong(role, row[1]) ? 'allowed' : 'refused']);
+        expect(Object.fromEntries(found)).toEqual(Object.fromEntries(wanted));
+      },
+    );
+  });
+
+  test(
+    'a task of a submitter is assigned by a master and run by a worker that have no more than their roles',
+    async () => {
+      const task = await submitter().submitCommand(['true']);
+      expect(await task.finished()).toMatchObject({ outcome: 'succeeded' });
+    },
+    TEST_MS,
+  );
+
+  test(
+    'a task that submits others says that it is its worker who lacks the role',
+    async () => {
+      const { error } = await (await submitter().submit('sum', { depth: 1 })).finished();
+      expect(error?.message).toBe('its worker may not do that for it: this needs the role master or submitter');
+    },
+    TEST_MS,
+  );
+
+  test(
+    'a submitter replaces a task that waits, and nobody runs it any more',
+    async () => {
+      // biome-ignore lint/suspicious/noThenProperty: the option has this name, and is never a function.
+      const unique = { key: 'report', then: 'replace' } as const;
+      const command = (delayMs: number) => submitter().submitCommand(['true'], { unique, delayMs });
+      const first = await command(60_000);
+      const second = await command(0);
+      const message = `task ${second.taskId}, which has the same unique key, took its place`;
+      expect(await first.finished()).toMatchObject({
+        outcome: 'cancelled',
+        attempts: 0,
+        error: { code: 'replaced', message },
+      });
+      expect(await second.finished()).toMatchObject({ outcome: 'succeeded' });
+    },
+    TEST_MS,
+  );
+
+  test.each(Object.entries(CALLS).map(([name, [allowed, call]]) => ({ name, who: namesOf(allowed), allowed, call })))(
+    '$name is for $who; all others learn which role they need',
+    async ({ allowed, call }) => {
+      const found: [string, string][] = [];
+      for (const role of EVERYBODY) {
+        const { taskId: waiting } = await submitter().submit('nothing', null, { queue: 'nobody' });
+        const session = stage.sessions.get(role) as Reeve;
+        const verdict = await call({ session, role, done: stage.done, waiting }).then(
+          () => 'allowed',
+          (error: Error & { facts?: { reason?: string; advice?: string } }) => {
+            const { reason, advice } = error.facts ?? {};
+            return reason === 'no_auth'
+              ? refusal(`${error.message}\n${advice}`, { role, allowed })
+              : String(error.stack);
+          },
+        );
+        found.push([role, verdict]);
+      }
+      const wanted = EVERYBODY.map((role) => [role, isAmong(role, allowed) ? 'allowed' : 'refused']);
+      expect(Object.fromEntries(found)).toEqual(Object.fromEntries(wanted));
+    },
+    TEST_MS,
+  );
+
+  test(
+    'an instance of a service can be changed by nobody without a role, nor who follows the configuration, nor anything else',
+    async () => {
+      const { address, client } = stage;
+      const words = ['service', 'register', 'web', '--address', '10.0.0.7:80', '--connect', address];
+      await startProcess(reeve(...words, '--auth', authOf('worker')), { ready: /registered/ });
+      const watching = ['config', 'watch', '--id', 'a-worker', '--connect', address, '--auth', authOf('worker')];
+      await startProcess(reeve(...watching), { ready: /watching/ });
+      const followers = () => client.getChildren('/reeve/config/followers');
+      await eventually(async () => (await followers()).some((name) => name.startsWith('a-worker~')), {
+        what: 'it says that it follows',
+      });
+      expect(await new AccessStore(client, '/reeve').openness(100_000)).toMatchObject({ open: 0 });
+    },
+    TEST_MS,
+  );
+}
+
+/** The roles of these letters, for people. */
+function namesOf(allowed: string): string {
+  return EVERYBODY.filter((role) => isAmong(role, allowed)).join(', ');
+}
+
+function isAmong(role: string, allowed: string): boolean {
+  return allowed.includes(role === STRANGER ? '-' : role.charAt(0));
+}
+
+/** What the end of a command means; all that it said, where that is neither an answer nor a good refusal. */
+function verdictOn(
+  end: CommandEnd | undefined,
+  role: string,
+  [, allowed, , { until, exitCode = 0, refusal: other } = {}]: CommandRow,
+): string {
+  if (end === undefined) return 'was not given';
+  const isLetIn = until === undefined ? end.exitCode === exitCode : until.test(end.said);
+  if (isLetIn) return 'allowed';
+  if (end.exitCode === 5 && other?.test(end.said) === true) return 'refused';
+  return end.exitCode === 5 ? refusal(end.said, { role, allowed }) : `exit code ${end.exitCode}: ${end.said}`;
+}
+
+/** `refused`, where the text names only roles that would do, and what gives one of them. */
+function refusal(text: string, { role, allowed }: { readonly role: string; readonly allowed: string }): string {
+  const [, named = ''] =
+    /^(?:reeve: )?this needs the role (\w+(?: or \w+)*)(?:: nothing was changed)?$/m.exec(text) ?? [];
+  const [, granted] = /reeve (?:-n \S+ )?access grant (\w+) IDENTITY/.exec(text) ?? [];
+  const roles = named.split(' or ');
+  // Who may not even read, here or in another namespace, may be told so first.
+  const isStranger = role === STRANGER || text.includes('reeve -n ');
+  const isRight = roles.every((one) => isAmong(one, allowed) || (isStranger && one === 'viewer'));
+  return isRight && granted === roles.at(-1) && !isAmong(role, allowed) ? 'refused' : text;
+}
+
+/** All commands that do something, by their words. */
+async function commandNames(): Promise<readonly string[]> {
+  const names: string[] = [];
+  type Command = Awaited<ReturnType<typeof buildProgram>>['program'];
+  const look = (command: Command, parents: readonly string[]) => {
+    for (const part of command.commands) {
+      const words = [...parents, part.name()];
+      if (Reflect.get(part, '_actionHandler') !== null) names.push(words.join(' '));
+      look(part, words);
+    }
+  };
+  look((await buildProgram([], { act: async () => {}, version: '' })).program, []);
+  return names;
+}

@@ -1,0 +1,132 @@
+import { fileURLToPath } from 'node:url';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import type { ChangePreview, ChangeProgress } from '@reeve/console/answers';
+import { connect, type Reeve, type TaskState } from '@reeve/sdk';
+import { atTestEnd, eventually, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { Member, reeve } from '../fleet.ts';
+import { readLedgers } from '../ledger.ts';
+
+jest.setTimeout(240_000);
+
+const HANDLERS = fileURLToPath(new URL('../fixtures/ledger-handlers.mjs', import.meta.url));
+const TASKS = 2_000;
+
+let it: Reeve;
+let address: string;
+
+function start(role: 'master' | 'worker', name: string, ...more: readonly string[]): Promise<void> {
+  const member = new Member(role, name, ['--connect', address, ...more]);
+  atTestEnd(() => member.stop());
+  member.start();
+  return member.ready();
+}
+
+beforeAll(async () => {
+  ({ address } = await startReeveCoordinator({ tickMs: 500 }));
+  await start('master', 'one');
+  await start('master', 'two');
+  await start('worker', 'hand', '--handlers', HANDLERS, '--concurrency', '50');
+  it = await connect({ connect: address });
+  atTestEnd(() => it.close());
+});
+
+function begin(...words: readonly string[]): TestProcess {
+  return new TestProcess(reeve('tasks', ...words), { env: { REEVE_CONNECT: address } });
+}
+
+async function give(...words: readonly string[]) {
+  const given = begin(...words);
+  const { code } = await given.exited;
+  return { code, stdout: given.stdout, stderr: given.stderr };
+}
+
+const linesOf = (text: string) => text.trim().split('\n');
+const lastOf = (text: string) => JSON.parse(linesOf(text).at(-1) ?? '') as ChangeProgress;
+
+async function submit(queue: string, count: number): Promise<void> {
+  await Promise.all(Array.from({ length: count }, () => it.submit('nobody', null, { queue })));
+}
+
+async function countOf(state: TaskState, queue: string): Promise<number> {
+  return (await it.list({ state, queue, limit: 1_000 })).tasks.length;
+}
+
+describe('a change of many tasks from the shell', () => {
+  test('goes on when the primary dies: each task is run again exactly once', async () => {
+    const directory = temporaryDirectory();
+    const payload = { directory, ms: 0, failures: 1 };
+    const requests = Array.from({ length: TASKS }, () => ({ handler: 'work', payload }));
+    for await (const _ of it.submitMany(requests));
+    const haveFailed = async () => {
+      const { waiting, running } = (await it.status()).tasks;
+      return waiting + running === 0;
+    };
+    await eventually(haveFailed, { what: 'all have failed', deadlineMs: 120_000 });
+    const change = begin('retry', '--handler', 'work', '--yes', '--json');
+    await change.line(/"done":/);
+    process.kill(Number((await it.status()).primary?.pid), 'SIGKILL');
+    expect((await change.exited).code).toBe(0);
+    expect(lastOf(change.stdout)).toEqual({ done: TASKS, skipped: 0, failed: 0, tasks: TASKS });
+    const starts = () => [...readLedgers(directory).values()].map((task) => task.starts.length);
+    await eventually(() => starts().reduce((sum, one) => sum + one, 0) >= 2 * TASKS, {
+      what: 'all have run again',
+      deadlineMs: 120_000,
+    });
+    await eventually(haveFailed, { what: 'all have failed again', deadlineMs: 120_000 });
+    expect([starts().length, new Set(starts())]).toEqual([TASKS, new Set([2])]);
+  });
+
+  test('says at Ctrl-C how far it came, and goes on when it is given again', async () => {
+    await submit('slow', 60);
+    const words = ['cancel', '--queue', 'slow', '--yes', '--reason', 'not needed'];
+    const broken = begin(...words, '--per-second', '10', '--log-level', 'debug');
+    await eventually(async () => (await countOf('cancelled', 'slow')) > 0, {
+      what: 'it has begun',
+      deadlineMs: 40_000,
+    });
+    broken.kill('SIGINT');
+    expect((await broken.exited).code).toBe(130);
+    const [, done] = /^cancelled (\d+) of 60 tasks; the same command goes on with the rest$/m.exec(broken.stderr) ?? [];
+    expect(Number(done)).toBeGreaterThan(0);
+    const whole = await give(...words, '--json');
+    expect(lastOf(whole.stdout)).toMatchObject({ done: 60 - Number(done), tasks: 60 - Number(done) });
+    await eventually(async () => (await countOf('cancelled', 'slow')) === 60, { what: 'all are', deadlineMs: 40_000 });
+  });
+
+  test('leaves alone what came after it was counted', async () => {
+    await submit('early', 3);
+    const words = ['move', '--queue', 'early', '--to', 'late'];
+    const counted = JSON.parse((await give(...words, '--dry-run', '--json')).stdout) as ChangePreview;
+    expect(counted).toMatchObject({ tasks: 3, by: [{ handler: 'nobody', queue: 'early', tasks: 3 }] });
+    await submit('early', 2);
+    const { code, stdout } = await give(...words, '--yes', '--json', '--up-to', `${counted.upTo}`);
+    expect([code, lastOf(stdout)]).toEqual([0, { done: 3, skipped: 0, failed: 0, tasks: 3 }]);
+    expect([await countOf('waiting', 'early'), await countOf('waiting', 'late')]).toEqual([2, 3]);
+  });
+
+  test.each([
+    [['retry'], /does not say which tasks/],
+    [['retry', '--state', 'failed'], /nobody is there to be asked: nothing was changed\nAdd --yes/],
+    [['delete', '--since', 'soon', '--yes'], /"soon" is not a time/],
+    [['delete', '01a1f9d8-ea13-7650-9fc1-40191144f53a', '--dry-run'], /do not go together/],
+  ])('%j is refused, with a reason', async (words, reason) => {
+    const { code, stderr } = await give(...words);
+    expect([code, stderr]).toEqual([2, expect.stringMatching(reason)]);
+  });
+
+  test('asks first at a terminal', async () => {
+    await submit('asked', 2);
+    for (const [answer, left] of [
+      ['n', 2],
+      ['y', 0],
+    ] as const) {
+      const line = reeve('tasks', 'cancel', '--queue', 'asked').join(' ');
+      const env = { REEVE_CONNECT: address, TERM: 'xterm', NO_COLOR: '1' };
+      const terminal = new TestProcess(['script', '-qec', line, '/dev/null'], { env, answer: () => undefined });
+      await terminal.line(/2 tasks, submitted .*2 +nobody +asked.*Cancel them\? \[y\/N\]/s);
+      terminal.write(answer);
+      expect((await terminal.exited).code).toBe(0);
+      await eventually(async () => (await countOf('waiting', 'asked')) === left, { what: `${left} wait` });
+    }
+  });
+});

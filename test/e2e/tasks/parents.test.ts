@@ -1,0 +1,30 @@
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from '@jest/globals';
+import { connect } from '@reeve/sdk';
+import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { reeve } from '../fleet.ts';
+
+const handlers = fileURLToPath(new URL('../fixtures/parent-handlers.mjs', import.meta.url));
+
+test('commands that wait for tasks of their own in the only two slots are named as the reason', async () => {
+  const data = join(temporaryDirectory(), 'data');
+  const size = ['--masters', '1', '--workers', '1', '--slots', '2', '--handlers', handlers];
+  const up = await startProcess(reeve('up', '--port', '0', '--data-dir', data, ...size), {
+    ready: /Reeve is up/,
+    readyDeadlineMs: 60_000,
+  });
+  const [, servers = ''] = await up.line(/up at (\S+):/);
+  const session = await connect({ connect: servers });
+  atTestEnd(() => session.close());
+  const parent = reeve('submit', '--connect', servers, '--wait', 'child');
+  for (const _ of [1, 2]) await session.submitCommand(parent);
+  const areHeldUp = async () =>
+    (await session.status()).reasons.some(({ code, tasks }) => code === 'slots_held_by_parents' && tasks === 2);
+  await eventually(areHeldUp, { what: 'both children wait for the slots of their parents', deadlineMs: 20_000 });
+  const check = new TestProcess(reeve('status', '--check', '--connect', servers), {});
+  expect(await check.exited).toMatchObject({ code: 1 });
+  expect(check.stdout).toContain(
+    '2 tasks cannot start: all 2 slots are held by tasks that have submitted such as this',
+  );
+}, 90_000);

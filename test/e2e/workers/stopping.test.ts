@@ -1,0 +1,105 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { describe, expect, jest, test } from '@jest/globals';
+import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
+import { reeve } from '../fleet.ts';
+
+// Each test starts several processes.
+jest.setTimeout(60_000);
+
+/** Ctrl-C is obeyed within 2 s; twice that where a machine is busy. */
+const STOP_MS_MAX = 4_000;
+
+/** The processes that a process has started, and those that these have; zombies are none. */
+function startedBy(pid: number | undefined): readonly number[] {
+  const { stdout } = spawnSync('ps', ['-o', 'pid=,stat=', '--ppid', `${pid}`], { encoding: 'utf8' });
+  const found = stdout.split('\n').filter((line) => line !== '' && !line.includes('Z'));
+  return found.map((line) => Number.parseInt(line, 10)).flatMap((child) => [child, ...startedBy(child)]);
+}
+
+const isAlive = (pid: number) => !/^(Z.*)?$/.test(spawnSync('ps', ['-o', 'stat=', '-p', `${pid}`]).stdout.toString());
+
+function up(): TestProcess {
+  const dataDir = join(temporaryDirectory(), 'data');
+  return new TestProcess(reeve('up', '--port', '0', '--data-dir', dataDir, '--masters', '1', '--workers', '1'), {});
+}
+
+describe.each([
+  ['the coordinator starts', 1],
+  ['masters and workers start', 3],
+])('reeve up, while %s', (_, processes) => {
+  const begin = async () => {
+    const box = up();
+    const all = () => {
+      const started = startedBy(box.pid);
+      return started.length < processes ? undefined : started;
+    };
+    return { box, started: await eventually(all, { what: 'so many processes are there', deadlineMs: 30_000 }) };
+  };
+
+  test('obeys Ctrl-C at once, and leaves nothing behind', async () => {
+    const { box, started } = await begin();
+    const at = performance.now();
+    process.kill(box.pid as number, 'SIGINT');
+    expect(await box.exited).toEqual({ code: 0, signal: null });
+    expect(performance.now() - at).toBeLessThan(STOP_MS_MAX);
+    expect(box.stderr).not.toMatch(/no coordinator answers|has not started/);
+    expect(started.filter(isAlive)).toEqual([]);
+  });
+
+  test('takes its processes with it when it is killed', async () => {
+    const { box, started } = await begin();
+    process.kill(box.pid as number, 'SIGKILL');
+    await eventually(() => !started.some(isAlive), { what: 'all of them have ended', deadlineMs: 20_000 });
+  });
+});
+
+test('reeve up that is stopped as soon as it is up complains of nothing that was still starting', async () => {
+  const box = up();
+  await box.line(/up at (\S+):/, 60_000);
+  process.kill(box.pid as number, 'SIGINT');
+  expect(await box.exited).toEqual({ code: 0, signal: null });
+  expect(box.stderr).not.toContain('has not started');
+});
+
+test('a reeve up of which each process is signalled, as by systemd, and twice, as by npm, finishes what runs', async () => {
+  const box = up();
+  const [, connect = ''] = await box.line(/up at (\S+):/, 60_000);
+  const running = join(temporaryDirectory(), 'running');
+  const line = `trap '' TERM; : > '${running}'; sleep 1; echo finished`;
+  const submit = new TestProcess(reeve('submit', '--connect', connect, '--wait', '--shell', line), {});
+  await eventually(() => existsSync(running), { what: 'the command runs', deadlineMs: 20_000 });
+  const all = [box.pid as number, ...startedBy(box.pid)];
+  for (const pid of [...all, ...all]) process.kill(pid, 'SIGTERM');
+  expect(await submit.exited).toMatchObject({ code: 0 });
+  expect(submit.stdout).toBe('finished\n');
+  expect(await box.exited).toEqual({ code: 0, signal: null });
+});
+
+test('a process of reeve up that alone is told to stop does so, and is started again', async () => {
+  const box = up();
+  const [, connect = ''] = await box.line(/up at (\S+):/, 60_000);
+  const masters = await startProcess(reeve('masters', '--connect', connect, '--json'));
+  const [, pid] = await masters.line(/"pid":(\d+)/);
+  process.kill(Number(pid), 'SIGTERM');
+  await box.line(/master-1 is started again/);
+});
+
+test.each([['master'], ['worker', '--commands']])(
+  'reeve %s obeys Ctrl-C while no coordinator answers',
+  async (...words) => {
+    const silent = createServer((socket) => socket.on('error', () => {}));
+    const asked = new Promise((resolve) => silent.once('connection', resolve));
+    await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
+    atTestEnd(() => void silent.close());
+    const { port } = silent.address() as { port: number };
+    const command = new TestProcess(reeve(...words, '--connect', `127.0.0.1:${port}`), {});
+    await asked;
+    const at = performance.now();
+    command.kill('SIGINT');
+    expect(await command.exited).toEqual({ code: 130, signal: null });
+    expect(performance.now() - at).toBeLessThan(STOP_MS_MAX);
+  },
+);

@@ -1,0 +1,116 @@
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import type { TurnAnswer } from '@reeve/console/turns';
+import { startReeve } from '@reeve/library/testing';
+import { connect, type Reeve } from '@reeve/sdk';
+import { atTestEnd, eventually } from '@reeve/testkit';
+import { startConsole, type TestConsole } from '../console-stage.ts';
+
+jest.setTimeout(60_000);
+
+const worker = { handlers: ['double'], leaseMs: 4_000 };
+let reeve: Reeve;
+let first: TestConsole;
+let second: TestConsole;
+
+beforeAll(async () => {
+  const started = await startReeve();
+  atTestEnd(started.stop);
+  reeve = await connect({ connect: started.connect });
+  atTestEnd(() => reeve.close());
+  first = await startConsole(started.connect);
+  second = await startConsole(started.connect);
+}, 90_000);
+
+type Registered = Pick<TurnAnswer, 'lease'> & { readonly workerId: string };
+type Held = TurnAnswer['tasks'][number];
+
+describe('a worker that speaks HTTP', () => {
+  test('takes many tasks at once, and goes from console to console in the midst of them', async () => {
+    const requests = Array.from({ length: 400 }, (_, n) => ({ handler: 'double', payload: n, queue: 'many' }));
+    const { workerId, lease } = await first.ask<Registered>('/workers', { ...worker, slots: 60, queues: ['many'] });
+    const tasks = await reeve.submitAll(requests);
+    const started = new Set<string>();
+    let held: readonly Held[] = [];
+    let last = lease;
+    for (let turns = 0; started.size < requests.length || held.length > 0; turns += 1) {
+      // Some end, and some go on.
+      const ended = held.slice(0, 40);
+      const running = held.slice(40).map(({ taskId, fence }) => ({ taskId, fence }));
+      const finished = ended.map(({ taskId, fence, payload }) => ({ taskId, fence, result: 2 * Number(payload) }));
+      const say = { lease: last, free: 60 - running.length, waitMs: 2_000, running, finished };
+      const at = turns % 5 === 4 ? second : first;
+      const answer = await at.ask<TurnAnswer & { readonly status?: number }>(`/workers/${workerId}/turn`, say);
+      // The other console has just taken the session along.
+      if (answer.status === 503) continue;
+      expect(answer.finished.filter(({ is }) => is !== 'written')).toEqual([]);
+      expect(answer.stop).toEqual([]);
+      for (const { taskId } of answer.tasks) {
+        expect(started.has(taskId)).toBe(false);
+        started.add(taskId);
+      }
+      held = [...held.slice(40), ...answer.tasks];
+      last = answer.lease;
+    }
+    const results = await Promise.all(tasks.map((task) => task.result()));
+    expect(results).toEqual(requests.map(({ payload }) => 2 * payload));
+    expect(await first.ask(`/workers/${workerId}`, { lease: last }, 'DELETE')).toEqual({ workerId });
+    expect(await first.ask(`/workers/${workerId}/turn`, { lease: last, free: 1 })).toMatchObject({
+      status: 410,
+      code: 'worker_gone',
+    });
+  });
+
+  test('may have any host, and say as much as it likes', async () => {
+    const asked = { ...worker, host: "Ada's Mac / 2", queues: ['wordy'] };
+    const { workerId, lease } = await first.ask<Registered>('/workers', asked);
+    expect(workerId).toMatch(/^Ada-s-Mac-2-[0-9a-f]{10}$/);
+    const turn = (say: object) =>
+      first.ask<TurnAnswer>(`/workers/${workerId}/turn`, { free: 0, waitMs: 2_000, ...say });
+    const task = await reeve.submit('double', 1, { queue: 'wordy', retries: 1, backoffMs: 60_000 });
+    const given = await turn({ lease, free: 1 });
+    const { taskId } = task;
+    const fence = given.tasks[0]?.fence;
+    const running = [{ taskId, fence, progress: 40, note: 'page 40\n'.repeat(10_000) }];
+    const heard = await turn({ lease: given.lease, running, waitMs: 0 });
+    await eventually(async () => (await task.describe()).progress?.fraction === 1, { what: 'its progress is shown' });
+    const finished = [{ taskId, fence, error: { message: 'no '.repeat(1_000_000) } }];
+    expect(await turn({ lease: heard.lease, finished })).toMatchObject({ finished: [{ taskId, is: 'written' }] });
+    expect((await task.describe()).attempts).toMatchObject([{ code: 'handler_failed' }]);
+    const { body } = await first.send('/metrics', { headers: { authorization: `Bearer ${first.key}` } });
+    const labels = 'namespace="default",queue="wordy",handler="double",error="handler_failed"';
+    expect(body).toContain(`reeve_attempts_total{${labels}} 1\n`);
+  });
+
+  test('is told again to end a task when that answer was lost', async () => {
+    const asked = { ...worker, leaseMs: 40_000, queues: ['unheard'] };
+    const { workerId, lease } = await first.ask<Registered>('/workers', asked);
+    const turn = (say: object) => first.ask<TurnAnswer>(`/workers/${workerId}/turn`, { waitMs: 10_000, ...say });
+    const task = await reeve.submit('double', 1, { queue: 'unheard' });
+    const given = await turn({ lease, free: 1 });
+    const running = given.tasks.map(({ taskId, fence }) => ({ taskId, fence }));
+    await task.cancel();
+    const stop = [{ taskId: task.taskId, why: 'cancelled' }];
+    for (let times = 0; times < 2; times += 1)
+      expect(await turn({ lease: given.lease, free: 0, running })).toMatchObject({ stop });
+  });
+
+  test('is told of what it does not know, and says nothing of what is not its own', async () => {
+    const [one, other] = await Promise.all([1, 2].map(() => first.ask<Registered>('/workers', worker)));
+    const turn = (id = '', lease = '', more = {}) =>
+      first.ask<Record<string, unknown>>(`/workers/${id}/turn`, { lease, free: 0, ...more });
+    expect(await turn(one?.workerId, other?.lease)).toMatchObject({ status: 410, code: 'worker_gone' });
+    expect(await turn(one?.workerId, 'none')).toMatchObject({ status: 410, code: 'worker_gone' });
+    const strange = { taskId: '01989d2e-6f00-7abc-8def-0123456789ab', fence: 7 };
+    expect(await turn(one?.workerId, one?.lease, { running: [strange] })).toMatchObject({
+      stop: [{ taskId: strange.taskId, why: 'taken' }],
+    });
+    expect(await turn(one?.workerId, one?.lease, { finished: [{ ...strange, result: 1 }] })).toMatchObject({
+      finished: [{ taskId: strange.taskId, is: 'taken' }],
+    });
+    expect(await turn(one?.workerId, one?.lease, { waitMS: 5 })).toMatchObject({ advice: 'Did you mean "waitMs"?' });
+    expect(await first.ask('/workers', { handlers: ['a'], queues: ['a/b'] })).toMatchObject({
+      code: 'invalid_argument',
+      detail: expect.stringMatching(/queues/),
+    });
+  });
+});

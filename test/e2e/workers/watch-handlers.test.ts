@@ -1,0 +1,23 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from '@jest/globals';
+import { connect } from '@reeve/sdk';
+import { atTestEnd, startProcess, temporaryDirectory } from '@reeve/testkit';
+import { reeve } from '../fleet.ts';
+
+test('reeve up --watch runs what a file of handlers says now, new handlers too', async () => {
+  const directory = temporaryDirectory();
+  const file = join(directory, 'handlers.ts');
+  writeFileSync(file, "export const first = (): string => 'old';\n");
+  const box = ['--port', '0', '--data-dir', join(directory, 'data'), '--masters', '1', '--workers', '1'];
+  const words = reeve('up', '--json', ...box, '--watch', '--handlers', file);
+  const up = await startProcess(words, { ready: /"connect".*\n/, readyDeadlineMs: 60_000 });
+  const client = await connect(JSON.parse(up.stdout) as { connect: string });
+  atTestEnd(() => client.close());
+  expect(await (await client.submit('first')).result()).toBe('old');
+  writeFileSync(file, "export const first = (): string => 'newer';\nexport const second = first;\n");
+  // It waits until a worker has such a handler.
+  expect(await (await client.submit('second')).result({ timeoutMs: 30_000 })).toBe('newer');
+  expect(await (await client.submit('first')).result()).toBe('newer');
+  expect(up.stderr).toContain('handlers_changed');
+}, 90_000);

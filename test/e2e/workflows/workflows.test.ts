@@ -1,0 +1,179 @@
+import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
+import { connect, type Reeve, type TaskHandle, type Workflow } from '@reeve/sdk';
+import { eventually, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
+import { Member } from '../fleet.ts';
+
+const TEST_MS = 90_000;
+
+let address: string;
+let reeve: Reeve;
+const members: Member[] = [];
+
+beforeAll(async () => {
+  address = (await startReeveCoordinator({ tickMs: 500 })).address;
+  reeve = await connect({ connect: address });
+}, TEST_MS);
+
+// Those of the next test have the same names.
+afterEach(() => Promise.all(members.splice(0).map((member) => member.stop())), TEST_MS);
+
+afterAll(() => reeve.close());
+
+/** A member of this Reeve, for as long as the test lasts. */
+async function start(role: 'master' | 'worker', name: string, ...words: readonly string[]): Promise<Member> {
+  const member = new Member(role, name, ['--connect', address, ...words]);
+  member.start();
+  members.push(member);
+  await member.ready();
+  return member;
+}
+
+/** Two masters, and two workers that run one command at a time each. */
+async function startAll(): Promise<{ masters: readonly Member[]; workers: readonly Member[] }> {
+  const masters = [await start('master', 'm1'), await start('master', 'm2')];
+  const workers = [
+    await start('worker', 'w1', '--commands', '--slots', '1'),
+    await start('worker', 'w2', '--commands', '--slots', '1'),
+  ];
+  return { masters, workers };
+}
+
+const sh = (line: string) => ({ task: { argv: [], shell: line } });
+
+/** The worker that has a workflow. */
+async function holderOf(run: TaskHandle, workers: readonly Member[]): Promise<Member> {
+  const name = await eventually(async () => (await run.describe()).assignment?.workerId, { what: 'a worker has it' });
+  return workers.find((worker) => name.startsWith(`${worker.name}-`)) as Member;
+}
+
+async function stepsOf(run: TaskHandle): Promise<Readonly<Record<string, string>>> {
+  const { steps } = await reeve.workflows.get(run.taskId);
+  return Object.fromEntries(steps.map(({ name, state, why }) => [name, why ?? state]));
+}
+
+describe('a workflow', () => {
+  test(
+    'goes on when its worker and the primary are killed: one task for each item, and no slot taken by itself',
+    async () => {
+      const { masters, workers } = await startAll();
+      const workflow: Workflow = {
+        steps: {
+          list: sh('seq 40'),
+          work: { ...sh('sleep 0.05; echo "$N"'), each: { $from: 'list.stdout' }, envFrom: { N: 'item' } },
+          last: { ...sh('echo "$FIRST"'), after: 'work', envFrom: { FIRST: 'work.0.stdout' } },
+        },
+        result: { last: { $from: 'last.stdout' }, all: { $from: 'work' } },
+      };
+      const run = await reeve.workflows.submit('killed', workflow);
+      const done = (share: number) => async () => {
+        const { steps } = await reeve.workflows.get(run.taskId);
+        return (steps.find(({ name }) => name === 'work')?.tasks.succeeded ?? 0) >= share;
+      };
+      await eventually(done(5), { what: 'some are done', deadlineMs: 30_000 });
+      await (await holderOf(run, workers)).kill();
+      await eventually(done(15), { what: 'others go on', deadlineMs: 30_000 });
+      const { primary } = await reeve
+        .masters()
+        .then((all) => ({ primary: all.find(({ role }) => role === 'primary') }));
+      await masters.find(({ name }) => primary?.masterId.startsWith(name))?.kill();
+      const { last, all } = (await run.result({ timeoutMs: 60_000 })) as {
+        last: string;
+        all: readonly { stdout: string }[];
+      };
+      expect(last).toBe('1\n');
+      expect(all.map(({ stdout }) => Number(stdout))).toEqual(Array.from({ length: 40 }, (_, i) => i + 1));
+      expect((await reeve.list({ parent: run.taskId, limit: 1_000 })).tasks).toHaveLength(42);
+    },
+    TEST_MS,
+  );
+
+  test(
+    'that failed goes on from there, with what had succeeded; or from any step',
+    async () => {
+      await startAll();
+      const mark = `${temporaryDirectory()}/mark`;
+      const workflow: Workflow = {
+        steps: {
+          first: sh('date +%N'),
+          second: { ...sh(`test -e ${mark}; echo $?; test -e ${mark}`), after: 'first' },
+          third: { ...sh('date +%N'), after: 'second' },
+          undo: { ...sh(`touch ${mark}`), after: 'second', run: 'failed' },
+        },
+        result: [{ $from: 'first.stdout' }, { $from: 'third.stdout' }],
+      };
+      const run = await reeve.workflows.submit('again', workflow);
+      const { error } = await run.finished({ timeoutMs: 30_000 });
+      expect(error).toMatchObject({ code: 'step_failed', message: expect.stringMatching(/^step second, task /) });
+      expect(await stepsOf(run)).toEqual({
+        first: 'succeeded',
+        second: 'failed',
+        third: 'upstream_failed',
+        undo: 'succeeded',
+      });
+      const first = (await reeve.list({ parent: run.taskId, tags: { step: 'first' } })).tasks[0]?.taskId;
+
+      await reeve.workflows.retry(run.taskId);
+      const [before, behind] = (await run.result({ timeoutMs: 30_000 })) as readonly string[];
+      expect(
+        (await reeve.list({ parent: run.taskId, tags: { step: 'first' } })).tasks.map(({ taskId }) => taskId),
+      ).toEqual([first]);
+
+      await reeve.workflows.retry(run.taskId, { from: 'third' });
+      const again = (await run.result({ timeoutMs: 30_000 })) as readonly string[];
+      expect([again[0] === before, again[1] === behind]).toEqual([true, false]);
+      await expect(reeve.workflows.retry(run.taskId, { from: 'forth' })).rejects.toMatchObject({
+        message: 'there is no step forth',
+        facts: { advice: 'Its steps are first, second, third, undo.' },
+      });
+    },
+    TEST_MS,
+  );
+
+  test(
+    'that is cancelled ends what runs, and still cleans up; its worker may leave meanwhile',
+    async () => {
+      const { workers } = await startAll();
+      const steps = {
+        long: sh('exec sleep 600'),
+        next: { ...sh('true'), after: 'long' },
+        clean: { ...sh('sleep 0.2; echo clean'), after: 'long', run: 'finished' },
+      } as const;
+      const run = await reeve.workflows.submit('ended', { steps });
+      await eventually(async () => (await stepsOf(run)).long === 'running', { what: 'it runs', deadlineMs: 30_000 });
+      const holder = await holderOf(run, workers);
+      await holder.stop();
+      await eventually(async () => (await holderOf(run, workers)) !== holder, {
+        what: 'another has it',
+        deadlineMs: 30_000,
+      });
+      await eventually(async () => (await stepsOf(run)).long === 'running', {
+        what: 'it runs again',
+        deadlineMs: 30_000,
+      });
+      await run.cancel({ reason: 'enough' });
+      expect(await run.finished({ timeoutMs: 30_000 })).toMatchObject({ outcome: 'cancelled' });
+      expect(await stepsOf(run)).toEqual({ long: 'failed', next: 'upstream_failed', clean: 'succeeded' });
+    },
+    TEST_MS,
+  );
+
+  test(
+    'that is cancelled cleans up though its worker is killed meanwhile',
+    async () => {
+      const { workers } = await startAll();
+      const steps = {
+        long: sh('exec sleep 600'),
+        clean: { ...sh('sleep 3'), after: 'long', run: 'finished' },
+      } as const;
+      const run = await reeve.workflows.submit('killed-late', { steps });
+      const isRunning = (name: string) => async () => (await stepsOf(run))[name] === 'running';
+      await eventually(isRunning('long'), { what: 'it runs', deadlineMs: 30_000 });
+      await run.cancel();
+      await eventually(isRunning('clean'), { what: 'it cleans up', deadlineMs: 30_000 });
+      await (await holderOf(run, workers)).kill();
+      expect(await run.finished({ timeoutMs: 60_000 })).toMatchObject({ outcome: 'cancelled' });
+      expect(await stepsOf(run)).toEqual({ long: 'failed', clean: 'succeeded' });
+    },
+    TEST_MS,
+  );
+});

@@ -362,7 +362,7 @@ importers:
     devDependencies:
       '@reeve/testkit':
         specifier: workspace:*
-        version: link:../../packages/foundation/testkit
+        version: link:../../packages/testing/testkit
 
   apps/master:
     dependencies:
@@ -396,7 +396,7 @@ importers:
         version: link:../../packages/coordination/server
       '@reeve/testkit':
         specifier: workspace:*
-        version: link:../../packages/foundation/testkit
+        version: link:../../packages/testing/testkit
 
   apps/worker:
     dependencies:
@@ -448,7 +448,7 @@ importers:
     devDependencies:
       '@reeve/testkit':
         specifier: workspace:*
-        version: link:../../foundation/testkit
+        version: link:../../testing/testkit
 
   packages/coordination/archive:
     dependencies:
@@ -603,7 +603,7 @@ importers:
 
   packages/foundation/base: {}
 
-  packages/foundation/simulator:
+  packages/testing/simulator:
     dependencies:
       '@reeve/base':
         specifier: workspace:*
@@ -628,7 +628,7 @@ importers:
         specifier: workspace:*
         version: link:../testkit
 
-  packages/foundation/testkit:
+  packages/testing/testkit:
     dependencies:
       '@reeve/base':
         specifier: workspace:*
@@ -726,7 +726,7 @@ importers:
         version: link:../../coordination/server
       '@reeve/testkit':
         specifier: workspace:*
-        version: link:../../foundation/testkit
+        version: link:../../testing/testkit
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -792,7 +792,7 @@ importers:
         version: link:../packages/scheduling/tasks
       '@reeve/testkit':
         specifier: workspace:*
-        version: link:../packages/foundation/testkit
+        version: link:../packages/testing/testkit
       '@reeve/wire':
         specifier: workspace:*
         version: link:../packages/coordination/wire

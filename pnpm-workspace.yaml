@@ -2,6 +2,7 @@ packages:
   - packages/foundation/*
   - packages/coordination/*
   - packages/scheduling/*
+  - packages/testing/*
   - apps/*
   - test
 verifyDepsBeforeRun: install

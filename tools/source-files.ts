@@ -16,7 +16,7 @@ export type Room = { readonly dir: string; readonly kind: SourceFile['kind']; re
 
 /** Every package and app, and this folder; a package is core when its tsconfig extends the core one. */
 export function rooms(): Room[] {
-  const parents = ['packages/foundation', 'packages/coordination', 'packages/scheduling', 'apps'];
+  const parents = ['packages/foundation', 'packages/coordination', 'packages/scheduling', 'packages/testing', 'apps'];
   const dirs = parents.filter((parent) => existsSync(join(root, parent))).flatMap((parent) => subfolders(parent));
   return [...dirs.map(room), { dir: 'tools', kind: 'shell', src: 'tools' }];
 }

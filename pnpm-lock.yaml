@@ -204,6 +204,9 @@ importers:
       '@reeve/task-index':
         specifier: workspace:*
         version: link:../../packages/scheduling/task-index
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
@@ -295,6 +298,9 @@ importers:
       '@reeve/task-index':
         specifier: workspace:*
         version: link:../../packages/scheduling/task-index
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
@@ -384,9 +390,15 @@ importers:
       '@reeve/recipes':
         specifier: workspace:*
         version: link:../../packages/coordination/recipes
+      '@reeve/scheduler':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/scheduler
       '@reeve/schedules':
         specifier: workspace:*
         version: link:../../packages/scheduling/schedules
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
@@ -415,6 +427,9 @@ importers:
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../../packages/scheduling/sdk
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
@@ -603,43 +618,6 @@ importers:
 
   packages/foundation/base: {}
 
-  packages/testing/simulator:
-    dependencies:
-      '@reeve/base':
-        specifier: workspace:*
-        version: link:../base
-      '@reeve/replica':
-        specifier: workspace:*
-        version: link:../../coordination/replica
-      '@reeve/tasks':
-        specifier: workspace:*
-        version: link:../../scheduling/tasks
-      '@reeve/tree':
-        specifier: workspace:*
-        version: link:../../coordination/tree
-      '@reeve/wire':
-        specifier: workspace:*
-        version: link:../../coordination/wire
-      '@reeve/zab':
-        specifier: workspace:*
-        version: link:../../coordination/zab
-    devDependencies:
-      '@reeve/testkit':
-        specifier: workspace:*
-        version: link:../testkit
-
-  packages/testing/testkit:
-    dependencies:
-      '@reeve/base':
-        specifier: workspace:*
-        version: link:../base
-      '@reeve/wire':
-        specifier: workspace:*
-        version: link:../../coordination/wire
-      get-port:
-        specifier: 7.2.0
-        version: 7.2.0
-
   packages/scheduling/access:
     dependencies:
       '@reeve/base':
@@ -660,12 +638,27 @@ importers:
       '@reeve/client':
         specifier: workspace:*
         version: link:../../coordination/client
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks
       zod:
         specifier: 4.6.7
         version: 4.6.7
+
+  packages/scheduling/scheduler:
+    dependencies:
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../coordination/client
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
 
   packages/scheduling/schedules:
     dependencies:
@@ -675,6 +668,9 @@ importers:
       '@reeve/client':
         specifier: workspace:*
         version: link:../../coordination/client
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks
@@ -705,12 +701,18 @@ importers:
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../fleets
+      '@reeve/scheduler':
+        specifier: workspace:*
+        version: link:../scheduler
       '@reeve/schedules':
         specifier: workspace:*
         version: link:../schedules
       '@reeve/task-index':
         specifier: workspace:*
         version: link:../task-index
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks
@@ -733,6 +735,21 @@ importers:
 
   packages/scheduling/task-index:
     dependencies:
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
+
+  packages/scheduling/task-store:
+    dependencies:
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../coordination/client
+      '@reeve/scheduler':
+        specifier: workspace:*
+        version: link:../scheduler
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks
@@ -761,6 +778,43 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
 
+  packages/testing/simulator:
+    dependencies:
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/replica':
+        specifier: workspace:*
+        version: link:../../coordination/replica
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../../scheduling/tasks
+      '@reeve/tree':
+        specifier: workspace:*
+        version: link:../../coordination/tree
+      '@reeve/wire':
+        specifier: workspace:*
+        version: link:../../coordination/wire
+      '@reeve/zab':
+        specifier: workspace:*
+        version: link:../../coordination/zab
+    devDependencies:
+      '@reeve/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
+  packages/testing/testkit:
+    dependencies:
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/wire':
+        specifier: workspace:*
+        version: link:../../coordination/wire
+      get-port:
+        specifier: 7.2.0
+        version: 7.2.0
+
   test:
     dependencies:
       '@reeve/base':
@@ -784,9 +838,15 @@ importers:
       '@reeve/recipes':
         specifier: workspace:*
         version: link:../packages/coordination/recipes
+      '@reeve/scheduler':
+        specifier: workspace:*
+        version: link:../packages/scheduling/scheduler
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../packages/scheduling/sdk
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../packages/scheduling/task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../packages/scheduling/tasks

@@ -1,26 +1,27 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { type Client, connect } from '@reeve/client';
+import { ClusterState, type TaskView } from '@reeve/scheduler';
 import {
-  ClusterState,
+  initialise,
+  PrimaryStore,
+  type ScheduleError,
+  sweepKeys,
+  TaskStore,
+  UniqueStore,
+  WorkerStore,
+} from '@reeve/task-store';
+import {
   type Ending,
   endAttempt,
   endOfLostWorker,
-  initialise,
   Layout,
   newTaskId,
-  PrimaryStore,
   RECORD_BYTES_MAX,
-  type ScheduleError,
   SPEC_DEFAULTS,
-  sweepKeys,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
-  TaskStore,
-  type TaskView,
   type UniqueKey,
-  UniqueStore,
-  WorkerStore,
 } from '@reeve/tasks';
 import { atTestEnd, type Engine, engineKinds, eventually } from '@reeve/testkit';
 import { LASTING_MS } from './session-times.ts';

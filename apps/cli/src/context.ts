@@ -82,7 +82,7 @@ export async function openClient({ settings, stop }: Context, options: SessionOp
 /** Whoever mistypes a name is told so, and makes nothing below it. @throws ScheduleError `namespace_unknown` */
 export async function requireNamespace(client: Coordination, { place }: Settings): Promise<void> {
   if (place.namespace === NAMESPACE_DEFAULT) return;
-  const { NamespaceStore } = await import('@reeve/tasks');
+  const { NamespaceStore } = await import('@reeve/task-store');
   await new NamespaceStore(client, place.root).existing(place.namespace);
 }
 

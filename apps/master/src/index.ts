@@ -1,7 +1,7 @@
 /** A master as a process: follows all tasks and workers, stands for primary, and decides who runs what. */
-export { type RunningMaster, runMaster } from './master.ts';
-export type { MasterCount } from './master-count.ts';
+export { type RunningMaster, runMaster } from './election/master.ts';
+export type { MasterCount } from './election/master-count.ts';
+export type { FleetReport, MasterReport, MasterRole } from './election/master-session.ts';
 export { MasterError, type MasterFacts } from './master-error.ts';
 export type { MasterOptions } from './master-options.ts';
-export type { FleetReport, MasterReport, MasterRole } from './master-session.ts';
-export type { TermReport, TermSurvey } from './scheduler.ts';
+export type { TermReport, TermSurvey } from './scheduling/scheduler.ts';

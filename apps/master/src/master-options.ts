@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { type Clock, type Logger, type Random, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, monotonicClock, type SessionKey } from '@reeve/client';
-import type { MasterCount } from './master-count.ts';
+import type { MasterCount } from './election/master-count.ts';
 import { MasterError } from './master-error.ts';
 
 /** What a master is made of. Only `connect` must be given. */

@@ -1,14 +1,6 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import {
-  BatchStore,
-  type Ending,
-  encodePrimary,
-  initialise,
-  PrimaryStore,
-  readBatches,
-  SPEC_DEFAULTS,
-  type TaskId,
-} from '@reeve/tasks';
+import { BatchStore, initialise, PrimaryStore, readBatches } from '@reeve/task-store';
+import { type Ending, encodePrimary, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { newId, RestartableCoordinator, Stage, type StageWorker } from './stage.ts';
 

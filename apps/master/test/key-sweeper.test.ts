@@ -1,16 +1,8 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import {
-  buckets,
-  encodeUnique,
-  initialise,
-  type Layout,
-  PrimaryStore,
-  SPEC_DEFAULTS,
-  type TaskId,
-  UniqueStore,
-} from '@reeve/tasks';
+import { initialise, PrimaryStore, UniqueStore } from '@reeve/task-store';
+import { buckets, encodeUnique, type Layout, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
-import { KeySweeper } from '../src/key-sweeper.ts';
+import { KeySweeper } from '../src/controllers/key-sweeper.ts';
 import { newId, RestartableCoordinator, Stage } from './stage.ts';
 
 const coordinator = new RestartableCoordinator();

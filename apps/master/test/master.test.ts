@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { type MasterOptions, runMaster } from '@reeve/master';
-import { SPEC_DEFAULTS, TaskChangesStore, type TaskId, UniqueStore } from '@reeve/tasks';
+import { TaskChangesStore, UniqueStore } from '@reeve/task-store';
+import { SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, freePort, startFaultProxy } from '@reeve/testkit';
 import { newId, RestartableCoordinator, record, Stage } from './stage.ts';
 

@@ -1,7 +1,8 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { sleep } from '@reeve/base/timers';
 import type { RunningMaster } from '@reeve/master';
-import { decodeFullness, encodePrimary, NamespaceStore, requireRoomForWorker } from '@reeve/tasks';
+import { NamespaceStore, requireRoomForWorker } from '@reeve/task-store';
+import { decodeFullness, encodePrimary } from '@reeve/tasks';
 import { atTestEnd, eventually, seededRandom } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 

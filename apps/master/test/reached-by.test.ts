@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { reachedBy } from '../src/reached-by.ts';
+import { reachedBy } from '../src/election/reached-by.ts';
 
 test.each([
   ['127.0.0.1:2181', 'this machine'],

@@ -1,6 +1,7 @@
 import { type Client, connect } from '@reeve/client';
 import { type MasterOptions, type RunningMaster, runMaster } from '@reeve/master';
 import { type Coordinator, coordinatorConfig, createServer } from '@reeve/server';
+import { TaskStore, WorkerStore } from '@reeve/task-store';
 import {
   type Assignment,
   type Ending,
@@ -10,9 +11,7 @@ import {
   type TaskId,
   type TaskSpec,
   type TaskStatus,
-  TaskStore,
   type WorkerRecord,
-  WorkerStore,
 } from '@reeve/tasks';
 import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
 

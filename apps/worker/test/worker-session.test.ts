@@ -5,17 +5,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { connect } from '@reeve/client';
-import {
-  encodeAssignment,
-  encodeBatch,
-  initialise,
-  Layout,
-  newTaskId,
-  SPEC_DEFAULTS,
-  type TaskId,
-  TaskStore,
-  WorkerStore,
-} from '@reeve/tasks';
+import { initialise, TaskStore, WorkerStore } from '@reeve/task-store';
+import { encodeAssignment, encodeBatch, Layout, newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import {
   atTestEnd,
   behind,

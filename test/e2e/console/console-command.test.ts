@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect as openSession } from '@reeve/client';
 import { startReeve } from '@reeve/library/testing';
-import { initialise, Layout } from '@reeve/tasks';
+import { initialise } from '@reeve/task-store';
+import { Layout } from '@reeve/tasks';
 import { atTestEnd, startProcess, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 

@@ -1,16 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { type Client, connect, type WatchedEvent } from '@reeve/client';
-import {
-  decodePrimary,
-  encodeAssignment,
-  Layout,
-  newTaskId,
-  PrimaryStore,
-  SPEC_DEFAULTS,
-  type TaskId,
-  TaskStore,
-  WorkerStore,
-} from '@reeve/tasks';
+import { PrimaryStore, TaskStore, WorkerStore } from '@reeve/task-store';
+import { decodePrimary, encodeAssignment, Layout, newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { type Engine, eventually, startReeveCoordinator } from '@reeve/testkit';
 import { Member } from '../fleet.ts';
 

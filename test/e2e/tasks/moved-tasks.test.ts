@@ -1,7 +1,8 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { type Client, connect as openSession } from '@reeve/client';
 import { type AttemptContext, connect, type Reeve, runWorker } from '@reeve/library';
-import { Layout, TaskChangesStore, type TaskId } from '@reeve/tasks';
+import { TaskChangesStore } from '@reeve/task-store';
+import { Layout, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, startProcess, startReeveCoordinator } from '@reeve/testkit';
 import { reeve as command } from '../fleet.ts';
 

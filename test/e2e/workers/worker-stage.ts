@@ -3,19 +3,18 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Client, connect } from '@reeve/client';
+import { initialise, TaskStore } from '@reeve/task-store';
 import {
   type Assignment,
   decodeRetry,
   decodeStatus,
   encodeAssignment,
-  initialise,
   Layout,
   newTaskId,
   SPEC_DEFAULTS,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
-  TaskStore,
   type Work,
 } from '@reeve/tasks';
 import { atTestEnd, eventually, startProcess, type TestProcess, temporaryDirectory } from '@reeve/testkit';

@@ -60,7 +60,7 @@ async function askHosts(): Promise<Ask> {
 }
 
 async function askNamespaces(): Promise<Ask> {
-  const [{ NamespaceStore }] = await Promise.all([import('@reeve/tasks'), import('@reeve/client')]);
+  const [{ NamespaceStore }] = await Promise.all([import('@reeve/task-store'), import('@reeve/client')]);
   return (context) =>
     withClient(atPlatform(context), async (client) =>
       asCandidates(await new NamespaceStore(client, context.settings.place.root).names()),

@@ -2,7 +2,8 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { ReeveError, type TaskRequest } from '@reeve/sdk';
 import { sessionOf } from '@reeve/sdk/following';
 import { checkedWorkflow, specOf } from '@reeve/sdk/requests';
-import { readKeys, SPEC_DEFAULTS, TaskStore, workflowOf } from '@reeve/tasks';
+import { readKeys, TaskStore } from '@reeve/task-store';
+import { SPEC_DEFAULTS, workflowOf } from '@reeve/tasks';
 import { type Caller, requireAllQueues, requireOpenQueue, requireQueue, requireRight } from './caller.ts';
 import type { Asked } from './route.ts';
 

@@ -1,7 +1,8 @@
 import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
 import { sessionOf } from '@reeve/sdk/following';
 import { isSame, specOf } from '@reeve/sdk/requests';
-import { isTaskId, TaskStore } from '@reeve/tasks';
+import { TaskStore } from '@reeve/task-store';
+import { isTaskId } from '@reeve/tasks';
 import { ApiError } from './api-error.ts';
 import type { Asked } from './route.ts';
 

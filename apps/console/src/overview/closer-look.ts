@@ -1,7 +1,8 @@
 import type { Reeve } from '@reeve/sdk';
 import { explainTasks, sessionOf } from '@reeve/sdk/following';
 import type { OpenTasks, TaskKind } from '@reeve/task-index';
-import { TaskStore, type WaitingReason } from '@reeve/tasks';
+import { TaskStore } from '@reeve/task-store';
+import type { WaitingReason } from '@reeve/tasks';
 import type { Surroundings } from '../following/surroundings.ts';
 import { explainKinds, type WaitingKind } from './waiting.ts';
 

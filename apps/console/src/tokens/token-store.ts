@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { CodedError, codeOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { createUnder } from '@reeve/recipes';
-import { readAll } from '@reeve/tasks';
+import { readAll } from '@reeve/task-store';
 import * as z from 'zod';
 import { RIGHTS, type Right } from '../api/rights.ts';
 

@@ -1,5 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { type AssignedTask, areThere, type Layout, WorkerStore } from '@reeve/tasks';
+import { type AssignedTask, areThere, WorkerStore } from '@reeve/task-store';
+import type { Layout } from '@reeve/tasks';
 
 /** The tasks of a worker whose session was begun elsewhere: of a batch, some may have ended there. */
 export class RemoteWorkerStore extends WorkerStore {

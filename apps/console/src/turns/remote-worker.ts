@@ -3,14 +3,8 @@ import { type Deferred, deferred, type Logger } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import { type Client, monotonicClock } from '@reeve/client';
 import { ReeveError } from '@reeve/sdk';
-import {
-  CHECKPOINT_BYTES_MAX,
-  type EndingResult,
-  type Layout,
-  type TaskId,
-  TaskStore,
-  type WorkerRecord,
-} from '@reeve/tasks';
+import { type EndingResult, TaskStore } from '@reeve/task-store';
+import { CHECKPOINT_BYTES_MAX, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
 import {
   completeSettings,
   type Execution,

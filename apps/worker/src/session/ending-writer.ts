@@ -1,6 +1,7 @@
 import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import type { Ending, EndingResult, TaskId, WorkerStore } from '@reeve/tasks';
+import type { EndingResult, WorkerStore } from '@reeve/task-store';
+import type { Ending, TaskId } from '@reeve/tasks';
 
 /** How many writes are under way together; what ends meanwhile goes into the next one. */
 const WRITES_IN_FLIGHT_MAX = 3;

@@ -1,6 +1,6 @@
 import { invariant } from '@reeve/base';
+import type { AssignedTask } from '@reeve/task-store';
 import {
-  type AssignedTask,
   type Assignment,
   type Attempt,
   type AttemptResult,

@@ -1,7 +1,8 @@
 import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import type { Coordination, Watch, WatchedEvent } from '@reeve/client';
-import type { AssignedNames, AssignedTask, Assignment, Reading, TaskId, WorkerStore } from '@reeve/tasks';
+import type { AssignedNames, AssignedTask, WorkerStore } from '@reeve/task-store';
+import type { Assignment, Reading, TaskId } from '@reeve/tasks';
 import type { Holding } from './holding.ts';
 
 /** How many reads are under way together; what comes meanwhile goes into the next one. */

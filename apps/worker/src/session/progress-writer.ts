@@ -1,6 +1,7 @@
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { PROGRESS_TASKS_MAX, type Progress, type TaskId, type WorkerStore } from '@reeve/tasks';
+import type { WorkerStore } from '@reeve/task-store';
+import { PROGRESS_TASKS_MAX, type Progress, type TaskId } from '@reeve/tasks';
 
 /** The pause between two writes, milliseconds. */
 const PAUSE_MS = 1_000;

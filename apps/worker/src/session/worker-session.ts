@@ -2,12 +2,11 @@ import { hostname } from 'node:os';
 import { type Backoff, backoffMs, type Clock, CodedError, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setInterval, setTimeout, sleep } from '@reeve/base/timers';
 import { type Coordination, monotonicClock } from '@reeve/client';
+import type { AssignedTask, EndingResult, WorkerStore } from '@reeve/task-store';
 import {
-  type AssignedTask,
   type Assignment,
   type AttemptResult,
   coordinatorClock,
-  type EndingResult,
   endAttempt,
   LOG_BYTES_MAX,
   placeOf,
@@ -16,7 +15,6 @@ import {
   type TaskId,
   type WorkerPlace,
   type WorkerRecord,
-  type WorkerStore,
 } from '@reeve/tasks';
 import { monotonicMs, type OutputPiece, type SaveAnswer } from '../message.ts';
 import type { Execution, ExecutionEnd } from '../pool/execution.ts';

@@ -5,7 +5,8 @@ import { type Client, connect, createClient } from '@reeve/client';
 import { FleetPlaces } from '@reeve/fleets';
 import { SchedulePlaces } from '@reeve/schedules';
 import { coordinatorConfig, createServer } from '@reeve/server';
-import { addFolders, addPlainFolders, initialise, Layout } from '@reeve/tasks';
+import { addFolders, addPlainFolders, initialise } from '@reeve/task-store';
+import { Layout } from '@reeve/tasks';
 import { atTestEnd, temporaryDirectory } from '@reeve/testkit';
 
 const ROOT = '/reeve';

@@ -1,5 +1,5 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { readAll } from '@reeve/tasks';
+import { readAll } from '@reeve/task-store';
 import { decodeRecord, type Records } from './codec.ts';
 import { type HostDrain, isDrained } from './fleet.ts';
 import { FleetPlaces } from './paths.ts';

@@ -1,6 +1,6 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
-import { readAll } from '@reeve/tasks';
+import { readAll } from '@reeve/task-store';
 import { decodeRecord, encodeRecord, type Records } from './codec.ts';
 import type { AgentRecord, FleetRecord, FleetState, HostRecord } from './fleet.ts';
 import { type FleetFolder, FleetPlaces } from './paths.ts';

@@ -1,17 +1,6 @@
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
-import {
-  areThere,
-  claimOf,
-  encodeSpec,
-  type Layout,
-  type NewTask,
-  newTaskParts,
-  readAll,
-  readKeys,
-  type TaskId,
-  takeParts,
-  writeBatch,
-} from '@reeve/tasks';
+import { areThere, readAll, readKeys, writeBatch } from '@reeve/task-store';
+import { claimOf, encodeSpec, type Layout, type NewTask, newTaskParts, type TaskId, takeParts } from '@reeve/tasks';
 import { decodeSchedule, decodeTicks, encodeSchedule, encodeTicks } from './codec.ts';
 import { SchedulePlaces } from './places.ts';
 import type { Schedule } from './schedule.ts';

@@ -1,10 +1,20 @@
 /** What a process needs that follows all tasks, beside what programs are offered. */
-export { type BucketStats, readBucketStats } from './bucket-stats.ts';
-export { ChangeFeed } from './change-feed.ts';
-export { childTime } from './child-id.ts';
-export { explainTasks } from './explain-tasks.ts';
-export { Fleet } from './fleet.ts';
-export { type HandlerSummary, handlersOf } from './handler-summaries.ts';
+
+export {
+  limitKeys,
+  limitQueue,
+  type Pausable,
+  pauseTasks,
+  type QueueChange,
+  resumeTasks,
+  setQueueLateness,
+} from './admin/queue-changes.ts';
+export { childTime } from './children/child-id.ts';
+export type { Link } from './connection/reconnecting-client.ts';
+export { sessionOf } from './connection/session-access.ts';
+export { type BucketStats, readBucketStats } from './query/bucket-stats.ts';
+export { explainTasks } from './query/explain-tasks.ts';
+export { type HandlerSummary, handlersOf } from './query/handler-summaries.ts';
 export {
   type Holds,
   holdsOn,
@@ -14,21 +24,12 @@ export {
   readQueueLateness,
   readQueueLimits,
   readQueuePauses,
-} from './limits.ts';
-export type { Link } from './link.ts';
-export { isNotifyUrl } from './notify-url.ts';
-export {
-  limitKeys,
-  limitQueue,
-  type Pausable,
-  pauseTasks,
-  type QueueChange,
-  resumeTasks,
-  setQueueLateness,
-} from './queue-changes.ts';
-export { sessionOf } from './session-of.ts';
-export { SubmittedTask } from './submitted-task.ts';
-export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './task-scan.ts';
-export { busyWorkers } from './waiting-reasons.ts';
-export { type WorkerChange, type WorkerSaid, workerSaid } from './worker-change.ts';
-export { workflowReportOf } from './workflows.ts';
+} from './query/limits.ts';
+export { Fleet } from './query/membership-reader.ts';
+export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './query/task-scan.ts';
+export { busyWorkers } from './query/waiting-reasons.ts';
+export { SubmittedTask } from './results/submitted-task.ts';
+export { isNotifyUrl } from './submit/notify-url.ts';
+export { ChangeFeed } from './watch/change-feed.ts';
+export { type WorkerChange, type WorkerSaid, workerSaid } from './watch/worker-change.ts';
+export { workflowReportOf } from './workflows/workflows.ts';

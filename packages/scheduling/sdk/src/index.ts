@@ -1,15 +1,14 @@
 /** Submit, follow and handle tasks from a program. */
 export { type Schedule, type TickCounts, type TickOutcome, type TicksRequest, ticksBetween } from '@reeve/schedules';
+export type { BoundsChange, TaskDescription } from '@reeve/task-store';
 export type {
   Assignment,
-  BoundsChange,
   Cancellation,
   NamespaceBounds,
   Outcome,
   PastAttempt,
   Progress,
   Retried,
-  TaskDescription,
   TaskError,
   TaskId,
   TaskSpec,
@@ -18,25 +17,23 @@ export type {
   WorkerRecord,
 } from '@reeve/tasks';
 export type { Condition, Reference, Step, StepSummary, Workflow } from '@reeve/workflows';
-export type { AsJson } from './as-json.ts';
-export type { CallOptions } from './call.ts';
-export type { WatchOptions } from './change-feed.ts';
-export type { MasterSummary, PrimarySummary, WorkerSummary } from './fleet.ts';
+export type { CallOptions } from './connection/call.ts';
+export type { AsJson } from './handlers/as-json.ts';
 export * from './handlers.ts';
-export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from './namespaces.ts';
-export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './overview.ts';
+export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from './namespaces/namespaces.ts';
+export type { MasterSummary, PrimarySummary, WorkerSummary } from './query/membership-reader.ts';
+export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './query/overview.ts';
+export type { ListOptions, TaskPage, TaskState, TaskSummary } from './query/task-list.ts';
 export * from './reeve.ts';
 export * from './reeve-error.ts';
-export { type ApplyOptions, type ApplyReport, checkSchedules } from './schedule-apply.ts';
-export type { ScheduleReport } from './schedule-report.ts';
-export type { ScheduledTaskRequest, ScheduleRequest } from './schedule-request.ts';
-export type { BackfilledTick, BackfillOptions, PutReport, Schedules } from './schedules.ts';
-export { checkTask, type SubmitManyOptions } from './submitter.ts';
-export type { ReasonToWait, TaskChange } from './task-changes.ts';
-export type { TaskFate } from './task-fates.ts';
-export type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './task-handle.ts';
-export * from './task-id.ts';
-export type { ListOptions, TaskPage, TaskState, TaskSummary } from './task-list.ts';
+export type { TaskFate } from './results/task-fates.ts';
+export type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './results/task-handle.ts';
+export { type ApplyOptions, type ApplyReport, checkSchedules } from './schedules/schedule-apply.ts';
+export type { ScheduleReport } from './schedules/schedule-report.ts';
+export type { ScheduledTaskRequest, ScheduleRequest } from './schedules/schedule-request.ts';
+export type { BackfilledTick, BackfillOptions, PutReport, Schedules } from './schedules/schedules.ts';
+export { checkTask, type SubmitManyOptions } from './submit/submitter.ts';
+export * from './submit/task-id.ts';
 export {
   type CommandRequest,
   type HandlerRequest,
@@ -45,6 +42,8 @@ export {
   type SubmitOptions,
   type TaskRequest,
   taskIdOf,
-} from './task-request.ts';
-export type { UniqueOptions, UniqueThen } from './unique-options.ts';
-export type { RetryWorkflowOptions, SubmitWorkflowOptions, WorkflowReport, Workflows } from './workflows.ts';
+} from './submit/task-request.ts';
+export type { UniqueOptions, UniqueThen } from './submit/unique-options.ts';
+export type { WatchOptions } from './watch/change-feed.ts';
+export type { ReasonToWait, TaskChange } from './watch/task-changes.ts';
+export type { RetryWorkflowOptions, SubmitWorkflowOptions, WorkflowReport, Workflows } from './workflows/workflows.ts';

@@ -1,30 +1,36 @@
 import { openAt } from '@reeve/access';
 import { type Logger, silent } from '@reeve/base';
 import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/client';
-import { Layout, NAMESPACE_DEFAULT, NamespaceStore, namespaceAt } from '@reeve/tasks';
-import type { CallOptions } from './call.ts';
-import { ChangeFeed, type WatchOptions } from './change-feed.ts';
-import { currentTask } from './current-task.ts';
-import { FinalStatuses } from './final-statuses.ts';
-import { Fleet, type MasterSummary, type WorkerSummary } from './fleet.ts';
-import type { NamedHandler } from './handler.ts';
-import { checkedName } from './handler-name.ts';
-import { Link } from './link.ts';
-import { Namespaces } from './namespaces.ts';
-import type { Overview } from './overview.ts';
-import { OverviewReader } from './overview-reader.ts';
-import { namespaceOf, placeOf } from './place.ts';
-import { Schedules } from './schedules.ts';
-import { keepSession } from './session-of.ts';
-import { type HandleContext, SubmittedTask } from './submitted-task.ts';
-import { type SubmitManyOptions, Submitter } from './submitter.ts';
-import type { TaskChange } from './task-changes.ts';
-import type { TaskHandle } from './task-handle.ts';
-import { type ListOptions, TaskLister, type TaskPage } from './task-list.ts';
-import { type SubmitCommandOptions, type SubmitHandlerOptions, type TaskRequest, taskIdOf } from './task-request.ts';
-import type { Placed } from './unique-submitter.ts';
-import { requireMilliseconds, requireOptions } from './untyped.ts';
-import { Workflows } from './workflows.ts';
+import { NamespaceStore } from '@reeve/task-store';
+import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
+import type { CallOptions } from './connection/call.ts';
+import { namespaceOf, placeOf } from './connection/connection-target.ts';
+import { Link } from './connection/reconnecting-client.ts';
+import { keepSession } from './connection/session-access.ts';
+import { currentTask } from './handlers/current-task.ts';
+import type { NamedHandler } from './handlers/handler.ts';
+import { Namespaces } from './namespaces/namespaces.ts';
+import { Fleet, type MasterSummary, type WorkerSummary } from './query/membership-reader.ts';
+import type { Overview } from './query/overview.ts';
+import { OverviewReader } from './query/overview-reader.ts';
+import { type ListOptions, TaskLister, type TaskPage } from './query/task-list.ts';
+import { FinalStatuses } from './results/final-statuses.ts';
+import { type HandleContext, SubmittedTask } from './results/submitted-task.ts';
+import type { TaskHandle } from './results/task-handle.ts';
+import { Schedules } from './schedules/schedules.ts';
+import { requireMilliseconds, requireOptions } from './submit/argument-checks.ts';
+import { checkedName } from './submit/handler-name.ts';
+import { type SubmitManyOptions, Submitter } from './submit/submitter.ts';
+import {
+  type SubmitCommandOptions,
+  type SubmitHandlerOptions,
+  type TaskRequest,
+  taskIdOf,
+} from './submit/task-request.ts';
+import type { Placed } from './submit/unique-submitter.ts';
+import { ChangeFeed, type WatchOptions } from './watch/change-feed.ts';
+import type { TaskChange } from './watch/task-changes.ts';
+import { Workflows } from './workflows/workflows.ts';
 
 /** Where Reeve is, and how patient to be. */
 export interface ConnectOptions {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { type BucketSize, sampleOf } from '../src/bucket-sample.ts';
+import { type BucketSize, sampleOf } from '../src/query/bucket-sample.ts';
 
 const size = (name: string, asked: number, finished: number): BucketSize => ({ name, asked, finished });
 const unfinished = {

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { collectGarbage } from '@reeve/testkit';
-import { Call } from '../src/call.ts';
+import { Call } from '../src/connection/call.ts';
 
 const never = new Promise<string>(() => undefined);
 const open = new AbortController().signal;

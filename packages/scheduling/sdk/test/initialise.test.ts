@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { connect } from '@reeve/client';
-import { BUCKET_FOLDERS, buckets, initialise, Layout } from '@reeve/tasks';
+import { initialise } from '@reeve/task-store';
+import { BUCKET_FOLDERS, buckets, Layout } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
 import { Stage } from './stage.ts';
 

@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from '@jest/globals';
 import type { IndexFilter } from '@reeve/task-index';
 import { encodeRetry } from '@reeve/tasks';
 import type { Reeve } from '../src/index.ts';
-import { MatchingTasks } from '../src/matching-tasks.ts';
+import { MatchingTasks } from '../src/query/matching-tasks.ts';
 import { Stage } from './stage.ts';
 
 let reeve: Reeve;

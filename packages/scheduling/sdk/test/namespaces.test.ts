@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { AccessStore } from '@reeve/access';
 import { connect as openClient } from '@reeve/client';
-import { encodeFullness, encodeStatus, initialise, Layout, NamespaceStore, type TaskId } from '@reeve/tasks';
+import { initialise, NamespaceStore } from '@reeve/task-store';
+import { encodeFullness, encodeStatus, Layout, type TaskId } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
 import { Stage } from './stage.ts';
 

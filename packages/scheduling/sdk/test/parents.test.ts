@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import { tellCurrentTask } from '../src/current-task.ts';
+import { tellCurrentTask } from '../src/handlers/current-task.ts';
 import type { Reeve, SubmitHandlerOptions, TaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 

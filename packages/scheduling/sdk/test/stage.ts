@@ -1,14 +1,7 @@
 import { type Client, connect as openClient } from '@reeve/client';
 import { type Coordinator, coordinatorConfig, createServer } from '@reeve/server';
-import {
-  encodePrimary,
-  encodeStatus,
-  encodeWorker,
-  initialise,
-  Layout,
-  type TaskId,
-  type TaskStatus,
-} from '@reeve/tasks';
+import { initialise } from '@reeve/task-store';
+import { encodePrimary, encodeStatus, encodeWorker, Layout, type TaskId, type TaskStatus } from '@reeve/tasks';
 import { atTestEnd, fourLetterWord, temporaryDirectory } from '@reeve/testkit';
 import { type ConnectOptions, connect, type Reeve } from '../src/index.ts';
 

@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { TaskChangesStore } from '@reeve/tasks';
+import { TaskChangesStore } from '@reeve/task-store';
 import { eventually, startFaultProxy } from '@reeve/testkit';
 import * as z from 'zod';
 import { connect, handler, newTaskId, type Reeve, type TaskHandle, type TaskRequest } from '../src/index.ts';
-import { SubmittedTask } from '../src/submitted-task.ts';
+import { SubmittedTask } from '../src/results/submitted-task.ts';
 import { Stage } from './stage.ts';
 
 let stage: Stage;

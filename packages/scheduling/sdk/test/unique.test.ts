@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import { initialise, Layout, type TaskId, type UniqueKey, UniqueStore } from '@reeve/tasks';
+import { initialise, UniqueStore } from '@reeve/task-store';
+import { Layout, type TaskId, type UniqueKey } from '@reeve/tasks';
 import {
   newTaskId,
   type Reeve,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
+import { type LineView, type StandingMaster, stepInLine } from '@reeve/tasks';
 import fc from 'fast-check';
-import { type LineView, type StandingMaster, stepInLine } from '../src/index.ts';
 
 const SETTLED_MS = 30_000;
 

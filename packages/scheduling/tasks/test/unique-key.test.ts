@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { claimOf, isUniqueKey, type KeyHolder, type TaskId } from '../src/index.ts';
+import { claimOf, isUniqueKey, type KeyHolder, type TaskId } from '@reeve/tasks';
 
 const TASK_ID = '01890000-0000-7000-8000-000000000001' as TaskId;
 

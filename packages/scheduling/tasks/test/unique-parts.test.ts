@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { TransactionPart } from '@reeve/client';
-import { claimOf, decodeUnique, type FoundKey, Layout, specOfClaim, takeParts, type UniqueKey } from '../src/index.ts';
+import { claimOf, decodeUnique, type FoundKey, Layout, specOfClaim, takeParts, type UniqueKey } from '@reeve/tasks';
 import { idOf, specOf } from './fixtures.ts';
 
 const layout = new Layout();

@@ -1,7 +1,7 @@
 import type { RequestOptions } from '@reeve/client';
 import type { Reeve, TaskHandle, TaskId } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
-import type { TaskChangesStore } from '@reeve/tasks';
+import type { TaskChangesStore } from '@reeve/task-store';
 import { CliError, usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -83,7 +83,7 @@ type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<r
 async function inStore({ signal }: Context, reeve: Reeve, work: StoreWork): Promise<readonly TaskId[]> {
   const [{ sessionOf }, { TaskChangesStore: Store }] = await Promise.all([
     import('@reeve/sdk/following'),
-    import('@reeve/tasks'),
+    import('@reeve/task-store'),
   ]);
   const { link, layout } = sessionOf(reeve);
   return link.run((client, request) => work(new Store(client, layout), request), { signal });

@@ -1,0 +1,280 @@
+import { type Clock, type Logger, messageOf } from '@reeve/base';
+import type { Coordination, Stat, TransactionPart } from '@reeve/client';
+import {
+  byTheirClock,
+  decodeRecord,
+  encodeRecord,
+  FLEET_FOLDERS,
+  type FleetFolder,
+  FleetPlaces,
+  type FleetRevision,
+  type FleetSteps,
+  howMany,
+  isAsleep,
+  isDrained,
+  latestOf,
+  nameOfWorker,
+  planHosts,
+  type Records,
+  withRevision,
+} from '@reeve/fleets';
+import type { SchedulerState } from '@reeve/scheduler';
+import { type PrimaryStore, readAll } from '@reeve/task-store';
+import type { Layout } from '@reeve/tasks';
+import { DemandMeter } from './demand-meter.ts';
+
+/** How often the number of workers is fitted to what waits for them. */
+const SCALE_MS = 15_000;
+
+const RECORDS = {
+  fleets: 'fleet',
+  'fleet-states': 'fleet state',
+  hosts: 'host',
+  'host-plans': 'host plan',
+  agents: 'agent',
+} as const satisfies Record<FleetFolder, keyof Records>;
+
+type RecordIn<Folder extends FleetFolder> = Records[(typeof RECORDS)[Folder]];
+type Known<Folder extends FleetFolder> = { readonly record: RecordIn<Folder>; readonly version: number };
+
+type AllKnown = { readonly [Folder in FleetFolder]: Map<string, Known<Folder>> };
+
+/** What a keeper works with. */
+export interface FleetKeeperParts {
+  readonly client: Coordination;
+  readonly layout: Layout;
+  readonly store: PrimaryStore;
+  readonly state: SchedulerState;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Sees to it that hosts run what fleets want, for one term of a primary. It remembers nothing that is not in the tree. */
+export class FleetKeeper {
+  readonly #parts: FleetKeeperParts;
+  readonly #places: FleetPlaces;
+  readonly #known: AllKnown;
+  readonly #demand: DemandMeter;
+  /** Paths whose records are to be read. */
+  readonly #changed = new Set<string>();
+  /** Fleets that a newer release has written: their workers go on as they are. */
+  readonly #unreadable = new Set<string>();
+  #phase: 'to load' | 'idle' | 'busy' = 'to load';
+  #isStale = true;
+  #scaleAt = 0;
+  #missing: ReadonlyMap<string, number> = new Map();
+
+  constructor(parts: FleetKeeperParts) {
+    this.#parts = parts;
+    this.#places = new FleetPlaces(parts.layout.root);
+    this.#demand = new DemandMeter(parts.state);
+    const maps = FLEET_FOLDERS.map((folder) => [folder, new Map()]);
+    this.#known = Object.fromEntries(maps) as AllKnown;
+  }
+
+  /** How many workers each fleet wants for which no host has room. */
+  get missing(): ReadonlyMap<string, number> {
+    return this.#missing;
+  }
+
+  /** When there is something to do; undefined while nothing is known to be due. */
+  get dueAt(): number | undefined {
+    if (this.#phase !== 'idle') return undefined;
+    const dues = [...this.#known.hosts.values()].flatMap(({ record }) => record.drain?.until ?? []);
+    if (this.#isScaled) dues.push(this.#scaleAt);
+    return dues.length === 0 ? undefined : Math.min(...dues);
+  }
+
+  /** Something below the root has changed. */
+  changed(path: string): void {
+    if (this.#places.locate(path) !== undefined) this.#changed.add(path);
+    else if (path.startsWith(this.#parts.layout.workers)) this.#isStale = true;
+  }
+
+  /** What is to be done now; undefined when there is nothing. Ends with everything written. */
+  work(): (() => Promise<void>) | undefined {
+    if (this.#phase === 'busy') return undefined;
+    const isDue = (this.dueAt ?? Number.POSITIVE_INFINITY) <= this.#parts.clock.now();
+    const isNews = this.#changed.size > 0 || (this.#isStale && this.#hasWork);
+    if (this.#phase === 'idle' && !isDue && !isNews && !this.#isWoken) return;
+    const isNew = this.#phase === 'to load';
+    this.#phase = 'busy';
+    return async () => {
+      if (isNew) await this.#load();
+      await this.#readChanged();
+      this.#isStale = false;
+      if (this.#hasWork) await this.#write(this.#plan());
+      this.#phase = 'idle';
+    };
+  }
+
+  get #hasWork(): boolean {
+    const { fleets, hosts } = this.#known;
+    return fleets.size + hosts.size + this.#known['host-plans'].size + this.#known['fleet-states'].size > 0;
+  }
+
+  get #isScaled(): boolean {
+    return [...this.#known.fleets.values()].some(({ record }) => latestOf(record).spec.scale !== undefined);
+  }
+
+  /** Whether a task waits for a fleet that has no worker: it should not wait until the numbers are fitted again. */
+  get #isWoken(): boolean {
+    return [...this.#known.fleets].some(([name, { record }]) => {
+      const { spec } = latestOf(record);
+      return isAsleep(spec, this.#stateOf(name)) && this.#demand.startable({ spec, agents: this.#agents }) > 0;
+    });
+  }
+
+  get #agents(): readonly RecordIn<'agents'>[] {
+    return [...this.#known.agents.values()].map(({ record }) => record);
+  }
+
+  async #load(): Promise<void> {
+    const folders = this.#places.folders.map((path) => ({ op: 'getChildren', path }) as const);
+    const listed = await this.#parts.client.multiRead(folders);
+    for (const [at, result] of listed.entries()) {
+      const names = 'children' in result ? result.children : [];
+      for (const name of names) this.#changed.add(`${this.#places.folders[at]}/${name}`);
+    }
+  }
+
+  async #readChanged(): Promise<void> {
+    const paths = [...this.#changed];
+    this.#changed.clear();
+    const found = paths.length === 0 ? [] : await readAll(this.#parts.client, paths);
+    for (const [at, path] of paths.entries()) {
+      const place = this.#places.locate(path);
+      const result = found[at];
+      if (place === undefined) continue;
+      this.#known[place.folder].delete(place.name);
+      if (place.folder === 'fleets') this.#unreadable.delete(place.name);
+      if (result !== undefined && 'data' in result) this.#learn(place, result);
+    }
+  }
+
+  #learn(
+    { folder, name }: { readonly folder: FleetFolder; readonly name: string },
+    { data, stat }: { readonly data: Buffer | null; readonly stat: Pick<Stat, 'version' | 'mtime'> },
+  ): void {
+    try {
+      const read = decodeRecord(RECORDS[folder], data);
+      const record = folder === 'hosts' ? byTheirClock(read as RecordIn<'hosts'>, stat.mtime) : read;
+      (this.#known[folder] as Map<string, unknown>).set(name, { record, version: stat.version });
+    } catch (error) {
+      if (folder === 'fleets') this.#unreadable.add(name);
+      this.#parts.logger.warn(
+        { event: 'fleet_record_unusable', record: RECORDS[folder], name, reason: messageOf(error) },
+        'cannot read a record of a fleet; what runs goes on',
+      );
+    }
+  }
+
+  #plan(): FleetSteps {
+    const now = this.#parts.clock.now();
+    const { fleets, hosts, agents } = this.#known;
+    const states = this.#known['fleet-states'];
+    const scaled = this.#scale(now);
+    const tasks = new Map([...this.#parts.state.workerLoads].map((load) => [nameOfWorker(load.worker), load.tasks]));
+    const steps = planHosts({
+      fleets: new Map([...fleets].map(([name, { record }]) => [name, { record, state: scaled.get(name) ?? {} }])),
+      unreadable: this.#unreadable,
+      plans: recordsOf(this.#known['host-plans']),
+      agents: recordsOf(agents),
+      drained: new Set([...hosts].flatMap(([host, { record }]) => (isDrained(record, now) ? [host] : []))),
+      tasksOf: (name) => tasks.get(name),
+    });
+    this.#missing = steps.missing;
+    // What has been scaled is a change as well.
+    const changed = [...scaled].filter(([name, state]) => !isSame(state, states.get(name)?.record));
+    return { ...steps, states: new Map([...changed, ...steps.states]) };
+  }
+
+  /** The states of all fleets, with the number of workers that the backlog wants when that is due. */
+  #scale(now: number): ReadonlyMap<string, RecordIn<'fleet-states'>> {
+    const isDue = now >= this.#scaleAt;
+    const agents = this.#agents;
+    const states = new Map<string, RecordIn<'fleet-states'>>();
+    for (const [name, { record }] of this.#known.fleets) {
+      const { spec } = latestOf(record);
+      const { count, lowSince, ...rest } = this.#known['fleet-states'].get(name)?.record ?? {};
+      const before = { ...rest, ...(count !== undefined && { count }), ...(lowSince !== undefined && { lowSince }) };
+      const isFitted = spec.scale !== undefined && (isDue || isAsleep(spec, before));
+      const demand = isFitted ? this.#demand.of({ name, spec, agents }, now) : undefined;
+      states.set(name, demand === undefined ? before : { ...rest, ...howMany(spec, before, { demand, now }) });
+    }
+    if (isDue) this.#scaleAt = now + SCALE_MS;
+    return states;
+  }
+
+  async #write({ plans, lost, states, back }: FleetSteps): Promise<void> {
+    const now = this.#parts.clock.now();
+    const { hosts } = this.#known;
+    const isOver = (host: string) => {
+      const record = hosts.get(host)?.record;
+      return record !== undefined && !isDrained(record, now);
+    };
+    const items: Item[] = [
+      ...lost.flatMap((host) => this.#deletion('host-plans', host)),
+      ...[...hosts.keys()].filter(isOver).flatMap((host) => this.#deletion('hosts', host)),
+      ...[...plans].map(([host, plan]) => this.#item('host-plans', host, plan)),
+      ...[...states].map(([name, state]) => this.#item('fleet-states', name, state)),
+      ...[...back].flatMap(([name, { revision, spec }]) =>
+        this.#backItem(name, { revision, spec }, (states.get(name) ?? this.#stateOf(name)).failed?.reason),
+      ),
+      ...[...this.#known['fleet-states'].keys()]
+        .filter((name) => !this.#known.fleets.has(name) && !this.#unreadable.has(name))
+        .flatMap((name) => this.#deletion('fleet-states', name)),
+    ];
+    if (items.length === 0) return;
+    const partsOf = ({ folder, name, part }: Item) => [
+      { ...part, path: this.#places.path(folder, name) } as TransactionPart,
+    ];
+    await this.#parts.store.write({ items, partsOf });
+    // What was refused has changed meanwhile; what was written has another version.
+    for (const { folder, name } of items) this.#changed.add(this.#places.path(folder, name));
+  }
+
+  #backItem(name: string, good: Pick<FleetRevision, 'revision' | 'spec'>, reason = 'not healthy'): readonly Item[] {
+    const known = this.#known.fleets.get(name);
+    if (known === undefined) return [];
+    const { revision } = latestOf(known.record);
+    const comment = `back to revision ${good.revision}, as revision ${revision} failed: ${reason}`;
+    const facts = { fleet: name, revision, back: good.revision, reason };
+    this.#parts.logger.warn({ event: 'fleet_rolled_back', ...facts }, 'a revision of a fleet failed; going back');
+    const next = { spec: good.spec, at: this.#parts.clock.now(), author: 'reeve', comment };
+    return [this.#item('fleets', name, withRevision(known.record, next, good.revision))];
+  }
+
+  #stateOf(name: string): RecordIn<'fleet-states'> {
+    return this.#known['fleet-states'].get(name)?.record ?? {};
+  }
+
+  #deletion(folder: FleetFolder, name: string): readonly Item[] {
+    const version = this.#known[folder].get(name)?.version;
+    return version === undefined ? [] : [{ folder, name, part: { op: 'delete', version } }];
+  }
+
+  #item<Folder extends FleetFolder>(folder: Folder, name: string, record: RecordIn<Folder>): Item {
+    const known = this.#known[folder].get(name);
+    const data = encodeRecord(RECORDS[folder], record);
+    const part = known === undefined ? { op: 'create', data } : { op: 'setData', data, version: known.version };
+    return { folder, name, part: part as Item['part'] };
+  }
+}
+
+interface Item {
+  readonly folder: FleetFolder;
+  readonly name: string;
+  readonly part:
+    | { readonly op: 'create'; readonly data: Buffer }
+    | { readonly op: 'setData'; readonly data: Buffer; readonly version: number }
+    | { readonly op: 'delete'; readonly version: number };
+}
+
+function recordsOf<T>(known: ReadonlyMap<string, { readonly record: T }>): ReadonlyMap<string, T> {
+  return new Map([...known].map(([name, { record }]) => [name, record]));
+}
+
+function isSame(a: object, b: object | undefined): boolean {
+  return JSON.stringify(a) === JSON.stringify(b ?? {});
+}

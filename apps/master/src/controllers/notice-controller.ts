@@ -1,0 +1,125 @@
+import type { Clock } from '@reeve/base';
+import type { Coordination, TransactionPart } from '@reeve/client';
+import { type PrimaryStore, TaskStore } from '@reeve/task-store';
+import {
+  buckets,
+  type Layout,
+  newTaskParts,
+  noticeOfEnd,
+  type Reading,
+  type TaskId,
+  type TaskSpec,
+  type TaskStatus,
+} from '@reeve/tasks';
+import type { Keeper, WhatHappened } from './controller.ts';
+
+/** Tasks whose end is told together. */
+const ENDS_MAX = 100;
+
+/** What a keeper of notices works with. */
+export interface NoticeKeeperParts {
+  readonly client: Coordination;
+  readonly layout: Layout;
+  readonly store: PrimaryStore;
+  readonly clock: Clock;
+  readonly isUnfinished: (taskId: TaskId) => boolean;
+}
+
+/**
+ * Makes the tasks that tell others of the end of tasks. Whoever submits a task leaves a mark, which goes in the write that
+ * makes such a task: so it does not matter who has ended it, of which release that is, and what crashes when.
+ */
+export class NoticeKeeper implements Keeper {
+  readonly dueAt = undefined;
+  readonly #parts: NoticeKeeperParts;
+  readonly #folder: string;
+  /** Marked, and not finished. */
+  readonly #awaited = new Set<TaskId>();
+  /** Marked, and finished or gone. */
+  readonly #due = new Set<TaskId>();
+  #phase: 'never read' | 'idle' | 'busy' = 'never read';
+
+  constructor(parts: NoticeKeeperParts) {
+    this.#parts = parts;
+    this.#folder = `${parts.layout.notices}/`;
+  }
+
+  changed(path: string, what: WhatHappened): void {
+    const isMark = path.startsWith(this.#folder);
+    if (!isMark && this.#awaited.size === 0) return;
+    const taskId = path.slice(path.lastIndexOf('/') + 1) as TaskId;
+    if (isMark && what === 'deleted') this.#forget(taskId);
+    else if (isMark && what === 'created') this.#awaited.add(taskId);
+    if (this.#awaited.has(taskId)) this.#look(taskId);
+  }
+
+  work(): (() => Promise<void>) | undefined {
+    if (this.#phase === 'busy' || (this.#phase === 'idle' && this.#due.size === 0)) return undefined;
+    const isNew = this.#phase === 'never read';
+    this.#phase = 'busy';
+    return async () => {
+      if (isNew) await this.#load();
+      else await this.#tell([...this.#due].slice(0, ENDS_MAX));
+      this.#phase = 'idle';
+    };
+  }
+
+  #await(taskId: TaskId): void {
+    this.#awaited.add(taskId);
+    this.#look(taskId);
+  }
+
+  #look(taskId: TaskId): void {
+    if (this.#parts.isUnfinished(taskId)) return;
+    this.#awaited.delete(taskId);
+    this.#due.add(taskId);
+  }
+
+  #forget(taskId: TaskId): void {
+    this.#awaited.delete(taskId);
+    this.#due.delete(taskId);
+  }
+
+  async #load(): Promise<void> {
+    const folders = buckets.map((bucket) => ({ op: 'getChildren', path: `${this.#folder}${bucket}` }) as const);
+    for (const listed of await this.#parts.client.multiRead(folders)) {
+      if (!('children' in listed)) continue;
+      for (const name of listed.children as readonly TaskId[]) this.#await(name);
+    }
+  }
+
+  async #tell(taskIds: readonly TaskId[]): Promise<void> {
+    const { client, layout, store } = this.#parts;
+    const tasks = new TaskStore(client, layout);
+    const [specs, statuses] = await Promise.all([tasks.readSpecs(taskIds), tasks.readStatuses(taskIds)]);
+    const over = taskIds.flatMap((taskId, at) => {
+      this.#forget(taskId);
+      const [spec, status] = [specs[at], statuses[at]];
+      if (spec?.kind !== 'found' || status?.kind !== 'missing')
+        return [{ taskId, parts: this.#partsOf(taskId, spec, status) }];
+      // Somebody has it run again: its end is still to come, if it has not come since it was read.
+      this.#await(taskId);
+      return [];
+    });
+    const refusals = await store.write({ items: over, partsOf: ({ parts }) => parts });
+    // The task that tells of it is there already.
+    const left = over.filter((_, at) => (refusals[at]?.part ?? 0) > 0);
+    await store.write({ items: left, partsOf: ({ taskId }) => [this.#unmark(taskId)] });
+  }
+
+  #partsOf(
+    taskId: TaskId,
+    spec: Reading<TaskSpec> | undefined,
+    status: Reading<TaskStatus> | undefined,
+  ): readonly TransactionPart[] {
+    const { layout, clock } = this.#parts;
+    // Of what is gone, or cannot be read, there is nothing to tell.
+    if (spec?.kind !== 'found' || status?.kind !== 'found') return [this.#unmark(taskId)];
+    const notice = noticeOfEnd({ taskId, spec: spec.value }, { status: status.value, now: clock.now() });
+    return [this.#unmark(taskId), ...(notice === undefined ? [] : newTaskParts(layout, notice))];
+  }
+
+  #unmark(taskId: TaskId): TransactionPart {
+    return { op: 'delete', path: this.#parts.layout.notice(taskId) };
+  }
+}

@@ -1,0 +1,192 @@
+import { Heap } from '@reeve/base';
+import type { TaskSpec } from '@reeve/tasks';
+import { requirementsOf, type TaskRequirements } from '@reeve/tasks';
+import { NearlySortedQueue } from './nearly-sorted-queue.ts';
+import { ParkedTasks } from './parked-tasks.ts';
+import { isOlder, type PendingTask } from './pending-task.ts';
+import { ReadyQueue } from './ready-queue.ts';
+
+/** Who is to take part again when a key has room. */
+export interface Unparking {
+  /** So many that can start. */
+  readonly countMax: number;
+  /** Whether nothing of a queue is assigned. */
+  readonly isHeld: (queue: string) => boolean;
+  readonly now: number;
+}
+
+/** The tasks that wait, in the order in which they are read, become due, and start. */
+export class TaskBacklog {
+  /** One object for all tasks with the same requirements, by their key. */
+  readonly #requirements = new Map<string, TaskRequirements>();
+  readonly #readyQueues = new Map<TaskRequirements, ReadyQueue>();
+  readonly #unread = new NearlySortedQueue<PendingTask>(isOlder);
+  readonly #delayed = new Heap<Delay>((a, b) => a.until < b.until);
+  /** Ready tasks whose keys are full. */
+  readonly #parked = new ParkedTasks();
+  readonly #onQueue: (readyQueue: ReadyQueue) => void;
+  #unreadCount = 0;
+  #pausedHandlers: ReadonlySet<string> = new Set();
+
+  /** @param onQueue is called with each new ready queue, before a task enters it */
+  constructor(onQueue: (readyQueue: ReadyQueue) => void) {
+    this.#onQueue = onQueue;
+  }
+
+  readyQueues(): Iterable<ReadyQueue> {
+    return this.#readyQueues.values();
+  }
+
+  /** Has nobody be given tasks of these handlers. */
+  pauseHandlers(handlers: ReadonlySet<string>): void {
+    this.#pausedHandlers = handlers;
+    for (const readyQueue of this.#readyQueues.values()) readyQueue.isPaused = this.#isPaused(readyQueue.requirements);
+  }
+
+  /** How many tasks wait whose specification or retry record was not read yet. */
+  get unread(): number {
+    return this.#unreadCount;
+  }
+
+  /** When the next delayed task becomes due; undefined when none is delayed. */
+  get dueAt(): number | undefined {
+    return this.#firstDelayed()?.until;
+  }
+
+  /** A task waits: to be read, to become due, or to start. */
+  enter(task: PendingTask, now: number): void {
+    if (task.stage !== 'away' && task.stage !== 'reading' && task.stage !== 'reserved') return;
+    if (task.requirements === undefined || task.retryUnread) return this.#enterUnread(task);
+    const readyQueue = this.#queueOf(task);
+    if (task.notBefore <= now) return readyQueue?.add(task);
+    task.stage = 'delayed';
+    if (readyQueue !== undefined) readyQueue.delayed += 1;
+    this.#delayed.push({ task, until: task.notBefore });
+  }
+
+  /** A task waits no longer. */
+  leave(task: PendingTask): void {
+    if (task.stage === 'unread') this.#unreadCount -= 1;
+    const readyQueue = this.#queueOf(task);
+    if (task.stage === 'ready') readyQueue?.drop(task);
+    if (task.stage === 'delayed' && readyQueue !== undefined) readyQueue.delayed -= 1;
+    if (task.stage === 'parked' && readyQueue !== undefined) readyQueue.parked -= 1;
+    task.stage = 'away';
+  }
+
+  /** The keys that tasks may wait for. */
+  get parkedKeys(): Iterable<string> {
+    return this.#parked.keys;
+  }
+
+  /** A ready task that was taken from its queue waits until `key` has room. */
+  park(task: PendingTask, key: string): void {
+    this.#parked.park(task, key);
+    const readyQueue = this.#queueOf(task);
+    if (readyQueue !== undefined) readyQueue.parked += 1;
+  }
+
+  /** Lets the tasks that go first take part again, of those that wait for `key`. */
+  unpark(key: string, { countMax, isHeld, now }: Unparking): void {
+    const canStart = (task: PendingTask) => {
+      const readyQueue = this.#queueOf(task);
+      return readyQueue?.isServed === true && !isHeld(readyQueue.requirements.queue);
+    };
+    for (const task of this.#parked.take(key, countMax, canStart)) {
+      const readyQueue = this.#queueOf(task);
+      if (readyQueue !== undefined) readyQueue.parked -= 1;
+      this.enter(task, now);
+    }
+  }
+
+  /** The oldest tasks whose records are to be read next; they count as being read until they enter again or leave. */
+  takeUnread(countMax: number): readonly PendingTask[] {
+    const taken: PendingTask[] = [];
+    while (taken.length < countMax) {
+      const task = this.#unread.pop();
+      if (task === undefined) break;
+      if (task.stage !== 'unread') continue;
+      task.beginReading();
+      this.#unreadCount -= 1;
+      taken.push(task);
+    }
+    return taken;
+  }
+
+  learnSpec(task: PendingTask, spec: TaskSpec): void {
+    if (task.requirements !== undefined) return;
+    const readyQueue = this.#queueFor(requirementsOf(spec));
+    readyQueue.members += 1;
+    task.learnSpec(spec, readyQueue.requirements);
+  }
+
+  /** Makes the delayed tasks ready whose time has come. */
+  wake(now: number): void {
+    for (let first = this.#firstDelayed(); first !== undefined; first = this.#firstDelayed()) {
+      if (first.until > now) return;
+      this.#delayed.pop();
+      const readyQueue = this.#queueOf(first.task);
+      if (readyQueue === undefined) continue;
+      readyQueue.delayed -= 1;
+      readyQueue.add(first.task);
+    }
+  }
+
+  /** Lets go of a task that is finished or gone. */
+  forget(task: PendingTask): void {
+    this.leave(task);
+    const readyQueue = this.#queueOf(task);
+    if (readyQueue === undefined) return;
+    task.requirements = undefined;
+    readyQueue.members -= 1;
+    if (readyQueue.members > 0) return;
+    this.#readyQueues.delete(readyQueue.requirements);
+    this.#requirements.delete(keyOf(readyQueue.requirements));
+  }
+
+  #isPaused({ handler }: TaskRequirements): boolean {
+    return handler !== undefined && this.#pausedHandlers.has(handler);
+  }
+
+  #enterUnread(task: PendingTask): void {
+    task.stage = 'unread';
+    this.#unreadCount += 1;
+    this.#unread.push(task);
+  }
+
+  #firstDelayed(): Delay | undefined {
+    for (;;) {
+      const first = this.#delayed.peek();
+      if (first === undefined || isCurrent(first)) return first;
+      this.#delayed.pop();
+    }
+  }
+
+  #queueOf({ requirements }: PendingTask): ReadyQueue | undefined {
+    return requirements === undefined ? undefined : this.#readyQueues.get(requirements);
+  }
+
+  #queueFor(requirements: TaskRequirements): ReadyQueue {
+    const key = keyOf(requirements);
+    const known = this.#requirements.get(key);
+    if (known !== undefined) return this.#readyQueues.get(known) as ReadyQueue;
+    const readyQueue = new ReadyQueue(requirements);
+    readyQueue.isPaused = this.#isPaused(requirements);
+    this.#requirements.set(key, requirements);
+    this.#readyQueues.set(requirements, readyQueue);
+    this.#onQueue(readyQueue);
+    return readyQueue;
+  }
+}
+
+/** A wait that was begun; a task that left and came back may have begun another one. */
+type Delay = { readonly task: PendingTask; readonly until: number };
+
+function isCurrent({ task, until }: Delay): boolean {
+  return task.stage === 'delayed' && task.notBefore === until;
+}
+
+function keyOf({ queue, repeat, prefetch, handler, on, memoryMb }: TaskRequirements): string {
+  const key = `${queue} ${repeat} ${prefetch} ${handler ?? ''}`;
+  return on === undefined && memoryMb === undefined ? key : `${JSON.stringify([on, memoryMb])} ${key}`;
+}

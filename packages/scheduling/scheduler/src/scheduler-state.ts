@@ -1,0 +1,505 @@
+import { unreachable } from '@reeve/base';
+import type {
+  KeyLimits,
+  NewTask,
+  Reading,
+  Refusal,
+  RetryRecord,
+  TaskId,
+  TaskRequirements,
+  TaskSpec,
+  WorkerRecord,
+} from '@reeve/tasks';
+import { PendingTask } from './backlog/pending-task.ts';
+import { TaskBacklog } from './backlog/task-backlog.ts';
+import type { ClusterState, ClusterStateListener } from './cluster/cluster-state.ts';
+import { isUnwanted, type Phase, type TaskView } from './cluster/task-view.ts';
+import type { WorkerView } from './cluster/worker-view.ts';
+import { type QueueLimits, TaskLoads } from './placement/concurrency-counts.ts';
+import { type Plan, type PlanLimits, plan } from './placement/placement.ts';
+import type { WorkerLoad } from './placement/worker-load.ts';
+import { type HeldBack, WorkerLoads } from './placement/worker-loads.ts';
+import type { Chore } from './repair.ts';
+import { FinishedTasks } from './retention/finished-tasks.ts';
+import { backlogsOf, type QueueBacklog } from './statistics/queue-backlog.ts';
+import { type QueueSurvey, surveyQueues } from './statistics/queue-survey.ts';
+import { QueueTally } from './statistics/queue-tally.ts';
+
+export type { Chore, QueueBacklog };
+
+/** What reading one waiting task gave: only what was asked for. */
+export interface TaskReading {
+  readonly spec?: Reading<TaskSpec>;
+  readonly retry?: Reading<RetryRecord>;
+}
+
+/** How many tasks stand where. */
+export interface SchedulerCounts {
+  readonly unread: number;
+  readonly ready: number;
+  /** Of the ready ones, those that some worker serves. */
+  readonly served: number;
+  readonly finished: number;
+}
+
+/**
+ * What the primary knows and has under way: the tasks that wait, the load of workers, what is to be put right, and the
+ * finished tasks. Lives as long as one term of a primary; built from the cluster state, and follows its changes.
+ */
+export class SchedulerState implements ClusterStateListener {
+  readonly #cluster: ClusterState;
+  readonly #backlog: TaskBacklog;
+  readonly #workerLoads: WorkerLoads;
+  readonly #taskLoads = new TaskLoads();
+  /** Finished tasks, for retention. */
+  readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
+  /** Views that may need a chore; looked at when chores are taken. */
+  readonly #care = new Set<TaskView>();
+  /** Views whose chore did not settle the matter: `sweep` looks at them again. */
+  readonly #later = new Set<TaskView>();
+  /** Chores under way. */
+  readonly #inHand = new Set<TaskView>();
+  /** Assigned tasks whose worker was told of the wish to cancel. */
+  readonly #relayed = new Set<TaskView>();
+  /** Living workers whose record is to be read. */
+  readonly #newcomers = new Set<WorkerView>();
+  readonly #twice: TaskId[] = [];
+  /** Assigned by an earlier primary: their queues are still to be read. */
+  #inherited: PendingTask[] = [];
+  /** Tasks that were submitted while this primary led, once they are read. */
+  readonly submitted = new QueueTally();
+  /** What this primary itself submits at the moment. */
+  readonly #submitting = new Map<TaskId, TaskSpec>();
+  #now: number;
+  #room: Plan['room'] = 'none';
+
+  constructor(cluster: ClusterState, now: number) {
+    this.#cluster = cluster;
+    this.#now = now;
+    this.#backlog = new TaskBacklog((readyQueue) => this.#workerLoads.admit(readyQueue));
+    this.#workerLoads = new WorkerLoads(() => this.#backlog.readyQueues());
+    for (const worker of cluster.workers.values()) if (worker.alive) this.#newcomers.add(worker);
+    for (const view of cluster.tasks()) this.#adopt(view);
+    cluster.listener = this;
+  }
+
+  /** How many tasks wait, as far as they are known to suit a worker or not. */
+  get counts(): SchedulerCounts {
+    let ready = 0;
+    let served = 0;
+    for (const readyQueue of this.#backlog.readyQueues()) {
+      ready += readyQueue.ready;
+      if (readyQueue.workers.length > 0) served += readyQueue.ready;
+    }
+    return { unread: this.#backlog.unread, ready, served, finished: this.finishedTasks.count };
+  }
+
+  /** How many tasks wait or run. */
+  get unfinished(): number {
+    let count = this.#backlog.unread;
+    for (const { ready, delayed, parked } of this.#backlog.readyQueues()) count += ready + delayed + parked;
+    for (const { worker } of this.#workerLoads.all()) count += worker.tasks.size;
+    return count;
+  }
+
+  /** What waits in each queue that has tasks or is served by a worker. */
+  get queues(): readonly QueueBacklog[] {
+    return backlogsOf(this.#workerLoads.all(), this.#backlog.readyQueues());
+  }
+
+  /** How it stands with each queue, in detail. Looks at every ready task. */
+  survey(): readonly QueueSurvey[] {
+    return surveyQueues({
+      readyQueues: this.#backlog.readyQueues(),
+      loads: [...this.#workerLoads.all()],
+      pendingOf: (taskId) => this.#cluster.task(taskId)?.pending,
+      rooms: this.#taskLoads.rooms(),
+      isPaused: (queue) => this.#taskLoads.isPaused(queue),
+    });
+  }
+
+  /** How many tasks could start if there were a worker for them, of those with requirements that `suits` admits. */
+  readyWhere(suits: (requirements: TaskRequirements) => boolean): number {
+    let count = 0;
+    for (const { requirements, ready, isPaused } of this.#backlog.readyQueues()) {
+      if (!isPaused && !this.#taskLoads.isPaused(requirements.queue) && suits(requirements)) count += ready;
+    }
+    return count;
+  }
+
+  /** When a delayed task becomes due next, milliseconds since the epoch. */
+  get dueAt(): number | undefined {
+    return this.#backlog.dueAt;
+  }
+
+  get workerLoads(): Iterable<WorkerLoad> {
+    return this.#workerLoads.all();
+  }
+
+  /** Decides who runs what; see `plan`. */
+  plan(limits: PlanLimits, now: number): Plan {
+    this.#now = now;
+    this.#backlog.wake(now);
+    for (;;) {
+      this.#unpark();
+      const input = {
+        readyQueues: this.#backlog.readyQueues(),
+        workers: this.#workerLoads.all(),
+        rooms: this.#taskLoads.rooms(),
+        roomOfKey: (key: string) => this.#taskLoads.roomOfKey(key),
+      };
+      const decided = plan(input, limits, now);
+      if (this.#taskLoads.isCounting)
+        for (const { taskId } of decided.decisions) this.#counted(this.#cluster.task(taskId));
+      this.#room = decided.room;
+      // A place that a parked task has left may be for another one.
+      if (!this.#park(decided.parked) || decided.decisions.length > 0) return decided;
+    }
+  }
+
+  /** Limits how many tasks of a queue are assigned at the same time; what is assigned already stays. */
+  limitQueues(limits: QueueLimits): void {
+    this.#taskLoads.limitQueues(limits, this.#cluster.tasks());
+  }
+
+  /** Limits how many tasks with the same key are assigned at the same time; what is assigned already stays. */
+  limitKeys(limits: KeyLimits): void {
+    this.#taskLoads.limitKeys(limits);
+  }
+
+  /** Has nobody be given tasks of these handlers; what is assigned already stays. */
+  pauseHandlers(handlers: ReadonlySet<string>): void {
+    this.#backlog.pauseHandlers(handlers);
+  }
+
+  /** Assigned tasks whose specification is to be read, as their queue is not known. */
+  takeUncounted(countMax: number): readonly PendingTask[] {
+    // Where tasks are counted, all are asked for that are not known.
+    if (this.#taskLoads.isCounting) return this.#taskLoads.takeUnknown(countMax).map(pendingTaskOf);
+    return this.#inherited.splice(0, countMax).filter(({ requirements }) => requirements === undefined);
+  }
+
+  /** What reading an uncounted task gave. */
+  learnQueue(task: PendingTask, { spec }: TaskReading): void {
+    const view = this.#cluster.task(task.taskId);
+    // Otherwise the task has finished meanwhile, and this is of another time.
+    if (view?.pending !== task) return;
+    if (spec?.kind === 'found') this.#backlog.learnSpec(task, spec.value);
+    this.#taskLoads.learned(view);
+  }
+
+  /** The write of a decision was refused: the task waits again, at least `until`, unless it changed meanwhile. */
+  release(taskId: TaskId, { part }: Refusal, until: number): void {
+    const view = this.#cluster.task(taskId);
+    const task = view?.pending;
+    if (view === undefined || task?.stage !== 'reserved') return;
+    task.unreserve();
+    // The mark was gone, and that another took its place would have been seen before: some worker was given it.
+    if (part > 0) task.unstarted = undefined;
+    task.stage = 'away';
+    task.notBefore = Math.max(task.notBefore, until);
+    if (task.spec === 'outdated') this.#readAnew(view);
+    else if (isPlannable(view)) this.#backlog.enter(task, this.#now);
+    // Somebody may have wished it cancelled meanwhile.
+    this.#consider(view);
+    this.#counted(view);
+  }
+
+  /** This primary is about to submit these tasks: they need not be read. Call `endSubmit` when they are written, or not. */
+  beginSubmit(tasks: readonly NewTask[]): void {
+    for (const { taskId, spec } of tasks) this.#submitting.set(taskId, spec);
+  }
+
+  /** The write is over, and its events were taken. */
+  endSubmit(tasks: readonly NewTask[]): void {
+    for (const { taskId } of tasks) this.#submitting.delete(taskId);
+  }
+
+  /**
+   * The tasks to be read next, oldest first. Nobody needs more while `lookahead` tasks that some worker serves are
+   * ready, unless workers have room that none of these suits.
+   */
+  takeUnread(countMax: number, lookahead: number): readonly PendingTask[] {
+    if (this.#backlog.unread === 0) return NONE;
+    if (this.#room === 'none' && this.#isEnough(lookahead)) return NONE;
+    return this.#backlog.takeUnread(countMax);
+  }
+
+  /** What reading a task gave. A task that cannot be read stays away; says whether that is for good. */
+  learnTask(task: PendingTask, found: TaskReading): 'learned' | 'set aside' {
+    // Whatever happened to the task meanwhile has ended its stage of being read.
+    if (task.stage !== 'reading') return 'learned';
+    const { spec, retry } = found;
+    if (spec?.kind === 'unreadable' || retry?.kind === 'unreadable') {
+      this.#backlog.leave(task);
+      return 'set aside';
+    }
+    if (spec?.kind === 'found') this.#learnSpec(task, spec.value);
+    if (retry !== undefined) task.learnRetry(retry.kind === 'found' ? retry.value : undefined);
+    this.#backlog.enter(task, this.#now);
+    return 'learned';
+  }
+
+  #learnSpec(task: PendingTask, spec: TaskSpec): void {
+    this.#backlog.learnSpec(task, spec);
+    if (task.arrival === 'to_count') {
+      task.arrival = 'earlier';
+      this.submitted.add(spec.queue);
+    }
+    if (task.keys.length > 0) this.#taskLoads.keysSeen(this.#cluster.tasks());
+  }
+
+  /** Living workers whose record is to be read now. */
+  takeNewcomers(): readonly WorkerView[] {
+    if (this.#newcomers.size === 0) return NONE;
+    const taken = [...this.#newcomers];
+    this.#newcomers.clear();
+    return taken;
+  }
+
+  /** What a worker says of itself; says whether it is new to this term. */
+  learnWorker(worker: WorkerView, record: WorkerRecord): 'new' | 'known' {
+    const isKnown = this.#workerLoads.get(worker.workerId) !== undefined;
+    if (worker.alive) this.#workerLoads.learn(worker, record);
+    return isKnown ? 'known' : 'new';
+  }
+
+  /** Has some workers take nothing new, whatever they say of themselves; they finish what they have. */
+  holdBack(isHeldBack: HeldBack): void {
+    this.#workerLoads.isHeldBack = isHeldBack;
+    for (const worker of this.#cluster.workers.values()) if (worker.alive) this.#newcomers.add(worker);
+  }
+
+  /** Chores to be done now, at most `countMax`; each is in hand until `done` is called. */
+  takeChores(countMax: number): readonly Chore[] {
+    if (this.#care.size === 0) return NONE;
+    const chores: Chore[] = [];
+    for (const view of this.#care) {
+      if (chores.length >= countMax) break;
+      this.#care.delete(view);
+      const chore = this.#inHand.has(view) ? undefined : this.#choreOf(view);
+      if (chore === undefined) continue;
+      this.#inHand.add(view);
+      chores.push(chore);
+    }
+    return chores;
+  }
+
+  /** A chore was carried out, or refused because the task has changed. */
+  done({ kind, view }: Chore): void {
+    this.#inHand.delete(view);
+    if (kind === 'relay_cancel' && view.phase === 'assigned') this.#relayed.add(view);
+    else if (this.#needsCare(view)) this.#later.add(view);
+  }
+
+  /** Looks again at all that might have been overlooked: level-triggered, whatever events there were. */
+  sweep(): void {
+    for (const worker of this.#cluster.workers.values()) {
+      for (const taskId of worker.tasks) this.#lookAgain(this.#cluster.task(taskId));
+    }
+    for (const view of this.#later) this.#lookAgain(view);
+    this.#later.clear();
+    // Whoever was let in for a free place may have been cancelled since, or wait for a worker that is busy.
+    if (this.#room === 'left') this.#taskLoads.freeAll();
+  }
+
+  /** Folders that dead workers left behind, empty. */
+  emptyFolders(): readonly string[] {
+    const dead = [...this.#cluster.workers.values()].filter((worker) => !worker.alive && worker.hasFolder);
+    return dead.filter((worker) => worker.tasks.size === 0).map((worker) => worker.workerId);
+  }
+
+  /** Tasks that were seen with two assignments since the last call: invariant I3 is broken. */
+  takeAssignedTwice(): readonly TaskId[] {
+    return this.#twice.splice(0);
+  }
+
+  taskChanged(view: TaskView, before: Phase): void {
+    this.#consider(view);
+    this.#moved(view, before);
+    this.#counted(view);
+  }
+
+  #moved(view: TaskView, before: Phase): void {
+    const phase = view.phase;
+    if (before === 'finished' && phase !== 'finished') this.finishedTasks.remove(view);
+    if (phase === 'finished' || phase === 'absent') this.finishedTasks.release(view);
+    switch (phase) {
+      case 'waiting':
+        if (before === 'absent') pendingTaskOf(view).arrival = 'to_count';
+        if (before === 'assigned' && view.pending?.spec === 'outdated') return this.#readAnew(view);
+        return this.#waits(view, before);
+      case 'assigned':
+        return this.#isAssigned(view);
+      case 'finished':
+        return before === 'finished' ? undefined : this.#hasFinished(view, before);
+      case 'absent':
+        return this.#forget(view);
+      default:
+        return unreachable(phase);
+    }
+  }
+
+  /** It was put into another queue or is to start at once, perhaps while it was given to a worker: that has it then. */
+  specWritten(view: TaskView): void {
+    const task = view.pending;
+    if (task === undefined) return;
+    if (view.phase === 'assigned' || task.stage === 'reserved') task.spec = 'outdated';
+    else if (view.phase === 'waiting') this.#readAnew(view);
+  }
+
+  #readAnew(view: TaskView): void {
+    const { arrival = 'earlier' } = view.pending ?? {};
+    this.#forget(view);
+    pendingTaskOf(view).arrival = arrival;
+    this.#waits(view, 'absent');
+  }
+
+  retryWritten(view: TaskView): void {
+    view.pending?.retryWritten();
+  }
+
+  workerChanged(worker: WorkerView, what: 'came' | 'written' | 'went' | 'folder'): void {
+    if (what === 'folder') return;
+    if (what !== 'went') {
+      this.#newcomers.add(worker);
+      return;
+    }
+    this.#newcomers.delete(worker);
+    this.#workerLoads.remove(worker.workerId);
+    for (const taskId of worker.tasks) this.#consider(this.#cluster.task(taskId));
+  }
+
+  assignedTwice(view: TaskView): void {
+    this.#twice.push(view.taskId);
+  }
+
+  #counted(view: TaskView | undefined): void {
+    if (view !== undefined) this.#taskLoads.update(view);
+  }
+
+  /** Puts tasks aside whose keys are full; says whether that may let others start. */
+  #park(parked: Plan['parked']): boolean {
+    let isFreeing = false;
+    for (const { task, key } of parked) {
+      this.#backlog.park(task, key);
+      for (const other of task.keys) {
+        if (other === key) continue;
+        this.#taskLoads.free(other);
+        isFreeing = true;
+      }
+    }
+    return isFreeing;
+  }
+
+  /** Lets tasks take part again for which a place may be free. */
+  #unpark(): void {
+    const freed = this.#taskLoads.takeFreed();
+    const isHeld = (queue: string) => this.#taskLoads.isHeld(queue);
+    for (const key of freed === 'all' ? [...this.#backlog.parkedKeys] : freed) {
+      this.#backlog.unpark(key, { countMax: this.#taskLoads.roomOfKey(key), isHeld, now: this.#now });
+    }
+  }
+
+  #isEnough(lookahead: number): boolean {
+    const { ready, served } = this.counts;
+    return (this.#workerLoads.isEmpty ? ready : served) >= lookahead;
+  }
+
+  /** Takes a task as it is found when the term begins. */
+  #adopt(view: TaskView): void {
+    view.pending = undefined;
+    this.#consider(view);
+    if (view.phase === 'finished') this.finishedTasks.find(view, this.#now);
+    if (view.phase === 'waiting') this.#waits(view, 'absent');
+    if (view.phase === 'assigned') this.#inherited.push(pendingTaskOf(view));
+  }
+
+  #waits(view: TaskView, before: Phase): void {
+    const task = pendingTaskOf(view);
+    const own = this.#submitting.get(view.taskId);
+    if (own !== undefined) this.#learnSpec(task, own);
+    if (!isUnwanted(view)) {
+      if (before !== 'waiting') this.#backlog.enter(task, this.#now);
+    } else if (task.stage !== 'reserved') this.#backlog.leave(task);
+  }
+
+  #isAssigned(view: TaskView): void {
+    const task = view.pending;
+    if (task === undefined) return;
+    task.unstarted = undefined;
+    task.unreserve();
+    this.#backlog.leave(task);
+  }
+
+  #hasFinished(view: TaskView, before: Phase): void {
+    const load = before === 'assigned' ? this.#workerLoads.get(view.workerId) : undefined;
+    if (load !== undefined) load.ended += 1;
+    this.finishedTasks.add(view, this.#now);
+    this.#forget(view);
+  }
+
+  #forget(view: TaskView): void {
+    const task = view.pending;
+    if (task === undefined) return;
+    task.unreserve();
+    this.#backlog.forget(task);
+    view.pending = undefined;
+  }
+
+  /** Marks a task that may need a chore. Cheap: called at every change of every task. */
+  #consider(view: TaskView | undefined): void {
+    if (view === undefined) return;
+    if (this.#relayed.size > 0 && view.phase !== 'assigned') this.#relayed.delete(view);
+    if (this.#needsCare(view)) this.#care.add(view);
+  }
+
+  #lookAgain(view: TaskView | undefined): void {
+    if (view !== undefined && this.#choreOf(view) !== undefined) this.#care.add(view);
+  }
+
+  /** Cheap and generous; an assignment that outlives its task by the events of one write is left to `sweep`. */
+  #needsCare(view: TaskView): boolean {
+    if (view.cancelWanted) return true;
+    if (view.finished) return view.retried || view.saved;
+    if (view.workerId === undefined) return (view.retried || view.saved) && !view.asked;
+    return this.#cluster.workers.get(view.workerId)?.alive !== true;
+  }
+
+  #choreOf(view: TaskView): Chore | undefined {
+    const { phase, workerId } = view;
+    switch (phase) {
+      case 'waiting':
+        return isUnwanted(view) && view.pending?.stage !== 'reserved' ? { kind: 'end_waiting', view } : undefined;
+      case 'assigned':
+        return workerId === undefined ? undefined : this.#choreOfAssigned(view, workerId);
+      case 'finished':
+      case 'absent':
+        return view.cancelWanted || view.retried || view.saved || workerId !== undefined
+          ? { kind: 'tidy', view }
+          : undefined;
+      default:
+        return unreachable(phase);
+    }
+  }
+
+  #choreOfAssigned(view: TaskView, workerId: string): Chore | undefined {
+    const worker = this.#cluster.workers.get(workerId);
+    if (worker?.alive !== true) return { kind: 'move', view, workerId, place: worker?.place };
+    return view.cancelWanted && !this.#relayed.has(view) ? { kind: 'relay_cancel', view, workerId } : undefined;
+  }
+}
+
+const NONE: readonly never[] = [];
+
+function isPlannable(view: TaskView): boolean {
+  return view.phase === 'waiting' && !isUnwanted(view);
+}
+
+function pendingTaskOf(view: TaskView): PendingTask {
+  if (view.pending !== undefined) return view.pending;
+  const task = new PendingTask(view.taskId);
+  if (view.retried) task.retryWritten();
+  view.pending = task;
+  return task;
+}

@@ -1,0 +1,95 @@
+import { ClusterState, type PendingTask, type PlanLimits, SchedulerState } from '@reeve/scheduler';
+import { Layout, type RetryRecord, type TaskId, type TaskSpec, type WorkerRecord } from '@reeve/tasks';
+import { specOf, workerOf } from '../../tasks/test/fixtures.ts';
+
+export const limits: PlanLimits = { decisionsMax: 1_000, prefetch: { horizonMs: 100, tasksMax: 1_000 } };
+
+/** A tree as a primary sees it, driven by events as the watch tells them; what would be read is given by the test. */
+export class FakeTree {
+  readonly layout = new Layout();
+  readonly cluster = new ClusterState(this.layout);
+  readonly specs = new Map<TaskId, TaskSpec>();
+  readonly retries = new Map<TaskId, RetryRecord>();
+  #state: SchedulerState | undefined;
+
+  /** What a primary knows that takes over now, or took over. */
+  get state(): SchedulerState {
+    this.#state ??= new SchedulerState(this.cluster, 0);
+    return this.#state;
+  }
+
+  /** Another primary takes over. */
+  takeOver(now = 0): SchedulerState {
+    this.#state = new SchedulerState(this.cluster, now);
+    return this.#state;
+  }
+
+  created(path: string): void {
+    this.cluster.apply({ type: 'created', path });
+  }
+
+  deleted(path: string): void {
+    this.cluster.apply({ type: 'deleted', path });
+  }
+
+  worker(workerId: string, different: Partial<WorkerRecord> = {}): void {
+    this.created(this.layout.worker(workerId));
+    this.created(this.layout.assignmentsOf(workerId));
+    const view = this.cluster.workers.get(workerId);
+    if (view !== undefined) this.state.learnWorker(view, workerOf(different));
+  }
+
+  submit(taskId: TaskId, different: Partial<TaskSpec> = {}): void {
+    this.specs.set(taskId, specOf(different));
+    this.created(this.layout.task(taskId));
+  }
+
+  assign(taskId: TaskId, workerId: string): void {
+    this.created(this.layout.assignment(workerId, taskId));
+  }
+
+  finish(taskId: TaskId, workerId: string): void {
+    this.created(this.layout.status(taskId));
+    this.deleted(this.layout.assignment(workerId, taskId));
+  }
+
+  retry(taskId: TaskId, workerId: string, record: RetryRecord): void {
+    this.retries.set(taskId, record);
+    this.created(this.layout.retry(taskId));
+    this.deleted(this.layout.assignment(workerId, taskId));
+  }
+
+  /** Reads all that waits to be read. */
+  read(): void {
+    const { state } = this;
+    for (const task of state.takeUnread(10_000, 100_000)) state.learnTask(task, this.#readingOf(task));
+  }
+
+  /** Reads what an earlier term has assigned, where that counts for a limit. */
+  count(): void {
+    for (const task of this.state.takeUncounted(10_000)) this.state.learnQueue(task, this.#readingOf(task));
+  }
+
+  /** Reads, plans, and says who was given what. */
+  plan(now: number, different: Partial<PlanLimits> = {}): Record<string, readonly TaskId[]> {
+    this.read();
+    const given: Record<string, TaskId[]> = {};
+    for (const { taskId, workerId } of this.state.plan({ ...limits, ...different }, now).decisions) {
+      given[workerId] = [...(given[workerId] ?? []), taskId];
+    }
+    return given;
+  }
+
+  #readingOf({ taskId, requirements, retryUnread }: PendingTask) {
+    const spec = this.specs.get(taskId);
+    const retry = this.retries.get(taskId);
+    return {
+      ...(requirements === undefined && spec && { spec: found(spec) }),
+      ...(retryUnread && retry && { retry: found(retry) }),
+    };
+  }
+}
+
+function found<T>(value: T) {
+  return { kind: 'found' as const, value, czxid: 1, ctime: 1, version: 0 };
+}

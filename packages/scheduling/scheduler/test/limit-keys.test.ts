@@ -1,0 +1,179 @@
+import { describe, expect, test } from '@jest/globals';
+import { isLimitKey, type KeyLimits, limitOfKey, settingOfLimit, type TaskId } from '@reeve/tasks';
+import fc from 'fast-check';
+import { idOf } from '../../tasks/test/fixtures.ts';
+import { FakeTree } from './fake-tree.ts';
+
+const twoEach: KeyLimits = new Map([['customer', { atOnce: 2, of: { vip: { atOnce: 3 } } }]]);
+
+describe('a key', () => {
+  test('limits how many tasks with it are assigned, over all workers', () => {
+    const tree = new FakeTree();
+    tree.state.limitKeys(twoEach);
+    tree.worker('a');
+    tree.worker('b');
+    for (let n = 1; n <= 4; n += 1) tree.submit(idOf(n), { keys: ['customer:42'] });
+    expect(Object.values(tree.plan(10)).flat()).toEqual([idOf(1), idOf(2)]);
+  });
+
+  test('that is full lets all others pass, and its tasks start in their order', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { slots: 2 });
+    for (const n of [1, 2, 3]) tree.submit(idOf(n), { keys: ['serial:invoice-7'] });
+    tree.submit(idOf(4));
+    expect(tree.plan(10)).toEqual({ w: [idOf(1), idOf(4)] });
+    for (const n of [1, 4]) tree.assign(idOf(n), 'w');
+    tree.finish(idOf(1), 'w');
+    expect(tree.plan(11)).toEqual({ w: [idOf(2)] });
+  });
+
+  test('counts what an earlier primary has assigned, before anything with a key starts', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { slots: 4 });
+    tree.submit(idOf(1), { keys: ['serial:x'] });
+    tree.assign(idOf(1), 'w');
+    tree.submit(idOf(2), { keys: ['serial:x'] });
+    tree.submit(idOf(3), { keys: ['serial:y'] });
+    tree.takeOver();
+    tree.worker('w', { slots: 4 });
+    expect(tree.plan(10)).toEqual({});
+    tree.count();
+    expect(tree.plan(11)).toEqual({ w: [idOf(3)] });
+  });
+
+  /** Task 1 has the only place of the key; 2 and 3 wait for it, 2 in another queue than 3. */
+  function twoQueues(): FakeTree {
+    const tree = new FakeTree();
+    tree.worker('a', { queues: ['a'], slots: 1 });
+    tree.worker('b', { queues: ['b'] });
+    for (const [n, queue] of ['b', 'a', 'b'].entries()) tree.submit(idOf(n + 1), { queue, keys: ['serial:x'] });
+    expect(tree.plan(10)).toEqual({ b: [idOf(1)] });
+    tree.assign(idOf(1), 'b');
+    return tree;
+  }
+
+  test('is kept from nobody by tasks of a paused queue, which have their turn when it goes on', () => {
+    const tree = twoQueues();
+    tree.state.limitQueues(new Map([['a', 0]]));
+    tree.finish(idOf(1), 'b');
+    expect(tree.plan(11)).toEqual({ b: [idOf(3)] });
+    tree.assign(idOf(3), 'b');
+    tree.state.limitQueues(new Map());
+    expect(tree.plan(12)).toEqual({});
+    tree.finish(idOf(3), 'b');
+    expect(tree.plan(13)).toEqual({ a: [idOf(2)] });
+  });
+
+  test('is kept from nobody by a task that no worker is there for', () => {
+    const tree = twoQueues();
+    tree.deleted(tree.layout.worker('a'));
+    tree.finish(idOf(1), 'b');
+    expect(tree.plan(11)).toEqual({ b: [idOf(3)] });
+  });
+
+  test('is kept from others for a moment only by a task whose worker is busy', () => {
+    const tree = twoQueues();
+    tree.submit(idOf(9), { queue: 'a' });
+    expect(tree.plan(11)).toEqual({ a: [idOf(9)] });
+    tree.assign(idOf(9), 'a');
+    tree.finish(idOf(1), 'b');
+    expect(tree.plan(12)).toEqual({});
+    tree.state.sweep();
+    expect(tree.plan(13)).toEqual({ b: [idOf(3)] });
+  });
+
+  test('never waits at a worker for a slot', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { slots: 1 });
+    for (let n = 1; n <= 3; n += 1) tree.submit(idOf(n), { keys: [`customer:${n}`] });
+    expect(tree.plan(10)).toEqual({ w: [idOf(1)] });
+  });
+
+  test.each([
+    ['customer:42', 2],
+    ['customer:vip', 3],
+    ['customer:constructor', 2],
+    ['serial:x', 1],
+    ['other:x', undefined],
+  ])('%s admits %s', (key, limit) => {
+    expect(limitOfKey(key, twoEach)).toBe(limit);
+  });
+
+  test.each(['', 'customer', ':42', 'customer:', 'cust omer:4', 'customer:a\nb'])('%j is none', (text) => {
+    expect(isLimitKey(text)).toBe(false);
+  });
+});
+
+/** What may start, by counting: compared with the plan. */
+class Model {
+  readonly waiting = new Map<TaskId, readonly string[]>();
+  readonly running = new Map<TaskId, readonly string[]>();
+
+  hasRoom(keys: readonly string[]): boolean {
+    const running = [...this.running.values()].flat();
+    return keys.every((key) => {
+      const limit = limitOfKey(key, twoEach);
+      return limit === undefined || running.filter((other) => other === key).length < limit;
+    });
+  }
+}
+
+const KEYS = ['customer:1', 'customer:vip', 'serial:a', 'serial:b', 'free:1'];
+const step = fc.oneof(
+  { weight: 4, arbitrary: fc.record({ submit: fc.uniqueArray(fc.constantFrom(...KEYS), { maxLength: 3 }) }) },
+  { weight: 3, arbitrary: fc.record({ finish: fc.nat(9) }) },
+  { weight: 1, arbitrary: fc.constant({ takeOver: true }) },
+);
+
+test('no limit is ever exceeded, and no task that may start waits while a slot is free', () => {
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
+      const tree = new FakeTree();
+      const model = new Model();
+      const begin = () => {
+        tree.state.limitKeys(twoEach);
+        tree.worker('w', { slots: 4 });
+      };
+      begin();
+      for (const [at, action] of steps.entries()) {
+        if ('submit' in action) {
+          const keys = action.submit;
+          model.waiting.set(idOf(at), keys);
+          tree.submit(idOf(at), keys.length === 0 ? {} : { keys });
+        } else if ('finish' in action) {
+          const taskId = [...model.running.keys()][action.finish];
+          if (taskId === undefined) continue;
+          model.running.delete(taskId);
+          tree.finish(taskId, 'w');
+        } else {
+          tree.takeOver();
+          begin();
+        }
+        tree.read();
+        tree.count();
+        for (const taskId of tree.plan(100).w ?? []) {
+          const keys = model.waiting.get(taskId) as readonly string[];
+          expect(model.hasRoom(keys)).toBe(true);
+          model.waiting.delete(taskId);
+          model.running.set(taskId, keys);
+          tree.assign(taskId, 'w');
+        }
+        if (model.running.size < 4)
+          expect([...model.waiting.values()].filter((keys) => model.hasRoom(keys))).toEqual([]);
+      }
+    }),
+    { seed: 7, numRuns: 300 },
+  );
+});
+
+test.each([
+  ['customer', 'limits/customer/atOnce'],
+  ['customer:42', 'limits/customer/of/42/atOnce'],
+  ['customer:a/b', undefined],
+  ['customer:', undefined],
+  ['customer:..', undefined],
+  ['a/b', undefined],
+  ['serial:42', undefined],
+])('the limit of %s is said by the setting %s', (name, setting) => {
+  expect(settingOfLimit(name)).toBe(setting);
+});

@@ -1,0 +1,361 @@
+import { describe, expect, test } from '@jest/globals';
+import { newTaskId, type TaskId, type TaskSpec, type WorkerRecord } from '@reeve/tasks';
+import fc from 'fast-check';
+import { idOf, specOf } from '../../tasks/test/fixtures.ts';
+import { FakeTree, limits } from './fake-tree.ts';
+
+describe('a plan', () => {
+  test('gives tasks to workers that serve their queue and have their handler, and to no other', () => {
+    const tree = new FakeTree();
+    tree.worker('other-queue', { queues: ['mail'] });
+    tree.worker('other-handler', { handlers: ['resize'] });
+    tree.worker('no-handlers', { runs: ['commands'] });
+    tree.worker('draining', { phase: 'draining' });
+    tree.worker('fits');
+    tree.submit(idOf(1));
+    expect(tree.plan(10)).toEqual({ fits: [idOf(1)] });
+  });
+
+  test('gives commands only to workers that run commands', () => {
+    const tree = new FakeTree();
+    tree.worker('handlers-only');
+    tree.worker('both', { runs: ['handlers', 'commands'] });
+    tree.submit(idOf(1), { work: { kind: 'command', argv: ['ls'] } });
+    expect(tree.plan(10)).toEqual({ both: [idOf(1)] });
+  });
+
+  test('gives tasks that ask for labels or memory only to workers that offer them, and lets others pass', () => {
+    const tree = new FakeTree();
+    tree.worker('plain', { slots: 9 });
+    tree.worker('a', { labels: { zone: 'a', disk: 'ssd' }, memoryMb: 1_024 });
+    tree.worker('b', { labels: { zone: 'b' }, memoryMb: 4_096 });
+    tree.submit(idOf(1), { on: { zone: 'a' } });
+    tree.submit(idOf(2), { memoryMb: 2_048 });
+    tree.submit(idOf(3), { on: { zone: 'a' }, memoryMb: 2_048 });
+    tree.submit(idOf(4), { on: { disk: 'ssd', zone: 'a' }, memoryMb: 1_024 });
+    tree.submit(idOf(5), { on: { toString: 'x' } });
+    tree.submit(idOf(6));
+    expect(tree.plan(10)).toEqual({ a: [idOf(1), idOf(4)], b: [idOf(2)], plain: [idOf(6)] });
+    tree.worker('late', { labels: { zone: 'a' }, memoryMb: 2_048 });
+    expect(tree.plan(11)).toEqual({ late: [idOf(3)] });
+  });
+
+  test('follows what a worker says of itself, and forgets one that is gone', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(idOf(1), { on: { zone: 'a' } });
+    tree.submit(idOf(2), { on: { zone: 'a' } });
+    expect(tree.plan(10)).toEqual({});
+    tree.worker('w', { labels: { zone: 'a' }, slots: 1 });
+    expect(tree.plan(11)).toEqual({ w: [idOf(1)] });
+    tree.deleted(tree.layout.worker('w'));
+    tree.worker('other');
+    expect(tree.plan(12)).toEqual({});
+  });
+
+  test('takes the higher priority first, then the older task', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { slots: 3 });
+    tree.submit(idOf(3));
+    tree.submit(idOf(1));
+    tree.submit(idOf(2), { priority: -1 });
+    tree.submit(idOf(9), { priority: 5 });
+    expect(tree.plan(10)).toEqual({ w: [idOf(9), idOf(1), idOf(3)] });
+  });
+
+  test('takes what came back from a lost worker before the rest of its batch', () => {
+    const tree = new FakeTree();
+    tree.worker('lost', { slots: 1 });
+    const ids = Array.from({ length: 5 }, (_, i) => newTaskId(7, new Uint8Array(10).fill(i)));
+    for (const id of ids) tree.submit(id);
+    const [first] = tree.plan(10).lost as [TaskId];
+    tree.assign(first, 'lost');
+    tree.retry(first, 'lost', { attempts: 1, workersLost: 1, notBefore: 0 });
+    tree.deleted(tree.layout.worker('lost'));
+    tree.worker('next', { slots: 1 });
+    expect(tree.plan(20)).toEqual({ next: [first] });
+  });
+
+  test('spreads tasks over workers by their share of busy slots', () => {
+    const tree = new FakeTree();
+    tree.worker('small', { slots: 1 });
+    tree.worker('large', { slots: 3 });
+    for (let n = 1; n <= 4; n += 1) tree.submit(idOf(n));
+    const given = tree.plan(10);
+    expect(given.small).toHaveLength(1);
+    expect(given.large).toHaveLength(3);
+  });
+
+  test('gives single tasks to equal workers in turn', () => {
+    const tree = new FakeTree();
+    tree.worker('a');
+    tree.worker('b');
+    const seen: string[] = [];
+    for (let n = 1; n <= 4; n += 1) {
+      tree.submit(idOf(n));
+      const [workerId] = Object.keys(tree.plan(n)) as [string];
+      seen.push(workerId);
+      tree.assign(idOf(n), workerId);
+      tree.finish(idOf(n), workerId);
+    }
+    expect(seen).toEqual(['a', 'b', 'a', 'b']);
+  });
+
+  test('leaves a delayed task alone until its time', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(idOf(1), { notBefore: 500 });
+    expect(tree.plan(499)).toEqual({});
+    expect(tree.state.dueAt).toBe(500);
+    expect(tree.plan(500)).toEqual({ w: [idOf(1)] });
+  });
+
+  test('counts what is reserved or assigned, and goes on when a slot is free', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { slots: 1 });
+    tree.submit(idOf(1));
+    tree.submit(idOf(2));
+    expect(tree.plan(10)).toEqual({ w: [idOf(1)] });
+    expect(tree.plan(11)).toEqual({});
+    tree.assign(idOf(1), 'w');
+    expect(tree.plan(12)).toEqual({});
+    tree.finish(idOf(1), 'w');
+    expect(tree.plan(13)).toEqual({ w: [idOf(2)] });
+  });
+
+  test('plans a task again whose assignment was refused, a moment later', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(idOf(1));
+    expect(tree.plan(10)).toEqual({ w: [idOf(1)] });
+    tree.state.release(idOf(1), { code: 'no_node', part: 0 }, 110);
+    expect(tree.plan(109)).toEqual({});
+    expect(tree.plan(110)).toEqual({ w: [idOf(1)] });
+  });
+});
+
+describe('a task that is moved to another queue', () => {
+  const moved = (tree: FakeTree, queue: string) => {
+    tree.specs.set(idOf(1), specOf({ queue }));
+    tree.cluster.apply({ type: 'data_changed', path: tree.layout.task(idOf(1)) });
+  };
+
+  test('waits there, whether it was read before or not', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { queues: ['images'] });
+    tree.submit(idOf(1));
+    expect(tree.plan(10)).toEqual({});
+    moved(tree, 'images');
+    expect(tree.plan(11)).toEqual({ w: [idOf(1)] });
+  });
+
+  test('is given to nobody a second time, and waits there when the first assignment was refused', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.worker('v', { queues: ['images'] });
+    tree.submit(idOf(1));
+    expect(tree.plan(10)).toEqual({ w: [idOf(1)] });
+    moved(tree, 'images');
+    expect(tree.plan(11)).toEqual({});
+    tree.state.release(idOf(1), { code: 'no_node', part: 0 }, 12);
+    expect(tree.plan(12)).toEqual({ v: [idOf(1)] });
+  });
+
+  test.each(['before', 'after'])('waits there for its next attempt, moved %s the news of the first', (when) => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.worker('v', { queues: ['images'] });
+    tree.submit(idOf(1));
+    expect(tree.plan(10)).toEqual({ w: [idOf(1)] });
+    if (when === 'before') moved(tree, 'images');
+    tree.assign(idOf(1), 'w');
+    if (when === 'after') moved(tree, 'images');
+    tree.retry(idOf(1), 'w', { attempts: 1, workersLost: 0, notBefore: 0 });
+    expect(tree.plan(11)).toEqual({ v: [idOf(1)] });
+  });
+});
+
+describe('prefetch', () => {
+  /** A worker that has just finished `count` tasks, one after the other in its single slot. */
+  function busyTable(count: number): FakeTree {
+    const tree = new FakeTree();
+    tree.worker('w', { slots: 1 });
+    for (let n = 1; n <= count; n += 1) {
+      tree.submit(idOf(n));
+      tree.assign(idOf(n), 'w');
+      tree.finish(idOf(n), 'w');
+    }
+    return tree;
+  }
+
+  test('lets the work of the horizon wait at a worker whose tasks are short', () => {
+    const tree = busyTable(200);
+    for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n));
+    // 200 a second, of which 100 ms are 20, beside the one slot.
+    expect(tree.plan(1_000).w).toHaveLength(21);
+  });
+
+  test('is none where tasks are long, so that none waits behind another', () => {
+    const tree = busyTable(4);
+    for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n));
+    expect(tree.plan(1_000).w).toHaveLength(1);
+  });
+
+  test('is none for tasks that may run only once', () => {
+    const tree = busyTable(200);
+    for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n), { repeat: 'once' });
+    expect(tree.plan(1_000).w).toHaveLength(1);
+  });
+
+  test('never exceeds its limit', () => {
+    const tree = busyTable(5_000);
+    for (let n = 10_001; n <= 10_100; n += 1) tree.submit(idOf(n));
+    expect(tree.plan(1_000, { prefetch: { horizonMs: 1_000, tasksMax: 7 } }).w).toHaveLength(8);
+  });
+
+  test('fades when nothing finishes any more', () => {
+    const tree = busyTable(200);
+    expect(tree.plan(1_000)).toEqual({});
+    for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n));
+    expect(tree.plan(2_100).w).toHaveLength(1);
+  });
+});
+
+const QUEUES = ['default', 'mail'] as const;
+const HANDLERS = ['echo', 'resize'] as const;
+
+const arbitraryWorker: fc.Arbitrary<Partial<WorkerRecord>> = fc.record({
+  slots: fc.integer({ min: 1, max: 4 }),
+  queues: fc.subarray([...QUEUES], { minLength: 1 }),
+  handlers: fc.subarray([...HANDLERS]),
+  phase: fc.constantFrom('accepting', 'accepting', 'draining'),
+  labels: fc.constantFrom({}, { zone: 'a' }, { zone: 'b' }),
+});
+
+const arbitraryTask: fc.Arbitrary<Partial<TaskSpec>> = fc.record({
+  queue: fc.constantFrom(...QUEUES),
+  work: fc.constantFrom(...HANDLERS).map((handler) => ({ kind: 'handler' as const, handler, payload: 0 })),
+  priority: fc.integer({ min: -2, max: 2 }),
+  notBefore: fc.constantFrom(0, 50, 5_000),
+  repeat: fc.constantFrom('repeatable', 'once'),
+  on: fc.constantFrom({}, {}, { zone: 'a' }),
+});
+
+type Scene = {
+  readonly workers: Partial<WorkerRecord>[];
+  readonly tasks: Partial<TaskSpec>[];
+  readonly finished: number;
+};
+
+const scenes: fc.Arbitrary<Scene> = fc.record({
+  workers: fc.array(arbitraryWorker, { maxLength: 5 }),
+  tasks: fc.array(arbitraryTask, { maxLength: 40 }),
+  finished: fc.integer({ min: 0, max: 100 }),
+});
+
+const NOW = 1_000;
+
+function laid({ workers, tasks, finished }: Scene): FakeTree {
+  const tree = new FakeTree();
+  for (const [i, worker] of workers.entries()) tree.worker(`w${i}`, worker);
+  for (const [i, task] of tasks.entries()) tree.submit(idOf(i + 1), task);
+  for (let n = 0; n < finished && workers.length > 0; n += 1) {
+    tree.submit(idOf(10_000 + n));
+    tree.assign(idOf(10_000 + n), 'w0');
+    tree.finish(idOf(10_000 + n), 'w0');
+  }
+  return tree;
+}
+
+function seatOf(tree: FakeTree, workerId: string) {
+  const load = [...tree.state.workerLoads].find(({ worker }) => worker.workerId === workerId);
+  if (load === undefined) throw new TypeError(`no worker ${workerId}`);
+  return load;
+}
+
+const offersTo = (record: WorkerRecord, task: TaskSpec) =>
+  record.phase === 'accepting' &&
+  record.queues.includes(task.queue) &&
+  task.work.kind === 'handler' &&
+  record.handlers.includes(task.work.handler) &&
+  (task.on?.zone ?? record.labels.zone) === record.labels.zone;
+
+describe('whatever waits and whoever works, a plan', () => {
+  test('never exceeds slots and prefetch, and never slots with a task that may run only once', () => {
+    fc.assert(
+      fc.property(scenes, (scene) => {
+        const tree = laid(scene);
+        const given = tree.plan(NOW);
+        for (const [workerId, ids] of Object.entries(given)) {
+          const { record, prefetch } = seatOf(tree, workerId);
+          expect(ids.length).toBeLessThanOrEqual(record.slots + prefetch);
+          const last = ids.findLastIndex((id) => tree.specs.get(id)?.repeat === 'once');
+          expect(last).toBeLessThan(record.slots);
+        }
+      }),
+    );
+  });
+
+  test('gives each task at most once, when it is due, to a worker that offers what it needs', () => {
+    fc.assert(
+      fc.property(scenes, (scene) => {
+        const tree = laid(scene);
+        const given = Object.entries(tree.plan(NOW)).flatMap(([workerId, ids]) => ids.map((id) => ({ workerId, id })));
+        expect(new Set(given.map(({ id }) => id)).size).toBe(given.length);
+        for (const { workerId, id } of given) {
+          const spec = tree.specs.get(id) as TaskSpec;
+          expect(spec.notBefore).toBeLessThanOrEqual(NOW);
+          expect(offersTo(seatOf(tree, workerId).record, spec)).toBe(true);
+        }
+      }),
+    );
+  });
+
+  test('leaves no task behind that a worker with room could run, nor one that goes before another it gave', () => {
+    fc.assert(
+      fc.property(scenes, (scene) => {
+        const tree = laid(scene);
+        const given = new Set(Object.values(tree.plan(NOW)).flat());
+        for (const [id, spec] of tree.specs) {
+          if (given.has(id) || spec.notBefore > NOW || tree.cluster.task(id)?.phase !== 'waiting') continue;
+          for (const load of tree.state.workerLoads) {
+            if (offersTo(load.record, spec)) expect(load.room(spec.repeat === 'once' ? 'never' : 'allowed')).toBe(0);
+          }
+          const worse = [...given].filter((other) => sameNeed(spec, tree.specs.get(other) as TaskSpec));
+          for (const other of worse)
+            expect((tree.specs.get(other) as TaskSpec).priority).toBeGreaterThanOrEqual(spec.priority);
+        }
+      }),
+    );
+  });
+
+  test('is the same for the same events', () => {
+    fc.assert(fc.property(scenes, (scene) => expect(laid(scene).plan(NOW)).toEqual(laid(scene).plan(NOW))));
+  });
+
+  test('decides no more than it may', () => {
+    const tree = laid({ workers: [{ slots: 50 }], tasks: new Array(40).fill({}), finished: 0 });
+    tree.read();
+    const { decisions, room } = tree.state.plan({ ...limits, decisionsMax: 7 }, NOW);
+    expect(decisions).toHaveLength(7);
+    expect(room).toBe('none');
+  });
+});
+
+function sameNeed(a: TaskSpec, b: TaskSpec): boolean {
+  const needOf = ({ queue, repeat, work, on }: TaskSpec) => JSON.stringify([queue, repeat, work, on]);
+  return needOf(a) === needOf(b);
+}
+
+test('workflows wait for no slot, those of schedules neither, which have a key', () => {
+  const tree = new FakeTree();
+  tree.worker('w', { slots: 1, workflows: 'run' });
+  tree.submit(idOf(1));
+  expect(tree.plan(1)).toEqual({ w: [idOf(1)] });
+  tree.assign(idOf(1), 'w');
+  const work = { kind: 'handler', handler: 'workflow:flow', payload: null } as const;
+  tree.submit(idOf(2));
+  tree.submit(idOf(3), { work });
+  tree.submit(idOf(4), { work, keys: ['serial:schedule/flow'] });
+  expect(tree.plan(2)).toEqual({ w: [idOf(3), idOf(4)] });
+});

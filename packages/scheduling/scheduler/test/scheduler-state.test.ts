@@ -1,0 +1,323 @@
+import { describe, expect, test } from '@jest/globals';
+import type { Chore } from '@reeve/scheduler';
+import { idOf, specOf } from '../../tasks/test/fixtures.ts';
+import { FakeTree, limits } from './fake-tree.ts';
+
+const [a, b, c] = [idOf(1), idOf(2), idOf(3)];
+
+function choresOf(tree: FakeTree): readonly string[] {
+  return tree.state.takeChores(100).map(describeChore);
+}
+
+function describeChore(chore: Chore): string {
+  const name = { [a]: 'a', [b]: 'b', [c]: 'c' }[chore.view.taskId];
+  return 'workerId' in chore ? `${chore.kind} ${name} ${chore.workerId}` : `${chore.kind} ${name}`;
+}
+
+test('what waits is counted by queue: ready, delayed, and served without a task', () => {
+  const tree = new FakeTree();
+  tree.worker('w', { queues: ['default', 'idle'], slots: 1 });
+  tree.submit(a);
+  tree.submit(b, { notBefore: 50 });
+  tree.submit(c, { queue: 'other' });
+  tree.read();
+  const queues = () =>
+    Object.fromEntries(tree.state.queues.map(({ queue, ready, delayed }) => [queue, [ready, delayed]]));
+  expect(queues()).toEqual({ default: [1, 1], idle: [0, 0], other: [1, 0] });
+  tree.plan(10);
+  tree.assign(a, 'w');
+  expect(queues()).toEqual({ default: [0, 1], idle: [0, 0], other: [1, 0] });
+  tree.plan(60);
+  expect(queues()).toEqual({ default: [1, 0], idle: [0, 0], other: [1, 0] });
+  tree.submit(idOf(4), { notBefore: 900, queue: 'other' });
+  tree.read();
+  tree.created(tree.layout.cancel(idOf(4)));
+  tree.deleted(tree.layout.task(c));
+  expect(queues()).toEqual({ default: [1, 0], idle: [0, 0], other: [0, 0] });
+});
+
+test('what waits for a place under a key is counted apart, until it has one or nobody wants it', () => {
+  const tree = new FakeTree();
+  tree.worker('w', { slots: 9 });
+  for (const taskId of [a, b, c]) tree.submit(taskId, { keys: ['serial:x'] });
+  const waits = () => tree.state.queues.map(({ ready, parked }) => [ready, parked]);
+  tree.plan(10);
+  expect(waits()).toEqual([[0, 2]]);
+  tree.deleted(tree.layout.task(c));
+  expect(waits()).toEqual([[0, 1]]);
+  tree.assign(a, 'w');
+  tree.finish(a, 'w');
+  expect(tree.plan(20)).toEqual({ w: [b] });
+  expect(waits()).toEqual([[0, 0]]);
+});
+
+describe('the chores of a primary', () => {
+  test('what a dead worker had is moved, all of it', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    for (const taskId of [a, b]) {
+      tree.submit(taskId);
+      tree.assign(taskId, 'w');
+    }
+    expect(choresOf(tree)).toEqual([]);
+    tree.deleted(tree.layout.worker('w'));
+    expect(choresOf(tree)).toEqual(['move a w', 'move b w']);
+  });
+
+  test('an assignment to a worker that is gone already is moved as well', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    tree.plan(1);
+    tree.deleted(tree.layout.worker('w'));
+    tree.assign(a, 'w');
+    expect(choresOf(tree)).toEqual(['move a w']);
+  });
+
+  test('a primary that takes over finds what another has left', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    for (const taskId of [a, b, c]) tree.submit(taskId);
+    tree.assign(a, 'w');
+    tree.created(tree.layout.cancel(b));
+    tree.finish(c, 'w');
+    tree.created(tree.layout.retry(c));
+    tree.deleted(tree.layout.worker('w'));
+    tree.takeOver();
+    expect(choresOf(tree).toSorted()).toEqual(['end_waiting b', 'move a w', 'tidy c']);
+  });
+
+  test('a waiting task that nobody wants any more is ended, and not planned', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    tree.read();
+    tree.created(tree.layout.cancel(a));
+    expect(tree.plan(1)).toEqual({});
+    expect(choresOf(tree)).toEqual(['end_waiting a']);
+  });
+
+  test('a task that is being assigned is not ended before it is known whether it was', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    expect(tree.plan(1)).toEqual({ w: [a] });
+    tree.created(tree.layout.cancel(a));
+    expect(choresOf(tree)).toEqual([]);
+    tree.assign(a, 'w');
+    expect(choresOf(tree)).toEqual(['relay_cancel a w']);
+  });
+
+  test('a task that could not be assigned, and is to be cancelled by now, is ended', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    tree.plan(1);
+    tree.created(tree.layout.cancel(a));
+    expect(choresOf(tree)).toEqual([]);
+    tree.state.release(a, { code: 'no_node', part: 0 }, 2);
+    expect(choresOf(tree)).toEqual(['end_waiting a']);
+  });
+
+  test('the wish to cancel is relayed once for each assignment', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    tree.assign(a, 'w');
+    tree.created(tree.layout.cancel(a));
+    const [chore] = tree.state.takeChores(1);
+    if (chore !== undefined) tree.state.done(chore);
+    tree.state.sweep();
+    expect(choresOf(tree)).toEqual([]);
+  });
+
+  test('a workflow that was begun goes to another worker when it is to be cancelled: that ends its steps', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { workflows: 'run' });
+    tree.submit(a, { work: { kind: 'handler', handler: 'workflow:flow', payload: null } });
+    const relay = () => {
+      const chores = tree.state.takeChores(100);
+      for (const chore of chores) tree.state.done(chore);
+      return chores.map(describeChore);
+    };
+    expect(tree.plan(1)).toEqual({ w: [a] });
+    tree.assign(a, 'w');
+    tree.created(tree.layout.cancel(a));
+    expect(relay()).toEqual(['relay_cancel a w']);
+    tree.retry(a, 'w', { attempts: 1, workersLost: 1, notBefore: 0 });
+    expect(relay()).toEqual([]);
+    expect(tree.plan(2)).toEqual({ w: [a] });
+    tree.assign(a, 'w');
+    expect(relay()).toEqual(['relay_cancel a w']);
+  });
+
+  test('a wish that comes too late, or for nothing, is tidied away', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    tree.assign(a, 'w');
+    tree.finish(a, 'w');
+    tree.state.takeChores(10);
+    tree.created(tree.layout.cancel(a));
+    tree.created(tree.layout.cancel(b));
+    expect(choresOf(tree)).toEqual(['tidy a', 'tidy b']);
+  });
+
+  test('an assignment that outlives its task is left to the sweep, for it goes with the same write', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    tree.assign(a, 'w');
+    tree.created(tree.layout.status(a));
+    expect(choresOf(tree)).toEqual([]);
+    tree.state.sweep();
+    expect(choresOf(tree)).toEqual(['tidy a']);
+  });
+
+  test('one that was refused comes up again at the next sweep, as long as there is a reason', () => {
+    const tree = new FakeTree();
+    tree.submit(a);
+    tree.created(tree.layout.cancel(a));
+    const [chore] = tree.state.takeChores(1);
+    expect(choresOf(tree)).toEqual([]);
+    if (chore !== undefined) tree.state.done(chore);
+    tree.state.sweep();
+    expect(choresOf(tree)).toEqual(['end_waiting a']);
+  });
+
+  test('folders of dead workers are told when they are empty', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    tree.assign(a, 'w');
+    tree.deleted(tree.layout.worker('w'));
+    expect(tree.state.emptyFolders()).toEqual([]);
+    tree.deleted(tree.layout.assignment('w', a));
+    expect(tree.state.emptyFolders()).toEqual(['w']);
+  });
+});
+
+describe('a task that comes back', () => {
+  test('waits for the time that its retry record says, and counts its attempts', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    tree.plan(1);
+    tree.assign(a, 'w');
+    tree.retry(a, 'w', { attempts: 1, workersLost: 0, notBefore: 900 });
+    expect(tree.plan(899)).toEqual({});
+    tree.state.takeChores(10);
+    const { decisions } = tree.state.plan(limits, 900);
+    expect(decisions).toMatchObject([{ taskId: a, assignment: { attempt: 2, workersLost: 0 } }]);
+  });
+
+  test('is planned at once when its worker has handed it back', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    tree.plan(1);
+    tree.assign(a, 'w');
+    tree.deleted(tree.layout.assignment('w', a));
+    expect(tree.plan(2)).toEqual({ w: [a] });
+  });
+
+  test('begins from its first attempt after a redrive', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    tree.assign(a, 'w');
+    tree.retry(a, 'w', { attempts: 1, workersLost: 0, notBefore: 0 });
+    tree.assign(a, 'w');
+    tree.finish(a, 'w');
+    tree.deleted(tree.layout.retry(a));
+    tree.deleted(tree.layout.status(a));
+    expect(tree.state.counts.finished).toBe(0);
+    tree.read();
+    expect(tree.state.plan(limits, 5).decisions).toMatchObject([{ taskId: a, assignment: { attempt: 1 } }]);
+  });
+});
+
+describe('reading ahead', () => {
+  test('takes the oldest tasks first', () => {
+    const tree = new FakeTree();
+    for (const n of [30, 10, 20]) tree.submit(idOf(n));
+    expect(tree.state.takeUnread(2, 100).map(({ taskId }) => taskId)).toEqual([idOf(10), idOf(20)]);
+  });
+
+  test('stops when enough is ready for the workers that are there', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { slots: 1 });
+    for (let n = 1; n <= 10; n += 1) tree.submit(idOf(n));
+    tree.plan(50);
+    tree.submit(idOf(60));
+    tree.plan(60);
+    expect(tree.state.counts).toMatchObject({ unread: 0, served: 10 });
+    tree.submit(idOf(70));
+    expect(tree.state.takeUnread(10, 10)).toEqual([]);
+    expect(tree.state.takeUnread(10, 11)).toHaveLength(1);
+  });
+
+  test('is modest as long as there is no worker at all', () => {
+    const tree = new FakeTree();
+    for (let n = 1; n <= 30; n += 1) tree.submit(idOf(n));
+    tree.read();
+    tree.plan(50);
+    tree.submit(idOf(60));
+    expect(tree.state.takeUnread(10, 30)).toEqual([]);
+    tree.worker('w', { queues: ['mail'] });
+    expect(tree.state.takeUnread(10, 30)).toHaveLength(1);
+  });
+
+  test('goes on while workers have room that nothing read so far suits', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { queues: ['mail'] });
+    tree.worker('busy', { slots: 1 });
+    for (let n = 1; n <= 20; n += 1) tree.submit(idOf(n));
+    tree.submit(idOf(99), { queue: 'mail' });
+    for (const task of tree.state.takeUnread(20, 100)) {
+      const value = tree.specs.get(task.taskId);
+      if (value === undefined) continue;
+      tree.state.learnTask(task, { spec: { kind: 'found', value, czxid: 1, ctime: 1, version: 0 } });
+    }
+    tree.state.plan(limits, 100);
+    // 19 tasks are ready that only the busy worker serves; the other one has nothing to do.
+    expect(tree.state.takeUnread(20, 5).map(({ taskId }) => taskId)).toEqual([idOf(99)]);
+  });
+
+  test('leaves out what the primary submits itself, whose keys count all the same', () => {
+    const tree = new FakeTree();
+    tree.worker('w', { slots: 9 });
+    const tasks = [1, 2, 3].map((n) => ({ taskId: idOf(n), spec: specOf({ keys: ['serial:x'] }) }));
+    tree.state.beginSubmit(tasks);
+    for (const { taskId } of tasks.slice(0, 2)) tree.created(tree.layout.task(taskId));
+    tree.state.endSubmit(tasks);
+    expect(tree.state.takeUnread(10, 100)).toEqual([]);
+    expect(tree.plan(10)).toEqual({ w: [idOf(1)] });
+    // It was refused then, and is somebody else's now.
+    tree.submit(idOf(3), { queue: 'mail' });
+    expect(tree.state.takeUnread(10, 100).map(({ taskId }) => taskId)).toEqual([idOf(3)]);
+  });
+
+  test('does not wait for a task that went away while it was read', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.submit(a);
+    const [task] = tree.state.takeUnread(1, 100);
+    tree.deleted(tree.layout.task(a));
+    if (task !== undefined) tree.state.learnTask(task, { spec: { kind: 'missing' } });
+    expect(tree.state.counts).toMatchObject({ unread: 0, ready: 0 });
+  });
+});
+
+describe('the order of what is known', () => {
+  test('tells of second assignments once', () => {
+    const tree = new FakeTree();
+    tree.worker('w');
+    tree.worker('x');
+    tree.submit(a);
+    tree.assign(a, 'w');
+    tree.assign(a, 'x');
+    expect(tree.state.takeAssignedTwice()).toEqual([a]);
+    expect(tree.state.takeAssignedTwice()).toEqual([]);
+  });
+});

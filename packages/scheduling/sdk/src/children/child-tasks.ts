@@ -1,0 +1,112 @@
+import { messageOf, unreachable } from '@reeve/base';
+import type { Coordination } from '@reeve/client';
+import { Layout, type TaskId, type TraceContext } from '@reeve/tasks';
+import { Link } from '../connection/reconnecting-client.ts';
+import { ReeveError } from '../reeve-error.ts';
+import { FinalStatuses } from '../results/final-statuses.ts';
+import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts';
+import { Submitter } from '../submit/submitter.ts';
+import type { TaskRequest } from '../submit/task-request.ts';
+import { childId, type Parent } from './child-id.ts';
+import type { ChildAnswer, ChildMark, ChildPlace, ChildRequest } from './child-request.ts';
+
+export { childId } from './child-id.ts';
+
+/** The deadline of a request, but for waits, milliseconds. */
+const TIMEOUT_MS = 30_000;
+
+/** Where the tasks are, and a client that somebody else opens and closes. */
+export interface ChildTasksParts {
+  readonly client: Coordination;
+  readonly root: string;
+  /** The address of the client, for messages. */
+  readonly connect: string;
+}
+
+interface Submission {
+  readonly task: TaskRequest;
+  readonly mark?: ChildMark;
+  readonly trace?: TraceContext;
+}
+
+/** Submits and follows tasks for handlers, through the session of their worker. */
+export class ChildTasks {
+  readonly #link: Link;
+  readonly #submitter: Submitter;
+  readonly #handles: HandleContext;
+
+  constructor({ client, root, connect }: ChildTasksParts) {
+    const layout = new Layout(root);
+    const open = () => Promise.reject(new ReeveError({ code: 'closed' }, 'the worker has lost its session'));
+    this.#link = new Link({ client, open, connect, root, timeoutMs: TIMEOUT_MS });
+    this.#submitter = new Submitter(this.#link, layout, () => undefined);
+    this.#handles = { link: this.#link, layout, finalStatuses: new FinalStatuses(this.#link, layout) };
+  }
+
+  /** Does what a handler asks for; waits end with `signal`. Never rejects. */
+  async answer(parent: Parent, request: ChildRequest, signal: AbortSignal): Promise<ChildAnswer> {
+    try {
+      return { kind: 'done', value: await this.#do(parent, request, signal) };
+    } catch (error) {
+      if (error instanceof ReeveError) return { kind: 'failed', facts: error.facts, message: messageFor(error) };
+      return { kind: 'failed', facts: { code: 'refused' }, message: messageOf(error) };
+    }
+  }
+
+  /** Ends all waits. The client stays with its owner. */
+  async close(): Promise<void> {
+    await this.#link.close();
+  }
+
+  #do(parent: Parent, request: ChildRequest, signal: AbortSignal): Promise<unknown> {
+    switch (request.do) {
+      case 'submit':
+      case 'submit_step':
+        return this.#submit(parent, request);
+      case 'finished':
+        return this.#handle(request.taskId, request.how).finished({ signal });
+      case 'describe':
+        return this.#handle(request.taskId).describe();
+      case 'start':
+        return this.#handle(request.taskId).start();
+      case 'retry': {
+        const { taskId, do: _, ...wish } = request;
+        return this.#handle(taskId).retry(wish);
+      }
+      case 'cancel': {
+        const { taskId, do: _, ...wish } = request;
+        return this.#handle(taskId).cancel(wish);
+      }
+      default:
+        return unreachable(request);
+    }
+  }
+
+  #handle(taskId: TaskId, how?: ChildPlace['how']): SubmittedTask {
+    return new SubmittedTask(taskId, this.#handles, how);
+  }
+
+  async #submit(parent: Parent, { task, mark, trace }: Submission): Promise<ChildPlace> {
+    const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
+    try {
+      return await this.#submitter.submitChild(task, { parent: parent.taskId, child, trace });
+    } catch (error) {
+      throw mark !== undefined && isTaken(error) ? outOfOrder(error) : error;
+    }
+  }
+}
+
+/** Whoever reads why a task failed has perhaps the role that its worker lacks. */
+function messageFor({ facts, message }: ReeveError): string {
+  return facts.reason === 'no_auth' ? `its worker may not do that for it: ${message}` : message;
+}
+
+function isTaken(error: unknown): error is ReeveError {
+  return error instanceof ReeveError && error.code === 'task_exists';
+}
+
+function outOfOrder(cause: ReeveError): ReeveError {
+  const advice = 'Give each child a childKey where their order or payloads differ from attempt to attempt.';
+  const message = `an earlier attempt has submitted something else as this child, ${cause.facts.taskId}`;
+  return new ReeveError({ ...cause.facts, advice }, message, { cause });
+}

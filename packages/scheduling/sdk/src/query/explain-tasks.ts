@@ -1,0 +1,37 @@
+import type { Coordination } from '@reeve/client';
+import type { TaskDescription } from '@reeve/task-store';
+import { explainWaiting, type WaitingReason } from '@reeve/tasks';
+import { KeyLoads } from './key-loads.ts';
+import { holdsOn, readHolds } from './limits.ts';
+import { Fleet } from './membership-reader.ts';
+import { parentsByWorker, readPossibleChildren } from './parents.ts';
+import { type ScanOptions, scanAssignments } from './task-scan.ts';
+import { busyWorkers, NO_PRIMARY } from './waiting-reasons.ts';
+
+/** Says of each of some tasks why it waits, also where only other tasks tell: who has its keys, or fills all slots. */
+export async function explainTasks(
+  client: Coordination,
+  scan: ScanOptions,
+  tasks: readonly TaskDescription[],
+): Promise<readonly (WaitingReason | typeof NO_PRIMARY)[]> {
+  const { layout, request } = scan;
+  const fleet = new Fleet(client, layout, request);
+  const [workers, primary, holds] = await Promise.all([
+    fleet.workers(),
+    fleet.primary(),
+    readHolds(client, layout, request),
+  ]);
+  if (primary === undefined) return tasks.map(() => NO_PRIMARY);
+  const keys = await KeyLoads.read(client, layout, { specs: tasks.map(({ spec }) => spec), request });
+  const explain = (parents?: ReadonlyMap<string, number>) =>
+    tasks.map((task) => {
+      const waiting = { ...task, ...holdsOn(holds, task.spec), fullKey: keys.fullKeyOf(task.spec) };
+      return explainWaiting(waiting, busyWorkers(workers, parents), Date.now());
+    });
+  const reasons = explain();
+  const children = tasks.filter(({ spec }, at) => spec.parent !== undefined && reasons[at]?.code === 'slots_busy');
+  if (children.length === 0) return reasons;
+  const running = await scanAssignments(client, scan);
+  if (!children.some(({ spec: { parent } }) => parent !== undefined && running.has(parent))) return reasons;
+  return explain(parentsByWorker(running, await readPossibleChildren(client, scan, running)));
+}

@@ -1,0 +1,39 @@
+import type { Coordination } from '@reeve/client';
+import { TaskStore } from '@reeve/task-store';
+import type { TaskId, TaskSpec } from '@reeve/tasks';
+import { sampleOf, UNFINISHED } from './bucket-sample.ts';
+import { readBucketSizes } from './bucket-sizes.ts';
+import { type Running, type ScanOptions, scanBuckets } from './task-scan.ts';
+
+/** How many waiting tasks are looked at to find out whom they hold up. */
+const LOOKED_AT_MAX = 1_000;
+
+/** How many tasks each worker has that have submitted some of those that wait. */
+export function parentsByWorker(running: Running, waiting: Iterable<TaskSpec>): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>();
+  const parents = new Set([...waiting].map(({ parent }) => parent));
+  for (const parent of parents) {
+    const workerId = parent === undefined ? undefined : running.get(parent);
+    if (workerId !== undefined) counts.set(workerId, (counts.get(workerId) ?? 0) + 1);
+  }
+  return counts;
+}
+
+/** Tasks that wait, the oldest of those that may have been submitted by one that runs. */
+export async function readPossibleChildren(
+  client: Coordination,
+  scan: ScanOptions,
+  running: Running,
+): Promise<readonly TaskSpec[]> {
+  const [oldest] = [...running.keys()].toSorted();
+  const { names } = sampleOf(await readBucketSizes(client, scan), UNFINISHED);
+  const found: TaskId[] = [];
+  for await (const { asked, finished } of scanBuckets(client, scan, [...names])) {
+    for (const taskId of asked) {
+      if (oldest !== undefined && taskId > oldest && !finished.has(taskId) && !running.has(taskId)) found.push(taskId);
+    }
+  }
+  const first = found.toSorted().slice(0, LOOKED_AT_MAX);
+  const specs = await new TaskStore(client, scan.layout).readSpecs(first, scan.request);
+  return specs.flatMap((spec) => (spec.kind === 'found' ? [spec.value] : []));
+}

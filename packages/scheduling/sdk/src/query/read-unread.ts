@@ -1,0 +1,41 @@
+import type { Coordination, RequestOptions } from '@reeve/client';
+import type { TaskIndex, UnreadPart, UnreadTask } from '@reeve/task-index';
+import { TaskStore } from '@reeve/task-store';
+import type { Layout, Reading, TaskId } from '@reeve/tasks';
+
+/** What to read, and who is to learn it. */
+interface Unread {
+  readonly index: TaskIndex;
+  readonly unread: readonly UnreadTask[];
+  readonly layout: Layout;
+  readonly request: RequestOptions;
+}
+
+/** Reads what an index does not know yet of tasks, and tells it. */
+export async function readUnread(client: Coordination, { index, unread, layout, request }: Unread): Promise<void> {
+  const idsOf = (part: UnreadPart) => unread.filter(({ parts }) => parts.includes(part)).map(({ taskId }) => taskId);
+  const wanted = { spec: idsOf('spec'), status: idsOf('status'), retry: idsOf('retry') };
+  const store = new TaskStore(client, layout);
+  const [specs, statuses, retries] = await Promise.all([
+    store.readSpecs(wanted.spec, request),
+    store.readStatuses(wanted.status, request),
+    store.readRetries(wanted.retry, request),
+  ]);
+  each(wanted.spec, specs, (taskId, spec) => index.learnSpec(taskId, spec));
+  each(wanted.retry, retries, (taskId, record) => index.learnRetry(taskId, record));
+  each(wanted.status, statuses, (taskId, status) => {
+    if (status !== undefined) index.learnStatus(taskId, status);
+  });
+}
+
+/** Unreadable records say nothing: the page of the task says why. */
+function each<T>(
+  taskIds: readonly TaskId[],
+  readings: readonly Reading<T>[],
+  learn: (taskId: TaskId, value: T | undefined) => void,
+): void {
+  for (const [at, reading] of readings.entries()) {
+    if (reading.kind !== 'unreadable')
+      learn(taskIds[at] as TaskId, reading.kind === 'found' ? reading.value : undefined);
+  }
+}

@@ -1,0 +1,81 @@
+import { deferred } from '@reeve/base';
+import type { WatchedEvent } from '@reeve/client';
+import { statusIn, TaskStore } from '@reeve/task-store';
+import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
+import { onSessionEnd } from '../connection/armed-watch.ts';
+import type { Call } from '../connection/call.ts';
+import type { Link } from '../connection/reconnecting-client.ts';
+import { StatusFollower } from './status-follower.ts';
+
+/** Up to this many are awaited by a watch each; beyond, they share one recursive watch of all statuses. */
+const SINGLE_WATCHES_MAX = 8;
+
+/** Final statuses, as they come. */
+export class FinalStatuses {
+  readonly #link: Link;
+  readonly #layout: Layout;
+  readonly #follower: StatusFollower;
+  /** Tasks with a watch of their own. It outlives a caller that gives up, and serves the next. */
+  readonly #armed = new Map<TaskId, SingleWatch>();
+
+  constructor(link: Link, layout: Layout) {
+    this.#link = link;
+    this.#layout = layout;
+    this.#follower = new StatusFollower(link, layout);
+  }
+
+  /** The final status of a task, once there is one. */
+  wait(taskId: TaskId, call: Call): Promise<TaskStatus> {
+    const hasRoom = this.#armed.has(taskId) || this.#armed.size < SINGLE_WATCHES_MAX;
+    return hasRoom && !this.#follower.isFollowing ? this.#waitSingle(taskId, call) : this.#follower.wait(taskId, call);
+  }
+
+  async #waitSingle(taskId: TaskId, call: Call): Promise<TaskStatus> {
+    for (;;) {
+      const watch = this.#armed.get(taskId) ?? (await this.#arm(taskId, call));
+      const told = await call.until(watch.fired);
+      call.check();
+      // Most likely it has come: another watch first would only take time.
+      const status = told ?? (await this.#read(taskId, call));
+      if (status !== undefined) return status;
+    }
+  }
+
+  async #arm(taskId: TaskId, call: Call): Promise<SingleWatch> {
+    const { promise: fired, resolve } = deferred<TaskStatus | undefined>();
+    const watch = { fired };
+    let stop = () => {};
+    const fire = (status?: TaskStatus) => {
+      if (this.#armed.get(taskId) === watch) this.#armed.delete(taskId);
+      stop();
+      resolve(status);
+    };
+    this.#armed.set(taskId, watch);
+    try {
+      await this.#link.repeat(call, async (client) => {
+        const onEvent = ({ content }: WatchedEvent) => fire(content && statusIn(content));
+        const stat = await client.exists(this.#layout.status(taskId), { ...call.request, watch: onEvent });
+        // It is there: whoever shares this watch may have looked before.
+        if (stat !== undefined) fire();
+        else stop = onSessionEnd(client, fire);
+      });
+    } catch (error) {
+      fire();
+      throw error;
+    }
+    return watch;
+  }
+
+  async #read(taskId: TaskId, call: Call): Promise<TaskStatus | undefined> {
+    const [status] = await this.#link.repeat(call, (client) =>
+      new TaskStore(client, this.#layout).readStatuses([taskId], call.request),
+    );
+    if (status?.kind === 'unreadable') throw status.error;
+    return status?.kind === 'found' ? status.value : undefined;
+  }
+}
+
+/** Resolves when the status has come, with it where that came along, or when the watch is gone: then it is time to look. */
+interface SingleWatch {
+  readonly fired: Promise<TaskStatus | undefined>;
+}

@@ -1,0 +1,64 @@
+import type { Coordination } from '@reeve/client';
+import { TaskStore } from '@reeve/task-store';
+import type { TaskId } from '@reeve/tasks';
+import { Fleet } from '../query/membership-reader.ts';
+import type { TaskState } from '../query/task-list.ts';
+import { type Running, type ScanOptions, scanAssignments } from '../query/task-scan.ts';
+import { reasonOfEach, type Waiting } from '../query/waiting-reasons.ts';
+
+/** What has become of a task, in short. */
+export interface TaskFate {
+  readonly taskId: TaskId;
+  readonly state: TaskState;
+  /** Present when it is finished. */
+  readonly finishedAt?: number;
+  /** Present while it runs. */
+  readonly workerId?: string;
+  /** Why it waits, or with which error it ended. */
+  readonly message?: string;
+}
+
+/** Says what has become of tasks; those are left out that are not kept any more. */
+export async function fatesOf(
+  client: Coordination,
+  scan: ScanOptions,
+  taskIds: readonly TaskId[],
+): Promise<ReadonlyMap<TaskId, TaskFate>> {
+  if (taskIds.length === 0) return new Map();
+  // Read first: what has ended since then has a status.
+  const running = await scanAssignments(client, scan);
+  const statuses = await new TaskStore(client, scan.layout).readStatuses(taskIds, scan.request);
+  const fates = statuses.flatMap((status, at): readonly TaskFate[] => {
+    if (status.kind !== 'found') return [];
+    const { outcome, finishedAt, error } = status.value;
+    return [{ taskId: taskIds[at] as TaskId, state: outcome, finishedAt, ...(error && { message: error.message }) }];
+  });
+  const unfinished = taskIds.filter((_, at) => statuses[at]?.kind === 'missing');
+  const others = await fatesOfUnfinished(client, scan, { unfinished, running });
+  return new Map([...fates, ...others].map((fate) => [fate.taskId, fate]));
+}
+
+async function fatesOfUnfinished(
+  client: Coordination,
+  scan: ScanOptions,
+  { unfinished, running }: { readonly unfinished: readonly TaskId[]; readonly running: Running },
+): Promise<readonly TaskFate[]> {
+  const specs = await new TaskStore(client, scan.layout).readSpecs(unfinished, scan.request);
+  const fates: TaskFate[] = [];
+  const waiting: Waiting[] = [];
+  for (const [at, taskId] of unfinished.entries()) {
+    const spec = specs[at];
+    const workerId = running.get(taskId);
+    if (workerId !== undefined) fates.push({ taskId, state: 'running', workerId });
+    else if (spec?.kind === 'found') waiting.push({ taskId, spec: spec.value });
+  }
+  if (waiting.length === 0) return fates;
+  const fleet = new Fleet(client, scan.layout, scan.request);
+  const [workers, primary] = await Promise.all([fleet.workers(), fleet.primary()]);
+  const reasons = await reasonOfEach(client, scan, { waiting, workers, running, primary });
+  const messages = reasons.map(({ message }) => message);
+  return [
+    ...fates,
+    ...waiting.map(({ taskId }, at) => ({ taskId, state: 'waiting' as const, message: messages[at] ?? '' })),
+  ];
+}

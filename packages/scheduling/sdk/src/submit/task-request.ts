@@ -1,0 +1,261 @@
+import {
+  inOrder,
+  isLabel,
+  isLimitKey,
+  isQueueName,
+  isTag,
+  isTaskId,
+  KEYS_MAX,
+  LABEL_RULE,
+  LABELS_MAX,
+  LIMIT_KEY_RULE,
+  MEMORY_MB_MAX,
+  PRIORITY_MAX,
+  QUEUE_NAME_RULE,
+  RETRIES_MAX,
+  type RetryPolicy,
+  SPEC_DEFAULTS,
+  specFault,
+  TAG_RULE,
+  TAGS_MAX,
+  type Tags,
+  type TaskId,
+  type TaskSpec,
+  type Work,
+} from '@reeve/tasks';
+import { shown } from './argument-checks.ts';
+import { invalid, within } from './invalid-task.ts';
+import { notifyOf } from './notify-url.ts';
+import { type UniqueOptions, uniqueOf } from './unique-options.ts';
+
+/** When, where and how often a task runs. */
+export interface SubmitOptions {
+  /** The id of the task, made by `newTaskId()`; a new one unless given. Submitting one id twice makes one task. */
+  readonly id?: string;
+  /** The queue it waits in: letters, digits, `.`, `_`, `-`, at most 128; `default` unless given. */
+  readonly queue?: string;
+  /** Higher goes first; -1000 … 1000, 0 unless given. */
+  readonly priority?: number;
+  /** Milliseconds before which it does not start; 0 unless given. */
+  readonly delayMs?: number;
+  /** The most milliseconds one attempt may run; no limit unless given. */
+  readonly timeoutMs?: number;
+  /** How often it is tried again after a failure; 0 … 1000, 0 unless given, always 0 for `once`. */
+  readonly retries?: number;
+  /** The wait before the first retry, milliseconds, doubled for each further one; 1000 unless given. */
+  readonly backoffMs?: number;
+  /** The longest wait before a retry, milliseconds; 60000, or `backoffMs` where that is more, unless given. */
+  readonly backoffMaxMs?: number;
+  /** `once`: never started twice, whatever happens; it ends `lost` when its worker is lost. */
+  readonly repeat?: 'repeatable' | 'once';
+  /**
+   * Keys `family:value`, such as `customer:42`, at most 4. How many tasks with the same key run at the same time is set in
+   * the configuration, `limits/<family>/atOnce`; of the family `serial` it is always one.
+   */
+  readonly keys?: readonly string[];
+  /** A key of which there is at most one unfinished task, such as `invoice-42`; or an object that says more. */
+  readonly unique?: UniqueOptions | string;
+  /** Labels that its worker must have, such as `{ zone: 'a' }`; at most 8. */
+  readonly on?: Readonly<Record<string, string>>;
+  /** The memory that its worker must offer to each task, mebibytes: what `reeve worker --memory` says there. */
+  readonly memoryMb?: number;
+  /**
+   * What people find it by, such as `{ customer: '42' }`: at most 16 names of letters, digits, `.`, `_` and `-` (64), with a
+   * text of at most 256 characters each. Tasks that it submits have them too.
+   */
+  readonly tags?: Tags;
+  /** An address, `https://…`, that is told when the task has ended, by a signed webhook. Consoles deliver it. */
+  readonly notify?: string;
+  /** The id of a task that this one repeats, with changes. People are led from each to the other. */
+  readonly retryOf?: string;
+  /**
+   * Where programs trace: the spans of attempts `link` to the one that submits, unless given; `child` puts them below it, in
+   * one trace. That suits tasks that run at once.
+   */
+  readonly trace?: 'link' | 'child';
+}
+
+/** A task for a handler, by name. */
+export interface HandlerRequest extends SubmitOptions {
+  readonly handler: string;
+  /** Anything that JSON can carry; null unless given. */
+  readonly payload?: unknown;
+}
+
+/** A task that runs a command, without a shell unless `shell` is given. */
+export interface CommandRequest extends SubmitOptions {
+  /** The program and its arguments; with `shell`, the arguments `$0 $1 …` of the line. */
+  readonly argv: readonly string[];
+  readonly cwd?: string;
+  readonly env?: Readonly<Record<string, string>>;
+  /** A line for `/bin/sh -c`. */
+  readonly shell?: string;
+}
+
+/** A task to submit: for a handler, or a command. The id, unless given, is made when it is submitted. */
+export type TaskRequest = HandlerRequest | CommandRequest;
+
+interface Abortable {
+  /** Fires to give up submitting: the task may have been submitted or not. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Options of submitting a task for a handler: when, where and how often it runs. */
+export type SubmitHandlerOptions = SubmitOptions & Abortable;
+
+/** Options of submitting a command. */
+export type SubmitCommandOptions = Omit<CommandRequest, 'argv'> & Abortable;
+
+/** The specification of a new task, with every default filled in. Throws `invalid_task` when something is not legal. */
+export function specOf(task: TaskRequest, now: number): TaskSpec {
+  if (typeof task !== 'object' || task === null)
+    throw invalid(`${shown(task)} is no task`, 'Give an object with handler or argv.');
+  const work = workOf(task);
+  const plain: TaskSpec = {
+    work,
+    queue: queueOf(task.queue ?? SPEC_DEFAULTS.queue),
+    priority: within(task.priority ?? SPEC_DEFAULTS.priority, {
+      name: 'priority',
+      min: -PRIORITY_MAX,
+      max: PRIORITY_MAX,
+    }),
+    notBefore: notBeforeOf(task.delayMs ?? 0, now),
+    timeoutMs: duration(task.timeoutMs ?? SPEC_DEFAULTS.timeoutMs, 'timeoutMs'),
+    retry: policyOf(task),
+    repeat: task.repeat ?? SPEC_DEFAULTS.repeat,
+    submittedAt: now,
+  };
+  if (task.trace !== undefined && task.trace !== 'link' && task.trace !== 'child')
+    throw invalid(`trace is ${shown(task.trace)}, but must be "link" or "child"`);
+  const more = moreOf(task, work);
+  return checked(more === undefined ? plain : { ...plain, ...more });
+}
+
+/** What few tasks ask for. A spread costs more than all else here, and most tasks have none of it. */
+function moreOf(task: TaskRequest, work: Work): Partial<TaskSpec> | undefined {
+  const { keys, unique, on, memoryMb, tags, notify, retryOf } = task;
+  // Whoever says null finds out below what that means.
+  const isPlain = keys === undefined && unique === undefined && on === undefined && memoryMb === undefined;
+  if (isPlain && tags === undefined && notify === undefined && retryOf === undefined) return undefined;
+  const found = { ...tagsOf(tags), ...notifyOf(notify), ...repeatedBy(task) };
+  return { ...keysOf(keys ?? []), ...uniqueOf(unique, work), ...demandsOf(task), ...found };
+}
+
+function repeatedBy({ id, retryOf }: TaskRequest): Pick<TaskSpec, 'retryOf'> {
+  if (retryOf === undefined) return {};
+  if (retryOf !== id) return { retryOf: taskIdOf(retryOf) };
+  throw invalid('a task cannot repeat itself', 'Leave the id out, or use "reeve tasks retry" to run that one again.');
+}
+
+function checked(spec: TaskSpec): TaskSpec {
+  // Whoever has no types finds out here, not when the task has failed.
+  const fault = specFault(spec);
+  if (fault !== undefined) throw invalid(fault.replace(/^work\./, ''));
+  return spec;
+}
+
+/** `text` as a task id. Throws `invalid_task` when it is none. */
+export function taskIdOf(text: string): TaskId {
+  if (typeof text === 'string' && isTaskId(text)) return text;
+  throw invalid(`"${text}" is not a task id`, 'A task id is a UUID version 7 in lower case, as submit prints it.');
+}
+
+function workOf(task: TaskRequest): Work {
+  if ('handler' in task) {
+    if (task.handler === '') throw invalid('the name of the handler is empty');
+    return { kind: 'handler', handler: task.handler, payload: payloadOf(task.payload) };
+  }
+  if (task.argv?.length === 0 && task.shell === undefined) throw invalid('the command is empty');
+  return {
+    kind: 'command',
+    argv: task.argv,
+    ...(task.cwd === undefined ? {} : { cwd: task.cwd }),
+    ...(task.env === undefined ? {} : { env: variablesOf(task.env) }),
+    ...(task.shell === undefined ? {} : { shell: task.shell }),
+  };
+}
+
+/** JSON leaves these out without a word. */
+function payloadOf(payload: unknown): unknown {
+  if (typeof payload !== 'function' && typeof payload !== 'symbol') return payload ?? null;
+  throw invalid(`a ${typeof payload} cannot be the payload: JSON does not carry it`);
+}
+
+/** Without those that are `undefined`, as in `{ ...process.env, DEBUG: undefined }`: they are not set. */
+function variablesOf(env: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  const isPlain = typeof env === 'object' && env !== null && !(Symbol.iterator in env);
+  return isPlain ? Object.fromEntries(Object.entries(env).filter(([, value]) => value !== undefined)) : env;
+}
+
+function queueOf(queue: string): string {
+  if (isQueueName(queue)) return queue;
+  throw invalid(`"${queue}" is not a queue`, `Use ${QUEUE_NAME_RULE}.`);
+}
+
+function keysOf(keys: readonly string[]): Pick<TaskSpec, 'keys'> {
+  if (!Array.isArray(keys)) throw invalid(`keys is ${shown(keys)}, but must be an array`);
+  const wrong = keys.find((key) => !isLimitKey(key));
+  if (wrong !== undefined) throw invalid(`${JSON.stringify(wrong)} is not a key`, `A key is ${LIMIT_KEY_RULE}.`);
+  const different = [...new Set(keys)];
+  if (different.length > KEYS_MAX) throw invalid(`a task has at most ${KEYS_MAX} keys, not ${different.length}`);
+  return different.length === 0 ? {} : { keys: different };
+}
+
+function demandsOf({ on, memoryMb }: TaskRequest): Pick<TaskSpec, 'on' | 'memoryMb'> {
+  return {
+    ...(on !== undefined && labelsOf(on)),
+    ...(memoryMb !== undefined && { memoryMb: within(memoryMb, { name: 'memoryMb', min: 1, max: MEMORY_MB_MAX }) }),
+  };
+}
+
+function labelsOf(on: Readonly<Record<string, string>>): Pick<TaskSpec, 'on'> {
+  if (typeof on !== 'object' || on === null || Symbol.iterator in on)
+    throw invalid(`on is ${shown(on)}, but must be an object of labels`, "Say it like { zone: 'a' }.");
+  // In one order, whoever writes them: tasks that ask for the same wait together.
+  const labels = Object.entries(on).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const wrong = labels.find(([name, value]) => !isLabel(name, value));
+  if (wrong !== undefined)
+    throw invalid(`on: ${JSON.stringify(wrong[0])} is ${shown(wrong[1])}, and no label`, `A label is ${LABEL_RULE}.`);
+  if (labels.length > LABELS_MAX) throw invalid(`a task asks for at most ${LABELS_MAX} labels, not ${labels.length}`);
+  return labels.length === 0 ? {} : { on: Object.fromEntries(labels) };
+}
+
+/** What a task is found by. Throws `invalid_task` when something is no tag. */
+export function tagsOf(tags: Tags = {}): Pick<TaskSpec, 'tags'> {
+  if (typeof tags !== 'object' || tags === null || Symbol.iterator in tags)
+    throw invalid(`tags is ${shown(tags)}, but must be an object of texts`, "Say it like { customer: '42' }.");
+  const all = Object.entries(tags);
+  const wrong = all.find(([name, value]) => !isTag(name, value));
+  if (wrong !== undefined)
+    throw invalid(`tags: ${JSON.stringify(wrong[0])} is ${shown(wrong[1])}, and no tag`, tagAdvice(wrong[1]));
+  if (all.length > TAGS_MAX) throw invalid(`a task has at most ${TAGS_MAX} tags, not ${all.length}`);
+  return all.length === 0 ? {} : { tags: inOrder(all) };
+}
+
+function tagAdvice(value: unknown): string {
+  return typeof value === 'number' ? `Make it a text: '${value}'.` : `A tag is ${TAG_RULE}.`;
+}
+
+function policyOf(task: TaskRequest): RetryPolicy {
+  const { retries = 0, backoffMs, backoffMaxMs } = task;
+  if (retries === 0 && backoffMs === undefined && backoffMaxMs === undefined) return SPEC_DEFAULTS.retry;
+  if (task.repeat === 'once' && retries > 0)
+    throw invalid('a task that runs once cannot have retries', 'Leave one of the two out.');
+  return {
+    attemptsMax: within(retries, { name: 'retries', min: 0, max: RETRIES_MAX }) + 1,
+    backoffMs: duration(backoffMs ?? SPEC_DEFAULTS.retry.backoffMs, 'backoffMs'),
+    // Whoever asks for a longer first wait gets it.
+    backoffMaxMs: duration(backoffMaxMs ?? Math.max(SPEC_DEFAULTS.retry.backoffMaxMs, backoffMs ?? 0), 'backoffMaxMs'),
+  };
+}
+
+/** The last moment that a date can say, milliseconds since the epoch. */
+const DATE_MS_MAX = 8.64e15;
+
+function notBeforeOf(delayMs: number, now: number): number {
+  return delayMs === 0 ? 0 : now + within(delayMs, { name: 'delayMs', min: 0, max: DATE_MS_MAX - now });
+}
+
+function duration(ms: number, name: string): number {
+  return within(ms, { name, min: 0, max: Number.MAX_SAFE_INTEGER });
+}

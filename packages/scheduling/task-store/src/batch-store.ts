@@ -1,0 +1,228 @@
+import { eachLimited } from '@reeve/base';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import type { Decision, GivenBatch } from '@reeve/scheduler';
+import type { Layout } from '@reeve/tasks';
+import {
+  type Assignment,
+  type BatchRecord,
+  decodeBatch,
+  encodeAssignment,
+  encodeBatch,
+  FIRST_ATTEMPT,
+  type TaskId,
+} from '@reeve/tasks';
+import { BATCHES_IN_FLIGHT } from './multi-write.ts';
+import type { PrimaryStore } from './primary-store.ts';
+import { areThere, readAll, reading, readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
+
+/** The fewest tasks that are worth a batch. */
+const BATCH_TASKS_MIN = 16;
+
+/** A batch as it lies there; `since` by the coordinators' clock. */
+export interface FoundBatch extends GivenBatch {
+  /** The fencing token of its attempts. */
+  readonly fence: number;
+}
+
+/** Decisions, sorted by how they are to be written. */
+export interface SortedDecisions {
+  readonly single: readonly Decision[];
+  /** By worker. */
+  readonly together: readonly (readonly Decision[])[];
+}
+
+/** What a primary reads and writes of batches; each write is fenced. */
+export class BatchStore {
+  readonly #client: Coordination;
+  readonly #layout: Layout;
+  readonly #primary: PrimaryStore;
+  #given = 0;
+
+  constructor({ client, layout, store }: BatchStoreParts) {
+    this.#client = client;
+    this.#layout = layout;
+    this.#primary = store;
+  }
+
+  /** Makes the folders of workers that take batches, where they are missing. */
+  async addFolders(workerIds: readonly string[]): Promise<void> {
+    const layout = this.#layout;
+    const there = await areThere(
+      this.#client,
+      workerIds.map((workerId) => layout.batchesOf(workerId)),
+    );
+    const items = workerIds.filter((_, at) => there[at] !== true);
+    // Of a worker that is gone the folders may have been removed: nobody would look for another one.
+    const partsOf = (workerId: string) => [
+      { op: 'check' as const, path: layout.worker(workerId) },
+      { op: 'create' as const, path: layout.batchesOf(workerId), data: null },
+    ];
+    await this.#primary.write({ items, partsOf });
+  }
+
+  /** Gives tasks to a worker. Refused when the worker is gone. */
+  async give(
+    given: BatchRecord & { readonly workerId: string; readonly since: number },
+  ): Promise<GivenBatch | 'refused'> {
+    this.#given += 1;
+    const batch = { ...given, name: `${this.#primary.epoch}-${this.#given}` };
+    const path = this.#layout.batch(batch.workerId, batch.name);
+    const data = encodeBatch({ taskIds: batch.taskIds });
+    const [refusal] = await this.#primary.write({ items: [path], partsOf: () => [{ op: 'create', path, data }] });
+    return refusal === undefined ? batch : 'refused';
+  }
+
+  /** Removes batches, and gives what is left of them assignments of their own. Says which of them were refused. */
+  async dissolve(
+    batches: readonly GivenBatch[],
+    leftOf: (batch: GivenBatch) => readonly TaskId[],
+  ): Promise<readonly GivenBatch[]> {
+    const partsOf = (batch: GivenBatch) => {
+      const { workerId, name } = batch;
+      const data = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable', batch: name });
+      const own = leftOf(batch).map((taskId) => {
+        return { op: 'create' as const, path: this.#layout.assignment(workerId, taskId), data };
+      });
+      return [{ op: 'delete' as const, path: this.#layout.batch(workerId, name) }, ...own];
+    };
+    const refused: GivenBatch[] = [];
+    // Each by itself: one that shares a write is sent again when another is refused, with what was left of it before.
+    await eachLimited(batches, BATCHES_IN_FLIGHT, async (batch) => {
+      const [refusal] = await this.#primary.write({ items: [batch], partsOf });
+      if (refusal !== undefined) refused.push(batch);
+    });
+    return refused;
+  }
+
+  /** Removes batches: what is left of them is nobody's. */
+  async remove(batches: readonly GivenBatch[]): Promise<void> {
+    const partsOf = ({ workerId, name }: GivenBatch) => [
+      { op: 'delete' as const, path: this.#layout.batch(workerId, name) },
+    ];
+    await this.#primary.write({ items: batches, partsOf });
+  }
+}
+
+/** What a store of batches is made of. */
+export interface BatchStoreParts {
+  readonly client: Coordination;
+  readonly layout: Layout;
+  readonly store: PrimaryStore;
+}
+
+/** Which decisions are worth a batch. */
+export function sortDecisions(decisions: readonly Decision[]): SortedDecisions {
+  const byWorker = new Map<string, Decision[]>();
+  const single: Decision[] = [];
+  for (const decision of decisions) {
+    if (decision.batch === undefined) {
+      single.push(decision);
+      continue;
+    }
+    const known = byWorker.get(decision.workerId);
+    if (known === undefined) byWorker.set(decision.workerId, [decision]);
+    else known.push(decision);
+  }
+  const together: (readonly Decision[])[] = [];
+  for (const some of byWorker.values()) {
+    if (some.length >= BATCH_TASKS_MIN) together.push(some);
+    else single.push(...some);
+  }
+  return { single, together };
+}
+
+/**
+ * All batches that are there, the newest of each worker first. One that cannot be read has no tasks: a primary removes it
+ * like any other, and what was in it is given anew.
+ */
+export async function readBatches(
+  client: Coordination,
+  layout: Layout,
+  options?: RequestOptions,
+): Promise<readonly FoundBatch[]> {
+  const [workerIds = []] = await listAll(client, [layout.batches], options);
+  const folders = await listAll(
+    client,
+    workerIds.map((workerId) => layout.batchesOf(workerId)),
+    options,
+  );
+  const found = folders.flatMap((names, at) => {
+    const workerId = workerIds[at] as string;
+    return names.toSorted(newestFirst).map((name) => ({ workerId, name }));
+  });
+  const results = await readAll(
+    client,
+    found.map(({ workerId, name }) => layout.batch(workerId, name)),
+    options,
+  );
+  return found.flatMap((batch, at) => {
+    const record = reading('batch', results[at], decodeBatch);
+    if (record.kind === 'unreadable') return [{ ...batch, taskIds: [], since: 0, fence: 0 }];
+    return record.kind === 'found' ? [{ ...batch, ...record.value, since: record.ctime, fence: record.czxid }] : [];
+  });
+}
+
+/** The tasks of the batch at `path`; none when it is gone. */
+export async function readBatchAt(
+  client: Coordination,
+  path: string,
+  options?: RequestOptions,
+): Promise<readonly TaskId[]> {
+  const [result] = await readAll(client, [path], options);
+  const found = reading('batch', result, decodeBatch);
+  return found.kind === 'found' ? found.value.taskIds : [];
+}
+
+/** Who has a task by a batch, that has neither ended nor an assignment of its own. */
+export async function findBatched(
+  client: Coordination,
+  { layout, taskId, living }: { readonly layout: Layout; readonly taskId: TaskId; readonly living: readonly string[] },
+  options?: RequestOptions,
+): Promise<(Assignment & Pick<FoundBatch, 'workerId' | 'since' | 'fence'>) | undefined> {
+  const batches = await readBatches(client, layout, options);
+  const batch = batches.find(({ workerId, taskIds }) => living.includes(workerId) && taskIds.includes(taskId));
+  if (batch === undefined) return undefined;
+  const [isOver, isRetried] = await areThere(client, [layout.status(taskId), layout.retry(taskId)], options);
+  if (isOver === true || isRetried === true) return undefined;
+  const { workerId, since, fence } = batch;
+  return { ...FIRST_ATTEMPT, workerId, since, fence };
+}
+
+/** The tasks that living workers have by a batch alone, and which worker that is. */
+export async function readBatchedTasks(
+  client: Coordination,
+  layout: Layout,
+  options?: RequestOptions,
+): Promise<ReadonlyMap<TaskId, string>> {
+  const batches = await readBatches(client, layout, options);
+  if (batches.length === 0) return new Map();
+  const [living = []] = await listAll(client, [layout.workers], options);
+  const owners = batches.filter(({ workerId }) => living.includes(workerId));
+  const given = owners.flatMap(({ workerId, taskIds }) => taskIds.map((taskId) => ({ taskId, workerId })));
+  const ended = await areThere(
+    client,
+    given.flatMap(({ taskId }) => [layout.status(taskId), layout.retry(taskId)]),
+    options,
+  );
+  const open = given.filter((_, at) => ended[2 * at] !== true && ended[2 * at + 1] !== true);
+  return new Map(open.map(({ taskId, workerId }) => [taskId, workerId]));
+}
+
+async function listAll(
+  client: Coordination,
+  paths: readonly string[],
+  options?: RequestOptions,
+): Promise<readonly (readonly string[])[]> {
+  const parts = paths.map((path) => ({ op: 'getChildren', path }) as const);
+  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
+  return results.map((result) => ('children' in result ? result.children : []));
+}
+
+/** Names are two numbers, the term and the place in it. */
+function newestFirst(a: string, b: string): number {
+  const [[termA = 0, placeA = 0], [termB = 0, placeB = 0]] = [a, b].map((name) => name.split('-').map(Number)) as [
+    number[],
+    number[],
+  ];
+  return termB - termA || placeB - placeA;
+}

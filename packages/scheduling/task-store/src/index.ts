@@ -1,0 +1,17 @@
+/** Reads and fenced writes of task records on the coordinator. */
+export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions } from './batch-store.ts';
+export { EndingError, type EndingFacts, type OwnedEnding, provesGone } from './completion-store.ts';
+export * from './initialise.ts';
+export { type Batch, writeBatch } from './multi-write.ts';
+export * from './namespace-bounds.ts';
+export * from './namespace-store.ts';
+export * from './primary-store.ts';
+export { areThere, readAll } from './read-records.ts';
+export { specBytes } from './spec-bytes.ts';
+export { BroughtSpecs } from './spec-cache.ts';
+export { type KeySearch, sweepKeys } from './stale-keys.ts';
+export { TaskChangesStore } from './task-changes-store.ts';
+export * from './task-store.ts';
+export * from './task-store-error.ts';
+export * from './unique-store.ts';
+export * from './worker-store.ts';

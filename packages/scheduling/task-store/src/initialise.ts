@@ -1,0 +1,96 @@
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { BUCKET_FOLDERS, buckets, Layout, namespaceAt } from '@reeve/tasks';
+import { factsOf } from './multi-write.ts';
+import { ScheduleError } from './task-store-error.ts';
+
+/** Makes the folders below the root where they are missing. Idempotent; many masters may do it at once. */
+export async function initialise(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
+  // The znode made last: where it is, all others are, but for those that older releases did not make.
+  if ((await client.exists(layout.primary, options)) !== undefined) {
+    await addFolders(client, [layout.uniques, layout.checkpoints, layout.notices]);
+    return addPlainFolders(client, [layout.progress, layout.batches]);
+  }
+  await refuseLostNamespace(client, layout, options);
+  await createMissing(client, [...ancestors(layout.root), ...foldersOf(layout)], options);
+}
+
+/** All folders below a root that is made anew, parents first. */
+export function foldersOf(layout: Layout): readonly string[] {
+  const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress];
+  const plain = [layout.masters, ...ofWorkers];
+  const filled = [...BUCKET_FOLDERS.map((name) => layout[name]), layout.uniques, layout.notices].flatMap(withBuckets);
+  return [...plain, ...filled, layout.primary];
+}
+
+/** A namespace is made by who wants it, and by nobody who still uses one that was deleted. */
+async function refuseLostNamespace(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
+  const place = namespaceAt(layout.root);
+  if (place === undefined || (await client.exists(new Layout(place.root).primary, options)) === undefined) return;
+  throw new ScheduleError({ code: 'namespace_unknown', namespace: place.namespace });
+}
+
+/** Makes folders with all their buckets where they are missing: those that installations of earlier releases lack. */
+export async function addFolders(client: Coordination, folders: readonly string[]): Promise<void> {
+  for (const folder of folders) {
+    // The one made last: where it is, all others are.
+    if ((await client.exists(`${folder}/${buckets.at(-1)}`)) !== undefined) continue;
+    await createMissing(client, withBuckets(folder));
+  }
+}
+
+/** Makes folders without buckets where they are missing. */
+export async function addPlainFolders(client: Coordination, folders: readonly string[]): Promise<void> {
+  await createMissing(client, await missingOf(client, folders, undefined));
+}
+
+function withBuckets(folder: string): readonly string[] {
+  return [folder, ...buckets.map((bucket) => `${folder}/${bucket}`)];
+}
+
+/**
+ * Makes all of these, parents first, in one write: of several that begin at once, one does it, and the others have nothing
+ * left to do. A refusal means that somebody has made one of them meanwhile, so this comes to an end.
+ */
+async function createMissing(
+  client: Coordination,
+  paths: readonly string[],
+  options: RequestOptions | undefined = undefined,
+): Promise<void> {
+  for (let missing = paths; missing.length > 0; missing = await missingOf(client, missing, options)) {
+    const parts = missing.map((path) => ({ op: 'create' as const, path, data: null }));
+    try {
+      await client.multi(parts, options);
+      return;
+    } catch (error) {
+      const facts = factsOf(error);
+      if (facts === undefined) throw error;
+      if (facts.code === 'node_exists') continue;
+      throw new ScheduleError({
+        code: 'not_initialisable',
+        path: missing[facts.failedPart] as string,
+        reason: facts.code,
+      });
+    }
+  }
+}
+
+async function missingOf(
+  client: Coordination,
+  paths: readonly string[],
+  options: RequestOptions | undefined,
+): Promise<readonly string[]> {
+  const found = await client.multiRead(
+    paths.map((path) => ({ op: 'getData', path })),
+    options,
+  );
+  return paths.filter((_, at) => {
+    const result = found[at];
+    return result?.ok === false && result.code === 'no_node';
+  });
+}
+
+/** `/a/b` gives `/a` and `/a/b`. */
+function ancestors(root: string): readonly string[] {
+  const names = root.split('/').filter((name) => name !== '');
+  return names.map((_, i) => `/${names.slice(0, i + 1).join('/')}`);
+}

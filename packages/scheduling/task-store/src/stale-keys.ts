@@ -1,0 +1,40 @@
+import type { Coordination, ReadPart, RequestOptions } from '@reeve/client';
+import type { FoundKey, Layout, TaskId } from '@reeve/tasks';
+import { decodeUnique } from '@reeve/tasks';
+import type { PrimaryStore } from './primary-store.ts';
+import { reading, readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
+import { readKeys } from './unique-store.ts';
+
+/** What a search for stale keys works with. */
+export interface KeySearch {
+  readonly client: Coordination;
+  readonly layout: Layout;
+  readonly store: PrimaryStore;
+  /** One of `buckets`. */
+  readonly bucket: string;
+  /** What the primary believes: it saves reads, and is checked before anything is deleted. */
+  readonly isGone: (taskId: TaskId) => boolean;
+  readonly now: number;
+}
+
+/** Deletes the unique keys of a bucket whose tasks are gone. Says how many keys it has looked at. */
+export async function sweepKeys(search: KeySearch, options?: RequestOptions): Promise<number> {
+  const { client, layout, store, bucket, isGone, now } = search;
+  const [listed] = await client.multiRead([{ op: 'getChildren', path: `${layout.uniques}/${bucket}` }], options);
+  const hashes = listed !== undefined && 'children' in listed ? listed.children : [];
+  const parts = hashes.map((hash): ReadPart => ({ op: 'getData', path: layout.unique(hash) }));
+  const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
+  const suspects = hashes.filter((_, i) => {
+    const record = reading('unique', results[i], decodeUnique);
+    return record.kind === 'found' && isGone(record.value.taskId);
+  });
+  if (suspects.length === 0) return hashes.length;
+  const found = [...(await readKeys(client, { layout, hashes: suspects }, options))];
+  const stale = found.filter(([, { task, takenUntil = 0 }]) => task === 'gone' && takenUntil <= now);
+  const partsOf = ([hash, { marks, version }]: readonly [string, FoundKey]) => [
+    ...marks.map((taskId) => ({ op: 'delete' as const, path: layout.unstarted(hash, taskId) })),
+    { op: 'delete' as const, path: layout.unique(hash), version },
+  ];
+  await store.write({ items: stale, partsOf }, options);
+  return hashes.length;
+}

@@ -1,0 +1,278 @@
+import type { Coordination, ReadResult, RequestOptions, TransactionPart, Znode } from '@reeve/client';
+import type {
+  Assignment,
+  Cancellation,
+  NewTask,
+  PastAttempt,
+  Progress,
+  ProgressRecord,
+  RetryRecord,
+  TaskId,
+  TaskSpec,
+  TaskStatus,
+} from '@reeve/tasks';
+import {
+  decodeAssignment,
+  decodeProgress,
+  decodeRetry,
+  decodeStatus,
+  encodeCancellation,
+  isTaskId,
+  Layout,
+  newTaskParts,
+  noticeMark,
+  pastAttempts,
+  type Reading,
+  type Refusal,
+  type Retried,
+  retriedIn,
+  withRetried,
+} from '@reeve/tasks';
+import { findBatched } from './batch-store.ts';
+import { writeBatch } from './multi-write.ts';
+import { areThere, readAll, reading, readingOfSpec } from './read-records.ts';
+import { specBytes } from './spec-bytes.ts';
+import { ScheduleError } from './task-store-error.ts';
+import { reclaimParts } from './unique-store.ts';
+
+/** How often a redrive is tried while others take and leave its unique key. */
+const REDRIVES_MAX = 20;
+
+/** All that is known of one task. */
+export interface TaskDescription {
+  readonly taskId: TaskId;
+  readonly state: 'waiting' | 'running' | TaskStatus['outcome'];
+  readonly spec: TaskSpec;
+  /** Present when it is finished. */
+  readonly status?: TaskStatus;
+  /** Present while it runs: who is on it since when (the engine's clock), with which fencing token. */
+  readonly assignment?: Assignment & { readonly workerId: string; readonly since: number; readonly fence: number };
+  /** How far it is, where its handler says so. */
+  readonly progress?: Progress;
+  /** What earlier attempts left behind. */
+  readonly retry?: RetryRecord;
+  /** The last attempts that are over, the oldest first. */
+  readonly attempts: readonly PastAttempt[];
+  /** Present when somebody wants it cancelled and it has not ended yet. */
+  readonly cancel?: 'requested';
+  /** Present when somebody had it run again after it was finished: the last time. */
+  readonly retried?: Retried;
+}
+
+/** Who wants a task to run again, for those who ask later. */
+export interface RedriveOptions extends RequestOptions {
+  readonly retried?: Retried;
+}
+
+/** Tasks as znodes, for whoever asks for them: submit, look, cancel, redrive. Knows no master and no worker. */
+export class TaskStore {
+  readonly #client: Coordination;
+  readonly #layout: Layout;
+
+  constructor(client: Coordination, layout: Layout = new Layout()) {
+    this.#client = client;
+    this.#layout = layout;
+  }
+
+  /**
+   * Submits tasks; when it resolves each of them will be done. Idempotent: a task whose id is there already counts as
+   * submitted, so after an unknown outcome call again with the same ids. Gives those that were there. Rejects with a
+   * `ScheduleError`, before anything is written where a specification cannot be stored.
+   */
+  async submit(tasks: readonly NewTask[], options?: RequestOptions): Promise<readonly TaskId[]> {
+    const items = tasks.map(({ taskId, spec }) => ({ taskId: checkedId(taskId), spec, data: specBytes(taskId, spec) }));
+    const partsOf = (item: NewTask & { data: Buffer }) => newTaskParts(this.#layout, item, item.data);
+    const refusals = await writeBatch(this.#client, { items, partsOf }, options);
+    if (refusals.some((refusal) => refusal?.part === 1))
+      throw new ScheduleError({ code: 'notices_missing', root: this.#layout.root });
+    this.#checkFolders(refusals);
+    return items.flatMap(({ taskId }, at) => (refusals[at] === undefined ? [] : [taskId]));
+  }
+
+  /** All that is known of a task, undefined when there is none of that id. Reads more than once: while it changes, what is said of it may be of two moments. */
+  async describe(taskId: TaskId, options?: RequestOptions): Promise<TaskDescription | undefined> {
+    if (!isTaskId(taskId)) return undefined;
+    const layout = this.#layout;
+    const paths = [layout.task(taskId), layout.status(taskId), layout.retry(taskId), layout.cancel(taskId)];
+    const [task, status, retry, cancel] = await readAll(this.#client, paths, options);
+    const spec = value(readingOfSpec(task));
+    if (spec === undefined) return undefined;
+    const record = value(reading('retry', retry, decodeRetry));
+    const retried = task !== undefined && 'data' in task ? retriedIn(task.data) : undefined;
+    const known = {
+      taskId,
+      spec,
+      ...(record && { retry: record }),
+      ...(retried && { retried }),
+      attempts: pastAttempts({ retry: record }),
+    };
+    const first = value(reading('status', status, decodeStatus));
+    const assignment = first === undefined ? await this.#findAssignment(taskId, options) : undefined;
+    // No longer assigned may mean that it has finished since.
+    const final = first ?? (assignment === undefined ? await this.#readStatus(taskId, options) : undefined);
+    if (final !== undefined)
+      return {
+        ...known,
+        state: final.outcome,
+        status: final,
+        attempts: pastAttempts({ status: final, retry: record }),
+      };
+    const [told] = assignment === undefined ? [] : await this.readProgress([assignment.workerId], options);
+    const progress = told?.tasks[taskId];
+    return {
+      ...known,
+      ...(progress && { progress }),
+      state: assignment === undefined ? 'waiting' : 'running',
+      ...(assignment && { assignment }),
+      ...(cancel?.ok === true && { cancel: 'requested' as const }),
+    };
+  }
+
+  /** What was asked, for each of `taskIds`. */
+  async readSpecs(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly Reading<TaskSpec>[]> {
+    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
+    return (await readAll(this.#client, paths, options)).map((result) => readingOfSpec(result));
+  }
+
+  /** What has come of each of `taskIds`: missing while it is not finished. */
+  async readStatuses(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly Reading<TaskStatus>[]> {
+    const paths = taskIds.map((taskId) => this.#layout.status(taskId));
+    return (await readAll(this.#client, paths, options)).map((result) => reading('status', result, decodeStatus));
+  }
+
+  /** What earlier attempts of each of `taskIds` left behind: missing where there were none. */
+  async readRetries(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly Reading<RetryRecord>[]> {
+    const paths = taskIds.map((taskId) => this.#layout.retry(taskId));
+    return (await readAll(this.#client, paths, options)).map((result) => reading('retry', result, decodeRetry));
+  }
+
+  /** How far the tasks of workers are. It is no more than a hint: what cannot be read says nothing. */
+  async readProgress(workerIds: readonly string[], options?: RequestOptions): Promise<readonly ProgressRecord[]> {
+    const paths = workerIds.map((workerId) => this.#layout.progressOf(workerId));
+    return (await readAll(this.#client, paths, options)).map((result) => {
+      const found = reading('progress', result, decodeProgress);
+      return found.kind === 'found' ? found.value : { tasks: {} };
+    });
+  }
+
+  /**
+   * Asks that tasks be cancelled. A waiting task ends at once, a running one when its handler gives up; one that is
+   * finished stays as it is. Idempotent.
+   */
+  async cancel(taskIds: readonly TaskId[], options: RequestOptions & Cancellation = {}): Promise<void> {
+    const paths = taskIds.map((taskId) => this.#layout.cancel(checkedId(taskId)));
+    const { by, reason } = options;
+    const wish = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
+    const data = by === undefined && reason === undefined ? null : encodeCancellation(wish);
+    const partsOf = (path: string) => [{ op: 'create' as const, path, data }];
+    this.#checkFolders(await writeBatch(this.#client, { items: paths, partsOf }, options));
+  }
+
+  /** A person's decision to run a finished task again, from the first attempt. Its unique key must not be taken by another. */
+  async redrive(taskId: TaskId, options?: RedriveOptions): Promise<void> {
+    if (!isTaskId(taskId)) throw new ScheduleError({ code: 'task_unknown', taskId });
+    for (let tries = 1; ; tries += 1) {
+      const refusal = await this.#redriveOnce(taskId, options);
+      if (refusal === 'none') return;
+      if (refusal !== 'changed') throw new ScheduleError({ code: refusal, taskId });
+      if (tries === REDRIVES_MAX) throw new ScheduleError({ code: 'key_contended', taskId });
+    }
+  }
+
+  async #redriveOnce(
+    taskId: TaskId,
+    { retried, ...options }: RedriveOptions = {},
+  ): Promise<'none' | 'task_unknown' | 'task_not_finished' | 'changed'> {
+    const layout = this.#layout;
+    const left = [layout.retry(taskId), layout.checkpoint(taskId)];
+    const [isFinished, ...isLeft] = await areThere(this.#client, [layout.status(taskId), ...left], options);
+    const [task] = await readAll(this.#client, [layout.task(taskId)], options);
+    const asked = readingOfSpec(task);
+    if (asked.kind === 'missing') return 'task_unknown';
+    if (isFinished !== true) return 'task_not_finished';
+    // What cannot be read has no key that is known.
+    const spec = asked.kind === 'found' ? asked.value : undefined;
+    const key = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
+    const mark = spec === undefined ? [] : await this.#missingMark({ taskId, spec }, options);
+    const parts: readonly TransactionPart[] = [
+      rewriting(layout.task(taskId), task, retried),
+      ...key,
+      ...mark,
+      ...left.filter((_, at) => isLeft[at]).map((path) => ({ op: 'delete' as const, path })),
+      // The status goes last: as long as it is there, nobody takes the task up again.
+      { op: 'delete', path: layout.status(taskId) },
+    ];
+    const [refusal] = await writeBatch(this.#client, { items: [parts], partsOf: (all) => all }, options);
+    if (refusal === undefined) return 'none';
+    if (refusal.part === 0) return 'task_unknown';
+    return refusal.part === parts.length - 1 ? 'task_not_finished' : 'changed';
+  }
+
+  /** Its next end is told as well. While nobody was told of the last one, there is a mark already. */
+  async #missingMark(task: NewTask, options?: RequestOptions): Promise<readonly TransactionPart[]> {
+    const mark = noticeMark(this.#layout, task);
+    const [isThere] = await areThere(
+      this.#client,
+      mark.map(({ path }) => path),
+      options,
+    );
+    return isThere === true ? [] : mark;
+  }
+
+  async #readStatus(taskId: TaskId, options?: RequestOptions): Promise<TaskStatus | undefined> {
+    const [found] = await this.readStatuses([taskId], options);
+    return found === undefined ? undefined : value(found);
+  }
+
+  #checkFolders(refusals: readonly (Refusal | undefined)[]): void {
+    if (refusals.every((refusal) => refusal === undefined || refusal.code === 'node_exists')) return;
+    throw new ScheduleError({ code: 'not_initialised', root: this.#layout.root });
+  }
+
+  async #findAssignment(taskId: TaskId, options?: RequestOptions): Promise<TaskDescription['assignment']> {
+    // What a lost worker had waits again, even if no primary has taken note of it yet.
+    const living = await this.#client.getChildren(this.#layout.workers, options);
+    const findOwn = () => this.#findOwnAssignment(taskId, living, options);
+    const sought = { layout: this.#layout, taskId, living };
+    const found = (await findOwn()) ?? (await findBatched(this.#client, sought, options));
+    // Between the two, assignments may have been made of its batch.
+    return found ?? findOwn();
+  }
+
+  async #findOwnAssignment(
+    taskId: TaskId,
+    workerIds: readonly string[],
+    options?: RequestOptions,
+  ): Promise<TaskDescription['assignment']> {
+    const paths = workerIds.map((workerId) => this.#layout.assignment(workerId, taskId));
+    for (const [i, result] of (await readAll(this.#client, paths, options)).entries()) {
+      const found = reading('assignment', result, decodeAssignment);
+      if (found.kind === 'missing') continue;
+      if (found.kind === 'unreadable') throw found.error;
+      return { ...found.value, workerId: workerIds[i] as string, since: found.ctime, fence: found.czxid };
+    }
+    return undefined;
+  }
+}
+
+/** Writes what is there, and who wants that: its version counts the redrives, so that the children of a task are new each time. */
+function rewriting(path: string, found: ReadResult | undefined, retried: Retried | undefined): TransactionPart {
+  if (found === undefined || !('data' in found)) return { op: 'check', path };
+  return { op: 'setData', path, data: withRetried(found.data, retried) };
+}
+
+function checkedId(taskId: TaskId): TaskId {
+  if (!isTaskId(taskId)) throw new ScheduleError({ code: 'task_id_invalid', taskId });
+  return taskId;
+}
+
+function value<T>(found: Reading<T>): T | undefined {
+  if (found.kind === 'unreadable') throw found.error;
+  return found.kind === 'found' ? found.value : undefined;
+}
+
+/** A final status by its content, which came with the news of it; undefined where it must be asked for. */
+export function statusIn(content: Znode): TaskStatus | undefined {
+  const found = reading('status', { ok: true, ...content }, decodeStatus);
+  return found.kind === 'found' ? found.value : undefined;
+}

@@ -1,0 +1,282 @@
+import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
+import type { Ending } from '@reeve/tasks';
+import {
+  type Assignment,
+  type CheckpointRecord,
+  decodeAssignment,
+  decodeBatch,
+  decodeCheckpoint,
+  decodeRetry,
+  encodeAssignment,
+  encodeCheckpoint,
+  encodeProgress,
+  encodeWorker,
+  FIRST_ATTEMPT,
+  Layout,
+  type PastAttempt,
+  type ProgressRecord,
+  type Reading,
+  type Refusal,
+  type TaskId,
+  type TaskSpec,
+  type WorkerRecord,
+} from '@reeve/tasks';
+import { EndingError, provesGone, writeEndings } from './completion-store.ts';
+import { writeBatch } from './multi-write.ts';
+import { areThere, readAll, reading, readingOfCarriedSpec, readingOfSpec } from './read-records.ts';
+
+/** A worker's assignment with all it needs to start; `assignment.czxid` is the fencing token of the attempt. */
+export interface AssignedTask {
+  readonly taskId: TaskId;
+  /** Missing when it was taken away meanwhile. */
+  readonly assignment: Reading<Assignment>;
+  readonly spec: Reading<TaskSpec>;
+  /** What an earlier attempt has saved. */
+  readonly checkpoint?: CheckpointRecord;
+  /** What is remembered of earlier attempts. */
+  readonly history?: readonly PastAttempt[];
+  /** The batch in which it was given. */
+  readonly batch?: string;
+  /** Its attempt has ended already, in the batch that the assignment was made of. */
+  readonly attempt?: 'over';
+}
+
+/** A task of a worker, and the batch in which it was given. */
+export interface HeldTask {
+  readonly taskId: TaskId;
+  readonly batch?: string | undefined;
+}
+
+/** What lies in the folders of a worker. */
+export interface AssignedNames {
+  readonly taskIds: readonly TaskId[];
+  readonly batches: readonly string[];
+}
+
+/** `taken`: the assignment was no longer this worker's; nothing was written (invariant I4). */
+export type EndingResult = 'written' | 'taken';
+
+/** One worker's view of its tasks as znodes. A workerId serves one session; a new session takes a new one. */
+export class WorkerStore {
+  readonly #client: Coordination;
+  readonly #layout: Layout;
+  readonly workerId: string;
+
+  constructor(client: Coordination, workerId: string, layout: Layout = new Layout()) {
+    this.#client = client;
+    this.#layout = layout;
+    this.workerId = workerId;
+  }
+
+  /** The folder of this worker's assignments: watch it, recursively, before `register`. */
+  get assignmentsPath(): string {
+    return this.#layout.assignmentsOf(this.workerId);
+  }
+
+  /** The folder of the batches of this worker: watch it in the same way. A master makes it when it meets the worker. */
+  get batchesPath(): string {
+    return this.#layout.batchesOf(this.workerId);
+  }
+
+  /** Announces the worker; it is given tasks from now on. Rejects with `node_exists` when the id was used before. */
+  async register(record: WorkerRecord, options?: RequestOptions): Promise<void> {
+    // The ephemeral comes first: a folder without it is taken for what a dead worker left behind, and removed.
+    const parts: TransactionPart[] = [
+      { op: 'create', path: this.#layout.worker(this.workerId), data: encodeWorker(record), mode: 'ephemeral' },
+      { op: 'create', path: this.assignmentsPath, data: null },
+    ];
+    await this.#client.multi(parts, options);
+  }
+
+  /** When it last said something of itself, by the coordinators' clock; undefined when it is not registered. */
+  async announcedAt(options?: RequestOptions): Promise<number | undefined> {
+    return (await this.#client.exists(this.#layout.worker(this.workerId), options))?.mtime;
+  }
+
+  /**
+   * Announces that an attempt is about to start: from now on it counts as begun. `withheld`: it must not start, as the
+   * assignment is gone or to be cancelled. Idempotent.
+   */
+  async announceStart(taskId: TaskId, options?: RequestOptions): Promise<'announced' | 'withheld'> {
+    for (;;) {
+      const [found] = await this.readAssignments([taskId], options);
+      if (found?.kind !== 'found' || found.value.cancel !== undefined) return 'withheld';
+      const { started, ...begun } = found.value;
+      if (started === undefined) return 'announced';
+      const write = { path: this.#layout.assignment(this.workerId, taskId), data: encodeAssignment(begun) };
+      const items = [{ op: 'setData' as const, ...write, version: found.version }];
+      const [refusal] = await writeBatch(this.#client, { items, partsOf: (part) => [part] }, options);
+      if (refusal === undefined) return 'announced';
+    }
+  }
+
+  /** Changes what the worker says of itself, such as `phase: 'draining'`. */
+  async update(record: WorkerRecord, options?: RequestOptions): Promise<void> {
+    await this.#client.setData(this.#layout.worker(this.workerId), encodeWorker(record), options);
+  }
+
+  /** The ids under this worker's assignments now. */
+  async assigned(options?: RequestOptions): Promise<readonly TaskId[]> {
+    return (await this.#client.getChildren(this.assignmentsPath, options)) as readonly TaskId[];
+  }
+
+  /** All that it has been given and has not ended, and batches that may hold no such task any more. */
+  async assignedNames(options?: RequestOptions): Promise<AssignedNames> {
+    const folders = [this.assignmentsPath, this.batchesPath];
+    const parts = folders.map((path) => ({ op: 'getChildren', path }) as const);
+    const [taskIds, batches] = (await this.#client.multiRead(parts, options)).map((result) =>
+      'children' in result ? result.children : [],
+    );
+    return { taskIds: (taskIds ?? []) as readonly TaskId[], batches: batches ?? [] };
+  }
+
+  /** Reads the tasks of a batch with what they ask; none when it is gone. */
+  async readBatch(batch: string, options?: RequestOptions): Promise<readonly AssignedTask[]> {
+    const [result] = await readAll(this.#client, [this.#layout.batch(this.workerId, batch)], options);
+    const found = reading('batch', result, decodeBatch);
+    if (found.kind === 'unreadable') throw found.error;
+    if (found.kind === 'missing') return [];
+    const { taskIds } = found.value;
+    const paths = taskIds.map((taskId) => this.#layout.task(taskId));
+    const specs = await readAll(this.#client, paths, options);
+    const assignment = { ...found, value: FIRST_ATTEMPT };
+    return taskIds.map((taskId, at) => ({ taskId, assignment, spec: readingOfSpec(specs[at]), batch }));
+  }
+
+  /** Reads assignments and what they ask, in the order of `taskIds`. */
+  async read(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly AssignedTask[]> {
+    const paths = taskIds.flatMap((id) => [this.#layout.assignment(this.workerId, id), this.#layout.task(id)]);
+    const results = await readAll(this.#client, paths, options);
+    const tasks = taskIds.map((taskId, i) => ({
+      taskId,
+      assignment: reading('assignment', results[2 * i], decodeAssignment),
+      spec: readingOfSpec(results[2 * i + 1]),
+    }));
+    return this.#withLegacy(await this.#withEnds(tasks, options), options);
+  }
+
+  /** A task by the content of its assignment, which came with the news of it; undefined when more must be read. */
+  carried(taskId: TaskId, content: Znode): AssignedTask | undefined {
+    const spec = readingOfCarriedSpec(content);
+    const assignment = reading('assignment', { ok: true, ...content }, decodeAssignment);
+    const isFirst =
+      assignment.kind === 'found' && assignment.value.attempt === 1 && assignment.value.batch === undefined;
+    return isFirst && spec !== undefined ? { taskId, assignment, spec } : undefined;
+  }
+
+  /** A task that was in a batch has ended there when it has a status or a retry record. */
+  async #withEnds(tasks: readonly AssignedTask[], options?: RequestOptions): Promise<readonly AssignedTask[]> {
+    const given = tasks.filter(({ assignment }) => assignment.kind === 'found' && assignment.value.batch !== undefined);
+    if (given.length === 0) return tasks;
+    const paths = given.flatMap(({ taskId }) => [this.#layout.status(taskId), this.#layout.retry(taskId)]);
+    const there = await areThere(this.#client, paths, options);
+    const ended = new Set(given.filter((_, at) => there[2 * at] === true || there[2 * at + 1] === true));
+    return tasks.map((task) => (ended.has(task) ? { ...task, attempt: 'over' } : task));
+  }
+
+  /** Only later attempts can find anything: the first ones, nearly all, cost no read. */
+  async #withLegacy(tasks: readonly AssignedTask[], options?: RequestOptions): Promise<readonly AssignedTask[]> {
+    const later = tasks.filter(({ assignment }) => assignment.kind === 'found' && assignment.value.attempt > 1);
+    if (later.length === 0) return tasks;
+    const paths = later.flatMap(({ taskId }) => [this.#layout.checkpoint(taskId), this.#layout.retry(taskId)]);
+    const results = await readAll(this.#client, paths, options);
+    const found = new Map(
+      later.map((task, i): [AssignedTask, Partial<AssignedTask>] => {
+        const checkpoint = reading('checkpoint', results[2 * i], decodeCheckpoint);
+        const retry = reading('retry', results[2 * i + 1], decodeRetry);
+        const history = retry.kind === 'found' ? retry.value.history : undefined;
+        return [
+          task,
+          { ...(checkpoint.kind === 'found' && { checkpoint: checkpoint.value }), ...(history && { history }) },
+        ];
+      }),
+    );
+    return tasks.map((task) => ({ ...task, ...found.get(task) }));
+  }
+
+  /**
+   * Saves what the next attempt is to find, in place of what was saved before. `taken`: the task is no longer this
+   * worker's, and nothing was written. Idempotent.
+   */
+  async save(
+    { taskId, batch }: HeldTask,
+    record: CheckpointRecord,
+    options?: RequestOptions,
+  ): Promise<'saved' | 'taken'> {
+    const own = this.#layout.assignment(this.workerId, taskId);
+    const path = batch === undefined ? own : this.#layout.batch(this.workerId, batch);
+    const answer = await this.#saveWhere({ op: 'check', path }, { taskId, record }, options);
+    // A batch that is gone may have left assignments behind.
+    return answer === 'taken' && batch !== undefined ? this.save({ taskId }, record, options) : answer;
+  }
+
+  async #saveWhere(
+    check: TransactionPart,
+    { taskId, record }: { readonly taskId: TaskId; readonly record: CheckpointRecord },
+    options?: RequestOptions,
+  ): Promise<'saved' | 'taken'> {
+    const write = { path: this.#layout.checkpoint(taskId), data: encodeCheckpoint(record) };
+    const partsOf = (op: 'setData' | 'create'): TransactionPart[] => [check, { op, ...write }];
+    // The primary may remove it between two tries, when the task is over: then the assignment is gone as well.
+    for (const op of ['setData', 'create', 'setData'] as const) {
+      const [refusal] = await writeBatch(this.#client, { items: [op], partsOf }, options);
+      if (refusal === undefined) return 'saved';
+      if (refusal.part === 0) return 'taken';
+    }
+    return 'taken';
+  }
+
+  /** Tells how far the tasks of this worker are. It goes with the worker. */
+  async tellProgress(record: ProgressRecord, options?: RequestOptions): Promise<void> {
+    const write = { path: this.#layout.progressOf(this.workerId), data: encodeProgress(record) };
+    const partsOf = (part: TransactionPart) => [part];
+    const [refusal] = await writeBatch(this.#client, { items: [{ op: 'setData', ...write }], partsOf }, options);
+    if (refusal === undefined) return;
+    await writeBatch(this.#client, { items: [{ op: 'create', mode: 'ephemeral', ...write }], partsOf }, options);
+  }
+
+  /** Reads assignments alone, for instance to see `cancel` after a `data_changed`. */
+  async readAssignments(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly Reading<Assignment>[]> {
+    const paths = taskIds.map((taskId) => this.#layout.assignment(this.workerId, taskId));
+    const results = await readAll(this.#client, paths, options);
+    return results.map((result) => reading('assignment', result, decodeAssignment));
+  }
+
+  /**
+   * Ends attempts: a final status or a retry record appears and the assignment goes, in one step for each. When it
+   * rejects (connection lost, or an `EndingError`: refused, though nothing proves the assignment gone), call again with
+   * the same endings: one that had been written then says `taken`.
+   */
+  async finish(endings: readonly Ending[], options?: RequestOptions): Promise<readonly EndingResult[]> {
+    const refusals = await writeEndings(
+      this.#client,
+      { layout: this.#layout, endings: endings.map((ending) => ({ ending, workerId: this.workerId })) },
+      options,
+    );
+    return endings.map((ending, i) => this.#resultOf(ending, refusals[i]));
+  }
+
+  #resultOf(ending: Ending, refusal: Refusal | undefined): EndingResult {
+    if (refusal === undefined) return 'written';
+    if (provesGone(ending, refusal)) return 'taken';
+    throw new EndingError({ code: 'ending_refused', taskId: ending.taskId, reason: refusal.code }, this.#layout);
+  }
+
+  /** Gives assignments back that were never started: their tasks wait again. Idempotent. */
+  async handBack(taskIds: readonly TaskId[], options?: RequestOptions): Promise<void> {
+    await writeBatch(
+      this.#client,
+      { items: taskIds, partsOf: (id) => [{ op: 'delete', path: this.#layout.assignment(this.workerId, id) }] },
+      options,
+    );
+  }
+
+  /** Leaves: no task is given to this worker any more. What is still assigned is moved to others. */
+  async unregister(options?: RequestOptions): Promise<void> {
+    await writeBatch(
+      this.#client,
+      { items: [this.#layout.worker(this.workerId)], partsOf: (path) => [{ op: 'delete', path }] },
+      options,
+    );
+  }
+}

@@ -1,0 +1,62 @@
+import { expect, test } from '@jest/globals';
+import type { Coordination, ReadPart } from '@reeve/client';
+import { BatchStore, PrimaryStore, TaskStore } from '@reeve/task-store';
+import { encodeAssignment, encodeBatch, encodeSpec, Layout } from '@reeve/tasks';
+import { idOf, specOf } from '../../tasks/test/fixtures.ts';
+import { ModelTree } from './model/model-tree.ts';
+
+test('a task runs for whoever looks while it leaves its batch for an assignment of its own', async () => {
+  const layout = new Layout();
+  const taskId = idOf(1);
+  const batch = layout.batch('w', '1-1');
+  const tree = new ModelTree();
+  tree.multi([
+    { op: 'create', path: layout.worker('w'), data: null },
+    { op: 'create', path: layout.task(taskId), data: encodeSpec(specOf({})) },
+    { op: 'create', path: layout.batchesOf('w'), data: null },
+    { op: 'create', path: batch, data: encodeBatch({ taskIds: [taskId] }) },
+  ]);
+  const own = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable', batch: '1-1' });
+  const leaves = [
+    { op: 'delete' as const, path: batch },
+    { op: 'create' as const, path: layout.assignment('w', taskId), data: own },
+  ];
+  const client = {
+    getChildren: async () => ['w'],
+    multiRead: async (parts: readonly ReadPart[]) => {
+      if (parts.some(({ path }) => path === layout.batches)) tree.multi(leaves.splice(0));
+      return tree.read(parts, tree.now);
+    },
+  } as unknown as Coordination;
+  expect(await new TaskStore(client, layout).describe(taskId)).toMatchObject({
+    state: 'running',
+    assignment: { workerId: 'w' },
+  });
+});
+
+test('a task that ends while another batch is refused gets no assignment', async () => {
+  const layout = new Layout();
+  const tree = new ModelTree();
+  const candidatePath = `${layout.masters}/m`;
+  const paths = [layout.primary, candidatePath, layout.batch('w', '1-2')];
+  tree.multi(paths.map((path) => ({ op: 'create', path, data: null })));
+  const left = [idOf(1)];
+  const client = {
+    multi: async (parts: Parameters<ModelTree['multi']>[0]) => {
+      try {
+        return tree.multi(parts);
+      } catch (error) {
+        left.splice(0);
+        throw error;
+      }
+    },
+  } as unknown as Coordination;
+  const record = { masterId: 'm', host: 'h', pid: 1, since: 0 };
+  const store = await PrimaryStore.takeOver(client, { layout, record, candidatePath });
+  const [gone, there] = ['1-1', '1-2'].map((name) => ({ workerId: 'w', name, taskIds: [idOf(1)], since: 0 }));
+  const both = [gone, there].filter((batch) => batch !== undefined);
+  const leftOf = (batch: object) => (batch === there ? [...left] : []);
+  expect(await new BatchStore({ client, layout, store }).dissolve(both, leftOf)).toEqual([gone]);
+  const folder = { op: 'getChildren', path: layout.assignmentsOf('w') } as const;
+  expect(tree.read([folder], tree.now)).toEqual([{ ok: true, children: [] }]);
+});

@@ -1,0 +1,21 @@
+import { expect, test } from '@jest/globals';
+import type { Stat } from '@reeve/client';
+import { encodeSpec } from '@reeve/tasks';
+import { specOf } from '../../tasks/test/fixtures.ts';
+import { readingOfSpec } from '../src/read-records.ts';
+
+const TAKEN = 1_700_000_000_000;
+const HOUR = 3_600_000;
+
+const stat = { ctime: TAKEN } as Stat;
+
+test.each([
+  ['as it was written, by a clock that agrees', { submittedAt: TAKEN - 12, delayMs: 5_000, dueAt: TAKEN - 12 + 5_000 }],
+  ['in an hour, by a clock that is an hour slow', { submittedAt: TAKEN - HOUR, delayMs: HOUR, dueAt: TAKEN + HOUR }],
+  ['in an hour, by a clock that is an hour fast', { submittedAt: TAKEN + HOUR, delayMs: HOUR, dueAt: TAKEN + HOUR }],
+  ['at once, without a delay', { submittedAt: TAKEN + HOUR, delayMs: undefined, dueAt: 0 }],
+])('a task is due %s', (_, { submittedAt, delayMs, dueAt }) => {
+  const notBefore = delayMs === undefined ? 0 : submittedAt + delayMs;
+  const data = encodeSpec(specOf({ submittedAt, notBefore }));
+  expect(readingOfSpec({ ok: true, data, stat })).toMatchObject({ kind: 'found', value: { notBefore: dueAt } });
+});

@@ -1,0 +1,208 @@
+import { expect, test } from '@jest/globals';
+import { codeOf, type Random } from '@reeve/base';
+import { ClientError, type Coordination } from '@reeve/client';
+import {
+  PrimaryStore,
+  sweepKeys,
+  TaskStore,
+  type UniqueOutcome,
+  UniqueStore,
+  type UniqueTask,
+} from '@reeve/task-store';
+import { Layout, newTaskId, replacedStatus, type TaskId, type UniqueKey } from '@reeve/tasks';
+import { seededRandom } from '@reeve/testkit';
+import fc from 'fast-check';
+import { specOf } from '../../tasks/test/fixtures.ts';
+import { ModelClients } from './model/model-clients.ts';
+import type { Moment } from './model/model-tree.ts';
+
+const layout = new Layout();
+const HASH = '0123456789abcdef0123456789abcdef01234567';
+const WORKER = 'w';
+const CANDIDATE = `${layout.masters}/c`;
+
+/** What a run is made of: how long keys are taken, and what those do who submit. */
+const game = fc.record({
+  seed: fc.nat(),
+  while: fc.constantFrom<UniqueKey['while']>(undefined, 'waiting'),
+  submitters: fc.array(fc.constantFrom<UniqueKey['ifTaken']>(undefined, undefined, 'replace'), {
+    minLength: 2,
+    maxLength: 6,
+  }),
+  lossOdds: fc.constantFrom(0, 0.05, 0.2),
+  /** Whether submitters may write statuses, as they may where no roles are in effect. */
+  may: fc.constantFrom('write statuses', 'write no statuses'),
+});
+
+test('whoever submits a key at the same time, and whatever crashes: never two unfinished tasks, never none accepted', async () => {
+  let replaced = 0;
+  let joined = 0;
+  await fc.assert(
+    fc.asyncProperty(game, async ({ seed, submitters, lossOdds, may, ...options }) => {
+      const random = seededRandom(seed);
+      const clients = new ModelClients(random, { lossOdds });
+      clients.tree.multi([layout.primary, CANDIDATE].map((path) => ({ op: 'create', path, data: null })));
+      const fleet = new Fleet(clients, random);
+      const running = Promise.all([fleet.lead(), fleet.lead()]);
+      const submitting = submitters.map(async (ifTaken) => {
+        for (let round = 0; round < 4; round += 1) {
+          const unique = {
+            key: 'k',
+            hash: HASH,
+            ...(options.while && { while: options.while }),
+            ...(ifTaken && { ifTaken }),
+          };
+          const from = clients.tree.now;
+          const { taskId, outcome } = await submit(openAs(may, clients), unique, random);
+          if (outcome.kind === 'taken') joined += 1;
+          // The one who is joined was there while this was asked: nothing that is new was ignored.
+          const there = outcome.kind === 'taken' ? outcome.by : taskId;
+          expect(outcome).not.toEqual({ kind: 'taken', by: taskId });
+          const during = clients.tree.moments.slice(from);
+          expect(during.some((moment) => takenBy(moment, options.while).includes(there))).toBe(true);
+        }
+      });
+      await clients.drive(Promise.all([Promise.all(submitting).finally(() => fleet.stop()), running]));
+      for (const moment of clients.tree.moments) {
+        expect(takenBy(moment, options.while).length).toBeLessThan(2);
+        // Nobody was at work on a task whose place was taken.
+        expect(replacedIn(moment).filter((taskId) => moment.has(layout.assignment(WORKER, taskId)))).toEqual([]);
+      }
+      replaced += replacedIn(clients.tree.moments.at(-1) as Moment).length;
+    }),
+    { seed: 11, numRuns: 40 },
+  );
+  expect(replaced).toBeGreaterThan(0);
+  expect(joined).toBeGreaterThan(0);
+});
+
+/** A client of a submitter. */
+function openAs(may: string, clients: ModelClients): Coordination {
+  const client = clients.open();
+  if (may === 'write statuses') return client;
+  const multi: Coordination['multi'] = async (parts) => {
+    const refused = parts.findIndex(({ path }) => path.startsWith(`${layout.statuses}/`));
+    if (refused === -1) return client.multi(parts);
+    throw new ClientError({ code: 'no_auth', outcome: 'failed', failedPart: refused }, 'refused');
+  };
+  return { ...client, multi };
+}
+
+/** Submits until it is decided, as the SDK does, over lost answers. */
+async function submit(client: Coordination, unique: UniqueKey, random: Random) {
+  const store = new UniqueStore(client, layout);
+  const taskId = newId(random);
+  const task: UniqueTask = { taskId, spec: { ...specOf({}), unique } };
+  for (;;) {
+    const outcome = await survived<UniqueOutcome | undefined>(async () => (await store.submit([task]))[0]);
+    if (outcome !== undefined && outcome.kind !== 'open') return { taskId, outcome };
+  }
+}
+
+/** Masters that depose one another, and a worker that fails, finishes and is lost: all do what is possible, by chance. */
+class Fleet {
+  readonly #clients: ModelClients;
+  readonly #random: Random;
+  #phase: 'running' | 'stopped' = 'running';
+
+  constructor(clients: ModelClients, random: Random) {
+    this.#clients = clients;
+    this.#random = random;
+  }
+
+  stop(): void {
+    this.#phase = 'stopped';
+  }
+
+  /** One master: whatever ends its term, the next one begins. */
+  async lead(): Promise<void> {
+    while (this.#phase === 'running') await survived(() => this.#term());
+  }
+
+  async #term(): Promise<void> {
+    const client = this.#clients.open();
+    const record = { masterId: 'm', host: 'h', pid: 1, since: 0 };
+    const store = await PrimaryStore.takeOver(client, { layout, record, candidatePath: CANDIDATE });
+    const given = new Set<TaskId>();
+    while (this.#phase === 'running') await this.#act(client, store, given);
+  }
+
+  async #act(client: Coordination, store: PrimaryStore, given: Set<TaskId>): Promise<void> {
+    // It is old when the request arrives.
+    const moment = this.#clients.tree.moments.at(-1) as Moment;
+    const tasks = tasksIn(moment);
+    const taskId = tasks[Math.floor(this.#random() * tasks.length)];
+    if (taskId === undefined) return void (await client.sync(layout.root));
+    const luck = this.#random();
+    if (moment.has(layout.status(taskId))) {
+      given.delete(taskId);
+      if (luck < 0.4) await store.sweep([viewOf(taskId, moment)]);
+      else if (luck < 0.6) await new TaskStore(client, layout).redrive(taskId).catch(expectRefusal);
+      else await sweepKeys({ client, layout, store, bucket: HASH.slice(-2), isGone: () => true, now: 0 });
+      return;
+    }
+    if (moment.has(layout.assignment(WORKER, taskId))) return this.#end(store, taskId, luck);
+    if (moment.has(layout.cancel(taskId))) {
+      const status = replacedStatus(taskId, 0);
+      return void (await store.endWaiting([{ taskId, status, wish: 'there' }]));
+    }
+    const isNew = !given.has(taskId) && !moment.has(layout.retry(taskId));
+    const assignment = { attempt: 1, workersLost: 0, repeat: 'repeatable' } as const;
+    const decision = { taskId, workerId: WORKER, assignment, ...(isNew && { unstarted: HASH }) };
+    const [refusal] = await store.assign([decision]);
+    if (refusal === undefined || refusal.part > 0) given.add(taskId);
+  }
+
+  async #end(store: PrimaryStore, taskId: TaskId, luck: number): Promise<void> {
+    const status = { outcome: 'succeeded', attempts: 1, finishedAt: 0 } as const;
+    const record = { attempts: 1, workersLost: 1, notBefore: 0 };
+    const ending =
+      luck < 0.7 ? ({ kind: 'final', taskId, status } as const) : ({ kind: 'retry', taskId, record } as const);
+    await store.end([{ ending, workerId: WORKER }]);
+  }
+}
+
+function newId(random: Random): TaskId {
+  return newTaskId(1_000, Buffer.from(Array.from({ length: 10 }, () => Math.floor(random() * 256))));
+}
+
+/** Does something; undefined when its answer was lost, or another master had taken over. */
+async function survived<T>(work: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await work();
+  } catch (error) {
+    if (codeOf(error) !== 'connection_loss' && codeOf(error) !== 'deposed') throw error;
+    return undefined;
+  }
+}
+
+function expectRefusal(error: unknown): void {
+  if (!['key_taken', 'task_unknown', 'task_not_finished'].includes(codeOf(error) ?? '')) throw error;
+}
+
+function tasksIn(moment: Moment): readonly TaskId[] {
+  return [...moment.keys()].flatMap((path) => {
+    const place = layout.locate(path);
+    return place?.kind === 'task' ? [place.taskId] : [];
+  });
+}
+
+/** The tasks that have the key as long as it is to be taken: the unfinished ones, or those that no worker was given. */
+function takenBy(moment: Moment, until: UniqueKey['while']): readonly TaskId[] {
+  const isOver = (taskId: TaskId) => moment.has(layout.status(taskId)) || moment.has(layout.cancel(taskId));
+  const unfinished = tasksIn(moment).filter((taskId) => !isOver(taskId));
+  return until === undefined ? unfinished : unfinished.filter((taskId) => moment.has(layout.unstarted(HASH, taskId)));
+}
+
+function replacedIn(moment: Moment): readonly TaskId[] {
+  const isReplaced = (taskId: TaskId) => moment.get(layout.status(taskId))?.data?.includes('"replaced"') === true;
+  return tasksIn(moment).filter((taskId) => isReplaced(taskId) || moment.has(layout.cancel(taskId)));
+}
+
+/** What a janitor knows of a finished task. */
+function viewOf(taskId: TaskId, moment: Moment): Parameters<PrimaryStore['sweep']>[0][number] {
+  const retried = moment.has(layout.retry(taskId));
+  return { taskId, asked: true, retried, cancelWanted: false, workerId: undefined } as Parameters<
+    PrimaryStore['sweep']
+  >[0][number];
+}

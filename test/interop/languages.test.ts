@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { connect as connectClient } from '@reeve/client';
 import { startReeve } from '@reeve/library/testing';
 import { connect, type Reeve, type TaskHandle, type TaskStatus } from '@reeve/sdk';
-import { areThere } from '@reeve/task-store';
+import { existAll } from '@reeve/task-store';
 import { Layout, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, startProcess, type TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve as command } from '../e2e/fleet.ts';
@@ -117,7 +117,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     atTestEnd(() => client.close());
     const layout = new Layout('/reeve');
     const paths = tasks.map(({ taskId }) => layout.checkpoint(taskId as TaskId));
-    const areKept = async () => (await areThere(client, paths)).every((isThere) => isThere);
+    const areKept = async () => (await existAll(client, paths)).every((isThere) => isThere);
     await eventually(areKept, { what: 'all states are kept', deadlineMs: 60_000 });
     // What is kept is not said again: the worker has nothing to say but that it lives.
     await eventually(() => (sizes.at(-1) ?? 0) < 200_000, {

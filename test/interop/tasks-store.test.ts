@@ -4,16 +4,16 @@ import { ClusterState, type TaskView } from '@reeve/scheduler';
 import {
   initialise,
   PrimaryStore,
-  type ScheduleError,
   sweepKeys,
   TaskStore,
+  type TaskStoreError,
   UniqueStore,
   WorkerStore,
 } from '@reeve/task-store';
 import {
-  type Ending,
-  endAttempt,
-  endOfLostWorker,
+  type Completion,
+  completeAttempt,
+  completeLostAttempt,
   Layout,
   newTaskId,
   RECORD_BYTES_MAX,
@@ -91,7 +91,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
     return { primary, worker, ids };
   }
 
-  const final = (taskId: TaskId): Ending => ({ kind: 'final', taskId, status: succeeded });
+  const final = (taskId: TaskId): Completion => ({ kind: 'final', taskId, status: succeeded });
 
   describe('the folders', () => {
     test('are made by many masters at once, and left as they are afterwards', async () => {
@@ -209,7 +209,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       const [a, b] = ids as [TaskId, TaskId];
       await client.create(layout.retry(a), null);
       const record = { attempts: 1, workersLost: 0, notBefore: 0 };
-      const endings: Ending[] = [
+      const endings: Completion[] = [
         { kind: 'retry', taskId: a, record },
         { kind: 'retry', taskId: b, record: { ...record, attempts: 2 } },
       ];
@@ -223,7 +223,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       const taskId = ids[0] as TaskId;
       const attempt = { taskId, workerId: 'w', assignment: REPEATABLE };
       const result = 'x'.repeat(RECORD_BYTES_MAX);
-      await worker.finish([endAttempt(attempt, { kind: 'succeeded', result }, { now: 5, random: () => 0 })]);
+      await worker.finish([completeAttempt(attempt, { kind: 'succeeded', result }, { now: 5, random: () => 0 })]);
       expect(await store.describe(taskId)).toMatchObject({
         state: 'failed',
         status: { error: { code: 'result_invalid' } },
@@ -287,8 +287,8 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       const { primary, worker, ids } = await assigned(2);
       const [a, b] = ids as [TaskId, TaskId];
       const endings = [
-        endOfLostWorker({ taskId: a, workerId: 'w', assignment: REPEATABLE }, 9),
-        endOfLostWorker({ taskId: b, workerId: 'w', assignment: ONCE }, 9),
+        completeLostAttempt({ taskId: a, workerId: 'w', assignment: REPEATABLE }, 9),
+        completeLostAttempt({ taskId: b, workerId: 'w', assignment: ONCE }, 9),
       ];
       await primary.end(endings.map((ending) => ({ ending, workerId: 'w' })));
       expect(await store.describe(a)).toMatchObject({ state: 'waiting', retry: { attempts: 1, workersLost: 1 } });
@@ -382,7 +382,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
     const code = async (promise: Promise<void>) =>
       promise.then(
         () => 'done',
-        (error: ScheduleError) => error.code,
+        (error: TaskStoreError) => error.code,
       );
 
     test('makes a finished task wait again from its first attempt, and refuses any other', async () => {

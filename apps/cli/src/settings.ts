@@ -3,7 +3,7 @@ import {
   isNamespaceName,
   NAMESPACE_DEFAULT,
   NAMESPACE_NAME_RULE,
-  type NamespacePlace,
+  type NamespaceLocation,
   namespaceRoot,
 } from '@reeve/tasks/namespace-name';
 import type { Command, Option } from 'commander';
@@ -23,7 +23,7 @@ export interface Settings {
   /** Under which znode the namespace lives: the root of the platform for the default one. */
   readonly root: string;
   /** Which namespace that is, of which platform. */
-  readonly place: NamespacePlace;
+  readonly place: NamespaceLocation;
   /** Who the command is, to a coordinator that wants to know. */
   readonly auth: readonly AuthInfo[];
   /** How it speaks TLS; plainly when left out. */

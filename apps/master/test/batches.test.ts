@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { BatchStore, initialise, PrimaryStore, readBatches } from '@reeve/task-store';
-import { type Ending, encodePrimary, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
+import { type Completion, encodePrimary, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { newId, RestartableCoordinator, Stage, type StageWorker } from './stage.ts';
 
@@ -44,7 +44,7 @@ async function given({ stage, worker }: { stage: Stage; worker: StageWorker }) {
   return batch;
 }
 
-function success(taskId: TaskId, batch: string): Ending {
+function success(taskId: TaskId, batch: string): Completion {
   return { kind: 'final', taskId, batch, status: { outcome: 'succeeded', attempts: 1, finishedAt: Date.now() } };
 }
 

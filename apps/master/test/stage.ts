@@ -4,7 +4,7 @@ import { type Coordinator, coordinatorConfig, createServer } from '@reeve/server
 import { TaskStore, WorkerStore } from '@reeve/task-store';
 import {
   type Assignment,
-  type Ending,
+  type Completion,
   Layout,
   newTaskId,
   SPEC_DEFAULTS,
@@ -82,7 +82,7 @@ export class StageWorker {
 
   async end(taskId: TaskId, different: Partial<TaskStatus> = {}): Promise<void> {
     const status: TaskStatus = { outcome: 'succeeded', attempts: 1, finishedAt: Date.now(), ...different };
-    const ending: Ending = { kind: 'final', taskId, status };
+    const ending: Completion = { kind: 'final', taskId, status };
     await this.store.finish([ending]);
   }
 }

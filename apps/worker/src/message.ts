@@ -1,5 +1,5 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import type { TaskError, TaskId, TickOfTask, TraceContext, Work } from '@reeve/tasks';
+import type { ScheduleTick, TaskError, TaskId, TraceContext, Work } from '@reeve/tasks';
 
 /** One attempt, as a runner gets it. `n` counts what this runner was sent, so both sides agree on an order. */
 export interface RunOrder {
@@ -14,7 +14,7 @@ export interface RunOrder {
   readonly timeoutMs: number;
   readonly work: Work;
   /** The tick of a schedule that the task is for. */
-  readonly schedule?: TickOfTask | undefined;
+  readonly schedule?: ScheduleTick | undefined;
   /** The span that has submitted the task. */
   readonly trace?: TraceContext | undefined;
   /** What was saved last, by this attempt or an earlier one. */

@@ -4,7 +4,7 @@ import type { AuditAnswer, TaskPage } from '@reeve/console/answers';
 import { newKey, TokenStore } from '@reeve/console/tokens';
 import { startReeve } from '@reeve/library/testing';
 import { newTaskId, connect as openReeve } from '@reeve/sdk';
-import { sessionOf } from '@reeve/sdk/following';
+import { getSession } from '@reeve/sdk/following';
 import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
@@ -201,7 +201,7 @@ describe('a token', () => {
 
   test('is listed for a month when its time is over, and then removed', async () => {
     const direct = await openReeve({ connect });
-    const { link, layout } = sessionOf(direct);
+    const { link, layout } = getSession(direct);
     const names = async () =>
       (await link.run((client) => new TokenStore(client, layout.root).list())).map(({ name }) => name);
     const day = 24 * 3_600_000;
@@ -317,7 +317,7 @@ test('whatever a console has answered is among the changes, also when it is kill
 test('a key that was made elsewhere lets in at once, however lately the console has read all keys', async () => {
   const elsewhere = await openReeve({ connect });
   atTestEnd(() => elsewhere.close());
-  const { link, layout } = sessionOf(elsewhere);
+  const { link, layout } = getSession(elsewhere);
   for (const name of ['first', 'second', 'third']) {
     const token = { name: `at-once-${name}`, key: newKey(), may: ['read'] as const, createdBy: 'a test' };
     await link.run((client) => new TokenStore(client, layout.root).create(token));

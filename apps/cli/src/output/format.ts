@@ -1,5 +1,5 @@
 import type { Progress, TaskReport, TaskSpec, TaskStatus, TaskSummary } from '@reeve/sdk';
-import { workflowOf } from '@reeve/tasks/task';
+import { parseWorkflowName } from '@reeve/tasks/task';
 import { formatDuration } from '../input/duration.ts';
 import type { Colors } from './colors.ts';
 
@@ -24,7 +24,7 @@ export function describeWork({ work }: Pick<TaskSpec, 'work'>): string {
   if (work.kind === 'command') return work.shell ?? work.argv.map(quote).join(' ');
   // What a workflow consists of is for "reeve workflows get".
   const payload =
-    workflowOf(work.handler) === undefined
+    parseWorkflowName(work.handler) === undefined
       ? work.payload
       : (work.payload as { readonly input?: unknown } | null)?.input;
   return payload === null || payload === undefined ? work.handler : `${work.handler} ${JSON.stringify(payload)}`;

@@ -1,9 +1,9 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { ReeveError, type TaskRequest } from '@reeve/sdk';
-import { sessionOf } from '@reeve/sdk/following';
-import { checkedWorkflow, specOf } from '@reeve/sdk/requests';
+import { getSession } from '@reeve/sdk/following';
+import { buildSpec, checkedWorkflow } from '@reeve/sdk/requests';
 import { readKeys, TaskStore } from '@reeve/task-store';
-import { SPEC_DEFAULTS, workflowOf } from '@reeve/tasks';
+import { parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
 import { type Caller, requireAllQueues, requireOpenQueue, requireQueue, requireRight } from './caller.ts';
 import type { Asked } from './route.ts';
 
@@ -20,7 +20,7 @@ export async function checkSubmit(asked: Submitting, request: TaskRequest, depth
   requireOpenQueue(queue);
   requireQueue(caller, queue);
   if (caller.queues !== undefined) await checkReplaced(asked, request);
-  const name = 'handler' in request ? workflowOf(request.handler) : undefined;
+  const name = 'handler' in request ? parseWorkflowName(request.handler) : undefined;
   if (name === undefined) return;
   // Whoever submits a workflow submits its steps.
   const steps = depth < DEPTH_MAX ? await stepsOf(name, request) : undefined;
@@ -49,9 +49,9 @@ function requireAll(caller: Caller): void {
 
 /** Unique keys are one for all queues: whoever is limited to some replaces no task of another. */
 async function checkReplaced({ state, caller, signal }: Submitting, request: TaskRequest): Promise<void> {
-  const { unique } = specOf(request, 0);
+  const { unique } = buildSpec(request, 0);
   if (unique?.ifTaken !== 'replace') return;
-  const { link, layout } = sessionOf(state.reeve);
+  const { link, layout } = getSession(state.reeve);
   const read = async (client: Coordination, options: RequestOptions) => {
     const holder = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
     return holder?.task === 'waiting' ? new TaskStore(client, layout).readSpecs([holder.taskId], options) : [];

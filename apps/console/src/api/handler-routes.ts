@@ -1,4 +1,4 @@
-import { handlersOf, pauseTasks, readHandlerPauses, resumeTasks, sessionOf } from '@reeve/sdk/following';
+import { getSession, handlersOf, pauseTasks, readHandlerPauses, resumeTasks } from '@reeve/sdk/following';
 import * as z from 'zod';
 import * as answers from './answers.ts';
 import { authorOf } from './caller.ts';
@@ -29,7 +29,7 @@ export const HANDLER_ROUTES: readonly ApiRoute[] = [
     answer: answers.handlerSettings,
     about: ({ params: { name }, body }) => ({ handler: name, ...body }),
     run: async ({ state, caller, params: { name: handler = '' }, body: { paused }, signal }) => {
-      const { link, layout } = sessionOf(state.reeve);
+      const { link, layout } = getSession(state.reeve);
       const settled = await link.run(
         async (client, request) => {
           const change = { of: { handler }, by: authorOf(caller), ...request };

@@ -1,6 +1,6 @@
 import type { StoredFleet } from '@reeve/fleets';
 import type { ScheduleReport, TaskChange, TaskReport } from '@reeve/sdk';
-import { programOf, type TaskSpec } from '@reeve/tasks';
+import { programName, type TaskSpec } from '@reeve/tasks';
 import type { Caller } from './caller.ts';
 
 type Status = NonNullable<TaskReport['status']>;
@@ -41,7 +41,9 @@ export function fleetSpecFor({ may }: Caller, spec: FleetSpec): object {
 /** Whoever knows the address that is notified could write there as well. */
 function withoutInput({ work, notify: _, ...rest }: Pick<TaskSpec, 'work' | 'notify'>): object {
   const shown =
-    work.kind === 'handler' ? { kind: work.kind, handler: work.handler } : { kind: work.kind, argv: [programOf(work)] };
+    work.kind === 'handler'
+      ? { kind: work.kind, handler: work.handler }
+      : { kind: work.kind, argv: [programName(work)] };
   return { ...rest, work: shown };
 }
 

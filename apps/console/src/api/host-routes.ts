@@ -1,7 +1,7 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { FleetStore, type HostDrain, isHostName } from '@reeve/fleets';
 import { ReeveError } from '@reeve/sdk';
-import { Fleet, sessionOf } from '@reeve/sdk/following';
+import { getSession, MembershipReader } from '@reeve/sdk/following';
 import type { Layout } from '@reeve/tasks';
 import * as z from 'zod';
 import * as answers from './answers.ts';
@@ -42,7 +42,7 @@ export const HOST_ROUTES: readonly ApiRoute[] = [
     about: ({ params: { name }, body }) => ({ host: name, ...body }),
     run: async ({ state, caller, params: { name: host = '' }, body: { drain: asked }, signal }) => {
       const drain = asked === false ? undefined : drainFrom(asked, authorOf(caller));
-      const { link, layout } = sessionOf(state.reeve);
+      const { link, layout } = getSession(state.reeve);
       await link.run((client, request) => drainHost({ client, layout, request }, host, drain), { signal });
       state.looks.surroundings.expire();
       state.looks.fleets.expire();
@@ -73,7 +73,7 @@ async function drainHost(
   drain: HostDrain | undefined,
 ): Promise<void> {
   const store = new FleetStore(client, layout.root);
-  const [hosts, workers] = await Promise.all([store.hosts(), new Fleet(client, layout, request).workers()]);
+  const [hosts, workers] = await Promise.all([store.hosts(), new MembershipReader(client, layout, request).workers()]);
   const isKnown = hosts.some((known) => known.host === host) || workers.some(({ record }) => record?.host === host);
   if (!isHostName(host) || (!isKnown && drain !== undefined)) {
     const advice = 'GET /workers says where workers run.';

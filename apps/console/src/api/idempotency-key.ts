@@ -1,6 +1,6 @@
 import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
-import { sessionOf } from '@reeve/sdk/following';
-import { isSame, specOf } from '@reeve/sdk/requests';
+import { getSession } from '@reeve/sdk/following';
+import { buildSpec, isSame } from '@reeve/sdk/requests';
 import { TaskStore } from '@reeve/task-store';
 import { isTaskId } from '@reeve/tasks';
 import { ApiError } from './api-error.ts';
@@ -41,11 +41,11 @@ export async function requireSame(
   request: TaskRequest,
   taskId: TaskId,
 ): Promise<void> {
-  const { link, layout } = sessionOf(state.reeve);
+  const { link, layout } = getSession(state.reeve);
   const [there] = await link.run((client, options) => new TaskStore(client, layout).readSpecs([taskId], options), {
     signal,
   });
-  if (there?.kind !== 'found' || isSame(there.value, specOf(request, 0))) return;
+  if (there?.kind !== 'found' || isSame(there.value, buildSpec(request, 0))) return;
   const advice = 'Give each task an Idempotency-Key of its own.';
   const message = `task ${taskId} has this Idempotency-Key, and asks for something else`;
   throw new ReeveError({ code: 'task_exists', taskId, advice }, message);

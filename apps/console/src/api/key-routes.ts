@@ -1,5 +1,5 @@
-import { limitKeys, readKeyLimits, sessionOf } from '@reeve/sdk/following';
-import { isLimitKey, limitOfKey, settingOfLimit } from '@reeve/tasks';
+import { getSession, limitKeys, readKeyLimits } from '@reeve/sdk/following';
+import { findKeyLimit, isLimitKey, toLimitSetting } from '@reeve/tasks';
 import * as z from 'zod';
 import { KEYS_SHOWN_MAX } from '../following/limited-keys.ts';
 import * as answers from './answers.ts';
@@ -36,7 +36,7 @@ export const KEY_ROUTES: readonly ApiRoute[] = [
     about: ({ params: { name }, body }) => ({ key: name, ...body }),
     run: async ({ state, caller, params: { name = '' }, body: { limit }, signal }) => {
       const setting = settingFor(name);
-      const { link, layout } = sessionOf(state.reeve);
+      const { link, layout } = getSession(state.reeve);
       const limits = await link.run(
         async (client, request) => {
           const change = { setting, limit: limit === false ? ('none' as const) : limit, by: authorOf(caller) };
@@ -46,7 +46,7 @@ export const KEY_ROUTES: readonly ApiRoute[] = [
         { signal },
       );
       state.looks.limitedKeys.expire();
-      const holds = limitOfKey(name.includes(':') ? name : `${name}:`, limits);
+      const holds = findKeyLimit(name.includes(':') ? name : `${name}:`, limits);
       return { key: name, ...(holds !== undefined && { limit: holds }) };
     },
   }),
@@ -54,7 +54,7 @@ export const KEY_ROUTES: readonly ApiRoute[] = [
 
 /** @throws ApiError `invalid_argument` where no setting can limit such a key */
 function settingFor(name: string): string {
-  const setting = settingOfLimit(name);
+  const setting = toLimitSetting(name);
   if (setting !== undefined && isLimitKey(name.includes(':') ? name : `${name}:any`)) return setting;
   const advice = 'Say customer for all keys of a family, or customer:42 for one: letters, digits, ".", "_", "-".';
   throw new ApiError({ code: 'invalid_argument', advice }, `no setting limits keys called ${name}`);

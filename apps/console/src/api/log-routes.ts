@@ -2,7 +2,7 @@ import { newToken } from '@reeve/agent/token-server';
 import { sleep } from '@reeve/base/timers';
 import { FleetStore } from '@reeve/fleets';
 import type { TaskReport } from '@reeve/sdk';
-import { sessionOf } from '@reeve/sdk/following';
+import { getSession } from '@reeve/sdk/following';
 import * as z from 'zod';
 import { AttemptLogs, placeOf, startedOf } from '../task-logs/attempt-logs.ts';
 import { attemptText, type LogPart, type LogSources } from '../task-logs/attempt-text.ts';
@@ -61,7 +61,7 @@ function follows({ query: { follow } }: Wanted): boolean {
 
 function sourcesOf(asked: Wanted): LogSources {
   const { state, params } = asked;
-  const { link, layout } = sessionOf(state.reeve);
+  const { link, layout } = getSession(state.reeve);
   const token = () =>
     readFor(asked, 'token for logs', (options) =>
       link.run((client) => new FleetStore(client, layout.root).ensureToken(newToken()), options),

@@ -1,5 +1,6 @@
 import type { Coordination } from '@reeve/client';
 import {
+  getSession,
   limitQueue,
   pauseTasks,
   type QueueChange,
@@ -7,7 +8,6 @@ import {
   readQueueLimits,
   readQueuePauses,
   resumeTasks,
-  sessionOf,
   setQueueLateness,
 } from '@reeve/sdk/following';
 import { isQueueName, type Layout, QUEUE_NAME_RULE } from '@reeve/tasks';
@@ -68,7 +68,7 @@ export const QUEUE_ROUTES: readonly ApiRoute[] = [
     run: async ({ state, caller, params: { name: queue = '' }, body, signal }) => {
       if (!isQueueName(queue)) throw new ApiError({ code: 'invalid_argument' }, `a queue is called ${QUEUE_NAME_RULE}`);
       requireQueue(caller, queue);
-      const { link, layout } = sessionOf(state.reeve);
+      const { link, layout } = getSession(state.reeve);
       const by = authorOf(caller);
       const settled = await link.run(
         (client, request) => changeQueue({ client, layout }, { queue, by, ...request }, body),

@@ -1,5 +1,5 @@
 import type { TaskRequest } from '@reeve/sdk';
-import { workflowReportOf } from '@reeve/sdk/following';
+import { buildWorkflowReport } from '@reeve/sdk/following';
 import { checkedWorkflow } from '@reeve/sdk/requests';
 import { SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
 import * as z from 'zod';
@@ -86,7 +86,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     run: async (asked) => {
       const { state, caller, signal } = asked;
       const task = await describe(asked);
-      const report = await workflowReportOf(task, () => workflowParts(state.index, task, signal));
+      const report = await buildWorkflowReport(task, () => workflowParts(state.index, task, signal));
       return { ...report, task: reportFor(caller, task), ...readingOf(state) };
     },
   }),

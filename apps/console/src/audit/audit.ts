@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
-import { sessionOf } from '@reeve/sdk/following';
+import { getSession } from '@reeve/sdk/following';
 import { type AuditEntry, AuditStore, joined } from './audit-store.ts';
 
 /** So long after something was written it is put into the list, milliseconds. */
@@ -93,7 +93,7 @@ export class Audit {
   }
 
   #do<T>(work: (store: AuditStore) => Promise<T>): Promise<T> {
-    const { link, layout } = sessionOf(this.#reeve);
+    const { link, layout } = getSession(this.#reeve);
     return link.run((client) => work(new AuditStore(client, layout.root)), { timeoutMs: WRITE_MS_MAX });
   }
 }

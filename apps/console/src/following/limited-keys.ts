@@ -1,5 +1,5 @@
 import type { KeyLoad, KeyLoads } from '@reeve/task-index';
-import { type KeyLimits, limitOfKey, settingOfLimit } from '@reeve/tasks';
+import { findKeyLimit, type KeyLimits, toLimitSetting } from '@reeve/tasks';
 import type { LimitedKeys } from '../api/answers.ts';
 
 const FAMILIES_MAX = 100;
@@ -21,9 +21,9 @@ export function limitedKeysOf({ keys, uncounted }: KeyLoads, limits: KeyLimits):
 }
 
 function withLimit({ key, running, ready }: KeyLoad, limits: KeyLimits): readonly LimitedKey[] {
-  const limit = limitOfKey(key, limits);
+  const limit = findKeyLimit(key, limits);
   if (limit === undefined) return [];
-  const setting = settingOfLimit(key);
+  const setting = toLimitSetting(key);
   const [family, value] = partsOf(key);
   const isException = limits.get(family)?.of?.[value]?.atOnce !== undefined;
   return [
@@ -55,8 +55,8 @@ function familiesOf(keys: readonly KeyLoad[], limits: KeyLimits): Family[] {
     tallies.set(family, { running: known.running + running, ready: known.ready + ready });
   }
   const all = [...tallies].map(([family, tally]) => {
-    const limit = limitOfKey(`${family}:`, limits);
-    const setting = settingOfLimit(family);
+    const limit = findKeyLimit(`${family}:`, limits);
+    const setting = toLimitSetting(family);
     return { family, ...tally, ...(limit !== undefined && { limit }), ...(setting && { setting }) };
   });
   return all.sort((a, b) => b.ready - a.ready || (a.family < b.family ? -1 : 1)).slice(0, FAMILIES_MAX);

@@ -1,6 +1,13 @@
 import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/fleets';
 import type { ConnectOptions, MasterSummary, PrimarySummary, Reeve, ScheduleReport, WorkerSummary } from '@reeve/sdk';
-import { Fleet, type Holds, readHolds, readKeyLimits, readQueueLateness, sessionOf } from '@reeve/sdk/following';
+import {
+  getSession,
+  MembershipReader,
+  type PausesAndLimits,
+  readKeyLimits,
+  readPausesAndLimits,
+  readQueueLateness,
+} from '@reeve/sdk/following';
 import { keyLoadsOf, type TaskIndex } from '@reeve/task-index';
 import type { LimitedKeys } from '../api/answers.ts';
 import { askMember, placesOf } from '../ensemble/ask-member.ts';
@@ -9,7 +16,7 @@ import { KeptValue } from './kept-value.ts';
 import { limitedKeysOf } from './limited-keys.ts';
 
 /** Who is there beside the tasks. */
-export interface Surroundings extends Holds {
+export interface Surroundings extends PausesAndLimits {
   readonly workers: readonly WorkerSummary[];
   readonly masters: readonly MasterSummary[];
   readonly primary: PrimarySummary | undefined;
@@ -43,19 +50,19 @@ export class Looks {
 
   /** @param index learns which releases workers run, and knows the keys of tasks */
   constructor(reeve: Reeve, { connect = '', tls }: Pick<ConnectOptions, 'connect' | 'tls'>, index: TaskIndex) {
-    const { link, layout } = sessionOf(reeve);
+    const { link, layout } = getSession(reeve);
     const patience = { timeoutMs: READ_MS_MAX };
     this.surroundings = new KeptValue({
       pace: 'steady',
       ageMsMax: AGE_MS_MAX.surroundings,
       read: () =>
         link.run(async (client, request) => {
-          const fleet = new Fleet(client, layout, request);
+          const fleet = new MembershipReader(client, layout, request);
           const [workers, masters, primary, holds, lateness] = await Promise.all([
             fleet.workers(),
             fleet.masters(),
             fleet.primary(),
-            readHolds(client, layout, request),
+            readPausesAndLimits(client, layout, request),
             readQueueLateness(client, layout, request),
           ]);
           for (const { workerId, record } of workers)
@@ -75,7 +82,10 @@ export class Looks {
         const [limits] = await link.run(
           // Limits that cannot be read count as none: the second answer tells that from nobody answering.
           (client, request) =>
-            Promise.all([readKeyLimits(client, layout, request), new Fleet(client, layout, request).primary()]),
+            Promise.all([
+              readKeyLimits(client, layout, request),
+              new MembershipReader(client, layout, request).primary(),
+            ]),
           patience,
         );
         return limitedKeysOf(keyLoadsOf(index.rows, Date.now()), limits);

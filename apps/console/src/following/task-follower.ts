@@ -5,11 +5,11 @@ import type { Reeve, TaskChange, TaskId } from '@reeve/sdk';
 import {
   type Bucket,
   ChangeFeed,
+  getSession,
   listFolders,
   readBucketStats,
   scanAssignments,
   scanBuckets,
-  sessionOf,
 } from '@reeve/sdk/following';
 import type { TaskIndex } from '@reeve/task-index';
 import { buckets } from '@reeve/tasks';
@@ -51,7 +51,7 @@ export class TaskFollower {
       if (this.#phase === 'reading') this.#phase = 'following';
     };
     this.#reader = new TaskReader({ ...options, onAllRead });
-    this.#versions = new BucketVersions(sessionOf(options.reeve).layout);
+    this.#versions = new BucketVersions(getSession(options.reeve).layout);
   }
 
   /** `reading`: not all tasks are known yet. */
@@ -70,7 +70,7 @@ export class TaskFollower {
 
   async #follow(): Promise<void> {
     const { signal } = this.#stopping;
-    const { link, layout } = sessionOf(this.#options.reeve);
+    const { link, layout } = getSession(this.#options.reeve);
     const onRewritten = (taskId: TaskId) => {
       this.#options.index.rewritten(taskId);
       this.#options.onRewritten(taskId);
@@ -126,7 +126,7 @@ export class TaskFollower {
     this.#phase = 'comparing';
     this.#touched = new Set();
     try {
-      await sessionOf(reeve).link.run((client, request) => this.#readNames(client, request), { signal });
+      await getSession(reeve).link.run((client, request) => this.#readNames(client, request), { signal });
       logger.debug({ tasks: index.size, bucketsListed: this.#behind.size }, 'knows the names of all tasks');
       this.#behind.clear();
     } catch (error) {
@@ -149,7 +149,7 @@ export class TaskFollower {
     request: Parameters<typeof scanAssignments>[1]['request'],
   ): Promise<void> {
     const { index, reeve } = this.#options;
-    const { layout } = sessionOf(reeve);
+    const { layout } = getSession(reeve);
     const { changed, rerun } = this.#versions.catchUp(await readBucketStats(client, { layout, request }));
     for (const name of changed) this.#behind.add(name);
     const names = [...this.#behind];

@@ -2,7 +2,7 @@ import { type Backoff, backoffMs, deferred, type Logger, messageOf } from '@reev
 import { sleep } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
 import { readUnread } from '@reeve/sdk/changing';
-import { sessionOf } from '@reeve/sdk/following';
+import { getSession } from '@reeve/sdk/following';
 import type { TaskIndex, UnreadTask } from '@reeve/task-index';
 
 /** How many tasks are read together. */
@@ -90,7 +90,7 @@ export class TaskReader {
   }
 
   async #read(unread: readonly UnreadTask[], signal: AbortSignal): Promise<void> {
-    const { link, layout } = sessionOf(this.#reeve);
+    const { link, layout } = getSession(this.#reeve);
     const index = this.#index;
     await link.run((client, request) => readUnread(client, { index, unread, layout, request }), { signal });
   }

@@ -3,7 +3,7 @@ import { setTimeout, sleep } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
 import { type ChildrenEvent, ChildrenMirror } from '@reeve/recipes';
 import type { Reeve } from '@reeve/sdk';
-import { sessionOf, type WorkerChange, workerSaid } from '@reeve/sdk/following';
+import { decodeWorkerAnnouncement, getSession, type WorkerChange } from '@reeve/sdk/following';
 
 /** More are not told one by one: who listens reads all again. */
 const CHANGES_PER_SECOND = 100;
@@ -51,7 +51,7 @@ export class WorkerFollower {
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    const { link } = sessionOf(this.#options.reeve);
+    const { link } = getSession(this.#options.reeve);
     const call = link.call({ signal });
     while (!signal.aborted) {
       try {
@@ -73,7 +73,7 @@ export class WorkerFollower {
 
   /** Follows as long as the session lasts. */
   async #followOn(client: Coordination, signal: AbortSignal): Promise<void> {
-    const path = sessionOf(this.#options.reeve).layout.workers;
+    const path = getSession(this.#options.reeve).layout.workers;
     const mirror = new ChildrenMirror(client, { path, data: 'kept' });
     const over = deferred();
     const stop = () => over.resolve();
@@ -102,7 +102,7 @@ export class WorkerFollower {
     if (now >= this.#second.startedAt + SECOND_MS) this.#second = { startedAt: now, told: 0 };
     if (this.#second.told === CHANGES_PER_SECOND) return this.#armAgain(this.#second.startedAt + SECOND_MS - now);
     this.#second.told += 1;
-    const said = event.kind === 'removed' ? {} : workerSaid(event.znode.data);
+    const said = event.kind === 'removed' ? {} : decodeWorkerAnnouncement(event.znode.data);
     this.#options.onNews({ kind: KINDS[event.kind], workerId: event.name, at: Date.now(), ...said });
   }
 

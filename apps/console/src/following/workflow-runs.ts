@@ -1,5 +1,5 @@
 import { groupTasks, type IndexedState, type IndexedTask, type IndexFilter, type TaskIndex } from '@reeve/task-index';
-import { workflowOf } from '@reeve/tasks';
+import { parseWorkflowName } from '@reeve/tasks';
 
 /** All runs of a workflow. */
 export interface WorkflowRuns {
@@ -21,7 +21,11 @@ export function workflowRuns(index: TaskIndex, filter: IndexFilter): readonly Wo
     const known = found.get(name);
     const task = known?.latest ?? index.get(latest);
     if (task !== undefined)
-      found.set(name, { name: workflowOf(name) ?? name, runs: { ...known?.runs, [state]: tasks }, latest: task });
+      found.set(name, {
+        name: parseWorkflowName(name) ?? name,
+        runs: { ...known?.runs, [state]: tasks },
+        latest: task,
+      });
   }
   return [...found.values()];
 }
@@ -29,5 +33,5 @@ export function workflowRuns(index: TaskIndex, filter: IndexFilter): readonly Wo
 /** The handlers that stand for a workflow. */
 function workflowHandlers({ rows: { kinds } }: TaskIndex): readonly string[] {
   const handlers = Array.from({ length: kinds.size }, (_, at) => kinds.at(at)?.handler ?? '');
-  return [...new Set(handlers)].filter((handler) => workflowOf(handler) !== undefined);
+  return [...new Set(handlers)].filter((handler) => parseWorkflowName(handler) !== undefined);
 }

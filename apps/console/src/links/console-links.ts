@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { type Logger, messageOf } from '@reeve/base';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { type Reeve, ReeveError } from '@reeve/sdk';
-import { sessionOf } from '@reeve/sdk/following';
+import { getSession } from '@reeve/sdk/following';
 import { LinkStore } from './link-store.ts';
 import { type Link, type LinkKey, newLinkKey, type Opened, openLink, withLinks } from './links.ts';
 
@@ -75,7 +75,7 @@ export class ConsoleLinks {
   }
 
   #do<T>(work: (store: LinkStore) => Promise<T>): Promise<T> {
-    const { link, layout } = sessionOf(this.#reeve);
+    const { link, layout } = getSession(this.#reeve);
     return link.run((client) => work(new LinkStore(client, layout.root)), { timeoutMs: ANSWER_MS_MAX });
   }
 }

@@ -1,6 +1,6 @@
 import type { Logger } from '@reeve/base';
 import type { Reeve } from '@reeve/sdk';
-import { sessionOf } from '@reeve/sdk/following';
+import { getSession } from '@reeve/sdk/following';
 import type { ConsoleState } from '../following/console-state.ts';
 import { KeptValue } from '../following/kept-value.ts';
 import { AddressGuard } from './address-guard.ts';
@@ -36,7 +36,7 @@ export function startNotifier({ state, place, notifyTo, logger }: NotifierOption
 }
 
 function secretsOf(reeve: Reeve): Sender['secrets'] {
-  const { link, layout } = sessionOf(reeve);
+  const { link, layout } = getSession(reeve);
   const read = () => link.run((client) => new NotifyStore(client, layout.root).secrets());
   const kept = new KeptValue<Secrets>({ ageMsMax: SECRET_MS_MAX, read });
   return async () => {

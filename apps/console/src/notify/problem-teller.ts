@@ -1,8 +1,8 @@
 import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { newTaskId, type Reeve } from '@reeve/sdk';
-import { sessionOf } from '@reeve/sdk/following';
-import { type NoticeEvent, newTaskParts, taskOfNotice } from '@reeve/tasks';
+import { getSession } from '@reeve/sdk/following';
+import { buildNoticeTask, type NoticeEvent, newTaskParts } from '@reeve/tasks';
 import type { Overview, Problem } from '../api/answers.ts';
 import type { KeptValue } from '../following/kept-value.ts';
 import { deliver, type Message, type Sender } from './deliver.ts';
@@ -87,14 +87,14 @@ export class ProblemTeller {
     this.#coordinatorsBack();
     // What is not read yet would count as over.
     if (reading !== undefined) return;
-    const { layout } = sessionOf(this.#parts.reeve);
+    const { layout } = getSession(this.#parts.reeve);
     await this.#do(async (store) => {
       const { value: before, version } = await store.told();
       const now = Date.now();
       const news = newsOf(problems, before, now);
       if (news === undefined) return;
       const tasks = this.#targets.map(({ url }) =>
-        taskOfNotice({ to: url, event: news.event }, { taskId: newTaskId(), now }),
+        buildNoticeTask({ to: url, event: news.event }, { taskId: newTaskId(), now }),
       );
       await store.tell(
         news.told,
@@ -144,7 +144,7 @@ export class ProblemTeller {
   }
 
   #do<T>(work: (store: NotifyStore) => Promise<T>): Promise<T> {
-    const { link, layout } = sessionOf(this.#parts.reeve);
+    const { link, layout } = getSession(this.#parts.reeve);
     return link.run((client) => work(new NotifyStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
   }
 }

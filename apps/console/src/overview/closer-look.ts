@@ -1,5 +1,5 @@
 import type { Reeve } from '@reeve/sdk';
-import { explainTasks, sessionOf } from '@reeve/sdk/following';
+import { explainTasks, getSession } from '@reeve/sdk/following';
 import type { OpenTasks, TaskKind } from '@reeve/task-index';
 import { TaskStore } from '@reeve/task-store';
 import type { WaitingReason } from '@reeve/tasks';
@@ -32,7 +32,7 @@ export async function lookClosely(
     .slice(0, KINDS_MAX);
   const closer = new Map<TaskKind, WaitingReason>();
   if (stuck.length === 0) return closer;
-  const { link, layout } = sessionOf(reeve);
+  const { link, layout } = getSession(reeve);
   const reasons = await link.run(
     async (client, request) => {
       const store = new TaskStore(client, layout);

@@ -1,4 +1,4 @@
-import { busyWorkers, holdsOn } from '@reeve/sdk/following';
+import { busyWorkers, findPausesAndLimits } from '@reeve/sdk/following';
 import type { OpenTasks, TaskKind } from '@reeve/task-index';
 import { explainWaiting, SPEC_DEFAULTS, type TaskSpec, type WaitingReason } from '@reeve/tasks';
 import type { Surroundings } from '../following/surroundings.ts';
@@ -18,7 +18,7 @@ export function explainKinds(open: readonly OpenTasks[], around: Surroundings, n
     .map((tasks) => {
       if (around.primary === undefined) return { ...tasks, reason: NO_PRIMARY };
       const spec = specOfKind(tasks.kind);
-      return { ...tasks, reason: explainWaiting({ spec, ...holdsOn(around, spec) }, workers, now) };
+      return { ...tasks, reason: explainWaiting({ spec, ...findPausesAndLimits(around, spec) }, workers, now) };
     });
 }
 

@@ -1,7 +1,7 @@
 import { type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
-import { sessionOf } from '@reeve/sdk/following';
+import { getSession } from '@reeve/sdk/following';
 import { KeptValue } from '../following/kept-value.ts';
 import type { KeyHolder } from '../http/cookies.ts';
 import { hashOf, type Token, TokenStore } from './token-store.ts';
@@ -111,7 +111,7 @@ export class TokenHolders {
   }
 
   #do<T>(work: (store: TokenStore) => Promise<T>): Promise<T> {
-    const { link, layout } = sessionOf(this.#reeve);
+    const { link, layout } = getSession(this.#reeve);
     return link.run((client) => work(new TokenStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
   }
 }

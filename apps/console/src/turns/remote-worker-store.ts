@@ -1,5 +1,5 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { type AssignedTask, areThere, WorkerStore } from '@reeve/task-store';
+import { type AssignedTask, existAll, WorkerStore } from '@reeve/task-store';
 import type { Layout } from '@reeve/tasks';
 
 /** The tasks of a worker whose session was begun elsewhere: of a batch, some may have ended there. */
@@ -16,7 +16,7 @@ export class RemoteWorkerStore extends WorkerStore {
   override async readBatch(batch: string, options?: RequestOptions): Promise<readonly AssignedTask[]> {
     const tasks = await super.readBatch(batch, options);
     const paths = tasks.flatMap(({ taskId }) => [this.#layout.status(taskId), this.#layout.retry(taskId)]);
-    const there = await areThere(this.#client, paths, options);
+    const there = await existAll(this.#client, paths, options);
     return tasks.filter((_, at) => there[2 * at] !== true && there[2 * at + 1] !== true);
   }
 }

@@ -3,7 +3,7 @@ import { type Deferred, deferred, type Logger } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import { type Client, monotonicClock } from '@reeve/client';
 import { ReeveError } from '@reeve/sdk';
-import { type EndingResult, TaskStore } from '@reeve/task-store';
+import { type CompletionResult, TaskStore } from '@reeve/task-store';
 import { CHECKPOINT_BYTES_MAX, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
 import {
   completeSettings,
@@ -67,7 +67,7 @@ export class RemoteWorker {
   readonly #store: RemoteWorkerStore;
   readonly #session: WorkerSession;
   /** What waits to be written. */
-  readonly #endings = new Map<string, Deferred<EndingResult>>();
+  readonly #endings = new Map<string, Deferred<CompletionResult>>();
   /** How far tasks are, as it was shown last. */
   readonly #shown = new Map<string, string>();
   #turn: symbol | undefined;
@@ -200,7 +200,7 @@ export class RemoteWorker {
     if (running !== undefined) await this.#save(said, running.execution);
     // Another turn may have said the same meanwhile.
     const given = this.#pool.given(taskId, fence);
-    const ending = this.#endings.get(taskId) ?? deferred<EndingResult>();
+    const ending = this.#endings.get(taskId) ?? deferred<CompletionResult>();
     if (given !== undefined) {
       this.#endings.set(taskId, ending);
       this.#endGiven(said, given);
@@ -216,7 +216,7 @@ export class RemoteWorker {
   }
 
   /** What was said before, in a turn whose answer was lost, is as it was written then. */
-  async #fateOf(taskId: TaskId): Promise<EndingResult> {
+  async #fateOf(taskId: TaskId): Promise<CompletionResult> {
     const tasks = new TaskStore(this.#parts.client, this.#parts.layout);
     const [[status], [retry]] = await Promise.all([tasks.readStatuses([taskId]), tasks.readRetries([taskId])]);
     const last = status?.kind === 'found' ? status.value.workerId : undefined;
@@ -224,7 +224,7 @@ export class RemoteWorker {
     return (last ?? before) === this.#store.workerId ? 'written' : 'taken';
   }
 
-  #released(taskId: string, result: EndingResult | 'handed_back'): void {
+  #released(taskId: string, result: CompletionResult | 'handed_back'): void {
     this.#endings.get(taskId)?.resolve(result === 'taken' ? 'taken' : 'written');
     this.#endings.delete(taskId);
     this.#shown.delete(taskId);

@@ -4,7 +4,7 @@ import { AccessRules } from '@reeve/access';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import { type Client, type ClientOptions, createClient, endSession, type SessionKey } from '@reeve/client';
-import { translate } from '@reeve/sdk/connecting';
+import { translateError } from '@reeve/sdk/connecting';
 import { requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { decodeWorker, type Layout, type WorkerRecord } from '@reeve/tasks';
 import { completeSettings, WorkerOptionsError, type WorkerSettings, workerRecord } from '@reeve/worker/remote';
@@ -221,7 +221,7 @@ export class TurnWorkers {
       return await work();
     } catch (error) {
       if (PASSING.has(codeOf(error) ?? '')) throw interrupted(error);
-      throw translate(error, this.#parts.servers, this.#parts.layout.root);
+      throw translateError(error, this.#parts.servers, this.#parts.layout.root);
     }
   }
 }

@@ -1,7 +1,7 @@
 import { messageOf } from '@reeve/base';
 import { checkTask, newTaskId, ReeveError, type TaskId, type TaskReport, type TaskStatus } from '@reeve/sdk';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
-import { specOf } from '@reeve/sdk/requests';
+import { buildSpec } from '@reeve/sdk/requests';
 
 /** What children come to, by the name of their handler: what such a function returns, or throws. */
 export type ChildHandlers = Readonly<Record<string, (payload: never) => unknown>>;
@@ -80,5 +80,5 @@ async function statusOf(run: () => Promise<unknown>): Promise<TaskStatus> {
 }
 
 function reportOf({ taskId, task }: Child, status: TaskStatus): TaskReport {
-  return { taskId, state: status.outcome, spec: specOf(task, status.finishedAt), status, attempts: [] };
+  return { taskId, state: status.outcome, spec: buildSpec(task, status.finishedAt), status, attempts: [] };
 }

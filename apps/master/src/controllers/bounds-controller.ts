@@ -3,7 +3,7 @@ import type { Coordination, TransactionPart } from '@reeve/client';
 import type { SchedulerState } from '@reeve/scheduler';
 import { countedBytes, type PrimaryStore, readBounds } from '@reeve/task-store';
 import { encodeFullness, type Fullness, type Layout, type NamespaceBounds } from '@reeve/tasks';
-import type { Keeper } from './controller.ts';
+import type { Controller } from './controller.ts';
 
 /** So long after a look the next one comes, when something has changed: by so much tasks may go beyond a bound. */
 const LOOK_MS = 50;
@@ -21,7 +21,7 @@ export interface BoundsKeeperParts {
 }
 
 /** Tells whoever submits when a namespace has as many tasks, or bytes, as it may. It costs nothing where nothing is bounded. */
-export class BoundsKeeper implements Keeper {
+export class BoundsController implements Controller {
   readonly #parts: BoundsKeeperParts;
   #bounds: NamespaceBounds = {};
   /** What the znode says; `unknown` until it was written in this term. */

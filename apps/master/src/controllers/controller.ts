@@ -4,7 +4,7 @@ import type { WatchedEvent } from '@reeve/client';
 export type WhatHappened = WatchedEvent['type'];
 
 /** Looks after a part of the tree in a term of a primary. */
-export interface Keeper {
+export interface Controller {
   /** When there is something to do; undefined while nothing is known to be due. */
   readonly dueAt: number | undefined;
   /** Something below the root has changed. */

@@ -2,8 +2,8 @@ import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { type DrainedHosts, drainOf, FleetPlaces, isDrained, readDrainedHosts } from '@reeve/fleets';
 import type { SchedulerState } from '@reeve/scheduler';
-import { isTeller, type Layout } from '@reeve/tasks';
-import type { Keeper } from './controller.ts';
+import { isNotificationWorker, type Layout } from '@reeve/tasks';
+import type { Controller } from './controller.ts';
 
 /** What a keeper works with. */
 export interface DrainKeeperParts {
@@ -18,7 +18,7 @@ export interface DrainKeeperParts {
  * Has workers on drained hosts take nothing new, for one term of a primary. Those of fleets are left to their agents: others
  * start elsewhere first. Nor are people to miss messages because the machine of a console is drained.
  */
-export class DrainKeeper implements Keeper {
+export class DrainController implements Controller {
   readonly #parts: DrainKeeperParts;
   readonly #folders: readonly string[];
   #drained: DrainedHosts = new Map();
@@ -67,7 +67,7 @@ export class DrainKeeper implements Keeper {
     logger.info({ event: 'hosts_drained', hosts }, 'giving nothing new to workers on drained hosts');
     state.holdBack(({ workerId }, record) => {
       const { host } = record;
-      return !isTeller(record) && drainOf(drained, { workerId, host }, now) !== undefined;
+      return !isNotificationWorker(record) && drainOf(drained, { workerId, host }, now) !== undefined;
     });
   }
 }

@@ -3,15 +3,15 @@ import type { Coordination, TransactionPart } from '@reeve/client';
 import { type PrimaryStore, TaskStore } from '@reeve/task-store';
 import {
   buckets,
+  buildCompletionNotice,
   type Layout,
   newTaskParts,
-  noticeOfEnd,
-  type Reading,
+  type RecordResult,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
 } from '@reeve/tasks';
-import type { Keeper, WhatHappened } from './controller.ts';
+import type { Controller, WhatHappened } from './controller.ts';
 
 /** Tasks whose end is told together. */
 const ENDS_MAX = 100;
@@ -29,7 +29,7 @@ export interface NoticeKeeperParts {
  * Makes the tasks that tell others of the end of tasks. Whoever submits a task leaves a mark, which goes in the write that
  * makes such a task: so it does not matter who has ended it, of which release that is, and what crashes when.
  */
-export class NoticeKeeper implements Keeper {
+export class NoticeController implements Controller {
   readonly dueAt = undefined;
   readonly #parts: NoticeKeeperParts;
   readonly #folder: string;
@@ -109,13 +109,13 @@ export class NoticeKeeper implements Keeper {
 
   #partsOf(
     taskId: TaskId,
-    spec: Reading<TaskSpec> | undefined,
-    status: Reading<TaskStatus> | undefined,
+    spec: RecordResult<TaskSpec> | undefined,
+    status: RecordResult<TaskStatus> | undefined,
   ): readonly TransactionPart[] {
     const { layout, clock } = this.#parts;
     // Of what is gone, or cannot be read, there is nothing to tell.
     if (spec?.kind !== 'found' || status?.kind !== 'found') return [this.#unmark(taskId)];
-    const notice = noticeOfEnd({ taskId, spec: spec.value }, { status: status.value, now: clock.now() });
+    const notice = buildCompletionNotice({ taskId, spec: spec.value }, { status: status.value, now: clock.now() });
     return [this.#unmark(taskId), ...(notice === undefined ? [] : newTaskParts(layout, notice))];
   }
 

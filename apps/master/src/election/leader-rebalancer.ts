@@ -4,11 +4,11 @@ import type { Client } from '@reeve/client';
 import type { LeaderElection, Participant } from '@reeve/recipes';
 import {
   decodePrimary,
+  type ElectionCandidate,
+  type ElectionStep,
+  type ElectionView,
   type Layout,
-  type LineStep,
-  type LineView,
-  type StandingMaster,
-  stepInLine,
+  nextElectionStep,
 } from '@reeve/tasks';
 
 /** Has hand-overs happen one after the other: `work` begins when it is its turn. */
@@ -20,7 +20,7 @@ export interface WardenParts {
   readonly layout: Layout;
   readonly namespace: string;
   /** Who goes first among masters of one rank, at this moment. */
-  readonly equals: () => LineView['equals'];
+  readonly equals: () => ElectionView['equals'];
   readonly settledMs: number;
   /** The election in which the master stands, as long as it does. */
   readonly election: () => LeaderElection | undefined;
@@ -38,7 +38,7 @@ const HAND_OVER_MS_MAX = 5_000;
 const retryBackoff: Backoff = { baseMs: 100, factor: 2, ceilingMs: 10_000, jitter: 0.5 };
 
 /** Sees to it that one master lets pass in the line who is to lead before it. */
-export class LineWarden {
+export class LeaderRebalancer {
   readonly #parts: WardenParts;
   #looking: 'no' | 'yes' | 'yes, and again' = 'no';
   #failures = 0;
@@ -102,13 +102,13 @@ export class LineWarden {
     else if (election === this.#parts.election()) this.#parts.stepBack(election);
   }
 
-  async #stepOf(election: LeaderElection): Promise<LineStep> {
+  async #stepOf(election: LeaderElection): Promise<ElectionStep> {
     const { client, namespace, equals, settledMs, now } = this.#parts;
     if (election.state !== 'standing' && election.state !== 'leading') return { kind: 'stay' };
     const line = await election.candidates();
     // A place that was left may still be there for a moment: the last one counts.
     const own = line.findLastIndex(({ sessionId }) => sessionId === client.sessionId);
-    return stepInLine({ line: line.map(standing), own, namespace, equals: equals(), now: now(), settledMs });
+    return nextElectionStep({ line: line.map(standing), own, namespace, equals: equals(), now: now(), settledMs });
   }
 
   async #handOver(election: LeaderElection): Promise<void> {
@@ -130,7 +130,7 @@ export class LineWarden {
   }
 }
 
-function standing({ data, since }: Participant): StandingMaster {
+function standing({ data, since }: Participant): ElectionCandidate {
   try {
     const { masterId, rank } = decodePrimary(data);
     return { masterId, since, ...(rank !== undefined && { rank }) };

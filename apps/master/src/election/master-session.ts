@@ -12,25 +12,25 @@ import {
   addFolders,
   addPlainFolders,
   BatchStore,
-  BroughtSpecs,
   initialise,
   PrimaryStore,
   readBatches,
+  SpecCache,
 } from '@reeve/task-store';
 import { coordinatorClock, encodePrimary, Layout, namespaceAt, type PrimaryRecord, type TaskId } from '@reeve/tasks';
-import { BoundsKeeper } from '../controllers/bounds-controller.ts';
+import { BoundsController } from '../controllers/bounds-controller.ts';
 import type { WhatHappened } from '../controllers/controller.ts';
-import { DrainKeeper } from '../controllers/drain-controller.ts';
-import { FleetKeeper } from '../controllers/fleets/fleet-controller.ts';
+import { DrainController } from '../controllers/drain-controller.ts';
+import { FleetController } from '../controllers/fleets/fleet-controller.ts';
 import { KeySweeper } from '../controllers/key-sweeper.ts';
-import { NoticeKeeper } from '../controllers/notice-controller.ts';
-import { ScheduleKeeper } from '../controllers/schedules/schedule-controller.ts';
+import { NoticeController } from '../controllers/notice-controller.ts';
+import { ScheduleController } from '../controllers/schedules/schedule-controller.ts';
 import type { MasterSettings } from '../master-options.ts';
 import { Assigner } from '../scheduling/assigner.ts';
-import { Feed } from '../scheduling/cluster-watcher.ts';
+import { ClusterWatcher } from '../scheduling/cluster-watcher.ts';
 import { LimitsFollower } from '../scheduling/limits-follower.ts';
 import { limitState, Scheduler, type TermReport, type TermSurvey } from '../scheduling/scheduler.ts';
-import { type InTurn, LineWarden, type WardenParts } from './leader-rebalancer.ts';
+import { type InTurn, LeaderRebalancer, type WardenParts } from './leader-rebalancer.ts';
 import type { PrimaryCount } from './master-count.ts';
 import { MastersFollower } from './masters-follower.ts';
 
@@ -83,10 +83,10 @@ export class MasterSession {
   readonly #settings: MasterSettings;
   readonly #layout: Layout;
   readonly #cluster: ClusterState;
-  readonly #feed: Feed;
-  readonly #specs: BroughtSpecs;
+  readonly #feed: ClusterWatcher;
+  readonly #specs: SpecCache;
   readonly #limits: LimitsFollower;
-  readonly #warden: LineWarden;
+  readonly #warden: LeaderRebalancer;
   readonly #onRole: (role: MasterRole) => void;
   readonly #onCount: (count: PrimaryCount) => void;
   readonly #stopListening: () => void;
@@ -94,7 +94,7 @@ export class MasterSession {
   #clock: Clock;
   #election: LeaderElection | undefined;
   #term: Scheduler | undefined;
-  #fleets: FleetKeeper | undefined;
+  #fleets: FleetController | undefined;
   #role: MasterRole = 'away';
   #settling: 'no' | 'yes' | 'yes, and again' = 'no';
   #failures = 0;
@@ -117,8 +117,14 @@ export class MasterSession {
       if (path.startsWith(masters)) this.#warden.look();
       this.#term?.changed(path, what);
     };
-    this.#specs = new BroughtSpecs(this.#layout);
-    this.#feed = new Feed({ client, layout: this.#layout, cluster: this.#cluster, specs: this.#specs, onEvent });
+    this.#specs = new SpecCache(this.#layout);
+    this.#feed = new ClusterWatcher({
+      client,
+      layout: this.#layout,
+      cluster: this.#cluster,
+      specs: this.#specs,
+      onEvent,
+    });
     this.#limits = new LimitsFollower({
       client,
       root: settings.root,
@@ -126,7 +132,7 @@ export class MasterSession {
       logger: settings.logger,
       onChange: (limits) => this.#term?.limit(limits),
     });
-    this.#warden = new LineWarden({
+    this.#warden = new LeaderRebalancer({
       ...standing,
       client,
       layout: this.#layout,
@@ -284,11 +290,11 @@ export class MasterSession {
     const onFailure = (reason: unknown) => this.#termFailed(term, reason);
     const parts = { client: this.#client, layout: this.#layout, store, clock };
     const { logger } = this.#settings;
-    const drains = new DrainKeeper({ ...parts, state, logger }, drained);
-    const fleets = new FleetKeeper({ ...parts, state, logger });
+    const drains = new DrainController({ ...parts, state, logger }, drained);
+    const fleets = new FleetController({ ...parts, state, logger });
     const isOpen = (taskId: TaskId) => isUnfinished(this.#cluster.task(taskId));
-    const notices = new NoticeKeeper({ ...parts, isUnfinished: isOpen });
-    const schedules = new ScheduleKeeper({
+    const notices = new NoticeController({ ...parts, isUnfinished: isOpen });
+    const schedules = new ScheduleController({
       ...parts,
       state,
       logger,
@@ -297,7 +303,8 @@ export class MasterSession {
     });
     const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.asked !== true });
     // The default namespace has no bounds.
-    const bounds = namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsKeeper({ ...parts, state, logger })];
+    const bounds =
+      namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })];
     const masters = new MastersFollower(this.#client, this.#layout);
     const assigner = new Assigner({
       cluster: this.#cluster,

@@ -1,12 +1,12 @@
 import type { Coordination } from '@reeve/client';
 import { decodePrimary, type Layout } from '@reeve/tasks';
-import type { Keeper } from '../controllers/controller.ts';
+import type { Controller } from '../controllers/controller.ts';
 
 /**
  * Knows whether every master that could take over understands what this one writes. During an upgrade there are some of
  * an older release, which take the tasks of a batch for such as wait.
  */
-export class MastersFollower implements Keeper {
+export class MastersFollower implements Controller {
   readonly dueAt = undefined;
   readonly #client: Coordination;
   readonly #layout: Layout;

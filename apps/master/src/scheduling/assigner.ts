@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@reeve/base';
 import type { ClusterState, Decision, SchedulerState, WorkerView } from '@reeve/scheduler';
-import { type BatchStore, type BroughtSpecs, type PrimaryStore, sortDecisions } from '@reeve/task-store';
+import { type BatchStore, type PrimaryStore, type SpecCache, sortDecisions } from '@reeve/task-store';
 import type { Refusal, TaskId } from '@reeve/tasks';
 import type { MastersFollower } from '../election/masters-follower.ts';
 
@@ -16,7 +16,7 @@ export interface AssignerParts {
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
   readonly batches: BatchStore;
-  readonly specs: BroughtSpecs;
+  readonly specs: SpecCache;
   readonly masters: MastersFollower;
   readonly clock: Clock;
   readonly logger: Logger;

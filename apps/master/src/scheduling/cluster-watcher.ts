@@ -1,7 +1,7 @@
 import { eachLimited } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, Watch } from '@reeve/client';
 import type { ClusterState, Folder } from '@reeve/scheduler';
-import type { BroughtSpecs } from '@reeve/task-store';
+import type { SpecCache } from '@reeve/task-store';
 import { BUCKET_FOLDERS, buckets, type Layout, namespacesFolder } from '@reeve/tasks';
 import type { WhatHappened } from '../controllers/controller.ts';
 import { MasterError } from '../master-error.ts';
@@ -17,7 +17,7 @@ export interface FeedParts {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly cluster: ClusterState;
-  readonly specs: BroughtSpecs;
+  readonly specs: SpecCache;
   /** Called after each event that the cluster state has taken. */
   readonly onEvent: (path: string, what: WhatHappened) => void;
 }
@@ -31,7 +31,7 @@ type Listing = { readonly folder: Folder; readonly path: string };
  * It is no `TreeMirror`: the cluster state sorts paths into folders as they come, so a mirror would hold the names of a
  * million tasks a second time, and would list each folder by a request of its own, also those that say nothing here.
  */
-export class Feed {
+export class ClusterWatcher {
   readonly #parts: FeedParts;
   readonly #stopListening: () => void;
   #watch: Watch | undefined;

@@ -3,12 +3,12 @@ import type { Coordination } from '@reeve/client';
 import { ConfigFollower } from '@reeve/configuration';
 import type { QueueLimits } from '@reeve/scheduler';
 import {
-  configPathOf,
+  configPath,
   type FamilyLimit,
   familySettings,
   HANDLER_PAUSES,
-  handlerPausesIn,
   type KeyLimits,
+  parseHandlerPauses,
   pauseSettings,
   type QueuePause,
   queueSettings,
@@ -49,7 +49,7 @@ export class LimitsFollower {
     const { client, root, name } = parts;
     this.#parts = parts;
     this.#follower = new ConfigFollower(client, {
-      path: configPathOf(root),
+      path: configPath(root),
       follow: ['queues', 'pauses', HANDLER_PAUSES, 'limits'],
       id: name,
     });
@@ -101,7 +101,7 @@ export class LimitsFollower {
   }
 
   #takeHandlers(settings: Readonly<Record<string, QueuePause>>): void {
-    const pauses = handlerPausesIn(settings);
+    const pauses = parseHandlerPauses(settings);
     const { logger } = this.#parts;
     logger.info(
       { event: 'handlers_paused', pauses: Object.fromEntries(pauses) },

@@ -1,24 +1,24 @@
 import type { Clock, Logger } from '@reeve/base';
-import type { Chore, SchedulerState, TaskReading, TaskView } from '@reeve/scheduler';
+import type { Repair, SchedulerState, TaskRecords, TaskView } from '@reeve/scheduler';
 import {
   type AssignmentKey,
-  type OwnedEnding,
+  cancellationField,
+  type OwnedCompletion,
   type PrimaryStore,
   provesGone,
-  toldBy,
-  type WaitingEnd,
+  type WaitingCompletion,
 } from '@reeve/task-store';
 import {
   type Assignment,
-  type Ending,
-  endOfLostWorker,
+  type Completion,
+  completeLostAttempt,
+  describeCanceller,
   type Outcome,
   type PastAttempt,
-  type Reading,
   type RecordError,
+  type RecordResult,
   replacedStatus,
   type TaskId,
-  whoCancelled,
 } from '@reeve/tasks';
 import { type CountedTask, countedAs, type PrimaryCount } from '../election/master-count.ts';
 import type { Assigner } from './assigner.ts';
@@ -38,13 +38,13 @@ export interface ChoreParts {
 /** A task that could not be read. */
 export interface SetAside {
   readonly taskId: TaskId;
-  readonly reading: TaskReading;
+  readonly reading: TaskRecords;
 }
 
-type ChoreOf<K extends Chore['kind']> = Extract<Chore, { kind: K }>;
+type ChoreOf<K extends Repair['kind']> = Extract<Repair, { kind: K }>;
 
 /** Does the chores that the scheduler state finds, many of a kind in one write. */
-export class ChoreRunner {
+export class RepairRunner {
   readonly #parts: ChoreParts;
   #isBusy = false;
 
@@ -53,11 +53,11 @@ export class ChoreRunner {
   }
 
   /** The chores to be done now, a bounded part of all. Each call must be followed by `run`. */
-  take(): readonly Chore[] {
+  take(): readonly Repair[] {
     return this.#isBusy ? [] : this.#parts.state.takeChores(CHORES_AT_ONCE);
   }
 
-  async run(chores: readonly Chore[]): Promise<void> {
+  async run(chores: readonly Repair[]): Promise<void> {
     this.#isBusy = true;
     await this.#endWaiting(ofKind(chores, 'end_waiting'));
     const relays = ofKind(chores, 'relay_cancel');
@@ -72,7 +72,7 @@ export class ChoreRunner {
 
   /** Ends tasks that nobody can ever run, and tells of those that a newer release may. */
   async reject(tasks: readonly SetAside[]): Promise<void> {
-    const ends: WaitingEnd[] = [];
+    const ends: WaitingCompletion[] = [];
     for (const { taskId, reading } of tasks) {
       const error = errorIn(reading);
       if (error === undefined) continue;
@@ -92,16 +92,16 @@ export class ChoreRunner {
     const retried = chores.filter(({ view }) => view.retried).map(({ view }) => view.taskId);
     const histories = new Map((await store.readHistories(retried)).map((history, i) => [retried[i], history]));
     const finishedAt = clock.now();
-    const ends = chores.map(({ view }, i): WaitingEnd => {
+    const ends = chores.map(({ view }, i): WaitingCompletion => {
       const cancellation = cancellations[i];
       if (cancellation?.replacedBy !== undefined) {
         // It was never given to a worker.
         const status = replacedStatus(cancellation.replacedBy, finishedAt);
         return { taskId: view.taskId, status, wish: 'there' };
       }
-      const error = { code: 'cancelled', message: `cancelled while it waited${whoCancelled(cancellation ?? {})}` };
+      const error = { code: 'cancelled', message: `cancelled while it waited${describeCanceller(cancellation ?? {})}` };
       const history = histories.get(view.taskId);
-      const known = { ...toldBy(cancellation), ...(history && { history }) };
+      const known = { ...cancellationField(cancellation), ...(history && { history }) };
       const attempts = view.pending?.attempts ?? 0;
       return {
         taskId: view.taskId,
@@ -116,7 +116,7 @@ export class ChoreRunner {
     );
   }
 
-  async #end(ends: readonly WaitingEnd[], chores: readonly Chore[]): Promise<void> {
+  async #end(ends: readonly WaitingCompletion[], chores: readonly Repair[]): Promise<void> {
     const counted = this.#countedAs(chores);
     const refusals = await this.#parts.store.endWaiting(ends);
     for (const [i, { taskId, status }] of ends.entries()) {
@@ -125,7 +125,7 @@ export class ChoreRunner {
   }
 
   /** What is known of tasks before they end: afterwards it is forgotten. */
-  #countedAs(chores: readonly Chore[]): ReadonlyMap<TaskId, CountedTask> {
+  #countedAs(chores: readonly Repair[]): ReadonlyMap<TaskId, CountedTask> {
     const { workerLoads } = this.#parts.state;
     return new Map(chores.map(({ view }) => [view.taskId, countedAs(view, workerLoads)]));
   }
@@ -170,7 +170,7 @@ export class ChoreRunner {
     }
   }
 
-  #report(written: readonly OwnedEnding[], unstarted: readonly AssignmentKey[]): void {
+  #report(written: readonly OwnedCompletion[], unstarted: readonly AssignmentKey[]): void {
     const { logger, store } = this.#parts;
     const byWorker = new Map<string, { again: number; over: number }>();
     const count = (workerId: string, what: 'again' | 'over') => {
@@ -189,7 +189,7 @@ export class ChoreRunner {
   }
 }
 
-function ofKind<K extends Chore['kind']>(chores: readonly Chore[], kind: K): readonly ChoreOf<K>[] {
+function ofKind<K extends Repair['kind']>(chores: readonly Repair[], kind: K): readonly ChoreOf<K>[] {
   return chores.filter((chore): chore is ChoreOf<K> => chore.kind === kind);
 }
 
@@ -197,7 +197,7 @@ function keyOf({ view, workerId }: { readonly view: TaskView; readonly workerId:
   return { taskId: view.taskId, workerId };
 }
 
-function neverStarted(found: Reading<Assignment> | undefined): boolean {
+function neverStarted(found: RecordResult<Assignment> | undefined): boolean {
   return found?.kind === 'found' && found.value.started === 'not_yet';
 }
 
@@ -208,22 +208,22 @@ type LostTask = AssignmentKey & Pick<ChoreOf<'move'>, 'place'>;
 const unreadable: Assignment = { attempt: 1, workersLost: 0, repeat: 'once' };
 
 function endingOf(
-  { taskId, workerId, place, found }: LostTask & { readonly found: Reading<Assignment> | undefined },
+  { taskId, workerId, place, found }: LostTask & { readonly found: RecordResult<Assignment> | undefined },
   history: readonly PastAttempt[] | undefined,
   now: number,
-): OwnedEnding[] {
+): OwnedCompletion[] {
   if (found === undefined || found.kind === 'missing') return [];
   const assignment = found.kind === 'found' ? found.value : unreadable;
-  const ending: Ending = endOfLostWorker({ taskId, workerId, ...place, assignment, history }, now);
+  const ending: Completion = completeLostAttempt({ taskId, workerId, ...place, assignment, history }, now);
   return [{ ending, workerId }];
 }
 
-function errorIn({ spec, retry }: TaskReading): RecordError | undefined {
+function errorIn({ spec, retry }: TaskRecords): RecordError | undefined {
   if (spec?.kind === 'unreadable') return spec.error;
   return retry?.kind === 'unreadable' ? retry.error : undefined;
 }
 
-function rejected(taskId: TaskId, message: string, now: number): WaitingEnd {
+function rejected(taskId: TaskId, message: string, now: number): WaitingCompletion {
   const error = { code: 'spec_invalid', message };
   return { taskId, status: { outcome: 'failed', error, attempts: 0, finishedAt: now }, wish: 'none' };
 }

@@ -7,12 +7,12 @@ import type {
   QueueSurvey,
   Retention,
   SchedulerState,
-  TaskReading,
+  TaskRecords,
   WorkerView,
 } from '@reeve/scheduler';
-import type { BroughtSpecs, PrimaryStore } from '@reeve/task-store';
-import type { Reading, WorkerRecord } from '@reeve/tasks';
-import type { Keeper, WhatHappened } from '../controllers/controller.ts';
+import type { PrimaryStore, SpecCache } from '@reeve/task-store';
+import type { RecordResult, WorkerRecord } from '@reeve/tasks';
+import type { Controller, WhatHappened } from '../controllers/controller.ts';
 import { type FleetSurvey, surveyFleets } from '../controllers/fleets/fleet-survey.ts';
 import { Janitor } from '../controllers/janitor.ts';
 import type { KeySweeper } from '../controllers/key-sweeper.ts';
@@ -20,7 +20,7 @@ import type { PrimaryCount } from '../election/master-count.ts';
 import type { MasterSettings } from '../master-options.ts';
 import type { Assigner } from './assigner.ts';
 import type { Limits } from './limits-follower.ts';
-import { ChoreRunner, type SetAside } from './repair-runner.ts';
+import { RepairRunner, type SetAside } from './repair-runner.ts';
 
 /** Writes of assignments under way: one is read by the workers while the next is written. */
 const ASSIGNS_IN_FLIGHT = 4;
@@ -59,8 +59,8 @@ export interface TermParts {
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
   readonly assigner: Assigner;
-  readonly specs: BroughtSpecs;
-  readonly keepers: readonly Keeper[];
+  readonly specs: SpecCache;
+  readonly keepers: readonly Controller[];
   readonly keys: KeySweeper;
   readonly settings: Retention & Pick<MasterSettings, 'clock' | 'logger' | 'lookahead' | 'prefetchMs' | 'prefetchMax'>;
   readonly onCount: (count: PrimaryCount) => void;
@@ -76,13 +76,13 @@ export class Scheduler {
   readonly #state: SchedulerState;
   readonly #store: PrimaryStore;
   readonly #assigner: Assigner;
-  readonly #specs: BroughtSpecs;
-  readonly #keepers: readonly Keeper[];
+  readonly #specs: SpecCache;
+  readonly #keepers: readonly Controller[];
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #lookahead: number;
   readonly #limits: PlanLimits;
-  readonly #chores: ChoreRunner;
+  readonly #chores: RepairRunner;
   readonly #janitor: Janitor;
   readonly #sweeping: NodeJS.Timeout;
   #assigns = 0;
@@ -109,7 +109,7 @@ export class Scheduler {
     };
     this.#onFailure = onFailure;
     this.#onCount = onCount;
-    this.#chores = new ChoreRunner({ state, store, assigner, clock, logger, onCount });
+    this.#chores = new RepairRunner({ state, store, assigner, clock, logger, onCount });
     this.#janitor = new Janitor({ state, store, clock, logger, retention: settings, keys });
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
     this.wake();
@@ -189,7 +189,7 @@ export class Scheduler {
     if (tasks.length === 0) return;
     this.#run(async () => {
       const found = await this.#store.readTasks(tasks);
-      for (const [i, task] of tasks.entries()) this.#state.learnQueue(task, found[i] as TaskReading);
+      for (const [i, task] of tasks.entries()) this.#state.learnQueue(task, found[i] as TaskRecords);
     });
   }
 
@@ -228,10 +228,10 @@ export class Scheduler {
     });
   }
 
-  #learn(tasks: readonly PendingTask[], found: readonly TaskReading[]): void {
+  #learn(tasks: readonly PendingTask[], found: readonly TaskRecords[]): void {
     const setAside: SetAside[] = [];
     for (const [i, task] of tasks.entries()) {
-      const reading = found[i] as TaskReading;
+      const reading = found[i] as TaskRecords;
       if (this.#state.learnTask(task, reading) === 'set aside') {
         setAside.push({ taskId: task.taskId, reading });
       }
@@ -250,7 +250,7 @@ export class Scheduler {
     });
   }
 
-  #learnWorker(worker: WorkerView, found: Reading<WorkerRecord> | undefined): void {
+  #learnWorker(worker: WorkerView, found: RecordResult<WorkerRecord> | undefined): void {
     const { workerId } = worker;
     if (found?.kind === 'unreadable') {
       this.#logger.warn(
@@ -325,6 +325,6 @@ export function limitState(state: SchedulerState, { queues, keys, pausedHandlers
   state.pauseHandlers(pausedHandlers);
 }
 
-function takesBatches(found: Reading<WorkerRecord> | undefined): boolean {
+function takesBatches(found: RecordResult<WorkerRecord> | undefined): boolean {
   return found?.kind === 'found' && found.value.takes === 'batches';
 }

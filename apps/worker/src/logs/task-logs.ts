@@ -1,5 +1,5 @@
 import { codeOf, type Logger, messageOf } from '@reeve/base';
-import { LOG_BYTES_OF_SUCCESS_MAX } from '@reeve/tasks';
+import { SUCCESS_LOG_BYTES_MAX } from '@reeve/tasks';
 import type { OutputPiece } from '../message.ts';
 import type { Execution, ExecutionEnd } from '../pool/execution.ts';
 import { AttemptLog, type LogLimits, type LogPiece } from './attempt-log.ts';
@@ -66,7 +66,7 @@ export class TaskLogs {
     if (kept?.fence !== attempt.fence) return;
     this.#running.delete(key);
     if (kept.log.isClosed) return;
-    const isBrief = kind === 'succeeded' && kept.log.total <= LOG_BYTES_OF_SUCCESS_MAX;
+    const isBrief = kind === 'succeeded' && kept.log.total <= SUCCESS_LOG_BYTES_MAX;
     (isBrief ? this.#brief : this.#ended).set(key, kept);
     this.#makeRoom();
   }

@@ -1,5 +1,5 @@
 import { silent } from '@reeve/base';
-import { namespaceOf, placeOf, ReeveError, translate } from '@reeve/sdk/connecting';
+import { ReeveError, resolveNamespace, resolveTarget, translateError } from '@reeve/sdk/connecting';
 import { type Handler, handlersOf } from '@reeve/sdk/handlers';
 import { addToProgram, leaveProgram, programMetrics } from '../metrics/program-metrics.ts';
 import { WorkerMetrics } from '../metrics/worker-metrics.ts';
@@ -24,7 +24,7 @@ export async function runInProgram(options: ProgramWorkerOptions): Promise<Progr
   const { signals: wanted = SIGNALS } = options;
   const onError = listenerOf(options);
   const signals = new ProgramSignals(wanted);
-  const metrics = new WorkerMetrics({ logger, namespace: namespaceOf(options) });
+  const metrics = new WorkerMetrics({ logger, namespace: resolveNamespace(options) });
   const parts = { slots, graceMs, resultBytesMax, logger, judge: (outcome: Outcome) => signals.judge(outcome) };
   const told = onError === undefined ? handlers : telling(handlers, onError);
   try {
@@ -41,7 +41,7 @@ export async function runInProgram(options: ProgramWorkerOptions): Promise<Progr
     metrics.watch(worker);
     return inProgram(worker, signals, metrics);
   } catch (error) {
-    throw translate(error, settings.connect, settings.root);
+    throw translateError(error, settings.connect, settings.root);
   }
 }
 
@@ -52,7 +52,7 @@ function settingsOf(options: ProgramWorkerOptions): WorkerSettings {
   const known = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   const told = onError === undefined ? logger : tellingLogger(logger, onError);
   try {
-    return completeSettings({ ...known, ...placeOf(options), concurrency, logger: told });
+    return completeSettings({ ...known, ...resolveTarget(options), concurrency, logger: told });
   } catch (error) {
     throw error instanceof WorkerOptionsError ? illegal(error.message) : error;
   }

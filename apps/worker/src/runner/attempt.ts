@@ -1,6 +1,6 @@
 import { format } from 'node:util';
 import type { AttemptContext } from '@reeve/sdk/handlers';
-import type { TaskError, TaskId, TickOfTask } from '@reeve/tasks';
+import type { ScheduleTick, TaskError, TaskId } from '@reeve/tasks';
 import type { AbortReason, FromRunner, RunOrder, ToRunner } from '../message.ts';
 import { AttemptOutput } from './attempt-output.ts';
 import { ChildSubmitter } from './child-submitter.ts';
@@ -19,7 +19,7 @@ export class Attempt implements AttemptContext {
   readonly attempt: number;
   readonly workerId: string;
   readonly fence: number;
-  readonly schedule: TickOfTask | undefined;
+  readonly schedule: ScheduleTick | undefined;
   readonly saved: unknown;
   readonly #tell: (message: FromRunner) => void;
   readonly #startedMs = performance.now();

@@ -2,7 +2,7 @@ import {
   type ChildAnswer,
   type ChildMark,
   type ChildOptions,
-  type ChildPlace,
+  type ChildPlacement,
   type ChildRequest,
   checkedName,
   invalid,
@@ -50,10 +50,10 @@ export class ChildSubmitter implements ChildCalls {
     const task = { ...(copyOf(spelledOut(options)) as object), handler: name, payload: copyOf(payload) };
     const ask = async (trace: TraceContext | undefined) => {
       const request = { do: 'submit', task, ...(mark && { mark }), ...(trace && { trace }) } as const;
-      return [(await this.whileWorking(() => this.ask(request), { signal })) as ChildPlace];
+      return [(await this.whileWorking(() => this.ask(request), { signal })) as ChildPlacement];
     };
     const [place] = await submitTraced({ queues: [options.queue] }, ask);
-    return new ChildTask(place as ChildPlace, this);
+    return new ChildTask(place as ChildPlacement, this);
   };
 
   call(request: ChildRequest, limits?: CallLimits): Promise<unknown> {

@@ -1,12 +1,12 @@
 import {
   type CancelOptions,
-  type ChildPlace,
+  type ChildPlacement,
   type ChildRequest,
   type RetryOptions,
   requireText,
-  resultOf,
   type TaskHandle,
   type TaskReport,
+  unwrapResult,
   waitForTask,
 } from '@reeve/sdk/in-handler';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
@@ -30,7 +30,7 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   /** One wait for all callers, however often they ask again. */
   #ending: Promise<unknown> | undefined;
 
-  constructor({ taskId, how }: ChildPlace, worker: ChildCalls) {
+  constructor({ taskId, how }: ChildPlacement, worker: ChildCalls) {
     this.taskId = taskId;
     this.joined = how === 'joined';
     this.#worker = worker;
@@ -50,7 +50,7 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   }
 
   async result(options?: CallLimits): Promise<Result> {
-    return resultOf(this.taskId, await this.finished(options)) as Result;
+    return unwrapResult(this.taskId, await this.finished(options)) as Result;
   }
 
   async cancel({ by, reason, ...options }: CancelOptions = {}): Promise<void> {

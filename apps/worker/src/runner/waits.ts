@@ -1,5 +1,5 @@
 import type { AsyncLocalStorage } from 'node:async_hooks';
-import { tellCurrentTask, tellWaits } from '@reeve/sdk/current-task';
+import { setCurrentTaskProvider, setWaitListener } from '@reeve/sdk/current-task';
 import type { Attempt } from './attempt.ts';
 
 /** Told when an attempt begins to wait for another task, or goes on. */
@@ -7,9 +7,9 @@ export type OnWait = (state: 'waits' | 'goes_on', attempt: Attempt) => void;
 
 /** Makes known to the SDK in this process whose attempt its code belongs to, and to the worker when that waits for a task. */
 export function followAttempts(owner: AsyncLocalStorage<Attempt>, onWait: OnWait): void {
-  tellCurrentTask(() => owner.getStore()?.taskId);
+  setCurrentTaskProvider(() => owner.getStore()?.taskId);
   const waits = new WeakMap<Attempt, number>();
-  tellWaits(() => {
+  setWaitListener(() => {
     const attempt = owner.getStore();
     if (attempt === undefined) return () => {};
     const change = (by: 1 | -1) => {

@@ -1,15 +1,15 @@
-import type { ChildTasks, ChildTasksParts } from '@reeve/sdk/child-tasks';
+import type { ChildTasks, ChildTasksOptions } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { Execution } from '../pool/execution.ts';
 
 /** Does what handlers ask for about tasks that they submit, through the session of their worker. */
 export class ChildService {
-  readonly #parts: ChildTasksParts;
+  readonly #parts: ChildTasksOptions;
   /** Ends what an attempt waits for. */
   readonly #waits = new Map<Execution, AbortController>();
   #tasks: Promise<ChildTasks> | undefined;
 
-  constructor(parts: ChildTasksParts) {
+  constructor(parts: ChildTasksOptions) {
     this.#parts = parts;
   }
 

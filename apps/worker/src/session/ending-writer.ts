@@ -1,7 +1,7 @@
 import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import type { EndingResult, WorkerStore } from '@reeve/task-store';
-import type { Ending, TaskId } from '@reeve/tasks';
+import type { CompletionResult, WorkerStore } from '@reeve/task-store';
+import type { Completion, TaskId } from '@reeve/tasks';
 
 /** How many writes are under way together; what ends meanwhile goes into the next one. */
 const WRITES_IN_FLIGHT_MAX = 3;
@@ -19,7 +19,7 @@ export interface EndingWriterParts {
   readonly store: WorkerStore;
   readonly logger: Logger;
   /** The assignment is gone: because of this write, or of somebody else's before. */
-  readonly onReleased: (taskId: TaskId, result: EndingResult | 'handed_back') => void;
+  readonly onReleased: (taskId: TaskId, result: CompletionResult | 'handed_back') => void;
 }
 
 /**
@@ -28,7 +28,7 @@ export interface EndingWriterParts {
  */
 export class EndingWriter {
   readonly #parts: EndingWriterParts;
-  #endings: Ending[] = [];
+  #endings: Completion[] = [];
   #returns: TaskId[] = [];
   /** Written, perhaps: the connection was lost before the answer. */
   readonly #doubtful = new Set<TaskId>();
@@ -46,7 +46,7 @@ export class EndingWriter {
     this.#parts = parts;
   }
 
-  finish(ending: Ending): void {
+  finish(ending: Completion): void {
     this.#count(ending.taskId, 1);
     this.#endings.push(ending);
     this.#schedule();
@@ -108,7 +108,7 @@ export class EndingWriter {
     if (this.#isFlushed()) this.#announce();
   }
 
-  async #writeEndings(batch: Ending[]): Promise<void> {
+  async #writeEndings(batch: Completion[]): Promise<void> {
     const { store } = this.#parts;
     const results = await this.#attempt(batch, () => store.finish(batch));
     if (results === undefined) {
@@ -131,7 +131,7 @@ export class EndingWriter {
     this.#writeMore();
   }
 
-  #release(taskId: TaskId, result: EndingResult | 'handed_back'): void {
+  #release(taskId: TaskId, result: CompletionResult | 'handed_back'): void {
     this.#count(taskId, -1);
     this.#parts.onReleased(taskId, result);
   }

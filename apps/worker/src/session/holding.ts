@@ -5,13 +5,13 @@ import {
   type Attempt,
   type AttemptResult,
   LOG_BYTES_MAX,
-  LOG_BYTES_OF_SUCCESS_MAX,
   type PastAttempt,
+  parseWorkflowName,
   type RetryPolicy,
+  SUCCESS_LOG_BYTES_MAX,
   type TaskError,
   type TaskId,
-  type WorkerPlace,
-  workflowOf,
+  type WorkerOrigin,
 } from '@reeve/tasks';
 import type { Execution, ExecutionEnd } from '../pool/execution.ts';
 import type { OutputTail } from '../runner/output-tail.ts';
@@ -112,9 +112,9 @@ function executionOf({ taskId, spec, batch, checkpoint }: AssignedTask, given: G
 export function attemptOf(
   { taskId, assignment, history, parent, batch, output }: Holding,
   result: AttemptResult,
-  { workerId, place, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly place: WorkerPlace },
+  { workerId, place, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly place: WorkerOrigin },
 ): Attempt {
-  const log = output?.text(result.kind === 'succeeded' ? LOG_BYTES_OF_SUCCESS_MAX : LOG_BYTES_MAX);
+  const log = output?.text(result.kind === 'succeeded' ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
   const { host, release } = place;
   return { taskId, workerId, assignment, host, release, history, parent, log, startedAt, batch };
 }
@@ -150,7 +150,7 @@ export function unfitness(
 /** Whether it is a workflow that another worker has begun: cancelled, it has steps to end, and to clean up. */
 export function isBegunWorkflow({ assignment, execution }: Holding): boolean {
   const work = execution?.work;
-  return assignment.attempt > 1 && work?.kind === 'handler' && workflowOf(work.handler) !== undefined;
+  return assignment.attempt > 1 && work?.kind === 'handler' && parseWorkflowName(work.handler) !== undefined;
 }
 
 /** What an execution's end means for its task; `abandoned`: it was ended with its worker, or for want of a lease. */

@@ -2,7 +2,7 @@ import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/
 import { setTimeout, sleep } from '@reeve/base/timers';
 import type { Coordination, Watch, WatchedEvent } from '@reeve/client';
 import type { AssignedNames, AssignedTask, WorkerStore } from '@reeve/task-store';
-import type { Assignment, Reading, TaskId } from '@reeve/tasks';
+import type { Assignment, RecordResult, TaskId } from '@reeve/tasks';
 import type { Holding } from './holding.ts';
 
 /** How many reads are under way together; what comes meanwhile goes into the next one. */
@@ -18,7 +18,7 @@ interface IntakeEvents {
   /** An assignment that is there now, perhaps told before. */
   assigned(task: AssignedTask): void;
   /** An assignment whose data has changed. */
-  changed(taskId: TaskId, assignment: Reading<Assignment>): void;
+  changed(taskId: TaskId, assignment: RecordResult<Assignment>): void;
   /** An assignment that is not there any more. */
   gone(taskId: TaskId): void;
 }

@@ -1,7 +1,7 @@
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { ConfigFollower } from '@reeve/configuration';
-import { configPathOf, settingsOfWorker, type WorkerLiveSettings, workerSettings } from '@reeve/tasks';
+import { configPath, resolveWorkerSettings, type WorkerLiveSettings, workerSettings } from '@reeve/tasks';
 import type { WorkerSettings } from '../worker-options.ts';
 
 /** What the settings of one session are followed with. */
@@ -27,7 +27,7 @@ export class LiveSettings {
     const { name, fleet, labels, root } = parts.settings;
     this.#parts = parts;
     this.#follower = new ConfigFollower(parts.client, {
-      path: configPathOf(root),
+      path: configPath(root),
       follow: ['workers'],
       id: name,
       labels: { ...labels, fleet },
@@ -48,7 +48,7 @@ export class LiveSettings {
     const setting = this.#follower.follow('workers', workerSettings, {});
     setting.events.subscribe((event) => {
       if (event.kind === 'refused') this.#warn(event.problem);
-      else this.#take(settingsOfWorker(event.after, this.#parts.settings));
+      else this.#take(resolveWorkerSettings(event.after, this.#parts.settings));
     });
     this.#follower.events.subscribe((event) => {
       // Over with its session: whoever begins the next one follows anew.

@@ -1,11 +1,11 @@
 import type { Logger } from '@reeve/base';
-import type { Attempt, AttemptResult, Ending } from '@reeve/tasks';
+import type { Attempt, AttemptResult, Completion } from '@reeve/tasks';
 
 /** An attempt that has ended, and what follows from that. */
 export interface EndedAttempt {
   readonly attempt: Attempt;
   readonly result: AttemptResult;
-  readonly ending: Ending;
+  readonly ending: Completion;
 }
 
 /** Logs how an attempt ended, and whether the task runs again. */

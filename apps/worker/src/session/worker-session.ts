@@ -2,18 +2,18 @@ import { hostname } from 'node:os';
 import { type Backoff, backoffMs, type Clock, CodedError, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setInterval, setTimeout, sleep } from '@reeve/base/timers';
 import { type Coordination, monotonicClock } from '@reeve/client';
-import type { AssignedTask, EndingResult, WorkerStore } from '@reeve/task-store';
+import type { AssignedTask, CompletionResult, WorkerStore } from '@reeve/task-store';
 import {
   type Assignment,
   type AttemptResult,
+  completeAttempt,
   coordinatorClock,
-  endAttempt,
   LOG_BYTES_MAX,
-  placeOf,
-  type Reading,
+  type RecordResult,
   type TaskError,
   type TaskId,
-  type WorkerPlace,
+  toWorkerOrigin,
+  type WorkerOrigin,
   type WorkerRecord,
 } from '@reeve/tasks';
 import { monotonicMs, type OutputPiece, type SaveAnswer } from '../message.ts';
@@ -69,7 +69,7 @@ export interface WorkerSessionParts {
 /** A worker elsewhere, which is registered already: the session goes on with what it was given. */
 export interface RemoteWorker extends Pick<WorkerRecord, 'host' | 'pid'> {
   /** A task that it has ended or given back is its own no more. */
-  readonly onReleased: (taskId: TaskId, result: EndingResult | 'handed_back') => void;
+  readonly onReleased: (taskId: TaskId, result: CompletionResult | 'handed_back') => void;
 }
 
 /** A session that could not begin. */
@@ -78,7 +78,7 @@ class WorkerSessionError extends CodedError<{ readonly code: 'session_lost' }> {
 /** A worker for the length of one session: its registration, its assignments, and what comes of them. */
 export class WorkerSession {
   readonly workerId: string;
-  readonly #place: WorkerPlace;
+  readonly #place: WorkerOrigin;
   readonly #parts: WorkerSessionParts;
   readonly #intake: Intake;
   readonly #writer: EndingWriter;
@@ -101,7 +101,7 @@ export class WorkerSession {
     const { client, store, logger, settings } = parts;
     this.#parts = parts;
     this.workerId = store.workerId;
-    this.#place = placeOf({ host: parts.remote?.host ?? hostname(), labels: settings.labels });
+    this.#place = toWorkerOrigin({ host: parts.remote?.host ?? hostname(), labels: settings.labels });
     this.#lease = leaseOf(client, settings.graceMs);
     this.#intake = new Intake({
       client,
@@ -113,7 +113,7 @@ export class WorkerSession {
         gone: (taskId) => this.#onGone(taskId),
       },
     });
-    const onReleased = (taskId: TaskId, result: EndingResult | 'handed_back') => this.#onReleased(taskId, result);
+    const onReleased = (taskId: TaskId, result: CompletionResult | 'handed_back') => this.#onReleased(taskId, result);
     this.#writer = new EndingWriter({ store, logger, onReleased });
     this.#progress = new ProgressWriter({ store, logger });
     const report = parts.remote === undefined ? 'on' : 'off';
@@ -322,7 +322,7 @@ export class WorkerSession {
    * A task that was given in a batch has an assignment of its own now, and the attempt goes on. Where it has ended, the
    * assignment goes back: what has come of it is written already.
    */
-  #separated(taskId: TaskId, assignment: Extract<Reading<Assignment>, { kind: 'found' }>): void {
+  #separated(taskId: TaskId, assignment: Extract<RecordResult<Assignment>, { kind: 'found' }>): void {
     const holding = this.#holdings.get(taskId);
     if (holding === undefined || holding.batch !== assignment.value.batch) return this.#writer.handBack([taskId]);
     holding.batch = undefined;
@@ -331,7 +331,7 @@ export class WorkerSession {
     this.#onChanged(taskId, assignment);
   }
 
-  #onChanged(taskId: TaskId, assignment: Reading<Assignment>): void {
+  #onChanged(taskId: TaskId, assignment: RecordResult<Assignment>): void {
     const holding = this.#holdings.get(taskId);
     if (holding?.phase !== 'open' || assignment.kind !== 'found' || assignment.czxid !== holding.czxid) return;
     if (assignment.value.cancel !== 'requested' || holding.execution === undefined) return;
@@ -368,7 +368,7 @@ export class WorkerSession {
     const now = this.#clock.now();
     const started = startedAt === undefined ? undefined : now - Math.max(0, Date.now() - startedAt);
     const attempt = attemptOf(holding, result, { workerId: this.workerId, place: this.#place, startedAt: started });
-    const ending = endAttempt(attempt, result, { now, random: Math.random });
+    const ending = completeAttempt(attempt, result, { now, random: Math.random });
     holding.phase = 'ending';
     holding.report = reportOf(holding, { attempt, result, ending }, now);
     this.#writer.finish(ending);
@@ -415,7 +415,7 @@ export class WorkerSession {
     this.#writer.handBack([taskId]);
   }
 
-  #onReleased(taskId: TaskId, result: EndingResult | 'handed_back'): void {
+  #onReleased(taskId: TaskId, result: CompletionResult | 'handed_back'): void {
     const holding = this.#holdings.get(taskId);
     const report = holding?.report;
     this.#holdings.delete(taskId);

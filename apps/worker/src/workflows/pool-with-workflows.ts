@@ -1,6 +1,6 @@
 import { messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { workflowOf } from '@reeve/tasks';
+import { parseWorkflowName } from '@reeve/tasks';
 import type { AbortReason } from '../message.ts';
 import type { Execution, ExecutionEnd } from '../pool/execution.ts';
 import type { PoolEvents, WorkerPool } from '../pool/worker-pool.ts';
@@ -81,7 +81,7 @@ export class PoolWithWorkflows implements WorkerPool {
 
   add(execution: Execution): void {
     const { work } = execution;
-    const isWorkflow = work.kind === 'handler' && workflowOf(work.handler) !== undefined;
+    const isWorkflow = work.kind === 'handler' && parseWorkflowName(work.handler) !== undefined;
     if (isWorkflow && !this.#handlers.has(work.handler)) this.#start(execution);
     else this.#pool.add(execution);
   }

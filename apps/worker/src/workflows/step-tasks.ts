@@ -1,6 +1,6 @@
 import { type Deferred, deferred } from '@reeve/base';
 import { childId } from '@reeve/sdk/child-tasks';
-import { type ChildPlace, type ChildRequest, ReeveError, type TaskReport } from '@reeve/sdk/in-handler';
+import { type ChildPlacement, type ChildRequest, ReeveError, type TaskReport } from '@reeve/sdk/in-handler';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import type { Asker } from './asker.ts';
 
@@ -80,12 +80,12 @@ export class StepTasks {
   async #submit({ key, task: make }: Wanted, entry: Open): Promise<Done> {
     const task = make() as unknown as Request;
     const isWanted = () => entry.wish !== 'to_end';
-    const place = await this.#asker.for<ChildPlace>({ do: 'submit_step', task, mark: { key } }, isWanted);
+    const place = await this.#asker.for<ChildPlacement>({ do: 'submit_step', task, mark: { key } }, isWanted);
     return { taskId: place.taskId, status: await this.#end(entry, place), run: this.#owner.redriven };
   }
 
   /** How a task ends, whether by itself or because nobody wants it any more. */
-  async #end({ toEnd }: Open, { taskId, how }: ChildPlace): Promise<TaskStatus> {
+  async #end({ toEnd }: Open, { taskId, how }: ChildPlacement): Promise<TaskStatus> {
     const ending = this.#asker.for<TaskStatus>({ do: 'finished', taskId, how });
     if (how !== 'joined') {
       void toEnd.promise.then(() => this.#cancel(taskId));

@@ -8,7 +8,7 @@ export type { WorkerView } from './cluster/worker-view.ts';
 export type { QueueLimits } from './placement/concurrency-counts.ts';
 export type { Decision, Plan, PlanLimits } from './placement/placement.ts';
 export type { PrefetchLimits, WorkerLoad } from './placement/worker-load.ts';
-export type { Chore } from './repair.ts';
+export type { Repair } from './repair.ts';
 export type { FinishedTasks, Retention } from './retention/finished-tasks.ts';
 export * from './scheduler-state.ts';
 export type { QueueBacklog } from './statistics/queue-backlog.ts';

@@ -2,7 +2,7 @@ import { unreachable } from '@reeve/base';
 import type {
   KeyLimits,
   NewTask,
-  Reading,
+  RecordResult,
   Refusal,
   RetryRecord,
   TaskId,
@@ -13,24 +13,24 @@ import type {
 import { PendingTask } from './backlog/pending-task.ts';
 import { TaskBacklog } from './backlog/task-backlog.ts';
 import type { ClusterState, ClusterStateListener } from './cluster/cluster-state.ts';
-import { isUnwanted, type Phase, type TaskView } from './cluster/task-view.ts';
+import { isCancelled, type Phase, type TaskView } from './cluster/task-view.ts';
 import type { WorkerView } from './cluster/worker-view.ts';
-import { type QueueLimits, TaskLoads } from './placement/concurrency-counts.ts';
+import { ConcurrencyCounts, type QueueLimits } from './placement/concurrency-counts.ts';
 import { type Plan, type PlanLimits, plan } from './placement/placement.ts';
 import type { WorkerLoad } from './placement/worker-load.ts';
 import { type HeldBack, WorkerLoads } from './placement/worker-loads.ts';
-import type { Chore } from './repair.ts';
+import type { Repair } from './repair.ts';
 import { FinishedTasks } from './retention/finished-tasks.ts';
 import { backlogsOf, type QueueBacklog } from './statistics/queue-backlog.ts';
 import { type QueueSurvey, surveyQueues } from './statistics/queue-survey.ts';
 import { QueueTally } from './statistics/queue-tally.ts';
 
-export type { Chore, QueueBacklog };
+export type { QueueBacklog, Repair };
 
 /** What reading one waiting task gave: only what was asked for. */
-export interface TaskReading {
-  readonly spec?: Reading<TaskSpec>;
-  readonly retry?: Reading<RetryRecord>;
+export interface TaskRecords {
+  readonly spec?: RecordResult<TaskSpec>;
+  readonly retry?: RecordResult<RetryRecord>;
 }
 
 /** How many tasks stand where. */
@@ -50,7 +50,7 @@ export class SchedulerState implements ClusterStateListener {
   readonly #cluster: ClusterState;
   readonly #backlog: TaskBacklog;
   readonly #workerLoads: WorkerLoads;
-  readonly #taskLoads = new TaskLoads();
+  readonly #taskLoads = new ConcurrencyCounts();
   /** Finished tasks, for retention. */
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
   /** Views that may need a chore; looked at when chores are taken. */
@@ -180,7 +180,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   /** What reading an uncounted task gave. */
-  learnQueue(task: PendingTask, { spec }: TaskReading): void {
+  learnQueue(task: PendingTask, { spec }: TaskRecords): void {
     const view = this.#cluster.task(task.taskId);
     // Otherwise the task has finished meanwhile, and this is of another time.
     if (view?.pending !== task) return;
@@ -226,7 +226,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   /** What reading a task gave. A task that cannot be read stays away; says whether that is for good. */
-  learnTask(task: PendingTask, found: TaskReading): 'learned' | 'set aside' {
+  learnTask(task: PendingTask, found: TaskRecords): 'learned' | 'set aside' {
     // Whatever happened to the task meanwhile has ended its stage of being read.
     if (task.stage !== 'reading') return 'learned';
     const { spec, retry } = found;
@@ -271,9 +271,9 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   /** Chores to be done now, at most `countMax`; each is in hand until `done` is called. */
-  takeChores(countMax: number): readonly Chore[] {
+  takeChores(countMax: number): readonly Repair[] {
     if (this.#care.size === 0) return NONE;
-    const chores: Chore[] = [];
+    const chores: Repair[] = [];
     for (const view of this.#care) {
       if (chores.length >= countMax) break;
       this.#care.delete(view);
@@ -286,7 +286,7 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   /** A chore was carried out, or refused because the task has changed. */
-  done({ kind, view }: Chore): void {
+  done({ kind, view }: Repair): void {
     this.#inHand.delete(view);
     if (kind === 'relay_cancel' && view.phase === 'assigned') this.#relayed.add(view);
     else if (this.#needsCare(view)) this.#later.add(view);
@@ -419,7 +419,7 @@ export class SchedulerState implements ClusterStateListener {
     const task = pendingTaskOf(view);
     const own = this.#submitting.get(view.taskId);
     if (own !== undefined) this.#learnSpec(task, own);
-    if (!isUnwanted(view)) {
+    if (!isCancelled(view)) {
       if (before !== 'waiting') this.#backlog.enter(task, this.#now);
     } else if (task.stage !== 'reserved') this.#backlog.leave(task);
   }
@@ -466,11 +466,11 @@ export class SchedulerState implements ClusterStateListener {
     return this.#cluster.workers.get(view.workerId)?.alive !== true;
   }
 
-  #choreOf(view: TaskView): Chore | undefined {
+  #choreOf(view: TaskView): Repair | undefined {
     const { phase, workerId } = view;
     switch (phase) {
       case 'waiting':
-        return isUnwanted(view) && view.pending?.stage !== 'reserved' ? { kind: 'end_waiting', view } : undefined;
+        return isCancelled(view) && view.pending?.stage !== 'reserved' ? { kind: 'end_waiting', view } : undefined;
       case 'assigned':
         return workerId === undefined ? undefined : this.#choreOfAssigned(view, workerId);
       case 'finished':
@@ -483,7 +483,7 @@ export class SchedulerState implements ClusterStateListener {
     }
   }
 
-  #choreOfAssigned(view: TaskView, workerId: string): Chore | undefined {
+  #choreOfAssigned(view: TaskView, workerId: string): Repair | undefined {
     const worker = this.#cluster.workers.get(workerId);
     if (worker?.alive !== true) return { kind: 'move', view, workerId, place: worker?.place };
     return view.cancelWanted && !this.#relayed.has(view) ? { kind: 'relay_cancel', view, workerId } : undefined;
@@ -493,7 +493,7 @@ export class SchedulerState implements ClusterStateListener {
 const NONE: readonly never[] = [];
 
 function isPlannable(view: TaskView): boolean {
-  return view.phase === 'waiting' && !isUnwanted(view);
+  return view.phase === 'waiting' && !isCancelled(view);
 }
 
 function pendingTaskOf(view: TaskView): PendingTask {

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import type { Retention, TaskView } from '@reeve/scheduler';
-import type { Reading, TaskId, TaskStatus } from '@reeve/tasks';
+import type { RecordResult, TaskId, TaskStatus } from '@reeve/tasks';
 import fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
@@ -40,7 +40,7 @@ function drop(taskId: TaskId): void {
   tree.deleted(tree.layout.status(taskId));
 }
 
-function statusOf({ taskId }: TaskView): Reading<TaskStatus> {
+function statusOf({ taskId }: TaskView): RecordResult<TaskStatus> {
   const { outcome = 'succeeded', at = 0, parent } = ends.get(taskId) ?? {};
   const value = { outcome, attempts: 1, finishedAt: at, ...(parent && { parent }) };
   return { kind: 'found', value, ctime: at, czxid: 1, version: 0 };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { isLimitKey, type KeyLimits, limitOfKey, settingOfLimit, type TaskId } from '@reeve/tasks';
+import { findKeyLimit, isLimitKey, type KeyLimits, type TaskId, toLimitSetting } from '@reeve/tasks';
 import fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
@@ -96,7 +96,7 @@ describe('a key', () => {
     ['serial:x', 1],
     ['other:x', undefined],
   ])('%s admits %s', (key, limit) => {
-    expect(limitOfKey(key, twoEach)).toBe(limit);
+    expect(findKeyLimit(key, twoEach)).toBe(limit);
   });
 
   test.each(['', 'customer', ':42', 'customer:', 'cust omer:4', 'customer:a\nb'])('%j is none', (text) => {
@@ -112,7 +112,7 @@ class Model {
   hasRoom(keys: readonly string[]): boolean {
     const running = [...this.running.values()].flat();
     return keys.every((key) => {
-      const limit = limitOfKey(key, twoEach);
+      const limit = findKeyLimit(key, twoEach);
       return limit === undefined || running.filter((other) => other === key).length < limit;
     });
   }
@@ -175,5 +175,5 @@ test.each([
   ['a/b', undefined],
   ['serial:42', undefined],
 ])('the limit of %s is said by the setting %s', (name, setting) => {
-  expect(settingOfLimit(name)).toBe(setting);
+  expect(toLimitSetting(name)).toBe(setting);
 });

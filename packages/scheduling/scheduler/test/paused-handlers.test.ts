@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { HANDLER_PAUSES, handlerPausesIn, pauseKeyOf, type TaskSpec } from '@reeve/tasks';
+import { HANDLER_PAUSES, parseHandlerPauses, type TaskSpec, toPauseKey } from '@reeve/tasks';
 import fc from 'fast-check';
 import { idOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree } from './fake-tree.ts';
@@ -50,12 +50,12 @@ test('a handler can be paused, whatever it is called', () => {
   const pause = { since: 1 };
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 50 }), (handler) => {
-      const key = pauseKeyOf(handler);
+      const key = toPauseKey(handler);
       expect(key).toMatch(/^handler-pauses\/(?!__proto__$)[A-Za-z0-9_][A-Za-z0-9._-]*$/);
       const settings = { [key.slice(HANDLER_PAUSES.length + 1)]: pause };
-      expect([...handlerPausesIn(settings)]).toEqual([[handler, pause]]);
+      expect([...parseHandlerPauses(settings)]).toEqual([[handler, pause]]);
     }),
     { seed: 1, numRuns: 500 },
   );
-  expect(pauseKeyOf('resize')).toBe('handler-pauses/resize');
+  expect(toPauseKey('resize')).toBe('handler-pauses/resize');
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { familySettings, platformSchemas, queueSettings, settingsOfWorker, workerSettings } from '@reeve/tasks';
+import { familySettings, platformSchemas, queueSettings, resolveWorkerSettings, workerSettings } from '@reeve/tasks';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
@@ -115,8 +115,11 @@ describe('a limited queue', () => {
 describe('the settings of the platform', () => {
   test('are those of the fleet, and before that those of the worker', () => {
     const settings = { builds: { slots: 4, logLevel: 'warn' as const }, 'host-1': { slots: 8 } };
-    expect(settingsOfWorker(settings, { name: 'host-1', fleet: 'builds' })).toEqual({ slots: 8, logLevel: 'warn' });
-    expect(settingsOfWorker(settings, { name: 'host-2', fleet: 'other' })).toEqual({});
+    expect(resolveWorkerSettings(settings, { name: 'host-1', fleet: 'builds' })).toEqual({
+      slots: 8,
+      logLevel: 'warn',
+    });
+    expect(resolveWorkerSettings(settings, { name: 'host-2', fleet: 'other' })).toEqual({});
   });
 
   test.each([

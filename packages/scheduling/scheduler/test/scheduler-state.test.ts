@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import type { Chore } from '@reeve/scheduler';
+import type { Repair } from '@reeve/scheduler';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
@@ -9,7 +9,7 @@ function choresOf(tree: FakeTree): readonly string[] {
   return tree.state.takeChores(100).map(describeChore);
 }
 
-function describeChore(chore: Chore): string {
+function describeChore(chore: Repair): string {
   const name = { [a]: 'a', [b]: 'b', [c]: 'c' }[chore.view.taskId];
   return 'workerId' in chore ? `${chore.kind} ${name} ${chore.workerId}` : `${chore.kind} ${name}`;
 }

@@ -1,6 +1,14 @@
 import type { Coordination, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
-import { areThere, readAll, readKeys, writeBatch } from '@reeve/task-store';
-import { claimOf, encodeSpec, type Layout, type NewTask, newTaskParts, type TaskId, takeParts } from '@reeve/tasks';
+import { existAll, readAll, readKeys, writeMulti } from '@reeve/task-store';
+import {
+  buildClaimParts,
+  decideClaim,
+  encodeSpec,
+  type Layout,
+  type NewTask,
+  newTaskParts,
+  type TaskId,
+} from '@reeve/tasks';
 import { decodeSchedule, decodeTicks, encodeSchedule, encodeTicks } from './codec.ts';
 import { SchedulePlaces } from './places.ts';
 import type { Schedule } from './schedule.ts';
@@ -87,7 +95,7 @@ export class ScheduleStore {
   /** Those that are not there. */
   async #missing(tasks: readonly NewTask[]): Promise<readonly NewTask[]> {
     const paths = tasks.map(({ taskId }) => this.#layout.task(taskId));
-    const found = await areThere(this.#client, paths, this.#request);
+    const found = await existAll(this.#client, paths, this.#request);
     return tasks.filter((_, at) => found[at] !== true);
   }
 
@@ -97,12 +105,12 @@ export class ScheduleStore {
     if (unique === undefined) return [];
     const keys = await readKeys(this.#client, { layout: this.#layout, hashes: [unique.hash] }, this.#request);
     const found = keys.get(unique.hash);
-    const isTaken = found !== undefined && claimOf(unique, found, submittedAt) === 'taken';
-    return isTaken ? { takenBy: found.taskId } : takeParts(this.#layout, { taskId, spec, found });
+    const isTaken = found !== undefined && decideClaim(unique, found, submittedAt) === 'taken';
+    return isTaken ? { takenBy: found.taskId } : buildClaimParts(this.#layout, { taskId, spec, found });
   }
 
   async #try(parts: Parameters<Coordination['multi']>[0]): Promise<Written> {
-    const [refusal] = await writeBatch(this.#client, { items: [parts], partsOf: (own) => own }, this.#request);
+    const [refusal] = await writeMulti(this.#client, { items: [parts], partsOf: (own) => own }, this.#request);
     if (refusal === undefined) return 'written';
     const isFolderMissing = refusal.code === 'no_node' && parts[refusal.part]?.op === 'create';
     return isFolderMissing ? 'not_initialised' : 'changed_meanwhile';

@@ -10,26 +10,26 @@ export {
   setQueueLateness,
 } from './admin/queue-changes.ts';
 export { childTime } from './children/child-id.ts';
-export type { Link } from './connection/reconnecting-client.ts';
-export { sessionOf } from './connection/session-access.ts';
+export type { ReconnectingClient } from './connection/reconnecting-client.ts';
+export { getSession } from './connection/session-access.ts';
 export { type BucketStats, readBucketStats } from './query/bucket-stats.ts';
 export { explainTasks } from './query/explain-tasks.ts';
 export { type HandlerSummary, handlersOf } from './query/handler-summaries.ts';
 export {
-  type Holds,
-  holdsOn,
+  findPausesAndLimits,
+  type PausesAndLimits,
   readHandlerPauses,
-  readHolds,
   readKeyLimits,
+  readPausesAndLimits,
   readQueueLateness,
   readQueueLimits,
   readQueuePauses,
 } from './query/limits.ts';
-export { Fleet } from './query/membership-reader.ts';
+export { MembershipReader } from './query/membership-reader.ts';
 export { type Bucket, listFolders, type Running, scanAssignments, scanBuckets } from './query/task-scan.ts';
 export { busyWorkers } from './query/waiting-reasons.ts';
 export { SubmittedTask } from './results/submitted-task.ts';
 export { isNotifyUrl } from './submit/notify-url.ts';
 export { ChangeFeed } from './watch/change-feed.ts';
-export { type WorkerChange, type WorkerSaid, workerSaid } from './watch/worker-change.ts';
-export { workflowReportOf } from './workflows/workflows.ts';
+export { decodeWorkerAnnouncement, type WorkerAnnouncement, type WorkerChange } from './watch/worker-change.ts';
+export { buildWorkflowReport } from './workflows/workflows.ts';

@@ -1,10 +1,10 @@
 /** What lets handlers submit tasks through their worker: without a client, so that runners start fast. */
-export type { ChildAnswer, ChildMark, ChildPlace, ChildRequest } from './children/child-request.ts';
+export type { ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './children/child-request.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export type { ChildOptions, SubmitChild } from './handlers/handler.ts';
 export { ReeveError } from './reeve-error.ts';
 export type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './results/task-handle.ts';
-export { resultOf } from './results/task-result.ts';
+export { unwrapResult } from './results/task-result.ts';
 export { requireMilliseconds, requireSignal, requireText } from './submit/argument-checks.ts';
 export { checkedName } from './submit/handler-name.ts';
 export { invalid } from './submit/invalid-task.ts';

@@ -4,13 +4,13 @@ import { type AuthInfo, type ClientTls, connect as openSession } from '@reeve/cl
 import { NamespaceStore } from '@reeve/task-store';
 import { Layout, NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 import type { CallOptions } from './connection/call.ts';
-import { namespaceOf, placeOf } from './connection/connection-target.ts';
-import { Link } from './connection/reconnecting-client.ts';
+import { resolveNamespace, resolveTarget } from './connection/connection-target.ts';
+import { ReconnectingClient } from './connection/reconnecting-client.ts';
 import { keepSession } from './connection/session-access.ts';
 import { currentTask } from './handlers/current-task.ts';
 import type { NamedHandler } from './handlers/handler.ts';
 import { Namespaces } from './namespaces/namespaces.ts';
-import { Fleet, type MasterSummary, type WorkerSummary } from './query/membership-reader.ts';
+import { type MasterSummary, MembershipReader, type WorkerSummary } from './query/membership-reader.ts';
 import type { Overview } from './query/overview.ts';
 import { OverviewReader } from './query/overview-reader.ts';
 import { type ListOptions, TaskLister, type TaskPage } from './query/task-list.ts';
@@ -60,7 +60,7 @@ export interface ConnectOptions {
 
 /** A connection to Reeve: submit tasks, follow them, look around. Made by `connect`. */
 export class Reeve {
-  readonly #link: Link;
+  readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #submitter: Submitter;
   readonly #handles: HandleContext;
@@ -71,7 +71,7 @@ export class Reeve {
   /** The namespaces of the platform, whichever this connection works in. */
   readonly namespaces: Namespaces;
 
-  constructor(link: Link, layout: Layout, ownTask: string | undefined) {
+  constructor(link: ReconnectingClient, layout: Layout, ownTask: string | undefined) {
     keepSession(this, { link, layout });
     this.#link = link;
     this.#layout = layout;
@@ -159,12 +159,12 @@ export class Reeve {
 
   /** The workers that live. */
   workers(options?: CallOptions): Promise<readonly WorkerSummary[]> {
-    return this.#link.run((client, request) => new Fleet(client, this.#layout, request).workers(), options);
+    return this.#link.run((client, request) => new MembershipReader(client, this.#layout, request).workers(), options);
   }
 
   /** The masters that live: the primary, and its backups. */
   masters(options?: CallOptions): Promise<readonly MasterSummary[]> {
-    return this.#link.run((client, request) => new Fleet(client, this.#layout, request).masters(), options);
+    return this.#link.run((client, request) => new MembershipReader(client, this.#layout, request).masters(), options);
   }
 
   /** Reeve at a glance: who decides, who works, what waits and why. */
@@ -198,13 +198,13 @@ const TIMEOUT_MS = 30_000;
  */
 export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
   requireOptions(options, "Write connect({ connect: '127.0.0.1:2181' }).");
-  const { connect: servers, root } = placeOf(options);
+  const { connect: servers, root } = resolveTarget(options);
   const sessionTimeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
   const { auth = [], tls, logger = silent, timeoutMs = TIMEOUT_MS } = options;
   requireMilliseconds(timeoutMs, 'timeoutMs');
   const secure = tls === undefined ? {} : { tls };
   const layout = new Layout(root);
-  const link = new Link({
+  const link = new ReconnectingClient({
     open: () =>
       openAt(layout.root, (aclOf) => openSession({ servers, sessionTimeoutMs, auth, ...secure, logger, aclOf })),
     connect: servers,
@@ -212,12 +212,12 @@ export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
     timeoutMs,
   });
   await link.open();
-  await requireNamespace(link, layout, namespaceOf(options));
+  await requireNamespace(link, layout, resolveNamespace(options));
   return new Reeve(link, layout, process.env.REEVE_TASK_ID);
 }
 
 /** Whoever mistypes a name is to learn it here, not from a task that nobody runs. */
-async function requireNamespace(link: Link, layout: Layout, namespace: string): Promise<void> {
+async function requireNamespace(link: ReconnectingClient, layout: Layout, namespace: string): Promise<void> {
   const place = namespaceAt(layout.root);
   if (namespace === NAMESPACE_DEFAULT || place === undefined) return;
   try {

@@ -1,5 +1,5 @@
 /** What checks a request before anything is submitted, without the rest of the SDK: commands start sooner. */
 export { checkSchedules } from './schedules/schedule-apply.ts';
 export { checkTask, isSame } from './submit/submitter.ts';
-export { specOf, taskIdOf } from './submit/task-request.ts';
+export { buildSpec, taskIdOf } from './submit/task-request.ts';
 export { checkedWorkflow } from './workflows/workflows.ts';

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import { tellCurrentTask } from '../src/handlers/current-task.ts';
+import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
 import type { Reeve, SubmitHandlerOptions, TaskHandle } from '../src/index.ts';
 import { Stage } from './stage.ts';
 
@@ -22,9 +22,9 @@ beforeAll(async () => {
 
 /** Submits a task as the attempt of another would. */
 async function submitIn(parent: TaskHandle | undefined, options: SubmitHandlerOptions = {}): Promise<TaskHandle> {
-  tellCurrentTask(() => parent?.taskId);
+  setCurrentTaskProvider(() => parent?.taskId);
   const task = await reeve.submit('resize', null, options);
-  tellCurrentTask(() => undefined);
+  setCurrentTaskProvider(() => undefined);
   return task;
 }
 

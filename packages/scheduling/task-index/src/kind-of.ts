@@ -1,4 +1,4 @@
-import { programOf, type TaskSpec } from '@reeve/tasks';
+import { programName, type TaskSpec } from '@reeve/tasks';
 import type { TaskKind } from './task-row.ts';
 
 /** A name that is longer says no more. */
@@ -10,7 +10,7 @@ export function kindOf({ work, queue, repeat, on, memoryMb, schedule, retry }: T
     queue,
     ...(work.kind === 'handler'
       ? { handler: work.handler.slice(0, NAME_MAX) }
-      : { command: programOf(work).slice(0, NAME_MAX) }),
+      : { command: programName(work).slice(0, NAME_MAX) }),
     repeat,
     ...(on && { on }),
     ...(memoryMb !== undefined && { memoryMb }),

@@ -1,4 +1,12 @@
-import { BUCKETS, buckets, type RetryRecord, type TaskId, type TaskSpec, type TaskStatus, timeOf } from '@reeve/tasks';
+import {
+  BUCKETS,
+  buckets,
+  type RetryRecord,
+  type TaskId,
+  type TaskSpec,
+  type TaskStatus,
+  taskIdTime,
+} from '@reeve/tasks';
 import type { IndexFilter } from './index-filter.ts';
 import { IndexRoom } from './index-room.ts';
 import { IndexRows } from './index-rows.ts';
@@ -105,7 +113,7 @@ export class TaskIndex {
 
   /** It has ended, and how is still to be read. */
   endedSomehow(taskId: TaskId): void {
-    if (this.#room.leavesOut(timeOf(taskId)) && !this.has(taskId)) return;
+    if (this.#room.leavesOut(taskIdTime(taskId)) && !this.has(taskId)) return;
     const row = this.#rowOf(taskId);
     if (!this.#hasEnded(row)) this.#unread.add(row, 'status');
   }

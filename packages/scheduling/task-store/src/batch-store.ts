@@ -11,9 +11,9 @@ import {
   FIRST_ATTEMPT,
   type TaskId,
 } from '@reeve/tasks';
-import { BATCHES_IN_FLIGHT } from './multi-write.ts';
+import { REQUESTS_IN_FLIGHT } from './multi-write.ts';
 import type { PrimaryStore } from './primary-store.ts';
-import { areThere, readAll, reading, readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
+import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 
 /** The fewest tasks that are worth a batch. */
 const BATCH_TASKS_MIN = 16;
@@ -38,7 +38,7 @@ export class BatchStore {
   readonly #primary: PrimaryStore;
   #given = 0;
 
-  constructor({ client, layout, store }: BatchStoreParts) {
+  constructor({ client, layout, store }: BatchStoreOptions) {
     this.#client = client;
     this.#layout = layout;
     this.#primary = store;
@@ -47,7 +47,7 @@ export class BatchStore {
   /** Makes the folders of workers that take batches, where they are missing. */
   async addFolders(workerIds: readonly string[]): Promise<void> {
     const layout = this.#layout;
-    const there = await areThere(
+    const there = await existAll(
       this.#client,
       workerIds.map((workerId) => layout.batchesOf(workerId)),
     );
@@ -87,7 +87,7 @@ export class BatchStore {
     };
     const refused: GivenBatch[] = [];
     // Each by itself: one that shares a write is sent again when another is refused, with what was left of it before.
-    await eachLimited(batches, BATCHES_IN_FLIGHT, async (batch) => {
+    await eachLimited(batches, REQUESTS_IN_FLIGHT, async (batch) => {
       const [refusal] = await this.#primary.write({ items: [batch], partsOf });
       if (refusal !== undefined) refused.push(batch);
     });
@@ -104,7 +104,7 @@ export class BatchStore {
 }
 
 /** What a store of batches is made of. */
-export interface BatchStoreParts {
+export interface BatchStoreOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly store: PrimaryStore;
@@ -156,7 +156,7 @@ export async function readBatches(
     options,
   );
   return found.flatMap((batch, at) => {
-    const record = reading('batch', results[at], decodeBatch);
+    const record = toRecordResult('batch', results[at], decodeBatch);
     if (record.kind === 'unreadable') return [{ ...batch, taskIds: [], since: 0, fence: 0 }];
     return record.kind === 'found' ? [{ ...batch, ...record.value, since: record.ctime, fence: record.czxid }] : [];
   });
@@ -169,7 +169,7 @@ export async function readBatchAt(
   options?: RequestOptions,
 ): Promise<readonly TaskId[]> {
   const [result] = await readAll(client, [path], options);
-  const found = reading('batch', result, decodeBatch);
+  const found = toRecordResult('batch', result, decodeBatch);
   return found.kind === 'found' ? found.value.taskIds : [];
 }
 
@@ -182,7 +182,7 @@ export async function findBatched(
   const batches = await readBatches(client, layout, options);
   const batch = batches.find(({ workerId, taskIds }) => living.includes(workerId) && taskIds.includes(taskId));
   if (batch === undefined) return undefined;
-  const [isOver, isRetried] = await areThere(client, [layout.status(taskId), layout.retry(taskId)], options);
+  const [isOver, isRetried] = await existAll(client, [layout.status(taskId), layout.retry(taskId)], options);
   if (isOver === true || isRetried === true) return undefined;
   const { workerId, since, fence } = batch;
   return { ...FIRST_ATTEMPT, workerId, since, fence };
@@ -199,7 +199,7 @@ export async function readBatchedTasks(
   const [living = []] = await listAll(client, [layout.workers], options);
   const owners = batches.filter(({ workerId }) => living.includes(workerId));
   const given = owners.flatMap(({ workerId, taskIds }) => taskIds.map((taskId) => ({ taskId, workerId })));
-  const ended = await areThere(
+  const ended = await existAll(
     client,
     given.flatMap(({ taskId }) => [layout.status(taskId), layout.retry(taskId)]),
     options,

@@ -1,29 +1,29 @@
 import { CodedError } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
-import type { Ending, TaskId, TaskStatus } from '@reeve/tasks';
+import type { Completion, TaskId, TaskStatus } from '@reeve/tasks';
 import { bucketOf, encodeRetry, encodeStatus, type Layout, RECORD_BYTES_MAX, type Refusal } from '@reeve/tasks';
-import { factsOf, writeBatch } from './multi-write.ts';
+import { failedMultiPart, writeMulti } from './multi-write.ts';
 
 /** An ending, and the worker whose assignment goes with it. */
-export interface OwnedEnding {
-  readonly ending: Ending;
+export interface OwnedCompletion {
+  readonly ending: Completion;
   readonly workerId: string;
 }
 
 /** Endings to be written, behind a fence where a primary writes them. */
-export interface EndingBatch {
+export interface CompletionWrite {
   readonly layout: Layout;
-  readonly endings: readonly OwnedEnding[];
+  readonly endings: readonly OwnedCompletion[];
   readonly prefix?: readonly TransactionPart[];
 }
 
-type Target = EndingBatch & { readonly client: Coordination; readonly options: RequestOptions | undefined };
+type Target = CompletionWrite & { readonly client: Coordination; readonly options: RequestOptions | undefined };
 type RetryForm = 'create' | 'setData';
-type Item = OwnedEnding & { readonly form: RetryForm };
+type Item = OwnedCompletion & { readonly form: RetryForm };
 type Refusals = readonly (Refusal | undefined)[];
 
 /** What becomes of an ending is not known: the engine refused it for another reason than that it comes too late. */
-export interface EndingFacts {
+export interface CompletionFacts {
   readonly code: 'ending_refused';
   readonly taskId: TaskId;
   /** The protocol's name of the error. */
@@ -31,8 +31,8 @@ export interface EndingFacts {
 }
 
 /** An ending that could not be written, although its attempt may well be this worker's still. */
-export class EndingError extends CodedError<EndingFacts> {
-  constructor(facts: EndingFacts, layout: Layout) {
+export class CompletionError extends CodedError<CompletionFacts> {
+  constructor(facts: CompletionFacts, layout: Layout) {
     const folders = [layout.statuses, layout.retries]
       .map((folder) => `${folder}/${bucketOf(facts.taskId)}`)
       .join(' and ');
@@ -44,9 +44,9 @@ export class EndingError extends CodedError<EndingFacts> {
  * Writes what has come of attempts and removes their assignments, both or neither for each. `provesGone` says whether
  * a refusal means that the assignment is no longer there.
  */
-export async function writeEndings(
+export async function writeCompletions(
   client: Coordination,
-  batch: EndingBatch,
+  batch: CompletionWrite,
   options?: RequestOptions,
 ): Promise<Refusals> {
   const target = { ...batch, client, options };
@@ -62,13 +62,13 @@ export async function writeEndings(
  * Whether a refusal proves that an attempt is over without this ending: its assignment is gone, or its task has a status.
  * A missing bucket proves nothing, nor does a retry record that came or went between two tries.
  */
-export function provesGone({ kind }: Ending, { part, code }: Refusal): boolean {
+export function provesGone({ kind }: Completion, { part, code }: Refusal): boolean {
   if (part === 1) return code === 'no_node';
   return kind === 'final' && code === 'node_exists';
 }
 
 /** The first attempt leaves a record where there was none; a record is there from then on. */
-function expectedForm(ending: Ending): RetryForm {
+function expectedForm(ending: Completion): RetryForm {
   return ending.kind === 'retry' && ending.record.attempts > 1 ? 'setData' : 'create';
 }
 
@@ -111,9 +111,9 @@ async function writeGroup(target: Target, items: readonly Item[]): Promise<Refus
     const check = { op: 'check', path: layout.batch(first.workerId, first.ending.batch) } as const;
     const partsOf = (item: Item) => [outcomePart(layout, item)];
     try {
-      return await writeBatch(client, { items, partsOf, prefix: [...prefix, check] }, options);
+      return await writeMulti(client, { items, partsOf, prefix: [...prefix, check] }, options);
     } catch (error) {
-      const facts = factsOf(error);
+      const facts = failedMultiPart(error);
       if (facts?.failedPart !== prefix.length || facts.code !== 'no_node') throw error;
     }
   }
@@ -122,7 +122,7 @@ async function writeGroup(target: Target, items: readonly Item[]): Promise<Refus
     outcomePart(layout, item),
     { op: 'delete', path: layout.assignment(item.workerId, item.ending.taskId) },
   ];
-  return writeBatch(client, { items, partsOf, prefix }, options);
+  return writeMulti(client, { items, partsOf, prefix }, options);
 }
 
 function outcomePart(layout: Layout, { ending, form }: Item): TransactionPart {
@@ -167,8 +167,8 @@ async function removeLeftovers(target: Target, refusals: Refusals): Promise<void
   );
   if (items.length === 0) return;
   const { client, layout, prefix, options } = target;
-  const partsOf = ({ ending, workerId }: OwnedEnding) => [
+  const partsOf = ({ ending, workerId }: OwnedCompletion) => [
     { op: 'delete' as const, path: layout.assignment(workerId, ending.taskId) },
   ];
-  await writeBatch(client, { items, partsOf, ...(prefix && { prefix }) }, options);
+  await writeMulti(client, { items, partsOf, ...(prefix && { prefix }) }, options);
 }

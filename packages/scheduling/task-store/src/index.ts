@@ -1,14 +1,14 @@
 /** Reads and fenced writes of task records on the coordinator. */
 export { BatchStore, readBatchAt, readBatchedTasks, readBatches, sortDecisions } from './batch-store.ts';
-export { EndingError, type EndingFacts, type OwnedEnding, provesGone } from './completion-store.ts';
+export { CompletionError, type CompletionFacts, type OwnedCompletion, provesGone } from './completion-store.ts';
 export * from './initialise.ts';
-export { type Batch, writeBatch } from './multi-write.ts';
+export { type MultiWrite, writeMulti } from './multi-write.ts';
 export * from './namespace-bounds.ts';
 export * from './namespace-store.ts';
 export * from './primary-store.ts';
-export { areThere, readAll } from './read-records.ts';
+export { existAll, readAll } from './read-records.ts';
 export { specBytes } from './spec-bytes.ts';
-export { BroughtSpecs } from './spec-cache.ts';
+export { SpecCache } from './spec-cache.ts';
 export { type KeySearch, sweepKeys } from './stale-keys.ts';
 export { TaskChangesStore } from './task-changes-store.ts';
 export * from './task-store.ts';

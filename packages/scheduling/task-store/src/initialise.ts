@@ -1,7 +1,7 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { BUCKET_FOLDERS, buckets, Layout, namespaceAt } from '@reeve/tasks';
-import { factsOf } from './multi-write.ts';
-import { ScheduleError } from './task-store-error.ts';
+import { failedMultiPart } from './multi-write.ts';
+import { TaskStoreError } from './task-store-error.ts';
 
 /** Makes the folders below the root where they are missing. Idempotent; many masters may do it at once. */
 export async function initialise(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
@@ -11,11 +11,11 @@ export async function initialise(client: Coordination, layout: Layout, options?:
     return addPlainFolders(client, [layout.progress, layout.batches]);
   }
   await refuseLostNamespace(client, layout, options);
-  await createMissing(client, [...ancestors(layout.root), ...foldersOf(layout)], options);
+  await createMissing(client, [...ancestors(layout.root), ...listRequiredFolders(layout)], options);
 }
 
 /** All folders below a root that is made anew, parents first. */
-export function foldersOf(layout: Layout): readonly string[] {
+export function listRequiredFolders(layout: Layout): readonly string[] {
   const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress];
   const plain = [layout.masters, ...ofWorkers];
   const filled = [...BUCKET_FOLDERS.map((name) => layout[name]), layout.uniques, layout.notices].flatMap(withBuckets);
@@ -26,7 +26,7 @@ export function foldersOf(layout: Layout): readonly string[] {
 async function refuseLostNamespace(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
   const place = namespaceAt(layout.root);
   if (place === undefined || (await client.exists(new Layout(place.root).primary, options)) === undefined) return;
-  throw new ScheduleError({ code: 'namespace_unknown', namespace: place.namespace });
+  throw new TaskStoreError({ code: 'namespace_unknown', namespace: place.namespace });
 }
 
 /** Makes folders with all their buckets where they are missing: those that installations of earlier releases lack. */
@@ -62,10 +62,10 @@ async function createMissing(
       await client.multi(parts, options);
       return;
     } catch (error) {
-      const facts = factsOf(error);
+      const facts = failedMultiPart(error);
       if (facts === undefined) throw error;
       if (facts.code === 'node_exists') continue;
-      throw new ScheduleError({
+      throw new TaskStoreError({
         code: 'not_initialisable',
         path: missing[facts.failedPart] as string,
         reason: facts.code,

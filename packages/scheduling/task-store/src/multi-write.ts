@@ -7,13 +7,13 @@ const BATCH_ITEMS_MAX = 500;
 /** The most bytes of paths and data that one multi carries: half the packet limit of 1 MB. */
 const BATCH_BYTES_MAX = 512 * 1024;
 /** How many multis or multiReads of one call are under way together. */
-export const BATCHES_IN_FLIGHT = 4;
+export const REQUESTS_IN_FLIGHT = 4;
 
 /** What the state of a znode can refuse; anything else (an ACL, a quota) is no matter of one item, and fails the batch. */
 const refusalCodes: ReadonlySet<string> = new Set(['node_exists', 'no_node', 'bad_version', 'not_empty']);
 
 /** Items to be written: each has one or more parts that happen together, in multis with as many others as fit. */
-export interface Batch<T> {
+export interface MultiWrite<T> {
   readonly items: readonly T[];
   partsOf(item: T): readonly TransactionPart[];
   /** Opens every multi, such as a fence; when it is refused, the whole batch fails with the engine's error. */
@@ -28,14 +28,14 @@ type Refusals = (Refusal | undefined)[];
  * one bad item costs two more requests and never its neighbours. Rejects with the first error that is no refusal of an
  * item (a lost connection, a fence): then nothing is known of the items, and only an idempotent batch may be repeated.
  */
-export async function writeBatch<T>(
+export async function writeMulti<T>(
   client: Coordination,
-  batch: Batch<T>,
+  batch: MultiWrite<T>,
   options?: RequestOptions,
 ): Promise<readonly (Refusal | undefined)[]> {
   const refusals: Refusals = new Array(batch.items.length).fill(undefined);
   const prefix = batch.prefix ?? [];
-  await eachLimited(chunksOf(batch), BATCHES_IN_FLIGHT, (chunk) =>
+  await eachLimited(chunksOf(batch), REQUESTS_IN_FLIGHT, (chunk) =>
     writeChunk({ client, prefix, options, refusals }, chunk),
   );
   return refusals;
@@ -76,7 +76,7 @@ function refusedItem(
   error: unknown,
   prefix: number,
 ): { readonly at: number; readonly refusal: Refusal } | undefined {
-  const facts = factsOf(error);
+  const facts = failedMultiPart(error);
   if (facts === undefined || facts.failedPart < prefix || !refusalCodes.has(facts.code)) return undefined;
   let part = facts.failedPart - prefix;
   for (const [at, { parts }] of chunk.entries()) {
@@ -87,7 +87,7 @@ function refusedItem(
 }
 
 /** The facts of a multi that certainly failed, at a part of it. */
-export function factsOf(error: unknown): { readonly code: string; readonly failedPart: number } | undefined {
+export function failedMultiPart(error: unknown): { readonly code: string; readonly failedPart: number } | undefined {
   if (typeof error !== 'object' || error === null || !('facts' in error)) return undefined;
   const facts = error.facts as { code?: unknown; failedPart?: unknown; outcome?: unknown };
   if (facts.outcome !== 'failed' || typeof facts.code !== 'string' || typeof facts.failedPart !== 'number') return;
@@ -95,7 +95,7 @@ export function factsOf(error: unknown): { readonly code: string; readonly faile
 }
 
 /** The items in portions that one multi may carry, each made when it is asked for. */
-function* chunksOf<T>({ items, partsOf }: Batch<T>): Generator<readonly Written[]> {
+function* chunksOf<T>({ items, partsOf }: MultiWrite<T>): Generator<readonly Written[]> {
   let chunk: Written[] = [];
   let bytes = 0;
   for (let index = 0; index < items.length; index += 1) {

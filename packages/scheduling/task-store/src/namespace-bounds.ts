@@ -3,7 +3,7 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import type { Layout, NamespaceBounds } from '@reeve/tasks';
 import { decodeNamespace, namespaceAt } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
-import { ScheduleError } from './task-store-error.ts';
+import { TaskStoreError } from './task-store-error.ts';
 
 /** Where the coordinators keep what they count below a path. */
 const QUOTAS = '/zookeeper/quota';
@@ -19,12 +19,12 @@ export async function readBounds(
   return data === null ? {} : (decodeNamespace(data).bounds ?? {});
 }
 
-/** Refuses another worker where there are as many as there may be. @throws ScheduleError `namespace_full` */
+/** Refuses another worker where there are as many as there may be. @throws TaskStoreError `namespace_full` */
 export async function requireRoomForWorker(client: Coordination, layout: Layout): Promise<void> {
   const { workers: max } = await readBounds(client, layout.root);
   if (max === undefined || (await client.getChildren(layout.workers)).length < max) return;
   const namespace = namespaceAt(layout.root)?.namespace ?? '';
-  throw new ScheduleError({ code: 'namespace_full', namespace, bound: 'workers', max });
+  throw new TaskStoreError({ code: 'namespace_full', namespace, bound: 'workers', max });
 }
 
 /** Has the coordinators count the bytes below a root: a quota that refuses nothing. Idempotent. */

@@ -9,11 +9,11 @@ import {
   namespaceRoot,
   namespacesFolder,
 } from '@reeve/tasks';
-import { addPlainFolders, foldersOf, initialise } from './initialise.ts';
-import { factsOf } from './multi-write.ts';
+import { addPlainFolders, initialise, listRequiredFolders } from './initialise.ts';
+import { failedMultiPart } from './multi-write.ts';
 import { countBytes, forgetBytes } from './namespace-bounds.ts';
 import { readAll } from './read-records.ts';
-import { ScheduleError } from './task-store-error.ts';
+import { TaskStoreError } from './task-store-error.ts';
 
 /** A namespace as it is stored. */
 export interface StoredNamespace {
@@ -78,18 +78,18 @@ export class NamespaceStore {
     };
   }
 
-  /** One namespace. @throws ScheduleError `namespace_unknown` */
+  /** One namespace. @throws TaskStoreError `namespace_unknown` */
   async known(name: string): Promise<StoredNamespace> {
     const found = await this.read(name);
     if (found !== undefined) return found;
     await this.#requireSeen(name);
-    throw new ScheduleError({ code: 'namespace_unknown', namespace: name, known: await this.names() });
+    throw new TaskStoreError({ code: 'namespace_unknown', namespace: name, known: await this.names() });
   }
 
-  /** One namespace that can be used. @throws ScheduleError `namespace_unknown`, `namespace_deleting` */
+  /** One namespace that can be used. @throws TaskStoreError `namespace_unknown`, `namespace_deleting` */
   async existing(name: string): Promise<StoredNamespace> {
     const found = await this.known(name);
-    if (found.record.phase === 'deleting') throw new ScheduleError({ code: 'namespace_deleting', namespace: name });
+    if (found.record.phase === 'deleting') throw new TaskStoreError({ code: 'namespace_deleting', namespace: name });
     return found;
   }
 
@@ -99,21 +99,25 @@ export class NamespaceStore {
     await initialise(this.#client, new Layout(this.#root), this.#options);
     await this.#makeFolder();
     const path = this.#pathOf(name);
-    const folders = foldersOf(new Layout(path)).map((folder) => ({ op: 'create' as const, path: folder, data: null }));
+    const folders = listRequiredFolders(new Layout(path)).map((folder) => ({
+      op: 'create' as const,
+      path: folder,
+      data: null,
+    }));
     const own = { op: 'create' as const, path, data: encodeNamespace(MADE) };
     try {
       await this.#client.multi([own, ...folders], this.#options);
       return 'created';
     } catch (error) {
-      const facts = factsOf(error);
+      const facts = failedMultiPart(error);
       if (facts === undefined) throw error;
       if (facts.code !== 'node_exists') {
-        throw new ScheduleError({ code: 'not_initialisable', path, reason: facts.code });
+        throw new TaskStoreError({ code: 'not_initialisable', path, reason: facts.code });
       }
     }
     // Somebody else has made it meanwhile, or there are remains of an earlier one.
     if ((await this.read(name)) !== undefined) return 'exists';
-    await addPlainFolders(this.#client, foldersOf(new Layout(path)));
+    await addPlainFolders(this.#client, listRequiredFolders(new Layout(path)));
     await this.#client.setData(path, encodeNamespace(MADE), this.#options);
     return 'created';
   }

@@ -1,10 +1,10 @@
 import { codeOf, eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
-import type { Decision, PendingTask, TaskReading, TaskView } from '@reeve/scheduler';
+import type { Decision, PendingTask, TaskRecords, TaskView } from '@reeve/scheduler';
 import type {
   Assignment,
   Cancellation,
-  CancellationWish,
+  CancellationRequest,
   Layout,
   PastAttempt,
   PrimaryRecord,
@@ -22,17 +22,17 @@ import {
   encodeAssignment,
   encodePrimary,
   encodeStatus,
-  type Reading,
+  type RecordResult,
   type Refusal,
 } from '@reeve/tasks';
-import { type OwnedEnding, writeEndings } from './completion-store.ts';
-import { type Batch, factsOf, writeBatch } from './multi-write.ts';
-import { readAll, reading, readingOfSpec } from './read-records.ts';
-import type { BroughtSpecs } from './spec-cache.ts';
-import { ScheduleError } from './task-store-error.ts';
+import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
+import { failedMultiPart, type MultiWrite, writeMulti } from './multi-write.ts';
+import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import type { SpecCache } from './spec-cache.ts';
+import { TaskStoreError } from './task-store-error.ts';
 
 /** What a master needs to take over. */
-export interface TakeOver {
+export interface TakeOverOptions {
   readonly layout: Layout;
   readonly record: PrimaryRecord;
   /** Its own candidate: an ephemeral that must still be there, so that only a living master takes over. */
@@ -46,7 +46,7 @@ export interface AssignmentKey {
 }
 
 /** How a task that waits is to end. */
-export interface WaitingEnd {
+export interface WaitingCompletion {
   readonly taskId: TaskId;
   readonly status: TaskStatus;
   /** Whether somebody wished it cancelled. */
@@ -86,13 +86,16 @@ export class PrimaryStore {
    * Begins a term: from now on no write of an earlier term takes effect, not even one of this master that is still under
    * way. When it resolves, all that was written before has been seen by the watches of the same client.
    */
-  static async takeOver(client: Coordination, { layout, record, candidatePath }: TakeOver): Promise<PrimaryStore> {
+  static async takeOver(
+    client: Coordination,
+    { layout, record, candidatePath }: TakeOverOptions,
+  ): Promise<PrimaryStore> {
     const results = await client.multi([
       { op: 'check', path: candidatePath },
       { op: 'setData', path: layout.primary, data: encodePrimary(record) },
     ]);
     const stat = results[1]?.stat;
-    if (stat === undefined) throw new ScheduleError({ code: 'not_initialised', root: layout.root });
+    if (stat === undefined) throw new TaskStoreError({ code: 'not_initialised', root: layout.root });
     return new PrimaryStore(client, layout, { epoch: stat.version, since: stat.mtime });
   }
 
@@ -101,10 +104,7 @@ export class PrimaryStore {
    * task is no longer marked as given to nobody: another with the same unique key may have taken its place. What is known
    * of `specs` goes along.
    */
-  assign(
-    decisions: readonly Decision[],
-    options?: RequestOptions & { readonly specs?: BroughtSpecs },
-  ): Promise<Refusals> {
+  assign(decisions: readonly Decision[], options?: RequestOptions & { readonly specs?: SpecCache }): Promise<Refusals> {
     const partsOf = ({ taskId, workerId, assignment, unstarted }: Decision): TransactionPart[] => [
       {
         op: 'create',
@@ -117,9 +117,9 @@ export class PrimaryStore {
   }
 
   /** Ends attempts on behalf of workers that are gone. `provesGone` says which refusals mean that it comes too late. */
-  async end(endings: readonly OwnedEnding[], options?: RequestOptions): Promise<Refusals> {
+  async end(endings: readonly OwnedCompletion[], options?: RequestOptions): Promise<Refusals> {
     const batch = { layout: this.#layout, endings, prefix: this.#fence };
-    return this.#fenced(() => writeEndings(this.#client, batch, options));
+    return this.#fenced(() => writeCompletions(this.#client, batch, options));
   }
 
   /** Takes assignments back that were never started: their tasks wait again, as if nothing had been. */
@@ -131,9 +131,9 @@ export class PrimaryStore {
   }
 
   /** Ends tasks that wait, such as cancelled ones. The wish to cancel goes with it where `wish` says that there is one. */
-  endWaiting(tasks: readonly WaitingEnd[], options?: RequestOptions): Promise<Refusals> {
+  endWaiting(tasks: readonly WaitingCompletion[], options?: RequestOptions): Promise<Refusals> {
     const layout = this.#layout;
-    const partsOf = ({ taskId, status, wish }: WaitingEnd): TransactionPart[] => [
+    const partsOf = ({ taskId, status, wish }: WaitingCompletion): TransactionPart[] => [
       { op: 'create', path: layout.status(taskId), data: encodeStatus(status) },
       ...(wish === 'there' ? [{ op: 'delete' as const, path: layout.cancel(taskId) }] : []),
     ];
@@ -158,7 +158,7 @@ export class PrimaryStore {
     for (const [i, key] of keys.entries()) {
       const read = found[i];
       if (read?.kind !== 'found' || read.value.cancel === 'requested') continue;
-      const data = encodeAssignment({ ...read.value, cancel: 'requested', ...toldBy(wishes[i]) });
+      const data = encodeAssignment({ ...read.value, cancel: 'requested', ...cancellationField(wishes[i]) });
       open.push({ key, path: this.#layout.assignment(key.workerId, key.taskId), data, version: read.version });
     }
     const partsOf = ({ path, data, version }: Relay) => [{ op: 'setData' as const, path, data, version }];
@@ -195,7 +195,7 @@ export class PrimaryStore {
   }
 
   /** Reads what placement needs of waiting tasks, in one go. */
-  async readTasks(tasks: readonly PendingTask[], options?: RequestOptions): Promise<readonly TaskReading[]> {
+  async readTasks(tasks: readonly PendingTask[], options?: RequestOptions): Promise<readonly TaskRecords[]> {
     // Until the answers come, attempts end and tasks are forgotten: what is unread of them then is another matter.
     const asked = tasks.map(({ taskId, requirements, retryUnread }) => ({
       spec: requirements === undefined ? [this.#layout.task(taskId)] : [],
@@ -205,27 +205,30 @@ export class PrimaryStore {
     const results = await readAll(this.#client, paths, options);
     let at = 0;
     return asked.map(({ spec, retry }) => ({
-      ...(spec.length > 0 && { spec: readingOfSpec(results[at++]) }),
-      ...(retry.length > 0 && { retry: reading('retry', results[at++], decodeRetry) }),
+      ...(spec.length > 0 && { spec: toSpecResult(results[at++]) }),
+      ...(retry.length > 0 && { retry: toRecordResult('retry', results[at++], decodeRetry) }),
     }));
   }
 
-  async readWorkers(workerIds: readonly string[], options?: RequestOptions): Promise<readonly Reading<WorkerRecord>[]> {
+  async readWorkers(
+    workerIds: readonly string[],
+    options?: RequestOptions,
+  ): Promise<readonly RecordResult<WorkerRecord>[]> {
     const results = await readAll(
       this.#client,
       workerIds.map((workerId) => this.#layout.worker(workerId)),
       options,
     );
-    return results.map((result) => reading('worker', result, decodeWorker));
+    return results.map((result) => toRecordResult('worker', result, decodeWorker));
   }
 
   async readAssignments(
     keys: readonly AssignmentKey[],
     options?: RequestOptions,
-  ): Promise<readonly Reading<Assignment>[]> {
+  ): Promise<readonly RecordResult<Assignment>[]> {
     const paths = keys.map(({ workerId, taskId }) => this.#layout.assignment(workerId, taskId));
     const results = await readAll(this.#client, paths, options);
-    return results.map((result) => reading('assignment', result, decodeAssignment));
+    return results.map((result) => toRecordResult('assignment', result, decodeAssignment));
   }
 
   /** What is remembered of the attempts of tasks that are over. */
@@ -235,7 +238,7 @@ export class PrimaryStore {
   ): Promise<readonly (readonly PastAttempt[] | undefined)[]> {
     const paths = taskIds.map((taskId) => this.#layout.retry(taskId));
     return (await readAll(this.#client, paths, options)).map((result) => {
-      const retry = reading('retry', result, decodeRetry);
+      const retry = toRecordResult('retry', result, decodeRetry);
       return retry.kind === 'found' ? retry.value.history : undefined;
     });
   }
@@ -244,23 +247,26 @@ export class PrimaryStore {
   async readCancellations(
     taskIds: readonly TaskId[],
     options?: RequestOptions,
-  ): Promise<readonly (CancellationWish | undefined)[]> {
+  ): Promise<readonly (CancellationRequest | undefined)[]> {
     const paths = taskIds.map((taskId) => this.#layout.cancel(taskId));
     return (await readAll(this.#client, paths, options)).map((result) => {
-      const wish = reading('cancellation', result, decodeCancellation);
+      const wish = toRecordResult('cancellation', result, decodeCancellation);
       return wish.kind === 'found' ? wish.value : undefined;
     });
   }
 
   /** What has come of tasks, and whose children they are. */
-  async readStatuses(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly Reading<TaskStatus>[]> {
+  async readStatuses(
+    taskIds: readonly TaskId[],
+    options?: RequestOptions,
+  ): Promise<readonly RecordResult<TaskStatus>[]> {
     const read = (paths: readonly string[]) => readAll(this.#client, paths, options);
     const found = await read(taskIds.map((taskId) => this.#layout.status(taskId)));
-    const statuses = found.map((result) => reading('status', result, decodeStatus));
+    const statuses = found.map((result) => toRecordResult('status', result, decodeStatus));
     const untold = taskIds.filter((_, i) => mayHideParent(statuses[i]));
     if (untold.length === 0) return statuses;
     const specs = await read(untold.map((taskId) => this.#layout.task(taskId)));
-    const specOf = new Map(specs.map((result, i) => [untold[i], readingOfSpec(result)]));
+    const specOf = new Map(specs.map((result, i) => [untold[i], toSpecResult(result)]));
     return statuses.map((status, i) => withParent(status, specOf.get(taskIds[i])));
   }
 
@@ -276,16 +282,16 @@ export class PrimaryStore {
   }
 
   /** Writes items of any kind, fenced. Says of each whether it was refused. */
-  write<T>(batch: Omit<Batch<T>, 'prefix'>, options?: RequestOptions): Promise<Refusals> {
-    return this.#fenced(() => writeBatch(this.#client, { ...batch, prefix: this.#fence }, options));
+  write<T>(batch: Omit<MultiWrite<T>, 'prefix'>, options?: RequestOptions): Promise<Refusals> {
+    return this.#fenced(() => writeMulti(this.#client, { ...batch, prefix: this.#fence }, options));
   }
 
   async #fenced(write: () => Promise<Refusals>): Promise<Refusals> {
     try {
       return await write();
     } catch (error) {
-      const isFence = factsOf(error)?.failedPart === 0 && codeOf(error) === 'bad_version';
-      throw isFence ? new ScheduleError({ code: 'deposed', epoch: this.epoch }, { cause: error }) : error;
+      const isFence = failedMultiPart(error)?.failedPart === 0 && codeOf(error) === 'bad_version';
+      throw isFence ? new TaskStoreError({ code: 'deposed', epoch: this.epoch }, { cause: error }) : error;
     }
   }
 }
@@ -296,18 +302,21 @@ type Relay = { readonly key: AssignmentKey; readonly path: string; readonly data
  * A worker says with the end of a task on which host it was, and whose child. Who ends one without a worker does not know the
  * latter, nor did workers of earlier releases: only the specification tells.
  */
-function mayHideParent(status: Reading<TaskStatus> | undefined): boolean {
+function mayHideParent(status: RecordResult<TaskStatus> | undefined): boolean {
   if (status?.kind !== 'found' || status.value.parent !== undefined) return false;
   return status.value.host === undefined || status.value.outcome === 'lost';
 }
 
-function withParent(status: Reading<TaskStatus>, spec: Reading<TaskSpec> | undefined): Reading<TaskStatus> {
+function withParent(
+  status: RecordResult<TaskStatus>,
+  spec: RecordResult<TaskSpec> | undefined,
+): RecordResult<TaskStatus> {
   if (status.kind !== 'found' || spec?.kind !== 'found' || spec.value.parent === undefined) return status;
   return { ...status, value: { ...status.value, parent: spec.value.parent } };
 }
 
 /** The field that says so, in records. */
-export function toldBy(cancellation: Cancellation | undefined): { readonly cancellation?: Cancellation } {
+export function cancellationField(cancellation: Cancellation | undefined): { readonly cancellation?: Cancellation } {
   return cancellation === undefined ? {} : { cancellation };
 }
 

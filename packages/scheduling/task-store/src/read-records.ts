@@ -1,8 +1,8 @@
 import { eachLimited } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, RequestOptions, Znode } from '@reeve/client';
-import type { Reading, RecordName, TaskSpec } from '@reeve/tasks';
+import type { RecordName, RecordResult, TaskSpec } from '@reeve/tasks';
 import { decodeCarriedSpec, decodeSpec, RecordError } from '@reeve/tasks';
-import { BATCHES_IN_FLIGHT } from './multi-write.ts';
+import { REQUESTS_IN_FLIGHT } from './multi-write.ts';
 
 /** So many records of `RECORD_BYTES_MAX` fit into the longest reply that a client takes unless told otherwise, 16 MiB. */
 const READS_PER_REQUEST = 60;
@@ -20,7 +20,7 @@ export function readAll(
 }
 
 /** Whether each of these znodes is there; for such as have no children. What they hold is not read. */
-export async function areThere(
+export async function existAll(
   client: Coordination,
   paths: readonly string[],
   options?: RequestOptions,
@@ -40,7 +40,7 @@ export async function readParts(
   const results: ReadResult[] = new Array(parts.length);
   const starts: number[] = [];
   for (let start = 0; start < parts.length; start += perRequest) starts.push(start);
-  await eachLimited(starts, BATCHES_IN_FLIGHT, async (start) => {
+  await eachLimited(starts, REQUESTS_IN_FLIGHT, async (start) => {
     const answers = await client.multiRead(parts.slice(start, start + perRequest), options);
     for (let i = 0; i < answers.length; i += 1) results[start + i] = answers[i] as ReadResult;
   });
@@ -48,11 +48,11 @@ export async function readParts(
 }
 
 /** Makes a record of what a read answered. */
-export function reading<T>(
+export function toRecordResult<T>(
   record: RecordName,
   result: ReadResult | undefined,
   decode: (data: Buffer | null) => T,
-): Reading<T> {
+): RecordResult<T> {
   if (result === undefined || !('data' in result)) return refused(record, result);
   const { czxid, ctime, version } = result.stat;
   try {
@@ -70,19 +70,19 @@ const ON_THE_WAY_MS_MAX = 100;
  * Makes a specification of what a read answered. Its delay counts from when the coordinators took it, by their clock: the
  * submitter's may be wrong. Where both agree, the moment stays as it was written.
  */
-export function readingOfSpec(result: ReadResult | undefined): Reading<TaskSpec> {
-  return byTheirClock(reading('spec', result, decodeSpec));
+export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskSpec> {
+  return byTheirClock(toRecordResult('spec', result, decodeSpec));
 }
 
 /** What an assignment carries of its task; undefined where it must be read. */
-export function readingOfCarriedSpec(assignment: Znode): Reading<TaskSpec> | undefined {
-  const found = reading('assignment', { ok: true, ...assignment }, decodeCarriedSpec);
+export function toCarriedSpecResult(assignment: Znode): RecordResult<TaskSpec> | undefined {
+  const found = toRecordResult('assignment', { ok: true, ...assignment }, decodeCarriedSpec);
   if (found.kind !== 'found' || found.value === undefined) return undefined;
   const { spec, ...stat } = found.value;
   return byTheirClock({ kind: 'found', value: spec, ...stat });
 }
 
-function byTheirClock(found: Reading<TaskSpec>): Reading<TaskSpec> {
+function byTheirClock(found: RecordResult<TaskSpec>): RecordResult<TaskSpec> {
   if (found.kind !== 'found' || found.value.notBefore === 0) return found;
   const { notBefore, submittedAt } = found.value;
   const lateMs = found.ctime - submittedAt;
@@ -91,7 +91,7 @@ function byTheirClock(found: Reading<TaskSpec>): Reading<TaskSpec> {
   return { ...found, value: { ...found.value, notBefore: found.ctime + delayMs } };
 }
 
-function refused(record: RecordName, result: ReadResult | undefined): Reading<never> {
+function refused(record: RecordName, result: ReadResult | undefined): RecordResult<never> {
   const issue = result === undefined || result.ok ? 'no answer' : result.code;
   if (issue === 'no_node') return { kind: 'missing' };
   return { kind: 'unreadable', error: new RecordError({ code: 'record_refused', record, issue }) };

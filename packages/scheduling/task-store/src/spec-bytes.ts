@@ -1,16 +1,16 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
 import type { TaskId, TaskSpec } from '@reeve/tasks';
 import { encodeSpec, RECORD_BYTES_MAX } from '@reeve/tasks';
-import { ScheduleError } from './task-store-error.ts';
+import { TaskStoreError } from './task-store-error.ts';
 
 /** The record, and what it says of the work, stand around the payload. */
 const LEVELS_AROUND = 2;
 
-/** A specification as it is stored. @throws ScheduleError `spec_too_large`, `spec_invalid` */
+/** A specification as it is stored. @throws TaskStoreError `spec_too_large`, `spec_invalid` */
 export function specBytes(taskId: TaskId, spec: TaskSpec): Buffer {
   const data = encoded(taskId, spec);
   if (data.length > RECORD_BYTES_MAX) {
-    throw new ScheduleError({ code: 'spec_too_large', taskId, bytes: data.length, bytesMax: RECORD_BYTES_MAX });
+    throw new TaskStoreError({ code: 'spec_too_large', taskId, bytes: data.length, bytesMax: RECORD_BYTES_MAX });
   }
   if (isNestedDeeper(data.latin1Slice(), NESTING_MAX + LEVELS_AROUND)) throw tooDeep(taskId);
   return data;
@@ -21,11 +21,11 @@ function encoded(taskId: TaskId, spec: TaskSpec): Buffer {
     return encodeSpec(spec);
   } catch (error) {
     if (isTooDeepToWrite(error)) throw tooDeep(taskId, error);
-    throw new ScheduleError({ code: 'spec_invalid', taskId, reason: messageOf(error) }, { cause: error });
+    throw new TaskStoreError({ code: 'spec_invalid', taskId, reason: messageOf(error) }, { cause: error });
   }
 }
 
-function tooDeep(taskId: TaskId, cause?: unknown): ScheduleError {
+function tooDeep(taskId: TaskId, cause?: unknown): TaskStoreError {
   const reason = `its payload is nested more than ${NESTING_MAX} levels deep`;
-  return new ScheduleError({ code: 'spec_invalid', taskId, reason }, { cause });
+  return new TaskStoreError({ code: 'spec_invalid', taskId, reason }, { cause });
 }

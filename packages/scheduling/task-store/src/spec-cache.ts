@@ -1,7 +1,7 @@
 import type { WatchedEvent, Znode } from '@reeve/client';
-import type { PendingTask, TaskReading } from '@reeve/scheduler';
+import type { PendingTask, TaskRecords } from '@reeve/scheduler';
 import type { Layout } from '@reeve/tasks';
-import { readingOfSpec } from './read-records.ts';
+import { toSpecResult } from './read-records.ts';
 
 /** So many are kept: whoever is told of more at once asks for all of them together. */
 const KEPT_MAX = 16;
@@ -10,7 +10,7 @@ const KEPT_MAX = 16;
  * Specifications that came along with the news of their tasks. Where little happens they spare the primary a question, and
  * the worker another.
  */
-export class BroughtSpecs {
+export class SpecCache {
   readonly #folder: string;
   readonly #contents = new Map<string, Znode>();
 
@@ -36,13 +36,13 @@ export class BroughtSpecs {
   }
 
   /** What placement needs of these tasks; undefined when any of it must be read. */
-  readingsOf(tasks: readonly PendingTask[]): readonly TaskReading[] | undefined {
+  readingsOf(tasks: readonly PendingTask[]): readonly TaskRecords[] | undefined {
     if (tasks.length > this.#contents.size) return undefined;
-    const readings: TaskReading[] = [];
+    const readings: TaskRecords[] = [];
     for (const { taskId, requirements, retryUnread } of tasks) {
       const content = this.#contents.get(taskId);
       if (content === undefined || requirements !== undefined || retryUnread) return undefined;
-      readings.push({ spec: readingOfSpec({ ok: true, ...content }) });
+      readings.push({ spec: toSpecResult({ ok: true, ...content }) });
     }
     return readings;
   }

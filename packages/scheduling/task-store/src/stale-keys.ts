@@ -2,7 +2,7 @@ import type { Coordination, ReadPart, RequestOptions } from '@reeve/client';
 import type { FoundKey, Layout, TaskId } from '@reeve/tasks';
 import { decodeUnique } from '@reeve/tasks';
 import type { PrimaryStore } from './primary-store.ts';
-import { reading, readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
+import { readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 import { readKeys } from './unique-store.ts';
 
 /** What a search for stale keys works with. */
@@ -25,7 +25,7 @@ export async function sweepKeys(search: KeySearch, options?: RequestOptions): Pr
   const parts = hashes.map((hash): ReadPart => ({ op: 'getData', path: layout.unique(hash) }));
   const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
   const suspects = hashes.filter((_, i) => {
-    const record = reading('unique', results[i], decodeUnique);
+    const record = toRecordResult('unique', results[i], decodeUnique);
     return record.kind === 'found' && isGone(record.value.taskId);
   });
   if (suspects.length === 0) return hashes.length;

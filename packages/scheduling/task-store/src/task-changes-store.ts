@@ -1,8 +1,8 @@
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import type { Layout, TaskId } from '@reeve/tasks';
 import { changedSpec, decodeRetry, dueRetry } from '@reeve/tasks';
-import { writeBatch } from './multi-write.ts';
-import { areThere, readAll, reading, readingOfSpec } from './read-records.ts';
+import { writeMulti } from './multi-write.ts';
+import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 
 /** Which of the tasks were changed; the others had changed before. */
 export type ChangedTasks = readonly TaskId[];
@@ -23,7 +23,7 @@ export class TaskChangesStore {
    */
   async move(taskIds: readonly TaskId[], queue: string, options?: RequestOptions): Promise<ChangedTasks> {
     const layout = this.#layout;
-    const tried = await areThere(
+    const tried = await existAll(
       this.#client,
       taskIds.flatMap((taskId) => [layout.retry(taskId), layout.status(taskId)]),
       options,
@@ -36,13 +36,13 @@ export class TaskChangesStore {
     );
     const items = fresh.flatMap((taskId, at) => {
       const there = specs[at];
-      if (there === undefined || !('data' in there) || readingOfSpec(there).kind !== 'found') return [];
+      if (there === undefined || !('data' in there) || toSpecResult(there).kind !== 'found') return [];
       return [{ taskId, version: there.stat.version, data: changedSpec(there.data, { queue }) }];
     });
     const partsOf = ({ taskId, version, data }: (typeof items)[number]): TransactionPart[] => [
       { op: 'setData', path: layout.task(taskId), data, version },
     ];
-    const refusals = await writeBatch(this.#client, { items, partsOf }, options);
+    const refusals = await writeMulti(this.#client, { items, partsOf }, options);
     return items.filter((_, at) => refusals[at] === undefined).map(({ taskId }) => taskId);
   }
 
@@ -56,9 +56,9 @@ export class TaskChangesStore {
     const found = await readAll(this.#client, paths, options);
     const items = taskIds.flatMap((taskId, at) => {
       const [spec, retry] = [found[2 * at], found[2 * at + 1]];
-      if (spec === undefined || !('data' in spec) || readingOfSpec(spec).kind !== 'found') return [];
+      if (spec === undefined || !('data' in spec) || toSpecResult(spec).kind !== 'found') return [];
       const parts: TransactionPart[] = [];
-      if (retry !== undefined && 'data' in retry && reading('retry', retry, decodeRetry).kind === 'found') {
+      if (retry !== undefined && 'data' in retry && toRecordResult('retry', retry, decodeRetry).kind === 'found') {
         const { version } = retry.stat;
         parts.push({ op: 'setData', path: layout.retry(taskId), data: dueRetry(retry.data), version });
       }
@@ -66,7 +66,7 @@ export class TaskChangesStore {
       parts.push({ op: 'setData', path: layout.task(taskId), data, version: spec.stat.version });
       return [{ taskId, parts }];
     });
-    const refusals = await writeBatch(this.#client, { items, partsOf: ({ parts }) => parts }, options);
+    const refusals = await writeMulti(this.#client, { items, partsOf: ({ parts }) => parts }, options);
     return items.filter((_, at) => refusals[at] === undefined).map(({ taskId }) => taskId);
   }
 
@@ -80,7 +80,7 @@ export class TaskChangesStore {
       layout.checkpoint(taskId),
     ];
     const paths = taskIds.map(leftBy);
-    const left = await areThere(this.#client, paths.flat(), options);
+    const left = await existAll(this.#client, paths.flat(), options);
     const items = taskIds.map((taskId, at) => ({
       taskId,
       // The status goes last: without it the task would be taken for one that waits.
@@ -88,7 +88,7 @@ export class TaskChangesStore {
     }));
     const partsOf = (item: (typeof items)[number]): TransactionPart[] =>
       item.paths.map((path) => ({ op: 'delete', path }));
-    const refusals = await writeBatch(this.#client, { items, partsOf }, options);
+    const refusals = await writeMulti(this.#client, { items, partsOf }, options);
     return taskIds.filter((_, at) => refusals[at] === undefined);
   }
 }

@@ -7,7 +7,7 @@ const NAMES_SHOWN = 20;
 const BOUND_NAMES = { tasks: 'unfinished tasks', bytes: 'bytes', workers: 'workers' } as const;
 
 /** Why a request about tasks was not carried out. */
-export type ScheduleFacts =
+export type TaskStoreFacts =
   /** No master has ever made the znodes below this root. */
   | { readonly code: 'not_initialised'; readonly root: string }
   /** The engine refused to make a folder, by the protocol's name of the error. */
@@ -45,13 +45,13 @@ export type ScheduleFacts =
   | { readonly code: 'deposed'; readonly epoch: number };
 
 /** A request about tasks that was not carried out. */
-export class ScheduleError extends CodedError<ScheduleFacts> {
-  constructor(facts: ScheduleFacts, options?: ErrorOptions) {
+export class TaskStoreError extends CodedError<TaskStoreFacts> {
+  constructor(facts: TaskStoreFacts, options?: ErrorOptions) {
     super(facts, sentence(facts), options);
   }
 }
 
-function sentence(facts: ScheduleFacts): string {
+function sentence(facts: TaskStoreFacts): string {
   switch (facts.code) {
     case 'not_initialised':
       return `there is nothing below ${facts.root}: start a master first, or mend the root`;

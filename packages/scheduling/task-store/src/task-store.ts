@@ -14,6 +14,7 @@ import type {
 import {
   decodeAssignment,
   decodeProgress,
+  decodeRetried,
   decodeRetry,
   decodeStatus,
   encodeCancellation,
@@ -22,17 +23,16 @@ import {
   newTaskParts,
   noticeMark,
   pastAttempts,
-  type Reading,
+  type RecordResult,
   type Refusal,
   type Retried,
-  retriedIn,
   withRetried,
 } from '@reeve/tasks';
 import { findBatched } from './batch-store.ts';
-import { writeBatch } from './multi-write.ts';
-import { areThere, readAll, reading, readingOfSpec } from './read-records.ts';
+import { writeMulti } from './multi-write.ts';
+import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { specBytes } from './spec-bytes.ts';
-import { ScheduleError } from './task-store-error.ts';
+import { TaskStoreError } from './task-store-error.ts';
 import { reclaimParts } from './unique-store.ts';
 
 /** How often a redrive is tried while others take and leave its unique key. */
@@ -77,14 +77,14 @@ export class TaskStore {
   /**
    * Submits tasks; when it resolves each of them will be done. Idempotent: a task whose id is there already counts as
    * submitted, so after an unknown outcome call again with the same ids. Gives those that were there. Rejects with a
-   * `ScheduleError`, before anything is written where a specification cannot be stored.
+   * `TaskStoreError`, before anything is written where a specification cannot be stored.
    */
   async submit(tasks: readonly NewTask[], options?: RequestOptions): Promise<readonly TaskId[]> {
     const items = tasks.map(({ taskId, spec }) => ({ taskId: checkedId(taskId), spec, data: specBytes(taskId, spec) }));
     const partsOf = (item: NewTask & { data: Buffer }) => newTaskParts(this.#layout, item, item.data);
-    const refusals = await writeBatch(this.#client, { items, partsOf }, options);
+    const refusals = await writeMulti(this.#client, { items, partsOf }, options);
     if (refusals.some((refusal) => refusal?.part === 1))
-      throw new ScheduleError({ code: 'notices_missing', root: this.#layout.root });
+      throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
     this.#checkFolders(refusals);
     return items.flatMap(({ taskId }, at) => (refusals[at] === undefined ? [] : [taskId]));
   }
@@ -95,10 +95,10 @@ export class TaskStore {
     const layout = this.#layout;
     const paths = [layout.task(taskId), layout.status(taskId), layout.retry(taskId), layout.cancel(taskId)];
     const [task, status, retry, cancel] = await readAll(this.#client, paths, options);
-    const spec = value(readingOfSpec(task));
+    const spec = value(toSpecResult(task));
     if (spec === undefined) return undefined;
-    const record = value(reading('retry', retry, decodeRetry));
-    const retried = task !== undefined && 'data' in task ? retriedIn(task.data) : undefined;
+    const record = value(toRecordResult('retry', retry, decodeRetry));
+    const retried = task !== undefined && 'data' in task ? decodeRetried(task.data) : undefined;
     const known = {
       taskId,
       spec,
@@ -106,7 +106,7 @@ export class TaskStore {
       ...(retried && { retried }),
       attempts: pastAttempts({ retry: record }),
     };
-    const first = value(reading('status', status, decodeStatus));
+    const first = value(toRecordResult('status', status, decodeStatus));
     const assignment = first === undefined ? await this.#findAssignment(taskId, options) : undefined;
     // No longer assigned may mean that it has finished since.
     const final = first ?? (assignment === undefined ? await this.#readStatus(taskId, options) : undefined);
@@ -129,28 +129,36 @@ export class TaskStore {
   }
 
   /** What was asked, for each of `taskIds`. */
-  async readSpecs(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly Reading<TaskSpec>[]> {
+  async readSpecs(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly RecordResult<TaskSpec>[]> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) => readingOfSpec(result));
+    return (await readAll(this.#client, paths, options)).map((result) => toSpecResult(result));
   }
 
   /** What has come of each of `taskIds`: missing while it is not finished. */
-  async readStatuses(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly Reading<TaskStatus>[]> {
+  async readStatuses(
+    taskIds: readonly TaskId[],
+    options?: RequestOptions,
+  ): Promise<readonly RecordResult<TaskStatus>[]> {
     const paths = taskIds.map((taskId) => this.#layout.status(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) => reading('status', result, decodeStatus));
+    return (await readAll(this.#client, paths, options)).map((result) =>
+      toRecordResult('status', result, decodeStatus),
+    );
   }
 
   /** What earlier attempts of each of `taskIds` left behind: missing where there were none. */
-  async readRetries(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly Reading<RetryRecord>[]> {
+  async readRetries(
+    taskIds: readonly TaskId[],
+    options?: RequestOptions,
+  ): Promise<readonly RecordResult<RetryRecord>[]> {
     const paths = taskIds.map((taskId) => this.#layout.retry(taskId));
-    return (await readAll(this.#client, paths, options)).map((result) => reading('retry', result, decodeRetry));
+    return (await readAll(this.#client, paths, options)).map((result) => toRecordResult('retry', result, decodeRetry));
   }
 
   /** How far the tasks of workers are. It is no more than a hint: what cannot be read says nothing. */
   async readProgress(workerIds: readonly string[], options?: RequestOptions): Promise<readonly ProgressRecord[]> {
     const paths = workerIds.map((workerId) => this.#layout.progressOf(workerId));
     return (await readAll(this.#client, paths, options)).map((result) => {
-      const found = reading('progress', result, decodeProgress);
+      const found = toRecordResult('progress', result, decodeProgress);
       return found.kind === 'found' ? found.value : { tasks: {} };
     });
   }
@@ -165,17 +173,17 @@ export class TaskStore {
     const wish = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
     const data = by === undefined && reason === undefined ? null : encodeCancellation(wish);
     const partsOf = (path: string) => [{ op: 'create' as const, path, data }];
-    this.#checkFolders(await writeBatch(this.#client, { items: paths, partsOf }, options));
+    this.#checkFolders(await writeMulti(this.#client, { items: paths, partsOf }, options));
   }
 
   /** A person's decision to run a finished task again, from the first attempt. Its unique key must not be taken by another. */
   async redrive(taskId: TaskId, options?: RedriveOptions): Promise<void> {
-    if (!isTaskId(taskId)) throw new ScheduleError({ code: 'task_unknown', taskId });
+    if (!isTaskId(taskId)) throw new TaskStoreError({ code: 'task_unknown', taskId });
     for (let tries = 1; ; tries += 1) {
       const refusal = await this.#redriveOnce(taskId, options);
       if (refusal === 'none') return;
-      if (refusal !== 'changed') throw new ScheduleError({ code: refusal, taskId });
-      if (tries === REDRIVES_MAX) throw new ScheduleError({ code: 'key_contended', taskId });
+      if (refusal !== 'changed') throw new TaskStoreError({ code: refusal, taskId });
+      if (tries === REDRIVES_MAX) throw new TaskStoreError({ code: 'key_contended', taskId });
     }
   }
 
@@ -185,9 +193,9 @@ export class TaskStore {
   ): Promise<'none' | 'task_unknown' | 'task_not_finished' | 'changed'> {
     const layout = this.#layout;
     const left = [layout.retry(taskId), layout.checkpoint(taskId)];
-    const [isFinished, ...isLeft] = await areThere(this.#client, [layout.status(taskId), ...left], options);
+    const [isFinished, ...isLeft] = await existAll(this.#client, [layout.status(taskId), ...left], options);
     const [task] = await readAll(this.#client, [layout.task(taskId)], options);
-    const asked = readingOfSpec(task);
+    const asked = toSpecResult(task);
     if (asked.kind === 'missing') return 'task_unknown';
     if (isFinished !== true) return 'task_not_finished';
     // What cannot be read has no key that is known.
@@ -202,7 +210,7 @@ export class TaskStore {
       // The status goes last: as long as it is there, nobody takes the task up again.
       { op: 'delete', path: layout.status(taskId) },
     ];
-    const [refusal] = await writeBatch(this.#client, { items: [parts], partsOf: (all) => all }, options);
+    const [refusal] = await writeMulti(this.#client, { items: [parts], partsOf: (all) => all }, options);
     if (refusal === undefined) return 'none';
     if (refusal.part === 0) return 'task_unknown';
     return refusal.part === parts.length - 1 ? 'task_not_finished' : 'changed';
@@ -211,7 +219,7 @@ export class TaskStore {
   /** Its next end is told as well. While nobody was told of the last one, there is a mark already. */
   async #missingMark(task: NewTask, options?: RequestOptions): Promise<readonly TransactionPart[]> {
     const mark = noticeMark(this.#layout, task);
-    const [isThere] = await areThere(
+    const [isThere] = await existAll(
       this.#client,
       mark.map(({ path }) => path),
       options,
@@ -226,7 +234,7 @@ export class TaskStore {
 
   #checkFolders(refusals: readonly (Refusal | undefined)[]): void {
     if (refusals.every((refusal) => refusal === undefined || refusal.code === 'node_exists')) return;
-    throw new ScheduleError({ code: 'not_initialised', root: this.#layout.root });
+    throw new TaskStoreError({ code: 'not_initialised', root: this.#layout.root });
   }
 
   async #findAssignment(taskId: TaskId, options?: RequestOptions): Promise<TaskDescription['assignment']> {
@@ -246,7 +254,7 @@ export class TaskStore {
   ): Promise<TaskDescription['assignment']> {
     const paths = workerIds.map((workerId) => this.#layout.assignment(workerId, taskId));
     for (const [i, result] of (await readAll(this.#client, paths, options)).entries()) {
-      const found = reading('assignment', result, decodeAssignment);
+      const found = toRecordResult('assignment', result, decodeAssignment);
       if (found.kind === 'missing') continue;
       if (found.kind === 'unreadable') throw found.error;
       return { ...found.value, workerId: workerIds[i] as string, since: found.ctime, fence: found.czxid };
@@ -262,17 +270,17 @@ function rewriting(path: string, found: ReadResult | undefined, retried: Retried
 }
 
 function checkedId(taskId: TaskId): TaskId {
-  if (!isTaskId(taskId)) throw new ScheduleError({ code: 'task_id_invalid', taskId });
+  if (!isTaskId(taskId)) throw new TaskStoreError({ code: 'task_id_invalid', taskId });
   return taskId;
 }
 
-function value<T>(found: Reading<T>): T | undefined {
+function value<T>(found: RecordResult<T>): T | undefined {
   if (found.kind === 'unreadable') throw found.error;
   return found.kind === 'found' ? found.value : undefined;
 }
 
 /** A final status by its content, which came with the news of it; undefined where it must be asked for. */
-export function statusIn(content: Znode): TaskStatus | undefined {
-  const found = reading('status', { ok: true, ...content }, decodeStatus);
+export function decodeStatusEvent(content: Znode): TaskStatus | undefined {
+  const found = toRecordResult('status', { ok: true, ...content }, decodeStatus);
   return found.kind === 'found' ? found.value : undefined;
 }

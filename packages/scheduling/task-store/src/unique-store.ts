@@ -2,21 +2,21 @@ import { codeOf } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
 import type { Layout, NewTask, TaskId, TaskSpec } from '@reeve/tasks';
 import {
+  buildClaimedSpec,
+  buildClaimParts,
   type Claim,
-  claimOf,
+  decideClaim,
   decodeUnique,
   type FoundKey,
   newTaskParts,
   type Refusal,
-  specOfClaim,
-  takeParts,
   type UniqueKey,
   type UniqueRecord,
 } from '@reeve/tasks';
-import { writeBatch } from './multi-write.ts';
-import { areThere, reading, readParts, SMALL_READS_PER_REQUEST } from './read-records.ts';
+import { writeMulti } from './multi-write.ts';
+import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 import { specBytes } from './spec-bytes.ts';
-import { ScheduleError } from './task-store-error.ts';
+import { TaskStoreError } from './task-store-error.ts';
 
 /** A task with a unique key, before it is submitted. */
 export interface UniqueTask extends NewTask {
@@ -54,7 +54,7 @@ export class UniqueStore {
     const holders = tasks.map((task, at): TaskId | undefined => {
       const hash = hashOf(task);
       const found = keys.get(hash);
-      if (claimOf(task.spec.unique, found, task.spec.submittedAt) === 'taken') return found?.taskId;
+      if (decideClaim(task.spec.unique, found, task.spec.submittedAt) === 'taken') return found?.taskId;
       if (!claims.has(hash)) claims.set(hash, { ...task, at, found });
       return undefined;
     });
@@ -83,7 +83,7 @@ export class UniqueStore {
     const results = await readParts(this.#client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
     const winners = new Map<TaskId, TaskId>();
     for (const [i, task] of late.entries()) {
-      const after = reading('unique', results[i], decodeUnique);
+      const after = toRecordResult('unique', results[i], decodeUnique);
       const known = before.get(hashOf(task));
       if (after.kind !== 'found') continue;
       const isNew = after.value.taskId !== known?.taskId || after.version !== known.version;
@@ -100,7 +100,7 @@ export class UniqueStore {
   ): Promise<readonly number[]> {
     const late = [...tasks.keys()].filter((at) => holders[at] !== undefined);
     const paths = late.map((at) => this.#layout.task((tasks[at] as UniqueTask).taskId));
-    const there = await areThere(this.#client, paths, options);
+    const there = await existAll(this.#client, paths, options);
     return late.filter((_, i) => there[i]);
   }
 
@@ -108,7 +108,7 @@ export class UniqueStore {
   async #write(claims: readonly (Claim & { readonly at: number })[], options?: RequestOptions): Promise<Set<number>> {
     const write = (ends?: 'primary') => {
       const partsOf = (claim: Claim) => claimParts(this.#layout, { ...claim, ends });
-      return writeBatch(this.#client, { items: claims, partsOf }, options);
+      return writeMulti(this.#client, { items: claims, partsOf }, options);
     };
     const refusals = await write().catch((error: unknown) => {
       const isReplacing = claims.some(({ found }) => found?.task === 'waiting');
@@ -126,28 +126,31 @@ export class UniqueStore {
 
 /** A task and its key: both or neither. The task comes after its key, so that nobody ever sees two of a key unfinished. */
 function claimParts(layout: Layout, claim: Claim): readonly TransactionPart[] {
-  const spec = specOfClaim(claim);
-  return [...takeParts(layout, claim), ...newTaskParts(layout, { ...claim, spec }, specBytes(claim.taskId, spec))];
+  const spec = buildClaimedSpec(claim);
+  return [
+    ...buildClaimParts(layout, claim),
+    ...newTaskParts(layout, { ...claim, spec }, specBytes(claim.taskId, spec)),
+  ];
 }
 
 /** Whether a task is submitted, if not by this write then by an earlier one. Throws where a folder is missing. */
 function isThere(refusal: Refusal | undefined, claim: Claim, layout: Layout): boolean {
   if (refusal === undefined) return true;
-  const isOfTask = refusal.part === takeParts(layout, claim).length;
-  if (refusal.part > takeParts(layout, claim).length)
-    throw new ScheduleError({ code: 'notices_missing', root: layout.root });
+  const isOfTask = refusal.part === buildClaimParts(layout, claim).length;
+  if (refusal.part > buildClaimParts(layout, claim).length)
+    throw new TaskStoreError({ code: 'notices_missing', root: layout.root });
   if (isOfTask && refusal.code === 'node_exists') return true;
-  if (isOfTask) throw new ScheduleError({ code: 'not_initialised', root: layout.root });
+  if (isOfTask) throw new TaskStoreError({ code: 'not_initialised', root: layout.root });
   // A new znode needs nothing but its folder.
   if (refusal.code === 'no_node' && claim.found === undefined)
-    throw new ScheduleError({ code: 'uniques_missing', root: layout.root });
+    throw new TaskStoreError({ code: 'uniques_missing', root: layout.root });
   return false;
 }
 
 /**
  * What gives a finished task its key back, so that it can be run again: refused when another has taken it meanwhile.
  *
- * @throws ScheduleError `key_taken`
+ * @throws TaskStoreError `key_taken`
  */
 export async function reclaimParts(
   client: Coordination,
@@ -158,9 +161,9 @@ export async function reclaimParts(
   if (unique === undefined) return [];
   const found = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
   // A person decides: no time for which the key is to be kept is in the way, and nobody is replaced.
-  if (found !== undefined && claimOf({}, found, Number.POSITIVE_INFINITY) === 'taken')
-    throw new ScheduleError({ code: 'key_taken', taskId: found.taskId, key: unique.key });
-  return takeParts(layout, { taskId, spec, found });
+  if (found !== undefined && decideClaim({}, found, Number.POSITIVE_INFINITY) === 'taken')
+    throw new TaskStoreError({ code: 'key_taken', taskId: found.taskId, key: unique.key });
+  return buildClaimParts(layout, { taskId, spec, found });
 }
 
 /**
@@ -186,7 +189,7 @@ export async function readKeys(
   const found = names.flatMap((hash, i) => heldBy(hash, results[2 * i], results[2 * i + 1]));
   // The status is read first: a task without one that is there afterwards was not finished.
   const paths = found.flatMap(({ taskId }) => [layout.status(taskId), layout.task(taskId)]);
-  const there = await areThere(client, paths, options);
+  const there = await existAll(client, paths, options);
   return new Map(found.map(({ hash, ...held }, i) => [hash, { ...held, task: stageOf(held, there.slice(2 * i)) }]));
 }
 
@@ -203,7 +206,7 @@ function heldBy(
   record: ReadResult | undefined,
   marks: ReadResult | undefined,
 ): readonly (Held & { readonly hash: string })[] {
-  const found = reading('unique', record, decodeUnique);
+  const found = toRecordResult('unique', record, decodeUnique);
   if (found.kind === 'unreadable') throw found.error;
   if (found.kind === 'missing') return [];
   const children = marks !== undefined && 'children' in marks ? marks.children : [];

@@ -1,5 +1,5 @@
 import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
-import type { Ending } from '@reeve/tasks';
+import type { Completion } from '@reeve/tasks';
 import {
   type Assignment,
   type CheckpointRecord,
@@ -15,22 +15,22 @@ import {
   Layout,
   type PastAttempt,
   type ProgressRecord,
-  type Reading,
+  type RecordResult,
   type Refusal,
   type TaskId,
   type TaskSpec,
   type WorkerRecord,
 } from '@reeve/tasks';
-import { EndingError, provesGone, writeEndings } from './completion-store.ts';
-import { writeBatch } from './multi-write.ts';
-import { areThere, readAll, reading, readingOfCarriedSpec, readingOfSpec } from './read-records.ts';
+import { CompletionError, provesGone, writeCompletions } from './completion-store.ts';
+import { writeMulti } from './multi-write.ts';
+import { existAll, readAll, toCarriedSpecResult, toRecordResult, toSpecResult } from './read-records.ts';
 
 /** A worker's assignment with all it needs to start; `assignment.czxid` is the fencing token of the attempt. */
 export interface AssignedTask {
   readonly taskId: TaskId;
   /** Missing when it was taken away meanwhile. */
-  readonly assignment: Reading<Assignment>;
-  readonly spec: Reading<TaskSpec>;
+  readonly assignment: RecordResult<Assignment>;
+  readonly spec: RecordResult<TaskSpec>;
   /** What an earlier attempt has saved. */
   readonly checkpoint?: CheckpointRecord;
   /** What is remembered of earlier attempts. */
@@ -54,7 +54,7 @@ export interface AssignedNames {
 }
 
 /** `taken`: the assignment was no longer this worker's; nothing was written (invariant I4). */
-export type EndingResult = 'written' | 'taken';
+export type CompletionResult = 'written' | 'taken';
 
 /** One worker's view of its tasks as znodes. A workerId serves one session; a new session takes a new one. */
 export class WorkerStore {
@@ -105,7 +105,7 @@ export class WorkerStore {
       if (started === undefined) return 'announced';
       const write = { path: this.#layout.assignment(this.workerId, taskId), data: encodeAssignment(begun) };
       const items = [{ op: 'setData' as const, ...write, version: found.version }];
-      const [refusal] = await writeBatch(this.#client, { items, partsOf: (part) => [part] }, options);
+      const [refusal] = await writeMulti(this.#client, { items, partsOf: (part) => [part] }, options);
       if (refusal === undefined) return 'announced';
     }
   }
@@ -133,14 +133,14 @@ export class WorkerStore {
   /** Reads the tasks of a batch with what they ask; none when it is gone. */
   async readBatch(batch: string, options?: RequestOptions): Promise<readonly AssignedTask[]> {
     const [result] = await readAll(this.#client, [this.#layout.batch(this.workerId, batch)], options);
-    const found = reading('batch', result, decodeBatch);
+    const found = toRecordResult('batch', result, decodeBatch);
     if (found.kind === 'unreadable') throw found.error;
     if (found.kind === 'missing') return [];
     const { taskIds } = found.value;
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
     const specs = await readAll(this.#client, paths, options);
     const assignment = { ...found, value: FIRST_ATTEMPT };
-    return taskIds.map((taskId, at) => ({ taskId, assignment, spec: readingOfSpec(specs[at]), batch }));
+    return taskIds.map((taskId, at) => ({ taskId, assignment, spec: toSpecResult(specs[at]), batch }));
   }
 
   /** Reads assignments and what they ask, in the order of `taskIds`. */
@@ -149,16 +149,16 @@ export class WorkerStore {
     const results = await readAll(this.#client, paths, options);
     const tasks = taskIds.map((taskId, i) => ({
       taskId,
-      assignment: reading('assignment', results[2 * i], decodeAssignment),
-      spec: readingOfSpec(results[2 * i + 1]),
+      assignment: toRecordResult('assignment', results[2 * i], decodeAssignment),
+      spec: toSpecResult(results[2 * i + 1]),
     }));
     return this.#withLegacy(await this.#withEnds(tasks, options), options);
   }
 
   /** A task by the content of its assignment, which came with the news of it; undefined when more must be read. */
   carried(taskId: TaskId, content: Znode): AssignedTask | undefined {
-    const spec = readingOfCarriedSpec(content);
-    const assignment = reading('assignment', { ok: true, ...content }, decodeAssignment);
+    const spec = toCarriedSpecResult(content);
+    const assignment = toRecordResult('assignment', { ok: true, ...content }, decodeAssignment);
     const isFirst =
       assignment.kind === 'found' && assignment.value.attempt === 1 && assignment.value.batch === undefined;
     return isFirst && spec !== undefined ? { taskId, assignment, spec } : undefined;
@@ -169,7 +169,7 @@ export class WorkerStore {
     const given = tasks.filter(({ assignment }) => assignment.kind === 'found' && assignment.value.batch !== undefined);
     if (given.length === 0) return tasks;
     const paths = given.flatMap(({ taskId }) => [this.#layout.status(taskId), this.#layout.retry(taskId)]);
-    const there = await areThere(this.#client, paths, options);
+    const there = await existAll(this.#client, paths, options);
     const ended = new Set(given.filter((_, at) => there[2 * at] === true || there[2 * at + 1] === true));
     return tasks.map((task) => (ended.has(task) ? { ...task, attempt: 'over' } : task));
   }
@@ -182,8 +182,8 @@ export class WorkerStore {
     const results = await readAll(this.#client, paths, options);
     const found = new Map(
       later.map((task, i): [AssignedTask, Partial<AssignedTask>] => {
-        const checkpoint = reading('checkpoint', results[2 * i], decodeCheckpoint);
-        const retry = reading('retry', results[2 * i + 1], decodeRetry);
+        const checkpoint = toRecordResult('checkpoint', results[2 * i], decodeCheckpoint);
+        const retry = toRecordResult('retry', results[2 * i + 1], decodeRetry);
         const history = retry.kind === 'found' ? retry.value.history : undefined;
         return [
           task,
@@ -219,7 +219,7 @@ export class WorkerStore {
     const partsOf = (op: 'setData' | 'create'): TransactionPart[] => [check, { op, ...write }];
     // The primary may remove it between two tries, when the task is over: then the assignment is gone as well.
     for (const op of ['setData', 'create', 'setData'] as const) {
-      const [refusal] = await writeBatch(this.#client, { items: [op], partsOf }, options);
+      const [refusal] = await writeMulti(this.#client, { items: [op], partsOf }, options);
       if (refusal === undefined) return 'saved';
       if (refusal.part === 0) return 'taken';
     }
@@ -230,25 +230,28 @@ export class WorkerStore {
   async tellProgress(record: ProgressRecord, options?: RequestOptions): Promise<void> {
     const write = { path: this.#layout.progressOf(this.workerId), data: encodeProgress(record) };
     const partsOf = (part: TransactionPart) => [part];
-    const [refusal] = await writeBatch(this.#client, { items: [{ op: 'setData', ...write }], partsOf }, options);
+    const [refusal] = await writeMulti(this.#client, { items: [{ op: 'setData', ...write }], partsOf }, options);
     if (refusal === undefined) return;
-    await writeBatch(this.#client, { items: [{ op: 'create', mode: 'ephemeral', ...write }], partsOf }, options);
+    await writeMulti(this.#client, { items: [{ op: 'create', mode: 'ephemeral', ...write }], partsOf }, options);
   }
 
   /** Reads assignments alone, for instance to see `cancel` after a `data_changed`. */
-  async readAssignments(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly Reading<Assignment>[]> {
+  async readAssignments(
+    taskIds: readonly TaskId[],
+    options?: RequestOptions,
+  ): Promise<readonly RecordResult<Assignment>[]> {
     const paths = taskIds.map((taskId) => this.#layout.assignment(this.workerId, taskId));
     const results = await readAll(this.#client, paths, options);
-    return results.map((result) => reading('assignment', result, decodeAssignment));
+    return results.map((result) => toRecordResult('assignment', result, decodeAssignment));
   }
 
   /**
    * Ends attempts: a final status or a retry record appears and the assignment goes, in one step for each. When it
-   * rejects (connection lost, or an `EndingError`: refused, though nothing proves the assignment gone), call again with
+   * rejects (connection lost, or an `CompletionError`: refused, though nothing proves the assignment gone), call again with
    * the same endings: one that had been written then says `taken`.
    */
-  async finish(endings: readonly Ending[], options?: RequestOptions): Promise<readonly EndingResult[]> {
-    const refusals = await writeEndings(
+  async finish(endings: readonly Completion[], options?: RequestOptions): Promise<readonly CompletionResult[]> {
+    const refusals = await writeCompletions(
       this.#client,
       { layout: this.#layout, endings: endings.map((ending) => ({ ending, workerId: this.workerId })) },
       options,
@@ -256,15 +259,15 @@ export class WorkerStore {
     return endings.map((ending, i) => this.#resultOf(ending, refusals[i]));
   }
 
-  #resultOf(ending: Ending, refusal: Refusal | undefined): EndingResult {
+  #resultOf(ending: Completion, refusal: Refusal | undefined): CompletionResult {
     if (refusal === undefined) return 'written';
     if (provesGone(ending, refusal)) return 'taken';
-    throw new EndingError({ code: 'ending_refused', taskId: ending.taskId, reason: refusal.code }, this.#layout);
+    throw new CompletionError({ code: 'ending_refused', taskId: ending.taskId, reason: refusal.code }, this.#layout);
   }
 
   /** Gives assignments back that were never started: their tasks wait again. Idempotent. */
   async handBack(taskIds: readonly TaskId[], options?: RequestOptions): Promise<void> {
-    await writeBatch(
+    await writeMulti(
       this.#client,
       { items: taskIds, partsOf: (id) => [{ op: 'delete', path: this.#layout.assignment(this.workerId, id) }] },
       options,
@@ -273,7 +276,7 @@ export class WorkerStore {
 
   /** Leaves: no task is given to this worker any more. What is still assigned is moved to others. */
   async unregister(options?: RequestOptions): Promise<void> {
-    await writeBatch(
+    await writeMulti(
       this.#client,
       { items: [this.#layout.worker(this.workerId)], partsOf: (path) => [{ op: 'delete', path }] },
       options,

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { Stat } from '@reeve/client';
 import { encodeSpec } from '@reeve/tasks';
 import { specOf } from '../../tasks/test/fixtures.ts';
-import { readingOfSpec } from '../src/read-records.ts';
+import { toSpecResult } from '../src/read-records.ts';
 
 const TAKEN = 1_700_000_000_000;
 const HOUR = 3_600_000;
@@ -17,5 +17,5 @@ test.each([
 ])('a task is due %s', (_, { submittedAt, delayMs, dueAt }) => {
   const notBefore = delayMs === undefined ? 0 : submittedAt + delayMs;
   const data = encodeSpec(specOf({ submittedAt, notBefore }));
-  expect(readingOfSpec({ ok: true, data, stat })).toMatchObject({ kind: 'found', value: { notBefore: dueAt } });
+  expect(toSpecResult({ ok: true, data, stat })).toMatchObject({ kind: 'found', value: { notBefore: dueAt } });
 });

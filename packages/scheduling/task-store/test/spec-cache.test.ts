@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { PendingTask } from '@reeve/scheduler';
-import { BroughtSpecs } from '@reeve/task-store';
+import { SpecCache } from '@reeve/task-store';
 import { encodeSpec, Layout, SPEC_DEFAULTS } from '@reeve/tasks';
 import { idOf } from '../../tasks/test/fixtures.ts';
 
@@ -14,32 +14,32 @@ const unread = (taskId: string, retryUnread = false) =>
   ({ taskId, requirements: undefined, retryUnread }) as PendingTask;
 
 test('tasks that came with what they ask need no question', () => {
-  const specs = new BroughtSpecs(layout);
+  const specs = new SpecCache(layout);
   for (const n of [1, 2]) specs.told({ path: pathOf(n), content });
   const reading = { spec: { kind: 'found', value: spec, ...stat } };
   expect(specs.readingsOf([unread(first), unread(second)])).toEqual([reading, reading]);
   expect(specs.of(first)).toBe(content);
 });
 
-test.each<[string, (specs: BroughtSpecs) => unknown, PendingTask[]]>([
+test.each<[string, (specs: SpecCache) => unknown, PendingTask[]]>([
   ['one came without it', () => {}, [unread(first), unread(second)]],
   ['it was changed since', (specs) => specs.told({ path: pathOf(1) }), [unread(first)]],
   ['changes may have been missed since', (specs) => specs.forget(), [unread(first)]],
   ['earlier attempts have left something', () => {}, [unread(first, true)]],
   ['many others came since', tellOfMany, [unread(first)]],
 ])('tasks are asked for where %s', (_why, happens, tasks) => {
-  const specs = new BroughtSpecs(layout);
+  const specs = new SpecCache(layout);
   specs.told({ path: pathOf(1), content });
   happens(specs);
   expect(specs.readingsOf(tasks)).toBeUndefined();
 });
 
 test('what else changes is no task', () => {
-  const specs = new BroughtSpecs(layout);
+  const specs = new SpecCache(layout);
   specs.told({ path: layout.status(first), content });
   expect(specs.of(first)).toBeUndefined();
 });
 
-function tellOfMany(specs: BroughtSpecs): void {
+function tellOfMany(specs: SpecCache): void {
   for (let n = 10; n < 50; n += 1) specs.told({ path: pathOf(n), content });
 }

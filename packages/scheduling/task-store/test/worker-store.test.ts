@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { ClientError, type ClientErrorCode, type Coordination, type TransactionPart } from '@reeve/client';
 import { WorkerStore } from '@reeve/task-store';
-import { type Ending, Layout, type TaskId } from '@reeve/tasks';
+import { type Completion, Layout, type TaskId } from '@reeve/tasks';
 import { idOf } from '../../tasks/test/fixtures.ts';
 
 const layout = new Layout();
@@ -38,12 +38,12 @@ class Names {
 
 const [a, b] = [idOf(1), idOf(2)];
 const folderOf = (path: string) => path.slice(0, path.lastIndexOf('/'));
-const final = (taskId: TaskId): Ending => ({
+const final = (taskId: TaskId): Completion => ({
   kind: 'final',
   taskId,
   status: { outcome: 'succeeded', result: 7, attempts: 1, finishedAt: 5 },
 });
-const retry = (taskId: TaskId, attempts: number): Ending => ({
+const retry = (taskId: TaskId, attempts: number): Completion => ({
   kind: 'retry',
   taskId,
   record: { attempts, workersLost: 0, notBefore: 0 },

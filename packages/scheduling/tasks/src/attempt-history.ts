@@ -19,7 +19,7 @@ interface EndedAttempt {
 }
 
 /** Who has cancelled a task and why, to be put behind the sentence that says so. */
-export function whoCancelled({ by, reason }: Cancellation): string {
+export function describeCanceller({ by, reason }: Cancellation): string {
   return `${by === undefined ? '' : ` by ${by}`}${reason === undefined ? '' : `: ${reason}`}`;
 }
 

@@ -6,7 +6,7 @@ import { schemas } from './schemas.ts';
 import {
   type Assignment,
   type BatchRecord,
-  type CancellationWish,
+  type CancellationRequest,
   type CheckpointRecord,
   type Fullness,
   type NamespaceRecord,
@@ -125,7 +125,7 @@ export function changedSpec(data: Uint8Array | null, change: SpecChange): Buffer
 }
 
 /** What is wrong with a specification, and where: what whoever reads it would stumble over. Nothing: `undefined`. */
-export function specFault(spec: TaskSpec): string | undefined {
+export function validateSpec(spec: TaskSpec): string | undefined {
   return plainSpec(spec as Unchecked<TaskSpec>) === undefined ? faultOf('spec', spec) : undefined;
 }
 
@@ -253,12 +253,12 @@ export function decodeCheckpoint(data: Uint8Array | null): CheckpointRecord {
 }
 
 /** The bytes of a wish that a task be cancelled. */
-export function encodeCancellation(record: CancellationWish): Buffer {
+export function encodeCancellation(record: CancellationRequest): Buffer {
   return encode(record);
 }
 
 /** Reads who wants a task cancelled; throws a `RecordError`. */
-export function decodeCancellation(data: Uint8Array | null): CancellationWish {
+export function decodeCancellation(data: Uint8Array | null): CancellationRequest {
   return validate('cancellation', open('cancellation', data));
 }
 

@@ -1,6 +1,6 @@
 import type { QueuePause } from './live-settings.ts';
 import type { RetryRecord, TaskId, TaskSpec, WorkerRecord } from './task.ts';
-import { offers, requirementsOf, runsWork, type TaskRequirements } from './task-requirements.ts';
+import { offers, runsWork, type TaskRequirements, toRequirements } from './task-requirements.ts';
 import { hasLabels } from './worker-demands.ts';
 
 /** A worker and how many tasks it has. */
@@ -64,7 +64,7 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   if (task.paused !== undefined) return { code: 'queue_paused', message: pauseMessage(`queue ${queue}`, task.paused) };
   if (task.pausedHandler !== undefined && work.kind === 'handler')
     return { code: 'handler_paused', message: pauseMessage(`handler ${work.handler}`, task.pausedHandler) };
-  return whoIsMissing(requirementsOf(task.spec), workers) ?? whoIsBusy(task, workers);
+  return describeMissingWorker(toRequirements(task.spec), workers) ?? whoIsBusy(task, workers);
 }
 
 function notDue(notBefore: number, retry: RetryRecord | undefined): WaitingReason {
@@ -86,7 +86,7 @@ function dateText(ms: number): string {
 }
 
 /** What no worker offers that a task needs; undefined when some worker could run it. */
-export function whoIsMissing(
+export function describeMissingWorker(
   requirements: TaskRequirements,
   workers: readonly BusyWorker[],
 ): WaitingReason | undefined {
@@ -122,7 +122,7 @@ function labelText(labels: readonly (readonly [name: string, value: string])[]):
 }
 
 function whoIsBusy({ spec, limit, fullKey }: WaitingTask, workers: readonly BusyWorker[]): WaitingReason {
-  const able = workers.filter(({ record }) => offers(record, requirementsOf(spec)));
+  const able = workers.filter(({ record }) => offers(record, toRequirements(spec)));
   const accepting = able.filter(({ record }) => record.phase === 'accepting');
   if (accepting.length === 0)
     return { code: 'workers_draining', message: 'every worker that could run it is leaving, or its host is drained' };

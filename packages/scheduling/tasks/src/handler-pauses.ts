@@ -11,13 +11,13 @@ const PLAIN = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
 const CODED = '_';
 
 /** Where the pause of a handler lies in the configuration. Handlers may be called anything, and keys may not. */
-export function pauseKeyOf(handler: string): string {
+export function toPauseKey(handler: string): string {
   const name = PLAIN.test(handler) ? handler : `${CODED}${Buffer.from(handler).toString('base64url')}`;
   return `${HANDLER_PAUSES}/${name}`;
 }
 
 /** The paused handlers by name, from what that tree holds. */
-export function handlerPausesIn(settings: Readonly<Record<string, QueuePause>>): ReadonlyMap<string, QueuePause> {
+export function parseHandlerPauses(settings: Readonly<Record<string, QueuePause>>): ReadonlyMap<string, QueuePause> {
   return new Map(
     Object.entries(settings).map(([name, pause]) => {
       const handler = name.startsWith(CODED) ? Buffer.from(name.slice(1), 'base64url').toString() : name;

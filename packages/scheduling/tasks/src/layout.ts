@@ -12,7 +12,7 @@ export function bucketOf(taskId: TaskId): string {
 }
 
 /** What a znode below the root is. */
-export type Place =
+export type PathKind =
   | { readonly kind: 'task' | 'status' | 'retry' | 'cancel' | 'checkpoint'; readonly taskId: TaskId }
   | { readonly kind: 'worker' | 'assignments' | 'progress'; readonly workerId: string }
   | { readonly kind: 'assignment'; readonly workerId: string; readonly taskId: TaskId };
@@ -138,7 +138,7 @@ export class Layout {
   }
 
   /** What `path` is; undefined for folders and for what is not ours. */
-  locate(path: string): Place | undefined {
+  locate(path: string): PathKind | undefined {
     const start = this.root.length + 1;
     const afterFolder = path.indexOf('/', start);
     if (afterFolder < 0 || !path.startsWith(this.root) || path.charCodeAt(start - 1) !== 47) return undefined;
@@ -150,12 +150,12 @@ export class Layout {
   }
 }
 
-function ofWorker(folder: string, workerId: string): Place | undefined {
+function ofWorker(folder: string, workerId: string): PathKind | undefined {
   if (folder === 'workers') return { kind: 'worker', workerId };
   return folder === 'assignments' || folder === 'progress' ? { kind: folder, workerId } : undefined;
 }
 
-function ofTask(folder: string, group: string, taskId: TaskId): Place | undefined {
+function ofTask(folder: string, group: string, taskId: TaskId): PathKind | undefined {
   if (folder === 'assignments') return { kind: 'assignment', workerId: group, taskId };
   const kind = KIND_OF[folder];
   return kind !== undefined && group === bucketOf(taskId) ? { kind, taskId } : undefined;

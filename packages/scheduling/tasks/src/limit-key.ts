@@ -28,7 +28,7 @@ const SETTING = /^(?!\.+$)(?!__proto__$)[A-Za-z0-9._-]+$/;
  * The key of the configuration that limits tasks with this key, `customer:42`, or with each one of a family, `customer`.
  * `undefined`: there is none, as the value has other characters than names of settings, or the family is limited anyway.
  */
-export function settingOfLimit(name: string): string | undefined {
+export function toLimitSetting(name: string): string | undefined {
   const colon = name.indexOf(':');
   const family = colon < 0 ? name : name.slice(0, colon);
   const value = colon < 0 ? undefined : name.slice(colon + 1);
@@ -37,7 +37,7 @@ export function settingOfLimit(name: string): string | undefined {
 }
 
 /** How many tasks with this key may be assigned at the same time; undefined without a limit. */
-export function limitOfKey(key: string, limits: KeyLimits): number | undefined {
+export function findKeyLimit(key: string, limits: KeyLimits): number | undefined {
   const colon = key.indexOf(':');
   const family = key.slice(0, colon);
   if (family === SERIAL) return 1;

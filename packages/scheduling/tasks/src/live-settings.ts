@@ -106,7 +106,7 @@ export const platformSchemas: Readonly<Record<string, SettingsSchema>> = {
  *
  * @param settings what `workers` holds
  */
-export function settingsOfWorker(
+export function resolveWorkerSettings(
   settings: Readonly<Record<string, WorkerLiveSettings>>,
   { name, fleet }: { readonly name: string; readonly fleet: string },
 ): WorkerLiveSettings {
@@ -114,7 +114,7 @@ export function settingsOfWorker(
 }
 
 /** Where the configuration of the platform is, beside its other folders. */
-export function configPathOf(root: string): string {
+export function configPath(root: string): string {
   return `${root}/config`;
 }
 

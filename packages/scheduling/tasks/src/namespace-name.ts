@@ -8,7 +8,7 @@ export const NAMESPACE_NAME = /^(?!\.{1,2}$)[A-Za-z0-9._-]{1,64}$/;
 export const NAMESPACE_NAME_RULE = 'letters, digits, ".", "_" and "-", at most 64';
 
 /** A namespace of a platform. */
-export interface NamespacePlace {
+export interface NamespaceLocation {
   /** The root of the platform, such as `/reeve`. */
   readonly root: string;
   readonly namespace: string;
@@ -25,12 +25,12 @@ export function namespacesFolder(root: string): string {
 }
 
 /** The znode under which a namespace lives: a root like that of the platform. */
-export function namespaceRoot({ root, namespace }: NamespacePlace): string {
+export function namespaceRoot({ root, namespace }: NamespaceLocation): string {
   return namespace === NAMESPACE_DEFAULT ? root : `${namespacesFolder(root)}/${namespace}`;
 }
 
 /** Which namespace a root would be, by its path alone; undefined for all other roots. */
-export function namespaceAt(path: string): NamespacePlace | undefined {
+export function namespaceAt(path: string): NamespaceLocation | undefined {
   const [, root, namespace] = /^(\/.+)\/namespaces\/([^/]+)$/.exec(path) ?? [];
   return root === undefined || namespace === undefined ? undefined : { root, namespace };
 }

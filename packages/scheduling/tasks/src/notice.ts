@@ -1,7 +1,7 @@
 import type { TransactionPart } from '@reeve/client';
 import { encodeSpec } from './codec.ts';
 import type { Layout } from './layout.ts';
-import { programOf } from './program-of.ts';
+import { programName } from './program-of.ts';
 import { type NewTask, SPEC_DEFAULTS, type TaskId, type TaskSpec, type TaskStatus, type WorkerRecord } from './task.ts';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from './task-id.ts';
 
@@ -11,7 +11,7 @@ export const NOTICE_QUEUE = 'reeve-notify';
 export const NOTICE_HANDLER = 'reeve.notify';
 
 /** Whether a worker is that of a console, which tells others of something and does nothing else. */
-export function isTeller({ queues }: Pick<WorkerRecord, 'queues'>): boolean {
+export function isNotificationWorker({ queues }: Pick<WorkerRecord, 'queues'>): boolean {
   return queues.every((queue) => queue === NOTICE_QUEUE);
 }
 
@@ -59,7 +59,7 @@ export function noticeMark(layout: Layout, { taskId, spec }: NewTask): readonly 
 }
 
 /** The task that tells `notice`; whoever makes it for the same thing gives it the same id. */
-export function taskOfNotice(
+export function buildNoticeTask(
   notice: Notice,
   { taskId, now }: { readonly taskId: TaskId; readonly now: number },
 ): NewTask {
@@ -76,13 +76,13 @@ export function taskOfNotice(
 }
 
 /** The task that tells of the end of another one: always the same for the same end. */
-export function noticeOfEnd(
+export function buildCompletionNotice(
   { taskId, spec }: NewTask,
   { status, now }: { readonly status: TaskStatus; readonly now: number },
 ): NewTask | undefined {
   if (spec.notify === undefined) return undefined;
   const event = eventOfEnd({ taskId, spec }, status);
-  return taskOfNotice({ to: spec.notify, event }, { taskId: noticeId(taskId, status.finishedAt), now });
+  return buildNoticeTask({ to: spec.notify, event }, { taskId: noticeId(taskId, status.finishedAt), now });
 }
 
 function noticeId(taskId: TaskId, finishedAt: number): TaskId {
@@ -97,8 +97,8 @@ function eventOfEnd({ taskId, spec }: NewTask, status: TaskStatus): NoticeEvent 
   const { work, queue, schedule } = spec;
   const { outcome, error, result, attempts, finishedAt, startedAt, workerId } = status;
   const isSmall = result === undefined || Buffer.byteLength(JSON.stringify(result)) <= RESULT_BYTES_MAX;
-  const what = work.kind === 'handler' ? { handler: work.handler } : { command: programOf(work) };
-  const name = work.kind === 'handler' ? work.handler : programOf(work);
+  const what = work.kind === 'handler' ? { handler: work.handler } : { command: programName(work) };
+  const name = work.kind === 'handler' ? work.handler : programName(work);
   const data = {
     taskId,
     outcome,

@@ -1,7 +1,7 @@
 import { hash32 } from '@reeve/base';
 
 /** A master that stands for primary, as its place in the line tells. */
-export interface StandingMaster {
+export interface ElectionCandidate {
   readonly masterId: string;
   /** Lower goes first. Masters of earlier releases have none, and never let anybody pass. */
   readonly rank?: number;
@@ -10,9 +10,9 @@ export interface StandingMaster {
 }
 
 /** What one master in the line knows when it looks whether it stands right. */
-export interface LineView {
+export interface ElectionView {
   /** Everybody who stands, the primary first. */
-  readonly line: readonly StandingMaster[];
+  readonly line: readonly ElectionCandidate[];
   /** Its own place. */
   readonly own: number;
   readonly namespace: string;
@@ -31,15 +31,15 @@ export interface LineView {
  * What the master does. `step back`: to the end of the line; a primary hands over by that. `stay`: it stands right, or others
  * have to step back first; it looks again when the line changes, and at `again`.
  */
-export type LineStep = { readonly kind: 'step back' } | { readonly kind: 'stay'; readonly again?: number };
+export type ElectionStep = { readonly kind: 'step back' } | { readonly kind: 'stay'; readonly again?: number };
 
-const STAY: LineStep = { kind: 'stay' };
+const STAY: ElectionStep = { kind: 'stay' };
 
 /**
  * Brings the line into order, one step at a time. A backup lets pass who is to go before it. The primary lets only the very
  * first pass, and only when that comes next: so there is one hand-over, however many stand in line.
  */
-export function stepInLine(view: LineView): LineStep {
+export function nextElectionStep(view: ElectionView): ElectionStep {
   const { line, own, now, settledMs } = view;
   const self = line[own];
   if (self === undefined) return STAY;
@@ -55,7 +55,7 @@ export function stepInLine(view: LineView): LineStep {
 }
 
 /** Whether `a` is to stand before `b`. */
-function goesBefore({ namespace, equals }: LineView, a: StandingMaster, b: StandingMaster): boolean {
+function goesBefore({ namespace, equals }: ElectionView, a: ElectionCandidate, b: ElectionCandidate): boolean {
   if (a.rank === undefined) return false;
   if (b.rank === undefined) return true;
   if (a.rank !== b.rank) return a.rank < b.rank;

@@ -1,7 +1,7 @@
 import type { RecordError } from './codec.ts';
 
 /** What reading one record gave. */
-export type Reading<T> =
+export type RecordResult<T> =
   | {
       readonly kind: 'found';
       readonly value: T;

@@ -10,7 +10,7 @@ export interface Retried {
 const record = z.object({ retried: z.object({ at: z.number(), by: z.string().exactOptional() }) });
 
 /** Who had a task run again last, as its record says; undefined when nobody had. */
-export function retriedIn(data: Uint8Array | null): Retried | undefined {
+export function decodeRetried(data: Uint8Array | null): Retried | undefined {
   return record.safeParse(jsonOf(data)).data?.retried;
 }
 

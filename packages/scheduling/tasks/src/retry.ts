@@ -1,5 +1,5 @@
 import { backoffMs, type Random, unreachable } from '@reeve/base';
-import { historyWith, whoCancelled } from './attempt-history.ts';
+import { describeCanceller, historyWith } from './attempt-history.ts';
 import type {
   Assignment,
   Cancellation,
@@ -19,7 +19,7 @@ export const WORKERS_LOST_MAX = 5;
 const RETRY_JITTER = 0.5;
 
 /** How an attempt ended, ready to be written: a final status, or what the next attempt needs to know. */
-export type Ending = (
+export type Completion = (
   | { readonly kind: 'final'; readonly taskId: TaskId; readonly status: TaskStatus }
   | { readonly kind: 'retry'; readonly taskId: TaskId; readonly record: RetryRecord }
 ) & {
@@ -65,14 +65,14 @@ export type AttemptResult =
   | { readonly kind: 'cancelled'; readonly error?: TaskError };
 
 /** When something ended, and the chance that spreads the next try. */
-export interface Moment {
+export interface CompletionContext {
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly random: Random;
 }
 
 /** What an attempt's worker writes when the attempt has ended. */
-export function endAttempt(attempt: Attempt, result: AttemptResult, moment: Moment): Ending {
+export function completeAttempt(attempt: Attempt, result: AttemptResult, moment: CompletionContext): Completion {
   switch (result.kind) {
     case 'succeeded':
       return finalEnding(attempt, 'succeeded', { result: result.result, now: moment.now });
@@ -91,7 +91,7 @@ export function endAttempt(attempt: Attempt, result: AttemptResult, moment: Mome
 }
 
 /** However often that happens, the task runs again: a long one may outlive many workers. */
-function endOfStoppedWorker(ended: Attempt, now: number): Ending {
+function endOfStoppedWorker(ended: Attempt, now: number): Completion {
   const { taskId, workerId, assignment } = ended;
   const { attempt, workersLost, workersStopped = 0 } = assignment;
   const lastError = { code: 'worker_lost', message: `worker ${workerId} was stopped` };
@@ -102,7 +102,7 @@ function endOfStoppedWorker(ended: Attempt, now: number): Ending {
 }
 
 /** What the primary writes for an assignment whose worker is gone. */
-export function endOfLostWorker(attempt: Attempt, now: number): Ending {
+export function completeLostAttempt(attempt: Attempt, now: number): Completion {
   const { taskId, workerId, assignment } = attempt;
   const { workersStopped = 0 } = assignment;
   const stopped = workersStopped === 0 ? {} : { workersStopped };
@@ -142,7 +142,11 @@ function ownFailures({ attempt, workersLost }: Assignment): number {
   return Math.max(1, attempt - workersLost);
 }
 
-function retryEnding(ended: Attempt, { error, retry, tryAfterMs }: Failed, { now, random }: Moment): Ending {
+function retryEnding(
+  ended: Attempt,
+  { error, retry, tryAfterMs }: Failed,
+  { now, random }: CompletionContext,
+): Completion {
   const { taskId, assignment } = ended;
   const backoff = { baseMs: retry.backoffMs, factor: 2, ceilingMs: retry.backoffMaxMs, jitter: RETRY_JITTER };
   const notBefore = now + (tryAfterMs ?? backoffMs(backoff, ownFailures(assignment), random));
@@ -153,10 +157,10 @@ function retryEnding(ended: Attempt, { error, retry, tryAfterMs }: Failed, { now
   return { kind: 'retry', taskId, record, batch: ended.batch };
 }
 
-function cancelledEnding(attempt: Attempt, error: TaskError | undefined, now: number): Ending {
+function cancelledEnding(attempt: Attempt, error: TaskError | undefined, now: number): Completion {
   const { cancellation } = attempt.assignment;
   if (error === undefined || cancellation === undefined) return finalEnding(attempt, 'cancelled', { error, now });
-  const told = { ...error, message: `${error.message}${whoCancelled(cancellation)}` };
+  const told = { ...error, message: `${error.message}${describeCanceller(cancellation)}` };
   return finalEnding(attempt, 'cancelled', { error: told, cancellation, now });
 }
 
@@ -174,7 +178,7 @@ type Final = {
 type Unfinished = { -readonly [K in keyof TaskStatus]: TaskStatus[K] };
 
 // Field by field: an object that is put together from parts takes several times as long, and this is done for each task.
-function finalEnding(attempt: Attempt, outcome: Outcome, { now, result, error, cancellation }: Final): Ending {
+function finalEnding(attempt: Attempt, outcome: Outcome, { now, result, error, cancellation }: Final): Completion {
   const { taskId, workerId, assignment, host, release, startedAt, log, history, parent, batch } = attempt;
   const status: Unfinished = { outcome, attempts: assignment.attempt, workerId, finishedAt: now };
   if (result !== undefined) status.result = result;

@@ -4,7 +4,7 @@ import { QUEUE_NAME, QUEUE_NAME_RULE } from './queue-name.ts';
 import {
   type Assignment,
   type BatchRecord,
-  type CancellationWish,
+  type CancellationRequest,
   type CheckpointRecord,
   type Fullness,
   MEMORY_MB_MAX,
@@ -227,7 +227,7 @@ export const schemas: { readonly [K in RecordName]: z.ZodType<Records[K]> } = {
   unique: exactly<UniqueRecord>()(unique),
   checkpoint: exactly<CheckpointRecord>()(checkpoint),
   progress: exactly<ProgressRecord>()(progress),
-  cancellation: exactly<CancellationWish>()(
+  cancellation: exactly<CancellationRequest>()(
     cancellation.extend({ replacedBy: z.string().refine(isTaskId).exactOptional() }),
   ),
 };

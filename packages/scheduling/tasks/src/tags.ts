@@ -19,10 +19,10 @@ export function isTag(name: string, value: unknown): value is string {
 export function tagsWithin(parent: Tags, own: Tags = {}): Tags {
   const inherited = Object.entries(parent).filter(([name]) => !Object.hasOwn(own, name));
   const room = Math.max(0, TAGS_MAX - Object.keys(own).length);
-  return inOrder([...Object.entries(own), ...inherited.slice(0, room)]);
+  return sortTags([...Object.entries(own), ...inherited.slice(0, room)]);
 }
 
 /** In one order, whoever writes them: the same tags are the same bytes. */
-export function inOrder(tags: readonly (readonly [string, string])[]): Tags {
+export function sortTags(tags: readonly (readonly [string, string])[]): Tags {
   return Object.fromEntries(tags.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

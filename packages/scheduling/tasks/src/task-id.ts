@@ -33,7 +33,7 @@ export function isTaskId(text: string): text is TaskId {
 }
 
 /** When the submitter made the id, milliseconds since the epoch by its clock. */
-export function timeOf(taskId: TaskId): number {
+export function taskIdTime(taskId: TaskId): number {
   let time = 0;
   // Digit by digit: a primary that takes over does this for every task there is.
   for (let at = 0; at < TIME_CHARACTERS; at += 1) {

@@ -1,6 +1,6 @@
 import type { TaskSpec, WorkerRecord } from './task.ts';
 import { meets, type WorkerDemands } from './worker-demands.ts';
-import { workflowOf } from './workflow-handler.ts';
+import { parseWorkflowName } from './workflow-handler.ts';
 
 /**
  * What a worker must offer to be given a task: the queue, the handler or the right to run commands, and the labels and the
@@ -19,10 +19,10 @@ export interface TaskRequirements extends WorkerDemands {
 }
 
 /** What `spec` needs of a worker. */
-export function requirementsOf({ work, queue, repeat, keys, on, memoryMb }: TaskSpec): TaskRequirements {
+export function toRequirements({ work, queue, repeat, keys, on, memoryMb }: TaskSpec): TaskRequirements {
   const handler = work.kind === 'handler' ? work.handler : undefined;
   const isHeldBack = repeat === 'once' || keys !== undefined;
-  const isWorkflow = handler !== undefined && workflowOf(handler) !== undefined;
+  const isWorkflow = handler !== undefined && parseWorkflowName(handler) !== undefined;
   const prefetch = isWorkflow ? 'no_slot' : isHeldBack ? 'never' : 'allowed';
   const needs = { queue, handler, repeat, prefetch } as const;
   if (on === undefined && memoryMb === undefined) return needs;
@@ -38,6 +38,6 @@ export function offers(record: WorkerRecord, requirements: TaskRequirements): bo
 export function runsWork(record: WorkerRecord, { queue, handler }: TaskRequirements): boolean {
   if (!record.queues.includes(queue)) return false;
   if (handler === undefined) return record.runs.includes('commands');
-  if (record.workflows === 'run' && workflowOf(handler) !== undefined) return true;
+  if (record.workflows === 'run' && parseWorkflowName(handler) !== undefined) return true;
   return record.runs.includes('handlers') && record.handlers.includes(handler);
 }

@@ -2,7 +2,7 @@ import type { Tags } from './tags.ts';
 import type { TaskId } from './task-id.ts';
 import type { UniqueKey, UniqueRecord } from './unique-key.ts';
 
-export { workflowHandler, workflowOf } from './workflow-handler.ts';
+export { parseWorkflowName, workflowHandler } from './workflow-handler.ts';
 export type { TaskId };
 
 /** What a task runs: a handler that a worker has loaded, or a command (`argv`, no shell unless `shell` is given). */
@@ -45,7 +45,7 @@ export interface TraceContext {
 export const TRACE_CHARACTERS_MAX = 512;
 
 /** The tick of a schedule that a task is for. */
-export interface TickOfTask {
+export interface ScheduleTick {
   readonly name: string;
   /** The moment that was meant, milliseconds since the epoch; not when it runs. */
   readonly at: number;
@@ -84,7 +84,7 @@ export interface TaskSpec {
   /** What people find it by; at most 16. */
   readonly tags?: Tags;
   /** The schedule that made it, and the tick that it is for. */
-  readonly schedule?: TickOfTask;
+  readonly schedule?: ScheduleTick;
   /** The task whose attempt has submitted it. */
   readonly parent?: TaskId;
   /** The task that it repeats, with changes: that one stays as it is. */
@@ -177,7 +177,7 @@ export interface Cancellation {
 }
 
 /** The same, as it stands in that znode. */
-export interface CancellationWish extends Cancellation {
+export interface CancellationRequest extends Cancellation {
   /** The task that has taken its place, with the same unique key. */
   readonly replacedBy?: TaskId;
 }
@@ -265,13 +265,13 @@ export interface WorkerRecord {
 }
 
 /** Where a worker ran and what, for those who ask when it is gone. */
-export interface WorkerPlace {
+export interface WorkerOrigin {
   readonly host: string;
   readonly release: string | undefined;
 }
 
 /** The place of a worker, by what it says of itself. */
-export function placeOf({ host, labels }: Pick<WorkerRecord, 'host' | 'labels'>): WorkerPlace {
+export function toWorkerOrigin({ host, labels }: Pick<WorkerRecord, 'host' | 'labels'>): WorkerOrigin {
   return { host, release: labels.release || undefined };
 }
 
@@ -349,7 +349,7 @@ export const MEMORY_MB_MAX = 1_048_576;
 export const LOG_BYTES_MAX = 16 * 1024;
 
 /** The same of one that succeeded: there are many, and few are ever looked at. */
-export const LOG_BYTES_OF_SUCCESS_MAX = 1024;
+export const SUCCESS_LOG_BYTES_MAX = 1024;
 
 /** So many attempts of a task are remembered. */
 export const HISTORY_MAX = 10;
@@ -390,7 +390,7 @@ export interface Records {
   readonly unique: UniqueRecord;
   readonly checkpoint: CheckpointRecord;
   readonly progress: ProgressRecord;
-  readonly cancellation: CancellationWish;
+  readonly cancellation: CancellationRequest;
 }
 
 /** The kinds of record that live in znodes. */

@@ -47,7 +47,7 @@ export function isUniqueKey(text: unknown): text is string {
 }
 
 /** What somebody may do with a key who comes at `now`: take it, take the place of its holder, or neither. */
-export function claimOf(
+export function decideClaim(
   { ifTaken }: Pick<UniqueKey, 'ifTaken'>,
   holder: KeyHolder | undefined,
   now: number,

@@ -26,7 +26,7 @@ export interface Claim {
  * What makes a task the holder of its key. A holder that waits ends as cancelled: it is replaced. Refused when another has
  * taken the key since it was found, as a finished holder does that is run again; or when a worker was given one that waited.
  */
-export function takeParts(layout: Layout, { taskId, spec, found, ends }: Claim): readonly TransactionPart[] {
+export function buildClaimParts(layout: Layout, { taskId, spec, found, ends }: Claim): readonly TransactionPart[] {
   const { unique } = spec;
   invariant(unique !== undefined, 'only a task with a unique key takes one');
   const path = layout.unique(unique.hash);
@@ -51,7 +51,7 @@ function endPart(layout: Layout, { taskId, spec, ends }: Omit<Claim, 'found'>, r
 }
 
 /** The specification of a task that takes its key: where others were replaced before it, it may not put itself off for ever. */
-export function specOfClaim({ spec, found }: Pick<Claim, 'spec' | 'found'>): TaskSpec {
+export function buildClaimedSpec({ spec, found }: Pick<Claim, 'spec' | 'found'>): TaskSpec {
   const withinMs = spec.unique?.replaceWithinMs;
   if (withinMs === undefined || found?.task !== 'waiting') return spec;
   return { ...spec, notBefore: Math.min(spec.notBefore, (found.since ?? spec.submittedAt) + withinMs) };

@@ -7,6 +7,6 @@ export function workflowHandler(workflow: string): string {
 }
 
 /** The workflow that a task with this handler is; undefined for all others. */
-export function workflowOf(handler: string): string | undefined {
+export function parseWorkflowName(handler: string): string | undefined {
   return handler.startsWith(PREFIX) ? handler.slice(PREFIX.length) : undefined;
 }

@@ -1,20 +1,20 @@
 import { describe, expect, test } from '@jest/globals';
-import { type LineView, type StandingMaster, stepInLine } from '@reeve/tasks';
+import { type ElectionCandidate, type ElectionView, nextElectionStep } from '@reeve/tasks';
 import fc from 'fast-check';
 
 const SETTLED_MS = 30_000;
 
 /** `a:1` is master a of rank 1; `old` is one of an earlier release. */
-function lineOf(text: string): readonly StandingMaster[] {
+function lineOf(text: string): readonly ElectionCandidate[] {
   return text.split(' ').map((word) => {
     const [masterId = '', rank] = word.split(':');
     return { masterId, since: 0, ...(rank !== undefined && { rank: Number(rank) }) };
   });
 }
 
-function step(text: string, own: number, different: Partial<LineView> = {}) {
+function step(text: string, own: number, different: Partial<ElectionView> = {}) {
   const view = { line: lineOf(text), own, namespace: 'default', equals: 'by arrival', now: SETTLED_MS } as const;
-  return stepInLine({ ...view, settledMs: SETTLED_MS, ...different });
+  return nextElectionStep({ ...view, settledMs: SETTLED_MS, ...different });
 }
 
 describe('a master in the line', () => {
@@ -42,18 +42,18 @@ describe('a master in the line', () => {
 
 /** A cluster in virtual time: a line for each namespace, in which masters come, go and move. */
 class Model {
-  readonly #lines: Map<string, StandingMaster[]>;
-  readonly #equals: LineView['equals'];
+  readonly #lines: Map<string, ElectionCandidate[]>;
+  readonly #equals: ElectionView['equals'];
   #now = 0;
   /** How often each namespace changed its primary because one handed over. */
   readonly handOvers = new Map<string, number>();
 
-  constructor(namespaces: readonly string[], equals: LineView['equals']) {
+  constructor(namespaces: readonly string[], equals: ElectionView['equals']) {
     this.#lines = new Map(namespaces.map((name) => [name, []]));
     this.#equals = equals;
   }
 
-  get lines(): ReadonlyMap<string, readonly StandingMaster[]> {
+  get lines(): ReadonlyMap<string, readonly ElectionCandidate[]> {
     return this.#lines;
   }
 
@@ -83,7 +83,7 @@ class Model {
     const self = line[own];
     if (self === undefined) return false;
     const view = { line, own, namespace, equals: this.#equals, now: this.#now, settledMs: SETTLED_MS };
-    if (stepInLine(view).kind === 'stay') return false;
+    if (nextElectionStep(view).kind === 'stay') return false;
     if (own === 0) this.handOvers.set(namespace, (this.handOvers.get(namespace) ?? 0) + 1);
     line.splice(own, 1);
     line.push({ ...self, since: this.#now });

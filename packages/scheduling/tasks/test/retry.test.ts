@@ -3,8 +3,8 @@ import {
   type Assignment,
   type Attempt,
   type AttemptResult,
-  endAttempt,
-  endOfLostWorker,
+  completeAttempt,
+  completeLostAttempt,
   type PastAttempt,
   pastAttempts,
   WORKERS_LOST_MAX,
@@ -27,11 +27,11 @@ describe('an attempt that failed', () => {
   ])('number %i of 3 is followed by another, not before %i', (attempt, notBefore) => {
     const history = [{ attempt, workerId: 'w', startedAt: 900, endedAt: 1_000, code: 'handler_failed', message: 'no' }];
     const record = { attempts: attempt, workersLost: 0, notBefore, lastError: error, history };
-    expect(endAttempt(attemptOf(attempt), failed, moment)).toEqual({ kind: 'retry', taskId: idOf(1), record });
+    expect(completeAttempt(attemptOf(attempt), failed, moment)).toEqual({ kind: 'retry', taskId: idOf(1), record });
   });
 
   test('was the last when the policy says so', () => {
-    expect(endAttempt(attemptOf(3), failed, moment)).toEqual({
+    expect(completeAttempt(attemptOf(3), failed, moment)).toEqual({
       kind: 'final',
       taskId: idOf(1),
       status: { outcome: 'failed', error, attempts: 3, workerId: 'w', startedAt: 900, finishedAt: 1_000 },
@@ -39,15 +39,18 @@ describe('an attempt that failed', () => {
   });
 
   test('counts without those that ended with their worker', () => {
-    expect(endAttempt(attemptOf(4, 2), failed, moment)).toMatchObject({ kind: 'retry', record: { notBefore: 1_200 } });
-    expect(endAttempt(attemptOf(5, 2), failed, moment)).toMatchObject({ kind: 'final' });
+    expect(completeAttempt(attemptOf(4, 2), failed, moment)).toMatchObject({
+      kind: 'retry',
+      record: { notBefore: 1_200 },
+    });
+    expect(completeAttempt(attemptOf(5, 2), failed, moment)).toMatchObject({ kind: 'final' });
   });
 
   test('waits no longer than the longest wait, and half of it is left to chance', () => {
     const result: AttemptResult = { ...failed, retry: { ...policy, attemptsMax: 99 } };
-    expect(endAttempt(attemptOf(20), result, moment)).toMatchObject({ record: { notBefore: 1_300 } });
+    expect(completeAttempt(attemptOf(20), result, moment)).toMatchObject({ record: { notBefore: 1_300 } });
     const late = { now: 1_000, random: () => 0.999_999 };
-    expect(endAttempt(attemptOf(20), result, late)).toMatchObject({ record: { notBefore: 1_150 } });
+    expect(completeAttempt(attemptOf(20), result, late)).toMatchObject({ record: { notBefore: 1_150 } });
   });
 
   test.each<[string, Attempt, AttemptResult]>([
@@ -55,19 +58,19 @@ describe('an attempt that failed', () => {
     ['another cannot help', attemptOf(1), { ...failed, again: 'never' }],
     ['it may run only once, and its worker was stopped', attemptOf(1, 0, 'once'), { ...failed, again: 'elsewhere' }],
   ])('is the last when %s', (_, attempt, result) => {
-    expect(endAttempt(attempt, result, moment)).toMatchObject({ kind: 'final', status: { outcome: 'failed' } });
+    expect(completeAttempt(attempt, result, moment)).toMatchObject({ kind: 'final', status: { outcome: 'failed' } });
   });
 });
 
 test('an attempt that returned leaves its result, and a cancelled one its outcome', () => {
-  const succeeded = endAttempt(attemptOf(1), { kind: 'succeeded', result: { n: 1 } }, moment);
+  const succeeded = completeAttempt(attemptOf(1), { kind: 'succeeded', result: { n: 1 } }, moment);
   expect(succeeded).toMatchObject({ kind: 'final', status: { outcome: 'succeeded', result: { n: 1 } } });
-  const cancelled = endAttempt(attemptOf(1), { kind: 'cancelled' }, moment);
+  const cancelled = completeAttempt(attemptOf(1), { kind: 'cancelled' }, moment);
   expect(cancelled).toMatchObject({ kind: 'final', status: { outcome: 'cancelled' } });
 });
 
 test('what has come of a child names its parent', () => {
-  const child = endAttempt({ ...attemptOf(1), parent: idOf(2) }, { kind: 'succeeded', result: 1 }, moment);
+  const child = completeAttempt({ ...attemptOf(1), parent: idOf(2) }, { kind: 'succeeded', result: 1 }, moment);
   expect(child).toMatchObject({ kind: 'final', status: { outcome: 'succeeded', parent: idOf(2) } });
 });
 
@@ -76,30 +79,30 @@ describe('an attempt whose worker is gone', () => {
     const victim: AttemptResult = { ...failed, again: 'elsewhere' };
     let assignment: Assignment = attemptOf(1).assignment;
     for (let stops = 1; stops <= 3 * WORKERS_LOST_MAX; stops += 1) {
-      const ending = endAttempt({ ...attemptOf(1), assignment }, victim, moment);
+      const ending = completeAttempt({ ...attemptOf(1), assignment }, victim, moment);
       const ended = { attempts: stops, workersLost: stops, workersStopped: stops, notBefore: 0 };
       expect(ending).toMatchObject({ kind: 'retry', record: ended });
       assignment = { ...assignment, attempt: stops + 1, workersLost: stops, workersStopped: stops };
     }
-    expect(endOfLostWorker({ ...attemptOf(1), assignment }, 5)).toMatchObject({ kind: 'retry' });
-    expect(endAttempt({ ...attemptOf(1), assignment }, failed, moment)).toMatchObject({ kind: 'retry' });
+    expect(completeLostAttempt({ ...attemptOf(1), assignment }, 5)).toMatchObject({ kind: 'retry' });
+    expect(completeAttempt({ ...attemptOf(1), assignment }, failed, moment)).toMatchObject({ kind: 'retry' });
   });
 
   test('is followed by another at once, which does not use up the policy', () => {
-    expect(endOfLostWorker(attemptOf(2, 1), 5)).toMatchObject({
+    expect(completeLostAttempt(attemptOf(2, 1), 5)).toMatchObject({
       kind: 'retry',
       record: { attempts: 2, workersLost: 2, notBefore: 0, lastError: { code: 'worker_lost' } },
     });
   });
 
   test('ends the task when it has taken too many workers with it', () => {
-    expect(endOfLostWorker(attemptOf(9, WORKERS_LOST_MAX - 1), 5)).toMatchObject({ kind: 'retry' });
-    const ending = endOfLostWorker(attemptOf(9, WORKERS_LOST_MAX), 5);
+    expect(completeLostAttempt(attemptOf(9, WORKERS_LOST_MAX - 1), 5)).toMatchObject({ kind: 'retry' });
+    const ending = completeLostAttempt(attemptOf(9, WORKERS_LOST_MAX), 5);
     expect(ending).toMatchObject({ kind: 'final', status: { outcome: 'lost', error: { code: 'worker_lost' } } });
   });
 
   test('ends a task that may run only once, for nobody knows what it did', () => {
-    const ending = endOfLostWorker(attemptOf(1, 0, 'once'), 5);
+    const ending = completeLostAttempt(attemptOf(1, 0, 'once'), 5);
     expect(ending).toMatchObject({ kind: 'final', status: { outcome: 'lost', attempts: 1, workerId: 'w' } });
   });
 });
@@ -113,8 +116,8 @@ describe('what is remembered of attempts', () => {
       const ended = { ...attemptOf(attempt, 0), host: 'h'.repeat(64), release: '4f2a8c9d1e2f', history };
       const ending =
         attempt % 2 === 0
-          ? endAttempt(ended, { ...failed, error: long, retry: { ...policy, attemptsMax: 99 } }, moment)
-          : endOfLostWorker(ended, 1_000);
+          ? completeAttempt(ended, { ...failed, error: long, retry: { ...policy, attemptsMax: 99 } }, moment)
+          : completeLostAttempt(ended, 1_000);
       history = ending.kind === 'retry' ? ending.record.history : undefined;
     }
     expect(history?.map(({ attempt }) => attempt)).toEqual([5, 6, 7, 8, 9, 10, 11, 12, 13, 14]);
@@ -127,7 +130,7 @@ describe('what is remembered of attempts', () => {
     const before = { attempt: 1, workerId: 'v', endedAt: 500, code: 'worker_lost' };
     const place = { host: 'h7', release: '4f2a' };
     const ended = { ...attemptOf(2), ...place, history: [before] };
-    const ending = endAttempt(ended, { kind: 'succeeded', result: 1 }, moment);
+    const ending = completeAttempt(ended, { kind: 'succeeded', result: 1 }, moment);
     const status = ending.kind === 'final' ? ending.status : undefined;
     expect(status).toMatchObject({ ...place, history: [before] });
     const last = { ...place, attempt: 2, workerId: 'w', startedAt: 900, endedAt: 1_000, code: 'succeeded' };
@@ -145,7 +148,7 @@ describe('what is remembered of attempts', () => {
 test('a cancelled attempt says who did not want it, and why', () => {
   const assignment = { ...attemptOf(1).assignment, cancellation: { by: 'ada@box', reason: 'disk full' } };
   const result: AttemptResult = { kind: 'cancelled', error: { code: 'cancelled', message: 'the task was cancelled' } };
-  expect(endAttempt({ ...attemptOf(1), assignment }, result, moment)).toMatchObject({
+  expect(completeAttempt({ ...attemptOf(1), assignment }, result, moment)).toMatchObject({
     status: {
       cancellation: { by: 'ada@box', reason: 'disk full' },
       error: { message: 'the task was cancelled by ada@box: disk full' },

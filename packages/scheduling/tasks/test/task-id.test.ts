@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { bucketOf, isTaskId, newTaskId, timeOf } from '@reeve/tasks';
+import { bucketOf, isTaskId, newTaskId, taskIdTime } from '@reeve/tasks';
 import fc from 'fast-check';
 
 const times = fc.integer({ min: 0, max: 2 ** 48 - 1 });
@@ -11,7 +11,7 @@ describe('a task id', () => {
       fc.property(times, random, (now, bytes) => {
         const taskId = newTaskId(now, bytes);
         expect(isTaskId(taskId)).toBe(true);
-        expect(timeOf(taskId)).toBe(now);
+        expect(taskIdTime(taskId)).toBe(now);
       }),
     );
   });

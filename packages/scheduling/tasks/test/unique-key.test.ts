@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { claimOf, isUniqueKey, type KeyHolder, type TaskId } from '@reeve/tasks';
+import { decideClaim, isUniqueKey, type KeyHolder, type TaskId } from '@reeve/tasks';
 
 const TASK_ID = '01890000-0000-7000-8000-000000000001' as TaskId;
 
@@ -24,12 +24,12 @@ describe('a unique key', () => {
     [{ task: 'gone', takenUntil: 1_000 }, 'take', 'take'],
   ])('whose holder is %j: who comes at 1000 finds it %s; who replaces others: %s', (held, joining, replacing) => {
     const holder = { taskId: TASK_ID, ...held };
-    expect(claimOf({}, holder, 1_000)).toBe(joining);
-    expect(claimOf({ ifTaken: 'replace' }, holder, 1_000)).toBe(replacing);
+    expect(decideClaim({}, holder, 1_000)).toBe(joining);
+    expect(decideClaim({ ifTaken: 'replace' }, holder, 1_000)).toBe(replacing);
   });
 
   test('that nobody has is for whoever comes first', () => {
-    expect(claimOf({}, undefined, 0)).toBe('take');
+    expect(decideClaim({}, undefined, 0)).toBe('take');
   });
 
   test.each([

@@ -1,6 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
 import type { TransactionPart } from '@reeve/client';
-import { claimOf, decodeUnique, type FoundKey, Layout, specOfClaim, takeParts, type UniqueKey } from '@reeve/tasks';
+import {
+  buildClaimedSpec,
+  buildClaimParts,
+  decideClaim,
+  decodeUnique,
+  type FoundKey,
+  Layout,
+  type UniqueKey,
+} from '@reeve/tasks';
 import { idOf, specOf } from './fixtures.ts';
 
 const layout = new Layout();
@@ -27,10 +35,10 @@ function runs(unique: Omit<UniqueKey, 'key' | 'hash'>, tries: readonly Try[]): r
     const task = waiting === undefined ? (at < beganAt + 1 ? 'started' : 'finished') : 'waiting';
     if (found !== undefined) found = { ...found, task };
     const spec = specOf({ submittedAt: at * 1_000, notBefore: (at + delay) * 1_000, unique: { ...key, ...unique } });
-    if (claimOf(unique, found, spec.submittedAt) === 'taken') continue;
+    if (decideClaim(unique, found, spec.submittedAt) === 'taken') continue;
     const claim = { taskId: idOf(n), spec, found };
-    const written = takeParts(layout, claim).find(({ path }) => path === layout.unique(key.hash));
-    waiting = { at: specOfClaim(claim).notBefore / 1_000, submittedAt: at };
+    const written = buildClaimParts(layout, claim).find(({ path }) => path === layout.unique(key.hash));
+    waiting = { at: buildClaimedSpec(claim).notBefore / 1_000, submittedAt: at };
     found = { ...decodeUnique(dataOf(written)), task: 'waiting', version: 0, marks: [] };
   }
   wait(Number.POSITIVE_INFINITY);

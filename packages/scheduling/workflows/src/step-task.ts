@@ -1,4 +1,4 @@
-import { workflowOf } from '@reeve/tasks';
+import { parseWorkflowName } from '@reeve/tasks';
 import { isReference, resolve, type Scope, valueAt, withoutLastBreak } from './reference.ts';
 import type { Step, StepName } from './workflow.ts';
 
@@ -36,7 +36,7 @@ export function taskOf(
 
 /** The payload of a task; apart from it a workflow that stands in there, as what that refers to are its own steps. */
 export function payloadIn({ handler, payload }: Step['task']): { readonly payload: unknown; readonly inner?: object } {
-  const isWorkflow = typeof handler === 'string' && workflowOf(handler) !== undefined;
+  const isWorkflow = typeof handler === 'string' && parseWorkflowName(handler) !== undefined;
   if (!isWorkflow || typeof payload !== 'object' || payload === null || !('workflow' in payload)) return { payload };
   const { workflow: inner, ...own } = payload;
   return typeof inner === 'object' && inner !== null && !isReference(inner) ? { payload: own, inner } : { payload };

@@ -1,4 +1,4 @@
-import { workerSaid } from '@reeve/sdk/following';
+import { decodeWorkerAnnouncement } from '@reeve/sdk/following';
 import { Layout, type WorkerRecord } from '@reeve/tasks';
 import { baseName } from '@reeve/wire';
 import { type Context, openClient } from '../../context.ts';
@@ -33,7 +33,7 @@ async function tellWorker(output: Output, change: OfZnode): Promise<void> {
   const at = Date.now();
   const kind = KINDS[change.kind];
   const workerId = baseName(change.path);
-  const says = 'znode' in change && change.znode !== undefined ? workerSaid(change.znode.data) : {};
+  const says = 'znode' in change && change.znode !== undefined ? decodeWorkerAnnouncement(change.znode.data) : {};
   await output.show({ kind, workerId, at, ...says }, () => {
     const { green, yellow, red } = output.colors;
     const paint = { joined: green, changed: yellow, left: red }[kind];

@@ -72,14 +72,14 @@ function requireKnown(names: readonly string[], hosts: readonly Host[]): void {
 
 /** The hosts with an agent or workers, and those that are drained. */
 export async function hostsOf({ settings, signal }: Context, client: Client): Promise<readonly Host[]> {
-  const [{ FleetStore, isHostName }, { Fleet }, { Layout }] = await Promise.all([
+  const [{ FleetStore, isHostName }, { MembershipReader }, { Layout }] = await Promise.all([
     import('@reeve/fleets'),
     import('@reeve/sdk/following'),
     import('@reeve/tasks'),
   ]);
   const [stored, workers] = await Promise.all([
     new FleetStore(client, settings.root).hosts(),
-    new Fleet(client, new Layout(settings.root), { signal }).workers(),
+    new MembershipReader(client, new Layout(settings.root), { signal }).workers(),
   ]);
   const placed = workers.flatMap(({ record }) => record?.host ?? []).filter(isHostName);
   const names = new Set([...stored.map(({ host }) => host), ...placed]);

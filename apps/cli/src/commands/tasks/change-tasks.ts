@@ -81,11 +81,11 @@ export async function deleteTasks(context: Context, ids: readonly string[], raw:
 type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<readonly TaskId[]>;
 
 async function inStore({ signal }: Context, reeve: Reeve, work: StoreWork): Promise<readonly TaskId[]> {
-  const [{ sessionOf }, { TaskChangesStore: Store }] = await Promise.all([
+  const [{ getSession }, { TaskChangesStore: Store }] = await Promise.all([
     import('@reeve/sdk/following'),
     import('@reeve/task-store'),
   ]);
-  const { link, layout } = sessionOf(reeve);
+  const { link, layout } = getSession(reeve);
   return link.run((client, request) => work(new Store(client, layout), request), { signal });
 }
 

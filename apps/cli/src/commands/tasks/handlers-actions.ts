@@ -31,9 +31,9 @@ export async function pauseHandlers(context: Context, names: readonly string[], 
 
 async function readHandlers(context: Context): Promise<readonly HandlerSummary[]> {
   const { signal } = context;
-  const { handlersOf, readHandlerPauses, sessionOf } = await import('@reeve/sdk/following');
+  const { handlersOf, readHandlerPauses, getSession } = await import('@reeve/sdk/following');
   return withReeve(context, async (reeve) => {
-    const { link, layout } = sessionOf(reeve);
+    const { link, layout } = getSession(reeve);
     const [workers, pauses] = await Promise.all([
       reeve.workers({ signal }),
       link.run((client, request) => readHandlerPauses(client, layout, request), { signal }),

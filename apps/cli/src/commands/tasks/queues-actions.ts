@@ -24,9 +24,9 @@ interface Queue extends QueueSummary {
 /** `reeve queues list`. */
 export async function listQueues(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
-  const { readQueueLateness, readQueueLimits, readQueuePauses, sessionOf } = await import('@reeve/sdk/following');
+  const { readQueueLateness, readQueueLimits, readQueuePauses, getSession } = await import('@reeve/sdk/following');
   const queues = await withReeve(context, async (reeve) => {
-    const { link, layout } = sessionOf(reeve);
+    const { link, layout } = getSession(reeve);
     const [{ queues: open }, limits, lateness, pauses] = await Promise.all([
       reeve.status({ signal }),
       link.run((client, request) => readQueueLimits(client, layout, request), { signal }),

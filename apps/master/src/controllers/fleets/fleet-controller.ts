@@ -50,7 +50,7 @@ export interface FleetKeeperParts {
 }
 
 /** Sees to it that hosts run what fleets want, for one term of a primary. It remembers nothing that is not in the tree. */
-export class FleetKeeper {
+export class FleetController {
   readonly #parts: FleetKeeperParts;
   readonly #places: FleetPlaces;
   readonly #known: AllKnown;

@@ -1,7 +1,7 @@
 import type { Coordination } from '@reeve/client';
 import type { BookEntry, TakenKey } from '@reeve/schedules';
 import { readKeys, TaskStore } from '@reeve/task-store';
-import { claimOf, type FoundKey, type Layout, type TaskId, type TaskStatus, type UniqueKey } from '@reeve/tasks';
+import { decideClaim, type FoundKey, type Layout, type TaskId, type TaskStatus, type UniqueKey } from '@reeve/tasks';
 
 /** What the turns of schedules are decided from, beside these themselves. */
 export interface Surroundings {
@@ -44,7 +44,7 @@ async function readEnded(
 
 /** Who keeps the tasks of a schedule from being made, as they have the same unique key. */
 export function takenBy(unique: UniqueKey | undefined, found: FoundKey | undefined, now: number): TakenKey | undefined {
-  if (unique === undefined || found === undefined || claimOf(unique, found, now) !== 'taken') return undefined;
+  if (unique === undefined || found === undefined || decideClaim(unique, found, now) !== 'taken') return undefined;
   const isUnfinished = found.task === 'waiting' || found.task === 'started';
   return { taskId: found.taskId, task: isUnfinished ? 'unfinished' : 'finished' };
 }

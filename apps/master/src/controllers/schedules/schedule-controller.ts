@@ -26,7 +26,7 @@ import {
   withNext,
 } from '@reeve/schedules';
 import { type PrimaryStore, readAll, TaskStore } from '@reeve/task-store';
-import { encodeSpec, type Layout, newTaskParts, type TaskId, takeParts } from '@reeve/tasks';
+import { buildClaimParts, encodeSpec, type Layout, newTaskParts, type TaskId } from '@reeve/tasks';
 import type { PrimaryCount } from '../../election/master-count.ts';
 import { countTicks } from './count-ticks.ts';
 import { readAround, type Surroundings, takenBy } from './schedule-context.ts';
@@ -64,7 +64,7 @@ export interface KeeperParts {
  * Submits the tasks of schedules, for one term of a primary. A tick is one transaction: the new cursor and the task, if
  * the definition is still the same. So no crash and no second primary can lose or repeat one.
  */
-export class ScheduleKeeper {
+export class ScheduleController {
   readonly #parts: KeeperParts;
   readonly #places: SchedulePlaces;
   readonly #book = new ScheduleBook();
@@ -204,7 +204,7 @@ export class ScheduleKeeper {
       const { layout } = this.#parts;
       const taskId = tickTaskId({ name: schedule.name, czxid, at: tick.at });
       const spec = specOfTick(schedule, scheduledAs(schedule, tick, now), now);
-      const key = unique === undefined ? [] : takeParts(layout, { taskId, spec, found });
+      const key = unique === undefined ? [] : buildClaimParts(layout, { taskId, spec, found });
       const parts = [...key, ...newTaskParts(layout, { taskId, spec })];
       return { ...tick, taskId, spec, parts };
     });

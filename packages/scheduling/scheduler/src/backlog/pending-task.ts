@@ -1,5 +1,5 @@
 import type { Assignment, RetryRecord, TaskId, TaskRequirements, TaskSpec } from '@reeve/tasks';
-import { timeOf } from '@reeve/tasks';
+import { taskIdTime } from '@reeve/tasks';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
 /** How far a task that waits has come on its way to a worker. */
@@ -59,7 +59,7 @@ export class PendingTask {
 
   constructor(taskId: TaskId) {
     this.taskId = taskId;
-    this.time = timeOf(taskId);
+    this.time = taskIdTime(taskId);
   }
 
   learnSpec(spec: TaskSpec, requirements: TaskRequirements): void {

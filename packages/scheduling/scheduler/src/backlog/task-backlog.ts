@@ -1,6 +1,6 @@
 import { Heap } from '@reeve/base';
 import type { TaskSpec } from '@reeve/tasks';
-import { requirementsOf, type TaskRequirements } from '@reeve/tasks';
+import { type TaskRequirements, toRequirements } from '@reeve/tasks';
 import { NearlySortedQueue } from './nearly-sorted-queue.ts';
 import { ParkedTasks } from './parked-tasks.ts';
 import { isOlder, type PendingTask } from './pending-task.ts';
@@ -115,7 +115,7 @@ export class TaskBacklog {
 
   learnSpec(task: PendingTask, spec: TaskSpec): void {
     if (task.requirements !== undefined) return;
-    const readyQueue = this.#queueFor(requirementsOf(spec));
+    const readyQueue = this.#queueFor(toRequirements(spec));
     readyQueue.members += 1;
     task.learnSpec(spec, readyQueue.requirements);
   }

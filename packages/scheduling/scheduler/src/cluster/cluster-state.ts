@@ -1,7 +1,7 @@
 import { unreachable } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
 import type { TaskId } from '@reeve/tasks';
-import { BUCKETS, bucketOf, buckets, type Layout, type Place } from '@reeve/tasks';
+import { BUCKETS, bucketOf, buckets, type Layout, type PathKind } from '@reeve/tasks';
 import { type GivenBatch, OpenBatches } from './open-batches.ts';
 import { type Phase, TaskView } from './task-view.ts';
 import { WorkerView } from './worker-view.ts';
@@ -129,7 +129,7 @@ export class ClusterState {
   }
 
   /** What has come of an attempt ends it; one that was given in a batch has no assignment that would go. */
-  #endBatched(place: Place): void {
+  #endBatched(place: PathKind): void {
     if (place.kind !== 'status' && place.kind !== 'retry') return;
     const batch = this.batches.take(place.taskId);
     if (batch !== undefined) this.#unassigned(place.taskId, batch.workerId);
@@ -160,7 +160,7 @@ export class ClusterState {
     return names;
   }
 
-  #created(place: Place): void {
+  #created(place: PathKind): void {
     switch (place.kind) {
       case 'worker':
         return this.#setWorker(place.workerId, 'alive', 'there');
@@ -183,7 +183,7 @@ export class ClusterState {
     }
   }
 
-  #deleted(place: Place): void {
+  #deleted(place: PathKind): void {
     switch (place.kind) {
       case 'worker':
         return this.#setWorker(place.workerId, 'alive', 'gone');
@@ -204,7 +204,7 @@ export class ClusterState {
     }
   }
 
-  #written(place: Place): void {
+  #written(place: PathKind): void {
     if (place.kind === 'worker') {
       const worker = this.#workers.get(place.workerId);
       if (worker?.alive === true) this.listener.workerChanged(worker, 'written');
@@ -314,7 +314,7 @@ function isAtHome(folder: Folder, name: string): boolean {
   return !('bucket' in folder) || buckets[folder.bucket] === bucketOf(name as TaskId);
 }
 
-function placeIn(folder: Folder, name: string): Place {
+function placeIn(folder: Folder, name: string): PathKind {
   switch (folder.kind) {
     case 'worker':
     case 'assignments':

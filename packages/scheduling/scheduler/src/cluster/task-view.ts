@@ -1,5 +1,5 @@
 import type { TaskId } from '@reeve/tasks';
-import { workflowOf } from '@reeve/tasks';
+import { parseWorkflowName } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 
 /** Where a task stands, as far as existence of znodes tells. */
@@ -42,8 +42,8 @@ export class TaskView {
  * Whether a task that waits is given to nobody, as somebody has cancelled it. A workflow that was begun still is: whoever has it
  * ends its steps, and cleans up.
  */
-export function isUnwanted({ cancelWanted, retried, pending }: TaskView): boolean {
+export function isCancelled({ cancelWanted, retried, pending }: TaskView): boolean {
   const handler = pending?.requirements?.handler;
-  const isBegunWorkflow = retried && handler !== undefined && workflowOf(handler) !== undefined;
+  const isBegunWorkflow = retried && handler !== undefined && parseWorkflowName(handler) !== undefined;
   return cancelWanted && !isBegunWorkflow;
 }

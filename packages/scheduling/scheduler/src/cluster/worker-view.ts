@@ -1,4 +1,4 @@
-import type { TaskId, WorkerPlace } from '@reeve/tasks';
+import type { TaskId, WorkerOrigin } from '@reeve/tasks';
 
 /** What the tree says of one worker. Changed by the cluster state alone, but for its place. */
 export class WorkerView {
@@ -9,7 +9,7 @@ export class WorkerView {
   hasFolder = false;
   readonly tasks = new Set<TaskId>();
   /** As it has said while it lived, where this primary has read that. */
-  place: WorkerPlace | undefined;
+  place: WorkerOrigin | undefined;
 
   constructor(workerId: string) {
     this.workerId = workerId;

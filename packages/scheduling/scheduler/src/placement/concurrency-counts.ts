@@ -1,5 +1,5 @@
 import type { TaskRequirements } from '@reeve/tasks';
-import { type KeyLimits, limitOfKey } from '@reeve/tasks';
+import { findKeyLimit, type KeyLimits } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 
 /** The most tasks of a queue that are assigned at the same time, by queue. A queue without an entry has no limit. */
@@ -15,7 +15,7 @@ export interface CountedFor {
  * How many tasks of each queue and of each key are assigned, or about to be. Counts only while some queue is limited or
  * some task names keys: without these it costs nothing.
  */
-export class TaskLoads {
+export class ConcurrencyCounts {
   #queueLimits: QueueLimits = new Map();
   #keyLimits: KeyLimits = new Map();
   #keys: 'none' | 'named' = 'none';
@@ -87,7 +87,7 @@ export class TaskLoads {
 
   /** How many more tasks with this key may be assigned; infinitely many without a limit. */
   roomOfKey(key: string): number {
-    const limit = limitOfKey(key, this.#keyLimits);
+    const limit = findKeyLimit(key, this.#keyLimits);
     return limit === undefined ? Number.POSITIVE_INFINITY : this.#room(key, limit);
   }
 

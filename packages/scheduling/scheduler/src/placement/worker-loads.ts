@@ -1,4 +1,4 @@
-import { offers, placeOf, type WorkerRecord } from '@reeve/tasks';
+import { offers, toWorkerOrigin, type WorkerRecord } from '@reeve/tasks';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { WorkerView } from '../cluster/worker-view.ts';
 import { type GivingOrder, WorkerLoad } from './worker-load.ts';
@@ -33,7 +33,7 @@ export class WorkerLoads {
 
   /** Takes what a worker says of itself. */
   learn(worker: WorkerView, told: WorkerRecord): void {
-    worker.place = placeOf(told);
+    worker.place = toWorkerOrigin(told);
     const record = this.isHeldBack(worker, told) ? { ...told, phase: 'draining' as const } : told;
     const known = this.#loads.get(worker.workerId);
     if (known === undefined) return this.#add(new WorkerLoad(worker, record, this.#order));

@@ -1,8 +1,8 @@
-import type { Reading, TaskId, TaskStatus } from '@reeve/tasks';
-import { timeOf } from '@reeve/tasks';
+import type { RecordResult, TaskId, TaskStatus } from '@reeve/tasks';
+import { taskIdTime } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 import { FinishedChildren } from './finished-children.ts';
-import { type KeepLimits, type KeptTask, KeptTasks } from './retained-tasks.ts';
+import { type KeepLimits, type KeptTask, RetainedTasks } from './retained-tasks.ts';
 
 /** How long finished tasks are kept. */
 export interface Retention {
@@ -29,9 +29,9 @@ const BYTES_PER_TAKE = 16 * 1024 * 1024;
  * The children of an unfinished task stay, whatever else is said: when it runs again, it asks for their results.
  */
 export class FinishedTasks {
-  readonly #latest = new KeptTasks();
+  readonly #latest = new RetainedTasks();
   /** Failed tasks that are older than those. */
-  readonly #failures = new KeptTasks();
+  readonly #failures = new RetainedTasks();
   /** Those that would have to go, if their parents were finished. They take no room from others. */
   readonly #children = new FinishedChildren();
   readonly #find: (taskId: TaskId) => TaskView | undefined;
@@ -59,7 +59,7 @@ export class FinishedTasks {
   /** A finished task was found. When it finished is not known, but its id says when it was submitted. */
   find(view: TaskView, now: number): void {
     // The submitter's clock may have been ahead.
-    this.add(view, Math.min(now, timeOf(view.taskId)));
+    this.add(view, Math.min(now, taskIdTime(view.taskId)));
   }
 
   /** A task is finished no longer: redriven, or deleted by whomever. */
@@ -106,7 +106,7 @@ export class FinishedTasks {
     // One that was run again and has finished anew is in here twice.
     const taken = new Map<TaskView, KeptTask>();
     let bytes = 0;
-    const takeFrom = (tasks: KeptTasks, limits: KeepLimits) => {
+    const takeFrom = (tasks: RetainedTasks, limits: KeepLimits) => {
       while (taken.size < countMax && bytes < BYTES_PER_TAKE) {
         const task = tasks.takeOverdue(limits, now - LATE_MS_MAX);
         if (task === undefined) return;
@@ -121,7 +121,7 @@ export class FinishedTasks {
   }
 
   /** Says whether a task that was taken out is to be deleted. Otherwise it is back where it belongs. */
-  settle(task: KeptTask, status: Reading<TaskStatus>): 'delete' | 'keep' {
+  settle(task: KeptTask, status: RecordResult<TaskStatus>): 'delete' | 'keep' {
     if (status.kind === 'missing') return 'keep';
     // Nobody can make use of it.
     if (status.kind === 'unreadable') return 'delete';

@@ -23,7 +23,7 @@ export interface KeepLimits {
 const LEFT_SHARE = 0.1;
 
 /** Finished tasks, the oldest first. */
-export class KeptTasks {
+export class RetainedTasks {
   #byAge = new NearlySortedQueue<KeptTask>(isOlder);
   #bytes = 0;
   /** How many tasks have left since that was sorted out, of these or others. */

@@ -1,5 +1,5 @@
 import type { TaskId } from '@reeve/tasks';
-import { type WaitingReason, whoIsMissing } from '@reeve/tasks';
+import { describeMissingWorker, type WaitingReason } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
@@ -93,7 +93,7 @@ function reasonOf(
 ): WaitingReason['code'] {
   if (workers.length === 0) {
     const all = loads.map(({ record, tasks }) => ({ record, assigned: tasks }));
-    return whoIsMissing(requirements, all)?.code ?? 'next_in_line';
+    return describeMissingWorker(requirements, all)?.code ?? 'next_in_line';
   }
   const accepting = workers.filter(({ record }) => record.phase === 'accepting');
   if (accepting.length === 0) return 'workers_draining';

@@ -4,7 +4,7 @@ import type { RequestOptions } from '@reeve/client';
 import type { Change } from '@reeve/task-index';
 import { TaskChangesStore, TaskStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
-import { sessionOf } from '../connection/session-access.ts';
+import { getSession } from '../connection/session-access.ts';
 import type { Reeve } from '../reeve.ts';
 
 /** Tasks that are changed between two reports of progress. */
@@ -96,7 +96,7 @@ async function retryAll({ reeve, taskIds, order, signal, stop, told }: Step): Pr
 }
 
 async function cancelAll({ reeve, taskIds, order, signal, told }: Step): Promise<void> {
-  const { link, layout } = sessionOf(reeve);
+  const { link, layout } = getSession(reeve);
   const { by, reason } = order;
   const wish = { by, ...(reason !== undefined && { reason }) };
   await link.run((client, request) => new TaskStore(client, layout).cancel(taskIds, { ...request, ...wish }), {
@@ -117,7 +117,7 @@ async function deleteAll(step: Step): Promise<void> {
 type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<readonly TaskId[]>;
 
 async function inStore({ reeve, taskIds, signal, told }: Step, work: StoreWork): Promise<void> {
-  const { link, layout } = sessionOf(reeve);
+  const { link, layout } = getSession(reeve);
   const changed = await link.run((client, request) => work(new TaskChangesStore(client, layout), request), { signal });
   told.done += changed.length;
   told.skipped += taskIds.length - changed.length;

@@ -1,6 +1,6 @@
 import { codeOf, messageOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { configPathOf, type Layout, PAUSABLE_BYTES_MAX, pauseKeyOf, type QueuePause } from '@reeve/tasks';
+import { configPath, type Layout, PAUSABLE_BYTES_MAX, type QueuePause, toPauseKey } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
 /** Which queue is changed, and by whom. */
@@ -106,7 +106,7 @@ async function remove(
 
 async function publisherAt(client: Coordination, layout: Layout, author: string) {
   const { ConfigPublisher } = await import('@reeve/configuration');
-  const publisher = new ConfigPublisher(client, { path: configPathOf(layout.root), author });
+  const publisher = new ConfigPublisher(client, { path: configPath(layout.root), author });
   return async (...change: Parameters<typeof publisher.publish>) => {
     try {
       await publisher.publish(...change);
@@ -121,7 +121,7 @@ async function publisherAt(client: Coordination, layout: Layout, author: string)
 /** @throws ReeveError `invalid_argument` */
 function pauseOf(of: Pausable): string {
   if ('queue' in of) return `pauses/${of.queue}`;
-  if (Buffer.byteLength(of.handler) <= PAUSABLE_BYTES_MAX) return pauseKeyOf(of.handler);
+  if (Buffer.byteLength(of.handler) <= PAUSABLE_BYTES_MAX) return toPauseKey(of.handler);
   const message = `only a handler whose name has at most ${PAUSABLE_BYTES_MAX} bytes can be paused`;
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }

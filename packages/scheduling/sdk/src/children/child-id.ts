@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { newTaskId, type TaskId, timeOf } from '@reeve/tasks';
+import { newTaskId, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ChildMark } from './child-request.ts';
 
 /** The task whose attempt submits. */
@@ -21,5 +21,5 @@ export function childId({ taskId, redriven }: Parent, mark: ChildMark): TaskId {
 
 /** The time in the ids of a parent's children. */
 export function childTime(parent: TaskId): number {
-  return timeOf(parent) + 1;
+  return taskIdTime(parent) + 1;
 }

@@ -17,13 +17,13 @@ export type ChildRequest =
     }
   /** A step of a workflow: it may be a command. */
   | { readonly do: 'submit_step'; readonly task: TaskRequest; readonly mark: ChildMark }
-  | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlace['how'] }
+  | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlacement['how'] }
   | { readonly do: 'describe' | 'start'; readonly taskId: TaskId }
   | { readonly do: 'retry'; readonly taskId: TaskId; readonly by?: string }
   | { readonly do: 'cancel'; readonly taskId: TaskId; readonly by?: string; readonly reason?: string };
 
 /** What a submitted child came to, as for any other task. */
-export type ChildPlace = Placed;
+export type ChildPlacement = Placed;
 
 /** What comes of a request: a value, none where there is nothing to say; or what the SDK would reject with. */
 export type ChildAnswer =

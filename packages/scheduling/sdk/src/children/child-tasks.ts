@@ -1,14 +1,14 @@
 import { messageOf, unreachable } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { Layout, type TaskId, type TraceContext } from '@reeve/tasks';
-import { Link } from '../connection/reconnecting-client.ts';
+import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
 import { type HandleContext, SubmittedTask } from '../results/submitted-task.ts';
 import { Submitter } from '../submit/submitter.ts';
 import type { TaskRequest } from '../submit/task-request.ts';
 import { childId, type Parent } from './child-id.ts';
-import type { ChildAnswer, ChildMark, ChildPlace, ChildRequest } from './child-request.ts';
+import type { ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './child-request.ts';
 
 export { childId } from './child-id.ts';
 
@@ -16,7 +16,7 @@ export { childId } from './child-id.ts';
 const TIMEOUT_MS = 30_000;
 
 /** Where the tasks are, and a client that somebody else opens and closes. */
-export interface ChildTasksParts {
+export interface ChildTasksOptions {
   readonly client: Coordination;
   readonly root: string;
   /** The address of the client, for messages. */
@@ -31,14 +31,14 @@ interface Submission {
 
 /** Submits and follows tasks for handlers, through the session of their worker. */
 export class ChildTasks {
-  readonly #link: Link;
+  readonly #link: ReconnectingClient;
   readonly #submitter: Submitter;
   readonly #handles: HandleContext;
 
-  constructor({ client, root, connect }: ChildTasksParts) {
+  constructor({ client, root, connect }: ChildTasksOptions) {
     const layout = new Layout(root);
     const open = () => Promise.reject(new ReeveError({ code: 'closed' }, 'the worker has lost its session'));
-    this.#link = new Link({ client, open, connect, root, timeoutMs: TIMEOUT_MS });
+    this.#link = new ReconnectingClient({ client, open, connect, root, timeoutMs: TIMEOUT_MS });
     this.#submitter = new Submitter(this.#link, layout, () => undefined);
     this.#handles = { link: this.#link, layout, finalStatuses: new FinalStatuses(this.#link, layout) };
   }
@@ -82,11 +82,11 @@ export class ChildTasks {
     }
   }
 
-  #handle(taskId: TaskId, how?: ChildPlace['how']): SubmittedTask {
+  #handle(taskId: TaskId, how?: ChildPlacement['how']): SubmittedTask {
     return new SubmittedTask(taskId, this.#handles, how);
   }
 
-  async #submit(parent: Parent, { task, mark, trace }: Submission): Promise<ChildPlace> {
+  async #submit(parent: Parent, { task, mark, trace }: Submission): Promise<ChildPlacement> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
     try {
       return await this.#submitter.submitChild(task, { parent: parent.taskId, child, trace });

@@ -1,18 +1,18 @@
 import { TaskStore } from '@reeve/task-store';
 import type { Layout, Tags, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 
 /** So many parents are remembered: one that submits a task often submits more. */
 const PARENTS_MAX = 100;
 
 /** The tags of tasks that submit others, which these inherit. */
 export class ParentTags {
-  readonly #link: Link;
+  readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #known = new Map<TaskId, Tags>();
 
-  constructor(link: Link, layout: Layout) {
+  constructor(link: ReconnectingClient, layout: Layout) {
     this.#link = link;
     this.#layout = layout;
   }

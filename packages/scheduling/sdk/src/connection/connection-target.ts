@@ -3,7 +3,7 @@ import { ReeveError } from '../reeve-error.ts';
 import { requireText, shown } from '../submit/argument-checks.ts';
 
 /** Where Reeve is, as far as a program says it. */
-export interface PlaceOptions {
+export interface ConnectionTarget {
   readonly connect?: string | undefined;
   readonly root?: string | undefined;
   readonly namespace?: string | undefined;
@@ -13,20 +13,20 @@ const CONNECT_DEFAULT = '127.0.0.1:2181';
 const ROOT_DEFAULT = '/reeve';
 
 /** Where Reeve is: what is given, else what the environment says, else this machine. @throws ReeveError `invalid_argument` */
-export function placeOf(options: PlaceOptions): { readonly connect: string; readonly root?: string } {
+export function resolveTarget(options: ConnectionTarget): { readonly connect: string; readonly root?: string } {
   requireText(options.connect, 'connect');
   requireText(options.root, 'root');
   const { REEVE_CONNECT, REEVE_ROOT } = process.env;
   const connect = options.connect ?? REEVE_CONNECT ?? CONNECT_DEFAULT;
   const root = options.root ?? REEVE_ROOT;
-  const namespace = namespaceOf(options);
+  const namespace = resolveNamespace(options);
   if (namespace !== NAMESPACE_DEFAULT)
     return { connect, root: namespaceRoot({ root: root ?? ROOT_DEFAULT, namespace }) };
   return { connect, ...(root === undefined ? {} : { root }) };
 }
 
 /** Which namespace is meant: the one that is given, else that of the environment. @throws ReeveError `invalid_argument` */
-export function namespaceOf({ namespace }: PlaceOptions): string {
+export function resolveNamespace({ namespace }: ConnectionTarget): string {
   // An empty variable is one that somebody has taken back.
   const name: unknown = namespace ?? (process.env.REEVE_NAMESPACE || NAMESPACE_DEFAULT);
   if (isNamespaceName(name)) return name;

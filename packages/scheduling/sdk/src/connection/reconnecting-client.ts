@@ -1,10 +1,10 @@
 import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions, SessionState } from '@reeve/client';
 import { Call, type CallOptions, type Obstacle } from './call.ts';
-import { translate } from './translate-error.ts';
+import { translateError } from './translate-error.ts';
 
 /** What a link is made of. */
-export interface LinkOptions {
+export interface ReconnectingClientOptions {
   /** A client that somebody else closes; `open` is asked when it is gone. */
   readonly client?: Coordination;
   /** Makes a client; rejects with `unreachable` when no server answers in time. */
@@ -41,13 +41,13 @@ const passing: ReadonlySet<string> = new Set([
  * A client that is made anew when its session is lost. The SDK owns no ephemerals, and each of its operations is
  * idempotent, so one that met the loss of a connection or of a session is simply tried again, until its deadline.
  */
-export class Link {
-  readonly #options: LinkOptions;
+export class ReconnectingClient {
+  readonly #options: ReconnectingClientOptions;
   readonly #closing = new AbortController();
   #client: Coordination | undefined;
   #opening: Promise<Coordination> | undefined;
 
-  constructor(options: LinkOptions) {
+  constructor(options: ReconnectingClientOptions) {
     this.#options = options;
     this.#client = options.client;
   }
@@ -57,7 +57,7 @@ export class Link {
     try {
       await this.#live();
     } catch (error) {
-      throw translate(error, this.#options.connect, this.#options.root);
+      throw translateError(error, this.#options.connect, this.#options.root);
     }
   }
 
@@ -102,12 +102,12 @@ export class Link {
   /** A request that the client gave up at the end of our operation failed because of that. */
   #final(error: unknown, call: Call): unknown {
     if (codeOf(error) === 'aborted') call.check(this.#obstacle(error));
-    return translate(error, this.#options.connect, this.#options.root);
+    return translateError(error, this.#options.connect, this.#options.root);
   }
 
   #obstacle(error: unknown): Obstacle {
     const { connect } = this.#options;
-    const cause = translate(error, connect);
+    const cause = translateError(error, connect);
     if (codeOf(error) === 'not_read_only') {
       return { what: `the coordinators at ${connect} take no writes; one may have no space on its disk`, cause };
     }

@@ -1,9 +1,9 @@
 import type { Layout } from '@reeve/tasks';
-import type { Link } from './reconnecting-client.ts';
+import type { ReconnectingClient } from './reconnecting-client.ts';
 
 /** What a connection to Reeve works through. */
 export interface ReeveSession {
-  readonly link: Link;
+  readonly link: ReconnectingClient;
   readonly layout: Layout;
 }
 
@@ -15,6 +15,6 @@ export function keepSession(reeve: object, session: ReeveSession): void {
 }
 
 /** The session of a connection that `connect` has made: who uses both has one session. */
-export function sessionOf(reeve: object): ReeveSession {
+export function getSession(reeve: object): ReeveSession {
   return sessions.get(reeve) as ReeveSession;
 }

@@ -1,15 +1,15 @@
 import { type MissingRole, missingRole } from '@reeve/access';
 import { unreachable as never } from '@reeve/base';
 import { ClientError } from '@reeve/client';
-import { ScheduleError } from '@reeve/task-store';
+import { TaskStoreError } from '@reeve/task-store';
 import { RecordError } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
 /** What an operation of the SDK rejects with, for whatever went wrong below it. */
-export function translate(error: unknown, connect: string, root = '/reeve'): unknown {
+export function translateError(error: unknown, connect: string, root = '/reeve'): unknown {
   const missing = missingRole(error, root);
   if (missing !== undefined) return notAllowed(error, missing);
-  if (error instanceof ScheduleError) return fromSchedule(error);
+  if (error instanceof TaskStoreError) return fromSchedule(error);
   if (error instanceof ClientError) return fromClient(error, connect);
   if (error instanceof RecordError) return refused(error, 'Another release may have written it: use that, or a newer.');
   return error;
@@ -41,7 +41,7 @@ function notAllowed(cause: unknown, { message, advice }: MissingRole): ReeveErro
   return new ReeveError({ code: 'refused', reason: 'no_auth', advice }, message, { cause });
 }
 
-function fromSchedule(error: ScheduleError): ReeveError {
+function fromSchedule(error: TaskStoreError): ReeveError {
   const { facts } = error;
   switch (facts.code) {
     case 'task_unknown':
@@ -86,7 +86,7 @@ function fromClient(error: ClientError, connect: string): ReeveError {
   }
 }
 
-function refused(error: ClientError | ScheduleError | RecordError, advice?: string): ReeveError {
+function refused(error: ClientError | TaskStoreError | RecordError, advice?: string): ReeveError {
   const facts = { code: 'refused', reason: error.code, ...(advice === undefined ? {} : { advice }) } as const;
   return new ReeveError(facts, error.message, { cause: error });
 }

@@ -8,12 +8,12 @@ const WAITS = Symbol.for('reeve.task.waits');
 type Place = { [KEY]?: () => TaskId | undefined; [WAITS]?: () => () => void };
 
 /** Makes known in this process whose attempt the code that asks belongs to. */
-export function tellCurrentTask(current: () => TaskId | undefined): void {
+export function setCurrentTaskProvider(current: () => TaskId | undefined): void {
   (globalThis as Place)[KEY] = current;
 }
 
 /** Has `onWait` called when an attempt begins to wait for another task; it gives what is called at the end. */
-export function tellWaits(onWait: () => () => void): void {
+export function setWaitListener(onWait: () => () => void): void {
   (globalThis as Place)[WAITS] = onWait;
 }
 

@@ -1,4 +1,4 @@
-import type { TaskId, TickOfTask } from '@reeve/tasks';
+import type { ScheduleTick, TaskId } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 import type { TaskHandle } from '../results/task-handle.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
@@ -18,7 +18,7 @@ export interface TaskContext {
    */
   readonly fence: number;
   /** The tick of a schedule that the task is for; `at` is the moment that was meant. */
-  readonly schedule?: TickOfTask | undefined;
+  readonly schedule?: ScheduleTick | undefined;
   /** What `save` was given last by an earlier attempt; undefined where there is nothing. */
   readonly saved?: unknown;
   /** Fires when the task was cancelled, its time is up, or the worker can no longer be sure that it still owns it. */

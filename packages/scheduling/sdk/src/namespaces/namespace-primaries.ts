@@ -2,7 +2,7 @@ import { eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { NamespaceStore } from '@reeve/task-store';
 import { Layout, namespaceRoot } from '@reeve/tasks';
-import { Fleet } from '../query/membership-reader.ts';
+import { MembershipReader } from '../query/membership-reader.ts';
 import type { NamespaceLead } from '../query/overview.ts';
 
 const READS_IN_FLIGHT = 16;
@@ -28,7 +28,7 @@ export async function readLead(
   place: { readonly root: string; readonly namespace: string },
   request: RequestOptions,
 ): Promise<NamespaceLead> {
-  const masters = await new Fleet(client, new Layout(namespaceRoot(place)), request).masters();
+  const masters = await new MembershipReader(client, new Layout(namespaceRoot(place)), request).masters();
   const primary = masters.find(({ role }) => role === 'primary')?.masterId;
   const backups = masters.filter(({ role }) => role === 'backup').map(({ masterId }) => masterId);
   return { name: place.namespace, ...(primary !== undefined && { primary }), backups };

@@ -2,14 +2,14 @@ import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
   addPlainFolders,
-  foldersOf,
   forgetBytes,
   IN_USE,
+  listRequiredFolders,
   NamespaceStore,
   type StoredNamespace,
-  writeBatch,
+  writeMulti,
 } from '@reeve/task-store';
-import { buckets, Layout, type NamespacePlace, namespaceRoot } from '@reeve/tasks';
+import { buckets, Layout, type NamespaceLocation, namespaceRoot } from '@reeve/tasks';
 import { readBucketSizes } from '../query/bucket-sizes.ts';
 import { listFolders } from '../query/task-scan.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -26,7 +26,7 @@ export class NamespaceRemoval {
   readonly #layout: Layout;
   readonly #name: string;
 
-  constructor(client: Coordination, place: NamespacePlace, request: RequestOptions) {
+  constructor(client: Coordination, place: NamespaceLocation, request: RequestOptions) {
     this.#client = client;
     this.#request = request;
     this.#store = new NamespaceStore(client, place.root, request);
@@ -72,14 +72,14 @@ export class NamespaceRemoval {
         { op: 'check' as const, path: this.#layout.status(taskId) },
         { op: 'delete' as const, path: this.#layout.task(taskId) },
       ];
-      await writeBatch(this.#client, { items: asked, partsOf }, this.#request);
+      await writeMulti(this.#client, { items: asked, partsOf }, this.#request);
       if (await removed(this.#client, folder, this.#request)) return 0;
     }
   }
 
   /** A task came in the last moment: it is done like any other. */
   async #reopen(unfinished: number): Promise<never> {
-    await addPlainFolders(this.#client, foldersOf(this.#layout));
+    await addPlainFolders(this.#client, listRequiredFolders(this.#layout));
     const found = await this.#store.read(this.#name);
     if (found !== undefined) await this.#store.write(found, { ...found.record, ...IN_USE });
     throw this.#busy(unfinished);

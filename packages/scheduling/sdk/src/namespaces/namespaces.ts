@@ -18,7 +18,7 @@ import {
   namespaceRoot,
 } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { readBucketSizes } from '../query/bucket-sizes.ts';
 import type { NamespaceLead } from '../query/overview.ts';
 import { ReeveError } from '../reeve-error.ts';
@@ -57,10 +57,10 @@ const READS_IN_FLIGHT = 8;
 
 /** The namespaces of a Reeve: each has tasks, workers, schedules and all else of its own. Every call may be repeated. */
 export class Namespaces {
-  readonly #link: Link;
+  readonly #link: ReconnectingClient;
   readonly #root: string;
 
-  constructor(link: Link, root: string) {
+  constructor(link: ReconnectingClient, root: string) {
     this.#link = link;
     this.#root = root;
   }

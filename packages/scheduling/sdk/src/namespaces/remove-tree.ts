@@ -1,6 +1,6 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { writeBatch } from '@reeve/task-store';
+import { writeMulti } from '@reeve/task-store';
 import { buckets } from '@reeve/tasks';
 import { bulkRead } from '../connection/bulk-read.ts';
 
@@ -22,7 +22,7 @@ export async function removeTree(client: Coordination, path: string, request: Re
 async function removeAll(client: Coordination, paths: readonly string[], request: RequestOptions): Promise<void> {
   for (const path of await fullBuckets(client, paths, request)) await removeTree(client, path, request);
   const partsOf = (path: string) => [{ op: 'delete' as const, path }];
-  const refusals = await writeBatch(client, { items: paths, partsOf }, request);
+  const refusals = await writeMulti(client, { items: paths, partsOf }, request);
   for (const [at, refusal] of refusals.entries()) {
     if (refusal?.code === 'not_empty') await removeTree(client, paths[at] as string, request);
   }

@@ -2,8 +2,8 @@ import type { Coordination } from '@reeve/client';
 import type { TaskDescription } from '@reeve/task-store';
 import { explainWaiting, type WaitingReason } from '@reeve/tasks';
 import { KeyLoads } from './key-loads.ts';
-import { holdsOn, readHolds } from './limits.ts';
-import { Fleet } from './membership-reader.ts';
+import { findPausesAndLimits, readPausesAndLimits } from './limits.ts';
+import { MembershipReader } from './membership-reader.ts';
 import { parentsByWorker, readPossibleChildren } from './parents.ts';
 import { type ScanOptions, scanAssignments } from './task-scan.ts';
 import { busyWorkers, NO_PRIMARY } from './waiting-reasons.ts';
@@ -15,17 +15,17 @@ export async function explainTasks(
   tasks: readonly TaskDescription[],
 ): Promise<readonly (WaitingReason | typeof NO_PRIMARY)[]> {
   const { layout, request } = scan;
-  const fleet = new Fleet(client, layout, request);
+  const fleet = new MembershipReader(client, layout, request);
   const [workers, primary, holds] = await Promise.all([
     fleet.workers(),
     fleet.primary(),
-    readHolds(client, layout, request),
+    readPausesAndLimits(client, layout, request),
   ]);
   if (primary === undefined) return tasks.map(() => NO_PRIMARY);
   const keys = await KeyLoads.read(client, layout, { specs: tasks.map(({ spec }) => spec), request });
   const explain = (parents?: ReadonlyMap<string, number>) =>
     tasks.map((task) => {
-      const waiting = { ...task, ...holdsOn(holds, task.spec), fullKey: keys.fullKeyOf(task.spec) };
+      const waiting = { ...task, ...findPausesAndLimits(holds, task.spec), fullKey: keys.fullKeyOf(task.spec) };
       return explainWaiting(waiting, busyWorkers(workers, parents), Date.now());
     });
   const reasons = explain();

@@ -1,6 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
-import { type FullKey, type KeyLimits, type Layout, limitOfKey, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { type FullKey, findKeyLimit, type KeyLimits, type Layout, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { readKeyLimits } from './limits.ts';
 import { scanAssignments } from './task-scan.ts';
 
@@ -39,7 +39,7 @@ export class KeyLoads {
   /** The first key of a task that has no place left. */
   fullKeyOf({ keys = [] }: TaskSpec): FullKey | undefined {
     for (const key of keys) {
-      const limit = limitOfKey(key, this.#limits);
+      const limit = findKeyLimit(key, this.#limits);
       const holders = this.#holders.get(key) ?? [];
       if (limit !== undefined && holders.length >= limit) return { key, limit, holders };
     }

@@ -1,13 +1,13 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import type { QueueLimits } from '@reeve/scheduler';
 import {
-  configPathOf,
+  configPath,
   familySettings,
   HANDLER_PAUSES,
-  handlerPausesIn,
   type KeyLimits,
   type Layout,
   lateSettings,
+  parseHandlerPauses,
   pauseSettings,
   type QueuePause,
   queueSettings,
@@ -51,11 +51,11 @@ export async function readHandlerPauses(
   layout: Layout,
   request: RequestOptions,
 ): Promise<ReadonlyMap<string, QueuePause>> {
-  return handlerPausesIn(await read(client, { layout, tree: HANDLER_PAUSES, reader: pauseSettings, request }));
+  return parseHandlerPauses(await read(client, { layout, tree: HANDLER_PAUSES, reader: pauseSettings, request }));
 }
 
 /** What people have decided about queues and handlers, so that tasks wait. */
-export interface Holds {
+export interface PausesAndLimits {
   /** How many tasks of a queue may run at the same time, where that is limited. */
   readonly limits: QueueLimits;
   readonly pauses: ReadonlyMap<string, QueuePause>;
@@ -63,7 +63,11 @@ export interface Holds {
 }
 
 /** Reads all that holds tasks back by somebody's wish. */
-export async function readHolds(client: Coordination, layout: Layout, request: RequestOptions): Promise<Holds> {
+export async function readPausesAndLimits(
+  client: Coordination,
+  layout: Layout,
+  request: RequestOptions,
+): Promise<PausesAndLimits> {
   const [limits, pauses, handlerPauses] = await Promise.all([
     readQueueLimits(client, layout, request),
     readQueuePauses(client, layout, request),
@@ -73,8 +77,8 @@ export async function readHolds(client: Coordination, layout: Layout, request: R
 }
 
 /** What of that is about a task. */
-export function holdsOn(
-  { limits, pauses, handlerPauses }: Holds,
+export function findPausesAndLimits(
+  { limits, pauses, handlerPauses }: PausesAndLimits,
   { queue, work }: Pick<TaskSpec, 'queue' | 'work'>,
 ): Pick<WaitingTask, 'limit' | 'paused' | 'pausedHandler'> {
   const pausedHandler = work.kind === 'handler' ? handlerPauses.get(work.handler) : undefined;
@@ -100,7 +104,7 @@ async function read<T extends object>(
 ): Promise<T | Record<string, never>> {
   // Only tasks that wait need an explanation: without them the library is not loaded.
   const { ConfigReader, documentAt } = await import('@reeve/configuration');
-  const config = new ConfigReader(client, { path: configPathOf(layout.root) });
+  const config = new ConfigReader(client, { path: configPath(layout.root) });
   // It is for an explanation, which must not fail for want of it.
   const found = await config.read(tree, request).catch(() => []);
   const document = documentAt(

@@ -1,7 +1,7 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type IndexFilter, TaskIndex } from '@reeve/task-index';
-import { buckets, type TaskId, timeOf } from '@reeve/tasks';
-import { type ReeveSession, sessionOf } from '../connection/session-access.ts';
+import { buckets, type TaskId, taskIdTime } from '@reeve/tasks';
+import { getSession, type ReeveSession } from '../connection/session-access.ts';
 import type { Reeve } from '../reeve.ts';
 import { readUnread } from './read-unread.ts';
 import { type Bucket, type Running, scanAssignments, scanBuckets } from './task-scan.ts';
@@ -32,7 +32,7 @@ export class MatchingTasks {
 
   constructor(reeve: Reeve, filter: IndexFilter) {
     this.#reeve = reeve;
-    this.#session = sessionOf(reeve);
+    this.#session = getSession(reeve);
     this.#filter = filter;
     const { state, cause, worker, host, release } = filter;
     this.#asksForPast = (cause ?? worker ?? host ?? release) !== undefined;
@@ -101,7 +101,7 @@ export class MatchingTasks {
     const { open, ended } = this.#wants;
     const { since = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = this.#filter;
     return asked.filter((taskId) => {
-      const at = timeOf(taskId);
+      const at = taskIdTime(taskId);
       return (finished.has(taskId) ? ended : open) && at >= since && at < until;
     });
   }

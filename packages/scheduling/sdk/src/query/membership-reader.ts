@@ -1,8 +1,8 @@
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
 import { readBatchedTasks } from '@reeve/task-store';
-import { decodePrimary, isTeller, type Layout, type PrimaryRecord, type WorkerRecord } from '@reeve/tasks';
+import { decodePrimary, isNotificationWorker, type Layout, type PrimaryRecord, type WorkerRecord } from '@reeve/tasks';
 import { bulkRead, namesOf } from '../connection/bulk-read.ts';
-import { workerSaid } from '../watch/worker-change.ts';
+import { decodeWorkerAnnouncement } from '../watch/worker-change.ts';
 
 /** A worker that lives. */
 export interface WorkerSummary {
@@ -41,7 +41,7 @@ export interface PrimarySummary extends PrimaryRecord {
 const RECORDS_PER_READ = 100;
 
 /** Reads who is there. */
-export class Fleet {
+export class MembershipReader {
   readonly #client: Coordination;
   readonly #layout: Layout;
   readonly #request: RequestOptions;
@@ -68,7 +68,7 @@ export class Fleet {
       if (record === undefined || !('data' in record)) return [];
       const inBatches = batched.filter((owner) => owner === workerId).length;
       const assigned = namesOf(results[2 * at + 1]).length + inBatches;
-      return [drainsOf({ workerId, assigned, ...workerSaid(record.data) })];
+      return [drainsOf({ workerId, assigned, ...decodeWorkerAnnouncement(record.data) })];
     });
   }
 
@@ -80,7 +80,7 @@ export class Fleet {
     const drained = await readDrainedHosts(this.#client, this.#layout.root, this.#request);
     return (worker) => {
       const { workerId, record } = worker;
-      if (record === undefined || isTeller(record)) return worker;
+      if (record === undefined || isNotificationWorker(record)) return worker;
       const drain = drainOf(drained, { workerId, host: record.host }, Date.now());
       return drain === undefined ? worker : { ...worker, record: { ...record, phase: 'draining' }, drain };
     };

@@ -1,10 +1,10 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
-import { buckets, type Layout, timeOf } from '@reeve/tasks';
+import { buckets, type Layout, taskIdTime } from '@reeve/tasks';
 import { readLeads } from '../namespaces/namespace-primaries.ts';
 import { type BucketSample, type BucketSize, FINISHED, sampleOf, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
-import { Fleet } from './membership-reader.ts';
+import { MembershipReader } from './membership-reader.ts';
 import type { LostWorker, Overview, QueueSummary, TaskCounts } from './overview.ts';
 import { type Bucket, listFolders, type Running, type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
 import { type Waiting, waitingReasons } from './waiting-reasons.ts';
@@ -29,7 +29,7 @@ export class OverviewReader {
   }
 
   async read(): Promise<Overview> {
-    const fleet = new Fleet(this.#client, this.#scan.layout, this.#scan.request);
+    const fleet = new MembershipReader(this.#client, this.#scan.layout, this.#scan.request);
     const [workers, masters, primary, running, sizes] = await Promise.all([
       fleet.workers(),
       fleet.masters(),
@@ -55,7 +55,7 @@ export class OverviewReader {
       tasks: countsOf(tally, { sizes, running: running.size, factor: finished.factor }),
       counts: factor === 1 && finished.factor === 1 ? 'exact' : 'estimated',
       queues: queuesOf(tally, factor),
-      ...(oldest === undefined ? {} : { oldestWaitingSince: timeOf(oldest.taskId) }),
+      ...(oldest === undefined ? {} : { oldestWaitingSince: taskIdTime(oldest.taskId) }),
       reasons: reasons.map((reason) => ({ ...reason, tasks: Math.round(reason.tasks * factor) })),
       ...(namespaces.length > 0 && { namespaces }),
       ...(lost.length === 0 ? {} : { lostWorkers: lost }),

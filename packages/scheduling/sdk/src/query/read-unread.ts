@@ -1,7 +1,7 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import type { TaskIndex, UnreadPart, UnreadTask } from '@reeve/task-index';
 import { TaskStore } from '@reeve/task-store';
-import type { Layout, Reading, TaskId } from '@reeve/tasks';
+import type { Layout, RecordResult, TaskId } from '@reeve/tasks';
 
 /** What to read, and who is to learn it. */
 interface Unread {
@@ -31,7 +31,7 @@ export async function readUnread(client: Coordination, { index, unread, layout, 
 /** Unreadable records say nothing: the page of the task says why. */
 function each<T>(
   taskIds: readonly TaskId[],
-  readings: readonly Reading<T>[],
+  readings: readonly RecordResult<T>[],
   learn: (taskId: TaskId, value: T | undefined) => void,
 ): void {
   for (const [at, reading] of readings.entries()) {

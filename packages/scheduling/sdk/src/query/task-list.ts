@@ -1,6 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type TaskDescription, TaskStore } from '@reeve/task-store';
-import { type Layout, type Tags, type TaskId, type TaskSpec, type TaskStatus, timeOf } from '@reeve/tasks';
+import { type Layout, type Tags, type TaskId, type TaskSpec, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import { childTime } from '../children/child-id.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { shown } from '../submit/argument-checks.ts';
@@ -159,7 +159,7 @@ class Newest {
   }
 
   #rankOf(taskId: TaskId): string {
-    return this.#parent !== undefined && timeOf(taskId) === childTime(this.#parent) ? `${FIRST}${taskId}` : taskId;
+    return this.#parent !== undefined && taskIdTime(taskId) === childTime(this.#parent) ? `${FIRST}${taskId}` : taskId;
   }
 }
 

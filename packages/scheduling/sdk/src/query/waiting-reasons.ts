@@ -11,7 +11,7 @@ import {
 } from '@reeve/tasks';
 import { bulkRead } from '../connection/bulk-read.ts';
 import { KeyLoads } from './key-loads.ts';
-import { holdsOn, readHolds } from './limits.ts';
+import { findPausesAndLimits, readPausesAndLimits } from './limits.ts';
 import type { PrimarySummary, WorkerSummary } from './membership-reader.ts';
 import type { ReasonSummary } from './overview.ts';
 import { parentsByWorker } from './parents.ts';
@@ -74,7 +74,7 @@ export async function reasonOfEach(
   const [retries, cancels, holds, keys] = await Promise.all([
     readRetries(client, scan, waiting),
     idsBelow(client, scan, layout.cancels),
-    readHolds(client, layout, request),
+    readPausesAndLimits(client, layout, request),
     KeyLoads.read(client, layout, { specs, request }),
   ]);
   const busy = busyWorkers(workers, parentsByWorker(running, specs));
@@ -83,7 +83,7 @@ export async function reasonOfEach(
     const retry = retries.get(taskId);
     const task = {
       spec,
-      ...holdsOn(holds, spec),
+      ...findPausesAndLimits(holds, spec),
       fullKey: keys.fullKeyOf(spec),
       ...(retry === undefined ? {} : { retry }),
       ...(cancels.has(taskId) ? { cancel: 'requested' as const } : {}),

@@ -1,10 +1,10 @@
 import { deferred } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
-import { statusIn, TaskStore } from '@reeve/task-store';
+import { decodeStatusEvent, TaskStore } from '@reeve/task-store';
 import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import { onSessionEnd } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { StatusFollower } from './status-follower.ts';
 
 /** Up to this many are awaited by a watch each; beyond, they share one recursive watch of all statuses. */
@@ -12,13 +12,13 @@ const SINGLE_WATCHES_MAX = 8;
 
 /** Final statuses, as they come. */
 export class FinalStatuses {
-  readonly #link: Link;
+  readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #follower: StatusFollower;
   /** Tasks with a watch of their own. It outlives a caller that gives up, and serves the next. */
   readonly #armed = new Map<TaskId, SingleWatch>();
 
-  constructor(link: Link, layout: Layout) {
+  constructor(link: ReconnectingClient, layout: Layout) {
     this.#link = link;
     this.#layout = layout;
     this.#follower = new StatusFollower(link, layout);
@@ -53,7 +53,7 @@ export class FinalStatuses {
     this.#armed.set(taskId, watch);
     try {
       await this.#link.repeat(call, async (client) => {
-        const onEvent = ({ content }: WatchedEvent) => fire(content && statusIn(content));
+        const onEvent = ({ content }: WatchedEvent) => fire(content && decodeStatusEvent(content));
         const stat = await client.exists(this.#layout.status(taskId), { ...call.request, watch: onEvent });
         // It is there: whoever shares this watch may have looked before.
         if (stat !== undefined) fire();

@@ -1,10 +1,10 @@
 import { deferred } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
-import { statusIn, TaskStore } from '@reeve/task-store';
+import { decodeStatusEvent, TaskStore } from '@reeve/task-store';
 import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 
 /** How many statuses are asked for together. */
 const READ_BATCH = 1_000;
@@ -21,7 +21,7 @@ interface Awaited {
  * batches. It follows while somebody waits, over as many sessions as that takes.
  */
 export class StatusFollower {
-  readonly #link: Link;
+  readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #awaited = new Map<TaskId, Awaited>();
   /** Those of the awaited whose status may be there: announced, or not looked at since the watch was armed. */
@@ -29,7 +29,7 @@ export class StatusFollower {
   #wake = deferred();
   #isFollowing = false;
 
-  constructor(link: Link, layout: Layout) {
+  constructor(link: ReconnectingClient, layout: Layout) {
     this.#link = link;
     this.#layout = layout;
   }
@@ -121,7 +121,7 @@ export class StatusFollower {
     const taskId = event.path.slice(event.path.lastIndexOf('/') + 1) as TaskId;
     const awaited = this.#awaited.get(taskId);
     if (awaited === undefined) return;
-    const status = event.content && statusIn(event.content);
+    const status = event.content && decodeStatusEvent(event.content);
     if (status !== undefined) return awaited.resolve(status);
     this.#unchecked.add(taskId);
     this.#wake.resolve();

@@ -1,7 +1,7 @@
-import { ScheduleError, TaskChangesStore, type TaskDescription, TaskStore } from '@reeve/task-store';
+import { TaskChangesStore, type TaskDescription, TaskStore, TaskStoreError } from '@reeve/task-store';
 import { CANCEL_REASON_MAX, type Layout, type TaskId, type TaskStatus, type WaitingReason } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { waitForTask } from '../handlers/current-task.ts';
 import { explainTasks } from '../query/explain-tasks.ts';
 import type { NO_PRIMARY } from '../query/waiting-reasons.ts';
@@ -10,14 +10,14 @@ import { requireText } from '../submit/argument-checks.ts';
 import type { Placed } from '../submit/unique-submitter.ts';
 import type { FinalStatuses } from './final-statuses.ts';
 import type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './task-handle.ts';
-import { resultOf } from './task-result.ts';
+import { unwrapResult } from './task-result.ts';
 
 /** So long a task that changes is left to whoever changes it, milliseconds. */
 const START_AGAIN_MS = 20;
 
 /** What a handle works through; shared by all handles of one connection. */
 export interface HandleContext {
-  readonly link: Link;
+  readonly link: ReconnectingClient;
   readonly layout: Layout;
   readonly finalStatuses: FinalStatuses;
 }
@@ -61,7 +61,7 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
   }
 
   async result(options?: CallOptions): Promise<Result> {
-    return resultOf(this.taskId, await this.finished(options)) as Result;
+    return unwrapResult(this.taskId, await this.finished(options)) as Result;
   }
 
   async cancel({ by, reason, ...options }: CancelOptions = {}): Promise<void> {
@@ -136,7 +136,7 @@ function shortText<Name extends 'by' | 'reason'>(text: unknown, name: Name): { r
 }
 
 function isNotFinished(error: unknown): boolean {
-  return error instanceof ScheduleError && error.code === 'task_not_finished';
+  return error instanceof TaskStoreError && error.code === 'task_not_finished';
 }
 
 function unknown(taskId: TaskId): ReeveError {

@@ -1,7 +1,7 @@
 import type { Coordination } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
-import { Fleet } from '../query/membership-reader.ts';
+import { MembershipReader } from '../query/membership-reader.ts';
 import type { TaskState } from '../query/task-list.ts';
 import { type Running, type ScanOptions, scanAssignments } from '../query/task-scan.ts';
 import { reasonOfEach, type Waiting } from '../query/waiting-reasons.ts';
@@ -53,7 +53,7 @@ async function fatesOfUnfinished(
     else if (spec?.kind === 'found') waiting.push({ taskId, spec: spec.value });
   }
   if (waiting.length === 0) return fates;
-  const fleet = new Fleet(client, scan.layout, scan.request);
+  const fleet = new MembershipReader(client, scan.layout, scan.request);
   const [workers, primary] = await Promise.all([fleet.workers(), fleet.primary()]);
   const reasons = await reasonOfEach(client, scan, { waiting, workers, running, primary });
   const messages = reasons.map(({ message }) => message);

@@ -9,7 +9,7 @@ const CODE_OF_OUTCOME = {
 } as const satisfies Record<Exclude<TaskStatus['outcome'], 'succeeded'>, ReeveErrorCode>;
 
 /** What a finished task came to. @throws ReeveError with the final status among its facts, unless it has succeeded */
-export function resultOf(taskId: TaskId, status: TaskStatus): unknown {
+export function unwrapResult(taskId: TaskId, status: TaskStatus): unknown {
   if (status.outcome === 'succeeded') return status.result;
   const reason = status.error === undefined ? '' : `: ${status.error.message}`;
   const facts = { code: CODE_OF_OUTCOME[status.outcome], taskId, status };

@@ -1,7 +1,7 @@
 import { messageOf } from '@reeve/base';
 import type { Schedule, ScheduledTask } from '@reeve/schedules';
 import { ReeveError } from '../reeve-error.ts';
-import { type CommandRequest, type HandlerRequest, specOf } from '../submit/task-request.ts';
+import { buildSpec, type CommandRequest, type HandlerRequest } from '../submit/task-request.ts';
 
 /** What only a task can say that is submitted once. */
 type OfOneTask = 'id' | 'delayMs' | 'retryOf' | 'trace';
@@ -139,7 +139,7 @@ function msOf(duration: string): number {
 }
 
 function taskOf(request: ScheduledTaskRequest): ScheduledTask {
-  const { submittedAt: _, notBefore: __, schedule: ___, ...task } = specOf(request, 0);
+  const { submittedAt: _, notBefore: __, schedule: ___, ...task } = buildSpec(request, 0);
   return task;
 }
 

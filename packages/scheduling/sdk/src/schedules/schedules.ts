@@ -3,7 +3,7 @@ import type { Schedule, ScheduleStore, StoredSchedule } from '@reeve/schedules';
 import { TaskStore } from '@reeve/task-store';
 import type { Layout, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { ScanOptions } from '../query/task-scan.ts';
 import { fatesOf } from '../results/task-fates.ts';
 import {
@@ -51,10 +51,10 @@ type Work<T> = (store: ScheduleStore, library: Library, scan: Scan) => Promise<T
 
 /** The schedules of a Reeve: what submits tasks at its times. Every call may be repeated. */
 export class Schedules {
-  readonly #link: Link;
+  readonly #link: ReconnectingClient;
   readonly #layout: Layout;
 
-  constructor(link: Link, layout: Layout) {
+  constructor(link: ReconnectingClient, layout: Layout) {
     this.#link = link;
     this.#layout = layout;
   }

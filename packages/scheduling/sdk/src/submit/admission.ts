@@ -1,19 +1,19 @@
-import { ScheduleError } from '@reeve/task-store';
+import { TaskStoreError } from '@reeve/task-store';
 import { decodeFullness, type Layout, namespaceAt } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 
 /** So long an answer counts: whoever submits much asks seldom. */
 const ANSWER_MS = 100;
 
 /** Finds out whether a namespace takes tasks, before they are submitted. The default one always does, and is not asked. */
 export class Admission {
-  readonly #link: Link;
+  readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #namespace: string | undefined;
   #openUntil = 0;
 
-  constructor(link: Link, layout: Layout) {
+  constructor(link: ReconnectingClient, layout: Layout) {
     this.#link = link;
     this.#layout = layout;
     this.#namespace = namespaceAt(layout.root)?.namespace;
@@ -26,7 +26,7 @@ export class Admission {
     await this.#link.run(async (client, request) => {
       const [found] = await client.multiRead([{ op: 'getData', path: this.#layout.full }], request);
       if (found === undefined || !('data' in found) || found.data === null) return;
-      throw new ScheduleError({ code: 'namespace_full', namespace, ...decodeFullness(found.data) });
+      throw new TaskStoreError({ code: 'namespace_full', namespace, ...decodeFullness(found.data) });
     }, options);
     this.#openUntil = performance.now() + ANSWER_MS;
   }

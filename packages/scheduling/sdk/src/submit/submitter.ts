@@ -11,12 +11,12 @@ import {
 } from '@reeve/tasks';
 import { ParentTags } from '../children/parent-tags.ts';
 import type { CallOptions } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
-import { translate } from '../connection/translate-error.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { translateError } from '../connection/translate-error.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { Admission } from './admission.ts';
 import { newTaskId } from './task-id.ts';
-import { specOf, type TaskRequest, taskIdOf } from './task-request.ts';
+import { buildSpec, type TaskRequest, taskIdOf } from './task-request.ts';
 import { submitTraced } from './tracing.ts';
 import { thenOf, type UniqueThen } from './unique-options.ts';
 import { type Placed, submitUnique } from './unique-submitter.ts';
@@ -49,14 +49,14 @@ const BATCH_MAX = 10_000;
 
 /** Makes tasks of requests and hands them in. The ids are made here, so whatever was not acknowledged is sent again. */
 export class Submitter {
-  readonly #link: Link;
+  readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #admission: Admission;
   readonly #parentTags: ParentTags;
   readonly #parent: () => TaskId | undefined;
 
   /** @param parent the task whose attempt submits */
-  constructor(link: Link, layout: Layout, parent: () => TaskId | undefined) {
+  constructor(link: ReconnectingClient, layout: Layout, parent: () => TaskId | undefined) {
     this.#link = link;
     this.#layout = layout;
     this.#admission = new Admission(link, layout);
@@ -190,7 +190,7 @@ export function checkTask(request: TaskRequest): void {
   try {
     specBytes(taskId, spec);
   } catch (error) {
-    throw translate(error, '');
+    throw translateError(error, '');
   }
 }
 
@@ -210,7 +210,7 @@ function isUnique(task: OwnTask): task is OwnTask & UniqueTask {
 }
 
 function newTask(request: TaskRequest): OwnTask {
-  const spec = specOf(request, Date.now());
+  const spec = buildSpec(request, Date.now());
   const ifTaken = thenOf(request.unique);
   const spans = request.trace;
   if (request.id === undefined) return { taskId: newTaskId(), spec, id: 'made', ifTaken, spans };

@@ -1,5 +1,4 @@
 import {
-  inOrder,
   isLabel,
   isLimitKey,
   isQueueName,
@@ -15,12 +14,13 @@ import {
   RETRIES_MAX,
   type RetryPolicy,
   SPEC_DEFAULTS,
-  specFault,
+  sortTags,
   TAG_RULE,
   TAGS_MAX,
   type Tags,
   type TaskId,
   type TaskSpec,
+  validateSpec,
   type Work,
 } from '@reeve/tasks';
 import { shown } from './argument-checks.ts';
@@ -107,7 +107,7 @@ export type SubmitHandlerOptions = SubmitOptions & Abortable;
 export type SubmitCommandOptions = Omit<CommandRequest, 'argv'> & Abortable;
 
 /** The specification of a new task, with every default filled in. Throws `invalid_task` when something is not legal. */
-export function specOf(task: TaskRequest, now: number): TaskSpec {
+export function buildSpec(task: TaskRequest, now: number): TaskSpec {
   if (typeof task !== 'object' || task === null)
     throw invalid(`${shown(task)} is no task`, 'Give an object with handler or argv.');
   const work = workOf(task);
@@ -149,7 +149,7 @@ function repeatedBy({ id, retryOf }: TaskRequest): Pick<TaskSpec, 'retryOf'> {
 
 function checked(spec: TaskSpec): TaskSpec {
   // Whoever has no types finds out here, not when the task has failed.
-  const fault = specFault(spec);
+  const fault = validateSpec(spec);
   if (fault !== undefined) throw invalid(fault.replace(/^work\./, ''));
   return spec;
 }
@@ -229,7 +229,7 @@ export function tagsOf(tags: Tags = {}): Pick<TaskSpec, 'tags'> {
   if (wrong !== undefined)
     throw invalid(`tags: ${JSON.stringify(wrong[0])} is ${shown(wrong[1])}, and no tag`, tagAdvice(wrong[1]));
   if (all.length > TAGS_MAX) throw invalid(`a task has at most ${TAGS_MAX} tags, not ${all.length}`);
-  return all.length === 0 ? {} : { tags: inOrder(all) };
+  return all.length === 0 ? {} : { tags: sortTags(all) };
 }
 
 function tagAdvice(value: unknown): string {

@@ -2,7 +2,7 @@ import { type Backoff, backoffMs } from '@reeve/base';
 import { type UniqueOutcome, UniqueStore, type UniqueTask } from '@reeve/task-store';
 import type { Layout, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 
 /** Where a submit led: to its own task, which is new or was found under its id, or to the one that had its key. */
 export interface Placed {
@@ -15,7 +15,7 @@ const contention: Backoff = { baseMs: 2, factor: 2, ceilingMs: 200, jitter: 1 };
 
 /** Submits tasks with unique keys, try after try, until each is submitted or has found its key taken. */
 export async function submitUnique(
-  { link, layout }: { readonly link: Link; readonly layout: Layout },
+  { link, layout }: { readonly link: ReconnectingClient; readonly layout: Layout },
   tasks: readonly UniqueTask[],
   options: CallOptions,
 ): Promise<readonly Placed[]> {

@@ -4,7 +4,7 @@ import { readBatchAt, TaskStore } from '@reeve/task-store';
 import type { Layout, TaskId, TaskStatus } from '@reeve/tasks';
 import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { ProgressReader, type ProgressTold } from '../results/progress-reader.ts';
 import { taskIdOf } from '../submit/task-request.ts';
@@ -41,7 +41,7 @@ const BATCH_MAX = 500;
 
 /** The changes of tasks in the order of the coordinator, from now on, over as many sessions as that takes. */
 export class ChangeFeed {
-  readonly #link: Link;
+  readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #options: FeedOptions;
   readonly #taskIds: ReadonlySet<TaskId> | undefined;
@@ -53,7 +53,7 @@ export class ChangeFeed {
   #overflow = false;
   #wake = deferred();
 
-  constructor(link: Link, layout: Layout, options: FeedOptions) {
+  constructor(link: ReconnectingClient, layout: Layout, options: FeedOptions) {
     this.#link = link;
     this.#layout = layout;
     this.#options = options;

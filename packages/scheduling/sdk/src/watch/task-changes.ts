@@ -1,5 +1,5 @@
 import type { WatchedEvent } from '@reeve/client';
-import type { Layout, Place, Progress, TaskId, TaskStatus } from '@reeve/tasks';
+import type { Layout, PathKind, Progress, TaskId, TaskStatus } from '@reeve/tasks';
 
 /** One change of a task's state. `at` is when the SDK learnt of it, milliseconds since the epoch. */
 export type TaskChange =
@@ -60,7 +60,7 @@ export class ChangeReader {
     return undefined;
   }
 
-  #created(place: Place, at: number): RawChange | undefined {
+  #created(place: PathKind, at: number): RawChange | undefined {
     switch (place.kind) {
       case 'task':
         return { kind: 'waiting', taskId: place.taskId, at, reason: 'submitted' };
@@ -83,7 +83,7 @@ export class ChangeReader {
     }
   }
 
-  #deleted(place: Place, at: number): RawChange | undefined {
+  #deleted(place: PathKind, at: number): RawChange | undefined {
     if (place.kind !== 'assignment' && place.kind !== 'status') return undefined;
     const wasTold = this.#told.delete(place.taskId);
     if (place.kind === 'status') return { kind: 'waiting', taskId: place.taskId, at, reason: 'redriven' };

@@ -2,13 +2,13 @@ import { messageOf } from '@reeve/base';
 import { decodeWorker, type WorkerRecord } from '@reeve/tasks';
 
 /** What a worker says of itself; missing when that cannot be read, `problem` then says why. */
-export interface WorkerSaid {
+export interface WorkerAnnouncement {
   readonly record?: WorkerRecord;
   readonly problem?: string;
 }
 
 /** Somebody who comes, changes or goes, as `reeve workers --watch` tells it. */
-export interface WorkerChange extends WorkerSaid {
+export interface WorkerChange extends WorkerAnnouncement {
   readonly kind: 'joined' | 'changed' | 'left';
   readonly workerId: string;
   /** Milliseconds since the epoch. */
@@ -16,7 +16,7 @@ export interface WorkerChange extends WorkerSaid {
 }
 
 /** Reads what the znode of a worker holds. */
-export function workerSaid(data: Buffer | null): WorkerSaid {
+export function decodeWorkerAnnouncement(data: Buffer | null): WorkerAnnouncement {
   try {
     return { record: decodeWorker(data) };
   } catch (error) {

@@ -1,9 +1,9 @@
 import { TaskChangesStore } from '@reeve/task-store';
-import { type Layout, type TaskId, timeOf, workflowHandler, workflowOf } from '@reeve/tasks';
+import { type Layout, parseWorkflowName, type TaskId, taskIdTime, workflowHandler } from '@reeve/tasks';
 import type { PartSeen, StepSummary, Workflow } from '@reeve/workflows';
 import { childTime } from '../children/child-id.ts';
 import type { CallOptions } from '../connection/call.ts';
-import type { Link } from '../connection/reconnecting-client.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { ListOptions, TaskPage, TaskSummary } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { RetryOptions, TaskHandle, TaskReport } from '../results/task-handle.ts';
@@ -29,7 +29,7 @@ export interface RetryWorkflowOptions extends RetryOptions {
 
 /** What workflows need of the connection that they belong to. */
 export interface WorkflowsParts {
-  readonly link: Link;
+  readonly link: ReconnectingClient;
   readonly layout: Layout;
   readonly submit: (handler: string, payload: unknown, options: SubmitHandlerOptions) => Promise<TaskHandle>;
   readonly task: (taskId: string) => TaskHandle;
@@ -67,7 +67,7 @@ export class Workflows {
   /** How a workflow and its steps stand. Rejects with `task_unknown`, and with `invalid_argument` where it is another task. */
   async get(taskId: string, options: CallOptions = {}): Promise<WorkflowReport> {
     const task = await this.#parts.task(taskId).describe(options);
-    return workflowReportOf(task, async () => (await this.#tasksOf(task.taskId, options)).flatMap(partIn));
+    return buildWorkflowReport(task, async () => (await this.#tasksOf(task.taskId, options)).flatMap(partIn));
   }
 
   /**
@@ -108,7 +108,7 @@ export class Workflows {
       tasks.push(...page.tasks);
       before = page.next;
       // They come first: what is behind them was submitted by others.
-    } while (before !== undefined && timeOf(before) === childTime(parent));
+    } while (before !== undefined && taskIdTime(before) === childTime(parent));
     return tasks;
   }
 }
@@ -118,12 +118,12 @@ export class Workflows {
  *
  * @throws ReeveError `invalid_argument` where it is another task
  */
-export async function workflowReportOf(
+export async function buildWorkflowReport(
   task: TaskReport,
   partsOf: () => Iterable<PartSeen> | Promise<Iterable<PartSeen>>,
 ): Promise<WorkflowReport> {
   const { work } = task.spec;
-  const name = work.kind === 'handler' ? workflowOf(work.handler) : undefined;
+  const name = work.kind === 'handler' ? parseWorkflowName(work.handler) : undefined;
   if (work.kind !== 'handler' || name === undefined) throw noWorkflow(task.taskId);
   const { checkRun, outlineOf, WorkflowError } = await import('@reeve/workflows');
   let workflow: Workflow;

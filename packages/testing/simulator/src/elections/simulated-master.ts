@@ -1,4 +1,4 @@
-import { decodePrimary, encodePrimary, type LineView, stepInLine } from '@reeve/tasks';
+import { decodePrimary, type ElectionView, encodePrimary, nextElectionStep } from '@reeve/tasks';
 import { CREATE_FLAGS, type MultiResult, OPEN_ACL, type OpName, type RequestOf } from '@reeve/wire';
 import type { Chance } from '../chance.ts';
 import type { Client, Told } from '../client.ts';
@@ -44,7 +44,7 @@ interface Standing {
   busyUntilMs: number;
 }
 
-type Candidate = LineView['line'][number] & { readonly path: string; readonly owner: string };
+type Candidate = ElectionView['line'][number] & { readonly path: string; readonly owner: string };
 
 /** How often it looks at each line, and how long it waits for an answer that may never come, milliseconds. */
 const LOOK_MS = 250;
@@ -146,7 +146,7 @@ export class SimulatedMaster {
     if (standing.since?.session !== session) standing.since = { session, atMs: timeline.nowMs };
     const now = own.since + timeline.nowMs - standing.since.atMs;
     const view = { line, own: line.indexOf(own), namespace, equals: 'spread', now, settledMs: SETTLED_MS } as const;
-    if (habit !== 'never-steps-back' && stepInLine(view).kind === 'step back') {
+    if (habit !== 'never-steps-back' && nextElectionStep(view).kind === 'step back') {
       standing.epoch = undefined;
       standing.since = undefined;
       this.#delete(own.path);

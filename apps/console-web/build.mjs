@@ -1,4 +1,4 @@
-// Bundles the pages of the console, so that users build nothing: node build.mjs FOLDER [METAFILE]
+// Bundles the console's web pages. Usage: node build.mjs DIRECTORY [METAFILE]
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const sources = 'apps/console-web/src';
 const [, , folder = 'dist/pages', metafilePath] = process.argv;
 
-// Where npm installs from a repository, packages of the workspace are neither compiled nor linked.
+// When npm installs from a git repository, workspace packages are neither compiled nor linked.
 const { exports } = JSON.parse(readFileSync(join(root, 'apps/console/package.json'), 'utf8'));
 const alias = Object.fromEntries(
   Object.entries(exports)
@@ -36,7 +36,7 @@ const { metafile } = await build({
   logLevel: 'warning',
 });
 
-/** Names hold a hash, so that browsers may keep the files for ever. */
+/** File names include a content hash, so browsers can cache them indefinitely. */
 const names = new Map(
   Object.entries(metafile.outputs).map(([path, { entryPoint = '' }]) => [basename(entryPoint), basename(path)]),
 );

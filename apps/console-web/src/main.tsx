@@ -1,15 +1,15 @@
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { address, followLinks } from './data/address.ts';
-import { freshness, overview, startLive, toggleHold } from './data/live.ts';
-import { letIn, visitor } from './data/session.ts';
+import { liveState, overview, startLive, togglePause } from './data/live.ts';
+import { authState, startSession } from './data/session.ts';
 import { useStore } from './data/store.ts';
 import { AccessPage } from './pages/access.tsx';
-import { CallsPage } from './pages/calls.tsx';
+import { ApiPage } from './pages/calls.tsx';
 import { FailuresPage } from './pages/failures.tsx';
 import { FleetsPage } from './pages/fleets.tsx';
 import { MachinesPage } from './pages/machines.tsx';
-import { NowPage, verdictOf } from './pages/now.tsx';
+import { formatHeadline, OverviewPage } from './pages/now.tsx';
 import { ProblemPage } from './pages/problem.tsx';
 import { QueuesPage } from './pages/queues.tsx';
 import { SchedulesPage } from './pages/schedules.tsx';
@@ -17,16 +17,16 @@ import { TaskPage } from './pages/task.tsx';
 import { TasksPage } from './pages/tasks.tsx';
 import { WorkflowsPage } from './pages/workflows.tsx';
 import { ChangeDialog } from './parts/change-dialog.tsx';
-import { Entrance } from './parts/entrance.tsx';
-import { Find } from './parts/find.tsx';
-import { KeyHelp, listenToKeys, openHelp } from './parts/keyboard.tsx';
+import { SignIn } from './parts/entrance.tsx';
+import { Search } from './parts/find.tsx';
+import { listenToKeys, openHelp, ShortcutHelp } from './parts/keyboard.tsx';
 import { QueueDialog } from './parts/queue-buttons.tsx';
 import { Empty, Time } from './parts/text.tsx';
 import { Theme } from './parts/theme.tsx';
 import { Undo } from './parts/undo.tsx';
 
 const PAGES = [
-  ['/', 'Now', NowPage],
+  ['/', 'Overview', OverviewPage],
   ['/tasks', 'Tasks', TasksPage],
   ['/failures', 'Failures', FailuresPage],
   ['/queues', 'Queues', QueuesPage],
@@ -35,54 +35,54 @@ const PAGES = [
   ['/machines', 'Machines', MachinesPage],
   ['/fleets', 'Fleets', FleetsPage],
 ] as const;
-/** They are needed rarely. */
+/** Rarely used pages, linked from the footer. */
 const OTHER_PAGES = [
   ['/access', 'Access', AccessPage],
-  ['/calls', 'API', CallsPage],
+  ['/calls', 'API', ApiPage],
 ] as const;
 const ALL_PAGES = [...PAGES, ...OTHER_PAGES];
 
 function App() {
-  const who = useStore(visitor);
+  const auth = useStore(authState);
   const { path } = useStore(address);
   const section = ALL_PAGES.findLast(([href]) => path === href || (href !== '/' && path.startsWith(`${href}/`)));
   useTabTitle(section?.[1]);
-  // On a telephone, not all names fit.
+  // On a phone the navigation scrolls, so bring the current page's link into view.
   useEffect(() => {
     document.querySelector('.top [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
-  }, [section, who.is]);
+  }, [section, auth.is]);
   useEffect(() => {
-    if (who.is === 'in') startLive();
-  }, [who.is]);
-  if (who.is === 'asked') return null;
-  if (who.is === 'stranger') return <Entrance why={who.why} />;
+    if (auth.is === 'signed-in') startLive();
+  }, [auth.is]);
+  if (auth.is === 'checking') return null;
+  if (auth.is === 'signed-out') return <SignIn errorText={auth.errorText} />;
   return (
     <>
       <a class="skip" href="#page">
-        To the page
+        Skip to content
       </a>
       <header class="top">
-        <a class="brand" href="/" aria-label="Reeve, to the first page">
+        <a class="brand" href="/" aria-label="Reeve overview">
           Reeve
         </a>
         <Namespace />
-        <nav aria-label="Pages of the console">
+        <nav aria-label="Main">
           {PAGES.map(([href, name]) => (
             <a key={href} href={href} aria-current={section?.[0] === href ? 'page' : undefined}>
               {name}
             </a>
           ))}
         </nav>
-        <Find />
-        <Fresh />
+        <Search />
+        <LiveStatus />
       </header>
-      <Interruption />
+      <OfflineBanner />
       <main id="page" tabIndex={-1}>
         <Page path={path} />
       </main>
       <footer>
         <button type="button" class="quiet" onClick={openHelp}>
-          Keys <kbd>?</kbd>
+          Keyboard shortcuts <kbd>?</kbd>
         </button>
         <Theme />
         {OTHER_PAGES.map(([href, name]) => (
@@ -94,7 +94,7 @@ function App() {
       <Undo />
       <ChangeDialog />
       <QueueDialog />
-      <KeyHelp />
+      <ShortcutHelp />
     </>
   );
 }
@@ -105,63 +105,67 @@ function Page({ path }: { readonly path: string }) {
   const [, code] = /^\/problems\/(\w+)$/.exec(path) ?? [];
   if (code !== undefined) return <ProblemPage code={code} />;
   const found = ALL_PAGES.find(([href]) => href === path);
-  if (found === undefined) return <Empty title="There is no such page" />;
+  if (found === undefined) return <Empty title="Page not found" />;
   const Found = found[2];
   return <Found />;
 }
 
-/** Whose tasks these are, where several teams share the coordinators. */
+/** Shows the namespace when several teams share the coordinators. */
 function Namespace() {
   const name = useStore(overview)?.namespace;
   return name === undefined ? null : <span class="namespace">{name}</span>;
 }
 
-/** Whether what is shown is what is. */
-function Fresh() {
-  const [how, now] = [useStore(freshness), useStore(overview)];
+const STATUS_LABELS = { connecting: 'Connecting', live: 'Live', held: 'Paused', away: 'Offline' } as const;
+
+/** Shows the state of live updates, and pauses or resumes them. */
+function LiveStatus() {
+  const [how, now] = [useStore(liveState), useStore(overview)];
   const is = how.is === 'live' && now?.away !== undefined ? 'away' : how.is;
   return (
-    <button type="button" class={`fresh ${is}`} onClick={toggleHold} title="Hold all still, or go on (Space)">
-      <span aria-hidden="true">{is === 'held' ? '‖' : '●'}</span> {is}
+    <button type="button" class={`fresh ${is}`} onClick={togglePause} title="Pause or resume live updates (Space)">
+      <span aria-hidden="true">{is === 'held' ? '‖' : '●'}</span> {STATUS_LABELS[is]}
     </button>
   );
 }
 
-/** Without a connection the page stays as it was, and says so. */
-function Interruption() {
-  const [how, now] = [useStore(freshness), useStore(overview)];
+/** Marks the page as stale while the console or the coordinator is unreachable. */
+function OfflineBanner() {
+  const [how, now] = [useStore(liveState), useStore(overview)];
   const away =
-    how.is === 'away' ? { since: how.since, who: 'The console' } : now?.away && { ...now.away, who: 'The coordinator' };
+    how.is === 'away'
+      ? { since: how.since, service: 'The console' }
+      : now?.away && { ...now.away, service: 'The coordinator' };
   document.documentElement.classList.toggle('stale', Boolean(away));
   if (!away) return <div role="status" />;
   return (
     <div role="status" class="interruption">
-      {away.who} does not answer. This is as of <Time at={now?.away?.since ?? away.since} />; trying again.{' '}
+      {away.service} is unreachable. Showing data from <Time at={now?.away?.since ?? away.since} />. Reconnecting…{' '}
       {how.is !== 'away' && now?.problems.find(({ code }) => code === 'no_coordinator')?.advice}
     </div>
   );
 }
 
-/** The tab says when something needs a person. */
+/** Shows the number of errors in the tab title and icon. */
 function useTabTitle(page = 'Reeve'): void {
   const now = useStore(overview);
   const problems = now?.problems.filter(({ severity }) => severity === 'error').length ?? 0;
-  const whose = now?.namespace === undefined ? 'Reeve' : `${now.namespace} · Reeve`;
+  const suffix = now?.namespace === undefined ? 'Reeve' : `${now.namespace} · Reeve`;
   useEffect(() => {
-    document.title = problems === 0 ? `${page} · ${whose}` : `(${problems}) ${page} · ${whose}`;
+    document.title = problems === 0 ? `${page} · ${suffix}` : `(${problems}) ${page} · ${suffix}`;
     const icon = document.querySelector<HTMLLinkElement>('link[rel=icon]');
     if (icon === null) return;
     icon.dataset.calm ??= icon.getAttribute('href') ?? '';
     icon.href = (problems === 0 ? icon.dataset.calm : icon.dataset.alert) ?? '';
-  }, [problems, page, whose]);
+  }, [problems, page, suffix]);
 }
 
-/** Tells those who listen how many problems there are, when that changes; no other numbers. */
+/** Announces changes in the number of problems to screen readers. Other figures change too often. */
 function Announcer() {
   const now = useStore(overview);
   return (
     <div role="status" class="unseen">
-      {now && verdictOf(now.problems.length)}
+      {now && formatHeadline(now.problems.length)}
     </div>
   );
 }
@@ -178,4 +182,4 @@ if (root !== null) {
 }
 followLinks();
 listenToKeys();
-letIn();
+startSession();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Overview, Problem } from '@reeve/console/answers';
-import { type Aside, isAside, keyOf, withoutOver } from '../src/data/aside.ts';
+import { type DismissedProblems, isDismissed, keyOf, withoutResolved } from '../src/data/aside.ts';
 
 const failing = (tasks: number): Problem => ({
   code: 'failing',
@@ -15,24 +15,24 @@ const pausedOf = (name: string): Problem => ({
   message: `Schedule ${name} is paused`,
   page: '/schedules',
 });
-const nobody: Problem = { code: 'no_primary', severity: 'error', message: 'No master decides', page: '/machines' };
+const nobody: Problem = { code: 'no_primary', severity: 'error', message: 'No primary master', page: '/machines' };
 
-const put = (...problems: readonly Problem[]): Aside =>
+const put = (...problems: readonly Problem[]): DismissedProblems =>
   Object.fromEntries(problems.map((problem) => [keyOf(problem), problem.tasks ?? 0]));
 const seen = (problems: readonly Problem[], more: Partial<Overview> = {}) => ({ problems, ...more }) as Overview;
 
-describe('a problem that was put aside', () => {
-  test.each<[string, Aside, Problem, boolean]>([
-    ['stays there while it does not grow', put(failing(3)), failing(3), true],
-    ['comes back when it has grown', put(failing(3)), failing(4), false],
-    ['takes no other of its kind along', put(pausedOf('nightly')), pausedOf('hourly'), false],
-    ['is never that nothing works at all', put(nobody), nobody, false],
-  ])('%s', (_, aside, problem, isThere) => expect(isAside(aside, problem)).toBe(isThere));
+describe('dismissed problems', () => {
+  test.each<[string, DismissedProblems, Problem, boolean]>([
+    ['stay hidden while their task count does not grow', put(failing(3)), failing(3), true],
+    ['reappear when their task count grows', put(failing(3)), failing(4), false],
+    ['do not hide other problems with the same code', put(pausedOf('nightly')), pausedOf('hourly'), false],
+    ['never include an outage', put(nobody), nobody, false],
+  ])('%s', (_, aside, problem, isThere) => expect(isDismissed(aside, problem)).toBe(isThere));
 
-  test('is news when it comes again, unless it was only out of sight', () => {
+  test('are forgotten once resolved, but not while the overview is incomplete', () => {
     const aside = put(failing(3), pausedOf('nightly'));
-    expect(withoutOver(aside, seen([pausedOf('nightly')]))).toEqual(put(pausedOf('nightly')));
-    expect(withoutOver(aside, seen([], { away: { since: 0, reason: '' } }))).toBe(aside);
-    expect(withoutOver(aside, seen([], { reading: { tasks: 1 } }))).toBe(aside);
+    expect(withoutResolved(aside, seen([pausedOf('nightly')]))).toEqual(put(pausedOf('nightly')));
+    expect(withoutResolved(aside, seen([], { away: { since: 0, reason: '' } }))).toBe(aside);
+    expect(withoutResolved(aside, seen([], { reading: { tasks: 1 } }))).toBe(aside);
   });
 });

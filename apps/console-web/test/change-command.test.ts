@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import { changeCommand } from '../src/parts/change-command.ts';
 import { shellWord } from '../src/parts/shell-word.ts';
 
-describe('a change, for a terminal', () => {
+describe('changeCommand()', () => {
   test.each([
     [{ do: 'retry', filter: { state: 'failed', cause: '4f2a' } }, '--state failed --cause 4f2a'],
     [{ do: 'cancel', filter: {} }, '--all'],
@@ -13,7 +13,7 @@ describe('a change, for a terminal', () => {
       `--finished-since 2h --tag 'customer=o'\\''neill'`,
     ],
     [
-      // By UTC, as in addresses, wherever the terminal is.
+      // Times in URLs are UTC, whatever the terminal's time zone.
       { do: 'cancel', filter: { since: '2026-01-31', until: '30m ago' } },
       "--since 2026-01-31T00:00:00.000Z --until '30m ago'",
     ],
@@ -24,7 +24,7 @@ describe('a change, for a terminal', () => {
   ] as const)('%j', (order, options) => expect(changeCommand(order)).toBe(`reeve tasks ${order.do} ${options}`));
 });
 
-describe('a text from a link', () => {
+describe('shellWord()', () => {
   const texts = [
     '',
     ' ',
@@ -38,14 +38,14 @@ describe('a text from a link', () => {
     'a\u202Eb',
   ];
 
-  test.each(texts)('%j is one word to bash, and nothing that a terminal obeys', (text) => {
+  test.each(texts)('quotes %j as one bash word without control characters', (text) => {
     const word = shellWord(text);
     expect(word).not.toMatch(/\p{C}/u);
     const env = { ...process.env, LC_ALL: 'C.UTF-8' };
     expect(execFileSync('bash', ['-c', `printf '<%s>' ${word}`], { env, encoding: 'utf8' })).toBe(`<${text}>`);
   });
 
-  test.each(texts)('%j is one word to a plain shell as well', (text) => {
+  test.each(texts)('quotes %j as one POSIX shell word', (text) => {
     const said = execFileSync('sh', ['-c', `set -- ${shellWord(text)}; echo $#`], { encoding: 'utf8' });
     expect(said).toBe('1\n');
   });

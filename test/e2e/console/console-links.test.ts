@@ -101,22 +101,22 @@ describe('a link to the console', () => {
     for (const _ of ['at first', 'again']) {
       await page.goto('about:blank');
       await page.goto(link);
-      await page.getByRole('navigation', { name: 'Pages of the console' }).waitFor();
+      await page.getByRole('navigation', { name: 'Main' }).waitFor();
     }
     const stranger = await other.newPage();
     await stranger.goto(link);
     await stranger.getByText('this link was used already: each lets in one browser').waitFor();
     await stranger.getByText('reeve console link').waitFor();
-    await stranger.getByLabel('Link or key').fill(await newLink());
+    await stranger.getByLabel('Console link or API key').fill(await newLink());
     await stranger.keyboard.press('Enter');
-    await stranger.getByRole('navigation', { name: 'Pages of the console' }).waitFor();
+    await stranger.getByRole('navigation', { name: 'Main' }).waitFor();
   });
 
   tested('loads anew where a proxy before the console wants a login again', async () => {
     const browser = await startBrowser();
     const page = await browser.newPage();
     await page.goto(await newLink());
-    await page.getByRole('navigation', { name: 'Pages of the console' }).waitFor();
+    await page.getByRole('navigation', { name: 'Main' }).waitFor();
     await page.route('**/api/v1/**', (route) => route.fulfill({ status: 401, json: {} }));
     const loaded = page.waitForEvent('load');
     await page.getByRole('link', { name: 'Queues' }).click();

@@ -73,7 +73,7 @@ describe('the log of a task', () => {
     expect((await lines()).length).toBeLessThan(12_000);
     goOn();
     await eventually(async () => (await lines()).at(-1) === 'done', { what: 'what comes is shown' });
-    await page.getByRole('button', { name: /^Earlier: \d+ KiB more$/ }).click();
+    await page.getByRole('button', { name: /^Load earlier/ }).click();
     await eventually(async () => (await lines())[0] === '1', { what: 'the beginning is shown' });
     expect((await lines()).length).toBe(20_002);
   });

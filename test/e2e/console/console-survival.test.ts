@@ -91,7 +91,7 @@ describe('what the console does survives', () => {
     for (const { begin, end } of outages) {
       const before = await rows.count();
       await begin();
-      await page.getByText(/^The coordinator does not answer/).waitFor();
+      await page.getByText(/^The coordinator is unreachable/).waitFor();
       await sleep(2_000);
       expect(await rows.count()).toBe(before);
       for (const name of ['Queues', 'Machines', 'Now', 'Tasks']) {
@@ -102,7 +102,7 @@ describe('what the console does survives', () => {
       expect(await rows.count()).toBe(before);
       await end();
       const endedAt = Date.now();
-      await page.getByText(/^The coordinator does not answer/).waitFor({ state: 'detached', timeout: RIGHT_AGAIN_MS });
+      await page.getByText(/^The coordinator is unreachable/).waitFor({ state: 'detached', timeout: RIGHT_AGAIN_MS });
       const { taskId } = await it.ask<{ taskId: string }>('/tasks', { handler: 'nobody', queue: 'nowhere' });
       const isKnown = async () => (await it.ask<TaskGroupsAnswer>(`/tasks/groups?queue=nowhere`)).groups.length > 0;
       await eventually(isKnown, { what: `the console knows ${taskId}`, deadlineMs: RIGHT_AGAIN_MS });

@@ -7,13 +7,13 @@ import { Member } from '../fleet.ts';
 
 jest.setTimeout(90_000);
 
-const AGAIN = 'max-age=2';
+const BACKGROUND_REFRESH = 'max-age=2';
 const TABS = 20;
 const ROUNDS = 15;
 
 let it: TestConsole;
 let port: number;
-/** A task that runs, and has written something. */
+/** A running task that has written output. */
 let taskId: string;
 
 beforeAll(async () => {
@@ -27,38 +27,44 @@ beforeAll(async () => {
   await worker.ready();
   taskId = await submit({ argv: ['sh', '-c', 'echo secret; exec sleep 600'], queue: 'long' });
   atTestEnd(() => it.ask(`/tasks/${taskId}/cancel`, {}).then(() => undefined));
-  await eventually(async () => (await again(`/tasks/${taskId}/logs`)).body === 'secret\n', { what: 'it runs' });
+  await eventually(async () => (await refresh(`/tasks/${taskId}/logs`)).body === 'secret\n', {
+    what: 'the task has written output',
+  });
 }, 90_000);
 
 async function submit(task: object): Promise<string> {
   return (await it.ask<{ taskId: string }>('/tasks', task)).taskId;
 }
 
-/** Asks as a page does that shows it already. */
-function again(path: string, key = it.key) {
-  return it.send(`/api/v1${path}`, { headers: { authorization: `Bearer ${key}`, 'cache-control': AGAIN } });
+/** Sends a background refresh, as an open page does. */
+function refresh(path: string, key = it.key) {
+  return it.send(`/api/v1${path}`, {
+    headers: { authorization: `Bearer ${key}`, 'cache-control': BACKGROUND_REFRESH },
+  });
 }
 
 async function requestsSoFar(): Promise<number> {
   return Number(/^Received: (\d+)/m.exec(await fourLetterWord(port, 'srvr'))?.[1]);
 }
 
-describe('those who ask again', () => {
-  test.each(['/tasks/ID', '/tasks/ID/logs', '/audit'])('for %s share what is read', async (path) => {
+describe('background refreshes', () => {
+  test.each(['/tasks/ID', '/tasks/ID/logs', '/audit'])('of %s share coordinator reads', async (path) => {
     const before = await requestsSoFar();
     for (let round = 0; round < ROUNDS; round += 1) {
-      const answers = await Promise.all(Array.from({ length: TABS }, () => again(path.replace('ID', taskId))));
+      const answers = await Promise.all(Array.from({ length: TABS }, () => refresh(path.replace('ID', taskId))));
       expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([200]));
     }
-    // Masters and workers ask, too. Each answer for itself would take one request at least.
+    // Masters and workers send requests too. Without sharing, each response would need at least one.
     expect((await requestsSoFar()) - before).toBeLessThan(TABS * ROUNDS);
   });
 
-  test('see no more of it than their own keys allow', async () => {
+  test('apply the rights of each caller to shared data', async () => {
     const keyOf = async (token: object) => (await it.ask<{ key: string }>('/tokens', token)).key;
     const blind = await keyOf({ name: 'blind', may: ['read'] });
     const elsewhere = await keyOf({ name: 'elsewhere', may: ['read', 'payloads'], queues: ['mail'] });
-    const answers = await Promise.all([it.key, blind, elsewhere, it.key].map((key) => again(`/tasks/${taskId}`, key)));
+    const answers = await Promise.all(
+      [it.key, blind, elsewhere, it.key].map((key) => refresh(`/tasks/${taskId}`, key)),
+    );
     expect(answers.map(({ status, body }) => [status, body.includes('secret')])).toEqual([
       [200, true],
       [200, false],
@@ -70,24 +76,24 @@ describe('those who ask again', () => {
   test.each([
     [{ do: 'cancel' }, 'state=cancelled', { state: 'cancelled' }],
     [{ do: 'move', to: 'there' }, 'queue=there', { spec: { queue: 'there' } }],
-  ])('are told at once of a change that the console has seen: %j', async (change, filter, expected) => {
+  ])('reflect an observed change immediately: %j', async (change, filter, expected) => {
     const handler = `to-${change.do}`;
     const path = `/tasks/${await submit({ handler, queue: 'nowhere' })}`;
     const seen = (words: string) =>
       eventually(async () => (await it.ask<{ tasks: number }>(`/tasks/groups?${words}`)).tasks === 1, { what: words });
     await seen(`handler=${handler}`);
-    expect(JSON.parse((await again(path)).body)).toMatchObject({ state: 'waiting', spec: { queue: 'nowhere' } });
+    expect(JSON.parse((await refresh(path)).body)).toMatchObject({ state: 'waiting', spec: { queue: 'nowhere' } });
     const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/json' };
     const body = JSON.stringify({ ...change, filter: { handler } });
     await it.send('/api/v1/tasks/change', { method: 'POST', headers, body });
     await seen(filter);
-    expect(JSON.parse((await again(path)).body)).toMatchObject(expected);
+    expect(JSON.parse((await refresh(path)).body)).toMatchObject(expected);
   });
 });
 
 const tested = browserPath === undefined ? test.skip : test;
 
-tested('a page reads a task and its log for itself at first, and with all others from then on', async () => {
+tested('the task page sends a fresh read first and background refreshes afterwards', async () => {
   const page = await (await startBrowser()).newPage();
   const asked = { task: [] as string[], log: [] as string[] };
   page.on('request', (request) => {
@@ -98,9 +104,9 @@ tested('a page reads a task and its log for itself at first, and with all others
   });
   await page.goto(it.link.replace('/#', `/tasks/${taskId}#`));
   await eventually(() => asked.task.length >= 3 && asked.log.length >= 3, {
-    what: 'it asks again',
+    what: 'the page has refreshed twice',
     deadlineMs: 60_000,
   });
-  const expected = ['now', AGAIN, AGAIN];
+  const expected = ['now', BACKGROUND_REFRESH, BACKGROUND_REFRESH];
   expect([asked.task.slice(0, 3), asked.log.slice(0, 3)]).toEqual([expected, expected]);
 });

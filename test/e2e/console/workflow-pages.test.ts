@@ -33,19 +33,19 @@ const workflow = {
 let it: TestConsole;
 let browser: Browser;
 let taskId = '';
-let complaints: string[] = [];
+let browserErrors: string[] = [];
 
 async function open(path: string, options: BrowserContextOptions = {}): Promise<Page> {
   const context = await browser.newContext({ viewport: { width: 1_440, height: 900 }, ...options });
   const page = await context.newPage();
-  page.on('console', (message) => message.type() === 'error' && complaints.push(message.text()));
-  page.on('pageerror', (error) => complaints.push(error.message));
+  page.on('console', (message) => message.type() === 'error' && browserErrors.push(message.text()));
+  page.on('pageerror', (error) => browserErrors.push(error.message));
   await page.goto(it.link.replace('/#', `${path}#`));
   await page.waitForSelector('main h1');
   return page;
 }
 
-(browserPath === undefined ? describe.skip : describe)('a workflow in a browser', () => {
+(browserPath === undefined ? describe.skip : describe)('workflow pages', () => {
   beforeAll(async () => {
     const reeve = await startReeve({ handlers, onError: () => {} });
     atTestEnd(reeve.stop);
@@ -56,14 +56,14 @@ async function open(path: string, options: BrowserContextOptions = {}): Promise<
   }, 120_000);
 
   afterEach(() => {
-    expect(complaints).toEqual([]);
-    complaints = [];
+    expect(browserErrors).toEqual([]);
+    browserErrors = [];
   });
 
   const views = [360, 1_440].flatMap((width) => (['light', 'dark'] as const).map((theme) => [width, theme] as const));
 
-  test.each(views)('can be used by everybody, %i px wide, in the %s theme', async (width, colorScheme) => {
-    // Axe is put into the page, which its own policy would forbid.
+  test.each(views)('pass accessibility checks at %i px in the %s theme', async (width, colorScheme) => {
+    // Injecting axe requires `bypassCSP`.
     const page = await open('/workflows', { viewport: { width, height: 800 }, colorScheme, bypassCSP: true });
     for (const path of ['/workflows', `/tasks/${taskId}`]) {
       await page.goto(new URL(path, it.link).href);
@@ -83,7 +83,7 @@ async function open(path: string, options: BrowserContextOptions = {}): Promise<
     await page.context().close();
   });
 
-  test('that has failed is found, says why, and is retried, by keyboard alone', async () => {
+  test('find, inspect and retry a failed workflow by keyboard alone', async () => {
     const page = await open('/');
     const { keyboard } = page;
     const press = async (...keys: readonly string[]) => {
@@ -104,10 +104,10 @@ async function open(path: string, options: BrowserContextOptions = {}): Promise<
     await page.locator('.stand').getByText('succeeded').waitFor();
     await row('tell').getByText('✓ succeeded').waitFor();
 
-    // From a step on: it asks first.
+    // Retrying from a step asks for confirmation.
     await row('tell').getByRole('link', { name: 'tell' }).focus();
     await press('r');
-    const dialog = page.getByRole('dialog', { name: 'Run tell again?' });
+    const dialog = page.getByRole('dialog', { name: 'Retry from step tell?' });
     await dialog.getByText(`reeve workflows retry ${taskId} --from tell`).waitFor();
     await dialog.getByRole('button', { name: 'Retry' }).press('Enter');
     await dialog.waitFor({ state: 'detached' });

@@ -89,9 +89,9 @@ describe('a drained host', () => {
     await keyboard.press('j');
     await keyboard.press('d');
     await page.getByRole('heading', { name: `Drain host ${host}?` }).waitFor();
-    await page.getByText('No other host takes tasks: new ones will wait.').waitFor();
+    await page.getByText('No other host accepts tasks').waitFor();
     await page.getByText(`reeve hosts drain ${host}`).waitFor();
-    await page.getByLabel('Why, for those who ask later').fill('a loud fan');
+    await page.getByLabel('Reason (optional)').fill('a loud fan');
     await keyboard.press('Enter');
     await page.getByText(/^Drained by test-\S+ since .*: a loud fan$/).waitFor();
     expect(await isDrained()).toMatchObject({ reason: 'a loud fan' });
@@ -100,7 +100,7 @@ describe('a drained host', () => {
     await eventually(async () => (await isDrained()) === undefined, { what: 'it takes tasks again' });
     await change({ forMs: 3_600_000 });
     await page.getByRole('button', { name: `Resume host ${host}` }).press('Enter');
-    await page.getByText(`Host ${host} takes tasks again.`).waitFor();
+    await page.getByText(`Host ${host} resumed.`).waitFor();
     await page.getByRole('button', { name: 'Undo' }).press('Enter');
     await eventually(isDrained, { what: 'it is drained for the rest of the hour' });
     expect(await isDrained()).toMatchObject({ until: expect.any(Number) });

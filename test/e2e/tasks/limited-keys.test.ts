@@ -76,16 +76,16 @@ describe('the keys that limit tasks', () => {
     const browser = await startBrowser();
     const page = await browser.newPage();
     await page.goto(it.link.replace('/#', '/queues#'));
-    await page.getByRole('button', { name: 'Limit customer', exact: true }).press('Enter');
+    await page.getByRole('button', { name: 'Set limit: customer', exact: true }).press('Enter');
     // What is typed at once is for the question.
     await page.keyboard.type('2');
     await page.getByText('reeve config set limits/customer/atOnce=10').waitFor();
     await page.keyboard.press('Enter');
     const row = page.getByRole('row', { name: /^customer:42/ });
     await row.getByText('4 of 2').waitFor();
-    await page.getByText('customer runs at most 2 at a time.').waitFor();
+    await page.getByText('Concurrency limit for customer set to 2.').waitFor();
     await page.getByRole('button', { name: 'Undo' }).click();
     await row.waitFor({ state: 'detached' });
-    await page.getByText('no limit').waitFor();
+    await page.getByText('Unlimited').waitFor();
   });
 });

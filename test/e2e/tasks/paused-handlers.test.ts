@@ -102,7 +102,7 @@ describe('a paused handler', () => {
     await page.getByRole('button', { name: 'Pause handler fail' }).press('Enter');
     await page.getByRole('heading', { name: 'Pause handler fail?' }).waitFor();
     await page.getByText('reeve handlers pause fail').waitFor();
-    await page.getByLabel('Why, for those who ask later').fill('it only fails');
+    await page.getByLabel('Reason (optional)').fill('it only fails');
     await page.keyboard.press('Enter');
     await page.getByText(/^Paused by test-\S+ since .*: it only fails$/).waitFor();
     expect(await pausedOf('fail')).toMatchObject({ reason: 'it only fails' });

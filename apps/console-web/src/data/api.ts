@@ -1,49 +1,49 @@
 import type { ProblemDetails } from '@reeve/console/answers';
 import type { LogWindow } from './log-window.ts';
 
-/** The API has refused, or could not be reached. */
-export class Refusal extends Error {
+/** An API error response, or a failure to reach the API. */
+export class RequestError extends Error {
   readonly problem: Partial<ProblemDetails>;
 
   constructor(problem: Partial<ProblemDetails>) {
-    super(problem.detail ?? 'the console does not answer');
+    super(problem.detail ?? 'Cannot reach the console server.');
     this.problem = problem;
   }
 }
 
 const API = '/api/v1';
-/** Proxies that log people in answer 401 to who wants JSON, and others with a page to log in. */
+/** Authenticating proxies answer 401 to JSON requests, and redirect other requests to a login page. */
 const ACCEPT = 'application/json, */*';
-/** Whether this page has had an answer: one that never has would load anew for ever. */
-let wasLetIn = false;
+/** Whether any request has succeeded. Without this check, a 401 from a proxy would cause a reload loop. */
+let hasSucceeded = false;
 
-/** How a page asks by itself for what it shows already: however many do, the coordinators are asked once. */
-export const AGAIN: RequestInit = { headers: { 'cache-control': 'max-age=2' } };
+/** Marks a background refresh. The server shares one coordinator read among all such requests. */
+export const BACKGROUND_REFRESH: RequestInit = { headers: { 'cache-control': 'max-age=2' } };
 
-/** Asks the API. @throws Refusal */
-export async function ask<T>(path: string, init: RequestInit = {}): Promise<T> {
+/** Sends a request and parses the JSON response. @throws RequestError */
+export async function request<T>(path: string, init: RequestInit = {}): Promise<T> {
   const response = await send(path, init);
   return response.status === 204 ? (undefined as T) : ((await response.json()) as T);
 }
 
-/** Sends JSON. @throws Refusal */
+/** @throws RequestError */
 export function post<T>(path: string, body: object = {}): Promise<T> {
-  return ask<T>(path, bodyOf(body));
+  return request<T>(path, jsonRequest(body));
 }
 
-/** Takes away what there is at a path. @throws Refusal */
+/** @throws RequestError */
 export function remove<T>(path: string): Promise<T> {
-  return ask<T>(path, { method: 'DELETE' });
+  return request<T>(path, { method: 'DELETE' });
 }
 
-/** Changes some of what there is at a path. @throws Refusal */
+/** @throws RequestError */
 export function patch<T>(path: string, body: object): Promise<T> {
-  return ask<T>(path, { ...bodyOf(body), method: 'PATCH' });
+  return request<T>(path, { ...jsonRequest(body), method: 'PATCH' });
 }
 
-/** Sends JSON and gives the lines of the answer as they come; `signal` ends what they tell of. @throws Refusal */
+/** Posts JSON and yields the JSON lines of the response. Aborting `signal` stops the operation. @throws RequestError */
 export async function* postForLines<T>(path: string, body: object, signal: AbortSignal): AsyncGenerator<T> {
-  const response = await send(path, { ...bodyOf(body), signal });
+  const response = await send(path, { ...jsonRequest(body), signal });
   let rest = '';
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
@@ -51,14 +51,14 @@ export async function* postForLines<T>(path: string, body: object, signal: Abort
     rest = lines.pop() ?? '';
     for (const line of lines) {
       const value = JSON.parse(line) as T | { readonly problem: ProblemDetails };
-      if (typeof value === 'object' && value !== null && 'problem' in value) throw new Refusal(value.problem);
+      if (typeof value === 'object' && value !== null && 'problem' in value) throw new RequestError(value.problem);
       yield value as T;
     }
   }
 }
 
-/** A stretch of what an attempt has written. @throws Refusal */
-export async function askLog(
+/** Fetches a byte range of an attempt's log. @throws RequestError */
+export async function fetchLog(
   taskId: string,
   { attempt, from, to }: { readonly attempt: number; readonly from: number; readonly to?: number },
   init: RequestInit = {},
@@ -71,20 +71,20 @@ export async function askLog(
   return { attempt, from: at ?? 0, bytes, total: total ?? 0, state };
 }
 
-function bodyOf(body: object): RequestInit {
+function jsonRequest(body: object): RequestInit {
   return { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
 }
 
 async function send(path: string, init: RequestInit): Promise<Response> {
   const headers = { ...init.headers, accept: ACCEPT };
   const response = await fetch(API + path, { ...init, headers }).catch(() => undefined);
-  if (response === undefined) throw new Refusal({});
+  if (response === undefined) throw new RequestError({});
   if (response.ok) {
-    wasLetIn = true;
+    hasSucceeded = true;
     return response;
   }
   const problem = (await response.json().catch(() => ({}))) as Partial<ProblemDetails>;
-  // Not ours: a proxy before the console wants people to log in again, and asks for that where a page begins.
-  if (response.status === 401 && problem.code === undefined && wasLetIn) location.reload();
-  throw new Refusal(problem);
+  // A 401 without a code comes from a proxy whose login has expired. Reloading starts its login flow.
+  if (response.status === 401 && problem.code === undefined && hasSucceeded) location.reload();
+  throw new RequestError(problem);
 }

@@ -1,27 +1,30 @@
 import type { Overview, Problem } from '@reeve/console/answers';
 
-/** Problems that a person has put aside, each with how many tasks it had. */
-export type Aside = Readonly<Record<string, number>>;
+/** Dismissed problems, each with its task count at the time. */
+export type DismissedProblems = Readonly<Record<string, number>>;
 
-/** The same for the same problem, however large it becomes. */
+/** Identifies a problem independently of its task count. */
 export function keyOf({ code, filter, page, tasks, message }: Problem): string {
   return `${code} ${JSON.stringify(filter ?? (tasks === undefined ? message : page))}`;
 }
 
-/** Only what can grow comes back while it lasts: that nobody decides is not to be forgotten. */
-export function canWait({ severity, tasks }: Problem): boolean {
+/** Only warnings and problems with a task count can be dismissed. An outage such as a missing primary stays visible. */
+export function canDismiss({ severity, tasks }: Problem): boolean {
   return severity === 'warning' || tasks !== undefined;
 }
 
-/** It was seen, and has not grown since. */
-export function isAside(aside: Aside, problem: Problem): boolean {
-  return canWait(problem) && (aside[keyOf(problem)] ?? -1) >= (problem.tasks ?? 0);
+/** Whether the problem was dismissed and has not grown since. */
+export function isDismissed(dismissed: DismissedProblems, problem: Problem): boolean {
+  return canDismiss(problem) && (dismissed[keyOf(problem)] ?? -1) >= (problem.tasks ?? 0);
 }
 
-/** What is over is news when it comes again. While not all is known, nothing is over. */
-export function withoutOver(aside: Aside, { problems, away, reading }: Overview): Aside {
-  if (away !== undefined || reading !== undefined) return aside;
+/** Forgets resolved problems, so that a recurrence is shown. An incomplete overview resolves nothing. */
+export function withoutResolved(
+  dismissed: DismissedProblems,
+  { problems, away, reading }: Overview,
+): DismissedProblems {
+  if (away !== undefined || reading !== undefined) return dismissed;
   const open = new Set(problems.map(keyOf));
-  const left = Object.entries(aside).filter(([key]) => open.has(key));
-  return left.length === Object.keys(aside).length ? aside : Object.fromEntries(left);
+  const left = Object.entries(dismissed).filter(([key]) => open.has(key));
+  return left.length === Object.keys(dismissed).length ? dismissed : Object.fromEntries(left);
 }

@@ -1,4 +1,4 @@
-/** A JSON Schema, as far as examples need it. */
+/** The parts of JSON Schema needed to build examples. */
 interface Schema {
   readonly type?: string;
   readonly enum?: readonly unknown[];
@@ -10,7 +10,7 @@ interface Schema {
   readonly required?: readonly string[];
 }
 
-/** What OpenAPI says of a call. */
+/** An OpenAPI operation. */
 export interface Operation {
   readonly summary: string;
   readonly 'x-right'?: string;
@@ -18,31 +18,35 @@ export interface Operation {
   readonly requestBody?: { readonly content: Readonly<Record<string, { readonly schema: Schema }>> };
 }
 
-/** The document that describes the API. */
+/** The OpenAPI document. */
 export interface ApiDocument {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 }
 
-/** The smallest value that a schema takes, more or less. */
-function exampleOf(schema: Schema): unknown {
+/** Builds a minimal example value for a schema. */
+function buildExample(schema: Schema): unknown {
   const { type, examples, anyOf, items, properties = {}, required = [] } = schema;
   if (examples?.[0] !== undefined) return examples[0];
   if (schema.const !== undefined) return schema.const;
   if (schema.enum?.[0] !== undefined) return schema.enum[0];
-  if (anyOf?.[0] !== undefined) return exampleOf(anyOf[0]);
-  if (type === 'array') return items === undefined ? [] : [exampleOf(items)];
+  if (anyOf?.[0] !== undefined) return buildExample(anyOf[0]);
+  if (type === 'array') return items === undefined ? [] : [buildExample(items)];
   if (type === 'integer' || type === 'number') return 1;
   if (type === 'boolean') return true;
   if (type !== 'object') return 'NAME';
-  return Object.fromEntries(required.map((name) => [name, exampleOf(properties[name] ?? {})]));
+  return Object.fromEntries(required.map((name) => [name, buildExample(properties[name] ?? {})]));
 }
 
-/** A call as a line for the shell, in which names stand in capitals. */
-export function curlOf(origin: string, [path, method]: readonly [string, string], { requestBody }: Operation): string {
+/** Builds a curl command for an operation, with path parameters in capitals. */
+export function buildCurlCommand(
+  origin: string,
+  [path, method]: readonly [string, string],
+  { requestBody }: Operation,
+): string {
   const verb =
     method === 'get' || (method === 'post' && requestBody !== undefined) ? '' : ` -X ${method.toUpperCase()}`;
   const schema = requestBody?.content['application/json']?.schema;
-  const body = schema === undefined ? '' : ` --json '${JSON.stringify(exampleOf(schema)).replaceAll("'", "'\\''")}'`;
+  const body = schema === undefined ? '' : ` --json '${JSON.stringify(buildExample(schema)).replaceAll("'", "'\\''")}'`;
   const url = `${origin}${path.replaceAll(/\{(\w+)\}/g, (_, name: string) => name.toUpperCase())}`;
   return `curl -H "Authorization: Bearer $KEY"${verb} ${url}${body}`;
 }

@@ -1,21 +1,21 @@
 import { patch } from './api.ts';
 import { lastChange } from './queue-changes.ts';
 
-/** A key such as `customer:42`, or a family of them such as `customer`, and the limit that it has of its own. */
+/** A concurrency key such as `customer:42`, or a family such as `customer`, with its own limit. */
 export interface LimitedName {
   readonly name: string;
   readonly own: number | undefined;
 }
 
-/** What a person decides about them; `false`: no limit of their own. */
+/** `false` removes the limit. */
 interface KeysChange {
   readonly limit: number | false;
 }
 
-/** Limits keys; for as long as the page is open it can be taken back. @throws Refusal */
+/** Sets a per-key concurrency limit, and records how to undo it. @throws RequestError */
 export async function limitKeys({ name, own }: LimitedName, { limit }: KeysChange): Promise<void> {
   const path = `/keys/${encodeURIComponent(name)}`;
   await patch(path, { limit });
-  const says = limit === false ? `${name} has no limit of its own.` : `${name} runs at most ${limit} at a time.`;
-  lastChange.set({ says, undo: () => patch(path, { limit: own ?? false }) });
+  const text = `Concurrency limit for ${name} ${limit === false ? 'removed' : `set to ${limit}`}.`;
+  lastChange.set({ text, undo: () => patch(path, { limit: own ?? false }) });
 }

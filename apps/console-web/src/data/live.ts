@@ -1,33 +1,33 @@
 import type { Overview } from '@reeve/console/answers';
 import { type OverviewChanges, withChanges } from '@reeve/console/overview-changes';
-import { ask } from './api.ts';
-import { checkKey, visitor } from './session.ts';
+import { request } from './api.ts';
+import { authState, checkKey } from './session.ts';
 import { Store } from './store.ts';
 
-/** How fresh the page is. */
-export type Freshness =
+/** State of live updates. */
+export type LiveState =
   | { readonly is: 'connecting' }
   | { readonly is: 'live' }
-  /** A person wants all to stand still. */
+  /** The user has paused live updates. */
   | { readonly is: 'held' }
-  /** The console does not answer. */
+  /** The console server is unreachable. */
   | { readonly is: 'away'; readonly since: number };
 
-export const freshness = new Store<Freshness>({ is: 'connecting' });
+export const liveState = new Store<LiveState>({ is: 'connecting' });
 export const overview = new Store<Overview | undefined>(undefined);
-/** Grows when there is something new to ask for. */
-export const news = new Store(0);
+/** Incremented whenever displayed data may be out of date. */
+export const updateCount = new Store(0);
 
-/** A tab that nobody sees is told nothing after so long, milliseconds. */
+/** A hidden tab disconnects from the event stream after this delay. */
 const HIDDEN_MS = 30_000;
 const RETRY_MS = 1_000;
 
 let events: EventSource | undefined;
 let timer: ReturnType<typeof setTimeout> | undefined;
 
-/** Listens while somebody looks. */
+/** Subscribes to live updates while the tab is visible. */
 export function startLive(): void {
-  // Whoever comes in again adds no second listener: it is the same.
+  // Adding the same listener after another sign-in has no effect.
   document.addEventListener('visibilitychange', followVisibility);
   open();
 }
@@ -38,34 +38,34 @@ function followVisibility(): void {
   else if (events === undefined) open();
 }
 
-/** Holds all still, or goes on. */
-export function toggleHold(): void {
-  if (freshness.value.is === 'held') {
-    freshness.set({ is: 'connecting' });
+/** Pauses or resumes live updates. */
+export function togglePause(): void {
+  if (liveState.value.is === 'held') {
+    liveState.set({ is: 'connecting' });
     open();
   } else {
     close();
-    freshness.set({ is: 'held' });
+    liveState.set({ is: 'held' });
   }
 }
 
 function open(): void {
   close();
-  if (freshness.value.is === 'held' || visitor.value.is !== 'in') return;
+  if (liveState.value.is === 'held' || authState.value.is !== 'signed-in') return;
   const source = new EventSource('/api/v1/events');
   events = source;
   source.addEventListener('overview', (event) => {
-    freshness.set({ is: 'live' });
+    liveState.set({ is: 'live' });
     overview.set(JSON.parse(event.data) as Overview);
-    news.set(news.value + 1);
+    updateCount.set(updateCount.value + 1);
   });
   source.addEventListener('changes', (event) => {
     if (events !== source || overview.value === undefined) return;
     overview.set(withChanges(overview.value, JSON.parse(event.data) as OverviewChanges));
-    news.set(news.value + 1);
+    updateCount.set(updateCount.value + 1);
   });
   source.addEventListener('news', () => {
-    if (events === source) news.set(news.value + 1);
+    if (events === source) updateCount.set(updateCount.value + 1);
   });
   let wasOpen = false;
   source.addEventListener('open', () => {
@@ -75,25 +75,25 @@ function open(): void {
     if (events !== source) return;
     close();
     timer = setTimeout(open, RETRY_MS);
-    if (wasOpen) missConsole();
-    else void askInstead();
+    if (wasOpen) markOffline();
+    else void pollOverview();
   });
 }
 
-function missConsole(): void {
-  if (freshness.value.is !== 'away') freshness.set({ is: 'away', since: Date.now() });
+function markOffline(): void {
+  if (liveState.value.is !== 'away') liveState.set({ is: 'away', since: Date.now() });
 }
 
-/** An event stream does not say why it was refused: there may be too many of them. */
-async function askInstead(): Promise<void> {
+/** Polls once instead. `EventSource` hides the cause of a failure, which may only be the limit on open streams. */
+async function pollOverview(): Promise<void> {
   try {
-    const now = await ask<Overview>('/overview');
-    if (freshness.value.is === 'held') return;
-    freshness.set({ is: 'live' });
+    const now = await request<Overview>('/overview');
+    if (liveState.value.is === 'held') return;
+    liveState.set({ is: 'live' });
     overview.set(now);
-    news.set(news.value + 1);
+    updateCount.set(updateCount.value + 1);
   } catch {
-    if (freshness.value.is !== 'held') missConsole();
+    if (liveState.value.is !== 'held') markOffline();
     void checkKey();
   }
 }

@@ -3,25 +3,24 @@ import { durationWord } from '@reeve/console/moment';
 import { patch } from './api.ts';
 import { Store } from './store.ts';
 
-/** What was changed last, and how it is taken back. */
+/** The last change and how to undo it. */
 export interface LastChange {
-  readonly says: string;
+  readonly text: string;
   readonly undo: () => Promise<unknown>;
 }
 
 export const lastChange = new Store<LastChange | undefined>(undefined);
 
-/** Of a queue for which nobody has said anything else. */
+/** Default latency threshold. */
 const LATE_MS = 5 * 60_000;
 
-/** What a person decides about a queue. */
 export interface QueueChange {
   readonly paused?: false | { readonly reason?: string };
   readonly limit?: false | number;
   readonly lateMs?: false | number;
 }
 
-/** Pauses a queue, limits it, or lets it go on; for as long as the page is open it can be taken back. @throws Refusal */
+/** Changes a queue's settings, and records how to undo it. @throws RequestError */
 export async function changeQueue({ queue, paused, limit, lateMs }: QueueSummary, change: QueueChange): Promise<void> {
   const path = `/queues/${encodeURIComponent(queue)}`;
   const reason = paused?.reason === undefined ? {} : { reason: paused.reason };
@@ -31,11 +30,12 @@ export async function changeQueue({ queue, paused, limit, lateMs }: QueueSummary
     ...(change.lateMs !== undefined && { lateMs: lateMs ?? false }),
   };
   await patch(path, change);
-  lastChange.set({ says: `Queue ${queue} ${wordsOf(change)}.`, undo: () => patch(path, before) });
+  lastChange.set({ text: describeChange(queue, change), undo: () => patch(path, before) });
 }
 
-function wordsOf({ paused, limit, lateMs }: QueueChange): string {
-  if (lateMs !== undefined) return `is late after ${durationWord(lateMs === false ? LATE_MS : lateMs)}`;
-  if (paused !== undefined) return paused === false ? 'goes on' : 'is paused';
-  return limit === false ? 'has no limit' : `runs at most ${limit} at a time`;
+function describeChange(queue: string, { paused, limit, lateMs }: QueueChange): string {
+  if (lateMs !== undefined)
+    return `Latency threshold for queue ${queue} set to ${durationWord(lateMs === false ? LATE_MS : lateMs)}.`;
+  if (paused !== undefined) return `Queue ${queue} ${paused === false ? 'resumed' : 'paused'}.`;
+  return `Concurrency limit for queue ${queue} ${limit === false ? 'removed' : `set to ${limit}`}.`;
 }

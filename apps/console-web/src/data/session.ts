@@ -1,72 +1,79 @@
 import type { Session } from '@reeve/console/answers';
 import type { Right } from '@reeve/console/rights';
-import { ask, post, Refusal } from './api.ts';
+import { post, RequestError, request } from './api.ts';
 import { Store } from './store.ts';
 
 export type { Right };
 
-/** Who looks: not known yet, let in, or without a key. */
-export type Visitor = { readonly is: 'asked' } | { readonly is: 'in'; readonly may: Session['may'] } | Stranger;
+/** The user's authentication state. */
+export type AuthState =
+  | { readonly is: 'checking' }
+  | { readonly is: 'signed-in'; readonly may: Session['may'] }
+  | SignedOut;
 
-interface Stranger {
-  readonly is: 'stranger';
-  /** Why the key did not do, if there was one. */
-  readonly why?: string;
+interface SignedOut {
+  readonly is: 'signed-out';
+  /** Why the key was rejected, if one was given. */
+  readonly errorText?: string;
 }
 
-export const visitor = new Store<Visitor>({ is: 'asked' });
+export const authState = new Store<AuthState>({ is: 'checking' });
 
 const KEY = /^#key=(.+)$/;
 
-/** Lets in whoever has a key in the address, also when that is put over a page that is open: then nothing loads anew. */
-export function letIn(): void {
+/**
+ * Signs in with the key in the URL fragment, including when a link is pasted over an open page, which does not reload
+ * it.
+ */
+export function startSession(): void {
   addEventListener('hashchange', () => {
-    if (KEY.test(location.hash)) void enter();
+    if (KEY.test(location.hash)) void signInFromUrl();
   });
-  void enter();
+  void signInFromUrl();
 }
 
-/** Takes the key out of the address, where there is one, and keeps a cookie in its place. */
-async function enter(): Promise<void> {
+/** Exchanges the key in the URL for a session cookie, and removes it from the URL. */
+async function signInFromUrl(): Promise<void> {
   const [, key] = KEY.exec(location.hash) ?? [];
   if (key !== undefined) history.replaceState(null, '', location.pathname + location.search);
-  await (key === undefined ? look() : enterWith(decodeURIComponent(key)));
+  await (key === undefined ? loadSession() : signIn(decodeURIComponent(key)));
 }
 
-export async function enterWith(key: string): Promise<void> {
+export async function signIn(key: string): Promise<void> {
   try {
     const { may } = await post<Session>('/session', { key: key.replace(/^.*#key=/, '').trim() });
-    visitor.set({ is: 'in', may });
+    authState.set({ is: 'signed-in', may });
   } catch (error) {
-    const why = (error as Error).message;
-    // Whoever opens a link again in the same browser was let in by it before.
-    const known = await ask<Session>('/session').catch(() => undefined);
-    visitor.set(known === undefined ? { is: 'stranger', why } : { is: 'in', may: known.may });
+    const errorText = (error as Error).message;
+    // A link works only once, but this browser may still have the session from its first use.
+    const known = await request<Session>('/session').catch(() => undefined);
+    authState.set(known === undefined ? { is: 'signed-out', errorText } : { is: 'signed-in', may: known.may });
   }
 }
 
-async function look(): Promise<void> {
+async function loadSession(): Promise<void> {
   try {
-    visitor.set({ is: 'in', may: (await ask<Session>('/session')).may });
+    authState.set({ is: 'signed-in', may: (await request<Session>('/session')).may });
   } catch (error) {
-    if (isUnknown(error)) visitor.set({ is: 'stranger' });
-    else setTimeout(() => void look(), 1_000);
+    if (isUnauthenticated(error)) authState.set({ is: 'signed-out' });
+    else setTimeout(() => void loadSession(), 1_000);
   }
 }
 
-/** A console that was started again may have new keys: whoever had an old one is told so. */
+/** Signs the user out when the session is invalid, for example after the console restarted with new keys. */
 export async function checkKey(): Promise<void> {
-  await ask<Session>('/session').catch((error: unknown) => {
-    if (isUnknown(error)) visitor.set({ is: 'stranger', why: 'Your key does not hold any more.' });
+  await request<Session>('/session').catch((error: unknown) => {
+    if (isUnauthenticated(error))
+      authState.set({ is: 'signed-out', errorText: 'Your session has expired. Sign in again.' });
   });
 }
 
-function isUnknown(error: unknown): boolean {
-  return error instanceof Refusal && error.problem.status === 401;
+function isUnauthenticated(error: unknown): boolean {
+  return error instanceof RequestError && error.problem.status === 401;
 }
 
-/** Whether buttons that change things are of use; else why not. */
-export function whyNot(current: Visitor, right: Right): string | undefined {
-  if (current.is === 'in' && current.may.includes(right)) return undefined;
-  return `Your key lacks the right "${right}"`;
+/** Returns the reason why the user lacks a right, or `undefined` when the user has it. */
+export function missingRight(current: AuthState, right: Right): string | undefined {
+  if (current.is === 'signed-in' && current.may.includes(right)) return undefined;
+  return `Requires the "${right}" right`;
 }

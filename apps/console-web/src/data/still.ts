@@ -1,23 +1,23 @@
 import type { TaskPage, TaskSummary } from '@reeve/console/answers';
 
-/** Rows as they are shown, and how many newer ones there are. */
-export interface Still {
+/** The displayed rows and the number of newer tasks. */
+export interface StableRows {
   readonly page: TaskPage | undefined;
   readonly newer: number;
 }
 
-/** The tasks that are shown and that the newest page has no more: they are asked for by their ids. */
+/** Returns the ids of displayed tasks that have dropped off the newest page, to be fetched by id. */
 export function pushedOut(shown: TaskPage | undefined, data: TaskPage | undefined): readonly string[] {
   const known = new Set(data?.tasks.map(({ taskId }) => taskId));
   return (shown?.tasks ?? []).map(({ taskId }) => taskId).filter((taskId) => !known.has(taskId));
 }
 
-/** Rows do not move under the pointer: those that are shown are brought up to date, new ones are counted until somebody wants them. */
-export function stillOf(
+/** Updates the displayed rows in place and only counts newer tasks, so that rows do not move under the pointer. */
+export function stabilizeRows(
   shown: TaskPage | undefined,
   data: TaskPage | undefined,
   others: readonly TaskSummary[] = [],
-): Still {
+): StableRows {
   const [top] = shown?.tasks ?? [];
   if (shown === undefined || data === undefined || top === undefined) return { page: data ?? shown, newer: 0 };
   const newer = data.tasks.filter(({ taskId }) => taskId > top.taskId).length;

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 
-/** A value that parts of the page follow. */
+/** An observable value. */
 export class Store<T> {
   #value: T;
   readonly #listeners = new Set<() => void>();
@@ -25,20 +25,20 @@ export class Store<T> {
   }
 }
 
-/** The value of a store; the part is drawn again when it changes. */
+/** Returns a store's value and re-renders the component when it changes. */
 export function useStore<T>(store: Store<T>): T {
-  const [, draw] = useState({});
+  const [, rerender] = useState({});
   const drawn = store.value;
   useEffect(() => {
-    // It may have changed before anybody listened.
-    if (!Object.is(store.value, drawn)) draw({});
-    return store.follow(() => draw({}));
+    // The value may have changed between the render and this subscription.
+    if (!Object.is(store.value, drawn)) rerender({});
+    return store.follow(() => rerender({}));
   }, [store]);
   return drawn;
 }
 
-/** A choice of this browser, kept over visits. */
-export function keptStore<T extends string>(name: string, first: T): Store<T> {
+/** A store persisted in local storage. */
+export function persistentStore<T extends string>(name: string, first: T): Store<T> {
   const store = new Store<T>((read(name) as T | undefined) ?? first);
   store.follow(() => write(name, store.value));
   return store;
@@ -56,6 +56,6 @@ function write(name: string, value: string): void {
   try {
     localStorage.setItem(`reeve.${name}`, value);
   } catch {
-    // A browser that keeps nothing asks again next time.
+    // Storage is unavailable, so the value lasts only for this visit.
   }
 }

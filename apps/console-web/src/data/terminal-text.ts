@@ -1,38 +1,39 @@
-/** A stretch of text that looks the same. */
-export interface Stretch {
+/** A run of text with one style. */
+export interface TextRun {
   readonly text: string;
-  /** Classes of the style sheet. */
+  /** CSS classes. */
   readonly look: string;
 }
 
-/** What sets colours: `ESC [ 1 ; 31 m`. */
-const LOOKS = new RegExp(`${String.fromCharCode(27)}\\[([\\d;]*)m`);
+/** Matches an ANSI colour sequence such as `ESC [ 1 ; 31 m`. */
+const SGR_SEQUENCE = new RegExp(`${String.fromCharCode(27)}\\[([\\d;]*)m`);
 const COLOURS = ['', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', ''];
-/** Whatever would move a cursor or turn the direction of writing. */
-const COMMANDS = /(?![\n\t])[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
+/** Matches characters that could move the cursor or reverse the text direction. */
+const CONTROL_CHARACTERS = /(?![\n\t])[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
 
-/** What was written for a terminal: its colours as classes, other control characters spelled out. */
-export function stretchesOf(text: string): readonly Stretch[] {
-  const parts = text.split(LOOKS);
-  const stretches: Stretch[] = [];
-  let look: Look = PLAIN;
+/** Converts ANSI colours to CSS classes and escapes all other control characters. */
+export function parseTerminalText(text: string): readonly TextRun[] {
+  const parts = text.split(SGR_SEQUENCE);
+  const stretches: TextRun[] = [];
+  let look: Style = PLAIN;
   for (const [at, part] of parts.entries()) {
-    if (at % 2 === 1) look = lookAfter(look, part.split(';').map(Number));
-    else if (part !== '') stretches.push({ text: spelledOut(part), look: [look.colour, look.weight].join(' ').trim() });
+    if (at % 2 === 1) look = applyCodes(look, part.split(';').map(Number));
+    else if (part !== '')
+      stretches.push({ text: escapeControls(part), look: [look.colour, look.weight].join(' ').trim() });
   }
   return stretches;
 }
 
-interface Look {
+interface Style {
   readonly colour: string;
   readonly weight: '' | 'bold';
 }
-const PLAIN: Look = { colour: '', weight: '' };
+const PLAIN: Style = { colour: '', weight: '' };
 
-function lookAfter(before: Look, codes: readonly number[]): Look {
+function applyCodes(before: Style, codes: readonly number[]): Style {
   let look = before;
   for (const code of codes) {
-    // One of 256 colours, or of all: what follows is no code.
+    // A 256-colour or true-colour sequence: the remaining numbers are arguments, not codes.
     if (code === 38 || code === 48) return look;
     if (code === 0) look = PLAIN;
     else if (code === 1) look = { ...look, weight: 'bold' };
@@ -45,6 +46,6 @@ function lookAfter(before: Look, codes: readonly number[]): Look {
   return look;
 }
 
-function spelledOut(text: string): string {
-  return text.replace(COMMANDS, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
+function escapeControls(text: string): string {
+  return text.replace(CONTROL_CHARACTERS, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

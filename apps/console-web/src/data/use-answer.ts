@@ -1,71 +1,71 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { AGAIN, ask, Refusal } from './api.ts';
-import { news } from './live.ts';
+import { BACKGROUND_REFRESH, RequestError, request } from './api.ts';
+import { updateCount } from './live.ts';
 
-/** What the API said last, and why it says nothing now. */
+/** The last successful response and the current error, if any. */
 export interface Answer<T> {
   readonly data: T | undefined;
-  readonly refusal: Refusal | undefined;
+  readonly loadError: RequestError | undefined;
   readonly reload: () => void;
 }
 
-/** Answers are kept, so that going back shows at once what was there. */
-const kept = new Map<string, unknown>();
-const KEPT_MAX = 50;
-const PAUSE_MS = 1_000;
+/** Caches responses, so that navigating back renders immediately. */
+const cache = new Map<string, unknown>();
+const CACHE_SIZE_MAX = 50;
+const REFETCH_INTERVAL_MS = 1_000;
 
-/** Asks for a path, unless there is none, and again when there is news. What was there stays until the new answer has come. */
-export function useAnswer<T>(path: string | undefined, follow: 'news' | 'once' = 'news'): Answer<T> {
-  const [, draw] = useState({});
-  const state = useRef<{ path: string | undefined; refusal?: Refusal | undefined }>({ path });
+/** Fetches a path and refetches it on live updates. The previous data stays until the new response arrives. */
+export function useQuery<T>(path: string | undefined, follow: 'news' | 'once' = 'news'): Answer<T> {
+  const [, rerender] = useState({});
+  const state = useRef<{ path: string | undefined; loadError?: RequestError | undefined }>({ path });
   const load = useRef(() => {});
   useEffect(() => {
     state.current = { path };
     if (path === undefined) return;
-    let [isOver, isBusy, isWanted] = [false, false, false];
-    /** At first, and after somebody has changed something here, only what is read now will do. */
+    let [isStale, isBusy, isWanted] = [false, false, false];
+    /** The first request, and the one after a local change, must not be served from the server's cache. */
     let how: RequestInit = {};
     const reload = async () => {
       isWanted = isBusy;
-      if (isBusy || isOver) return;
+      if (isBusy || isStale) return;
       isBusy = true;
       const init = how;
-      how = AGAIN;
+      how = BACKGROUND_REFRESH;
       try {
-        keep(path, await ask<T>(path, init));
-        state.current.refusal = undefined;
+        remember(path, await request<T>(path, init));
+        state.current.loadError = undefined;
       } catch (error) {
-        state.current.refusal = error instanceof Refusal ? error : new Refusal({});
+        state.current.loadError = error instanceof RequestError ? error : new RequestError({});
       }
-      if (isOver) return;
-      draw({});
+      if (isStale) return;
+      rerender({});
       setTimeout(() => {
         isBusy = false;
         if (isWanted) void reload();
-      }, PAUSE_MS);
+      }, REFETCH_INTERVAL_MS);
     };
     load.current = () => {
       how = {};
       void reload();
     };
     void reload();
-    const unfollow = follow === 'news' ? news.follow(() => void reload()) : () => {};
+    const unfollow = follow === 'news' ? updateCount.follow(() => void reload()) : () => {};
     return () => {
-      isOver = true;
+      isStale = true;
       unfollow();
     };
   }, [path, follow]);
-  const refusal = state.current.path === path ? state.current.refusal : undefined;
+  const loadError = state.current.path === path ? state.current.loadError : undefined;
   return {
-    data: path === undefined ? undefined : (kept.get(path) as T | undefined),
-    refusal,
+    data: path === undefined ? undefined : (cache.get(path) as T | undefined),
+    loadError,
     reload: () => load.current(),
   };
 }
 
-function keep(path: string, answer: unknown): void {
-  kept.delete(path);
-  kept.set(path, answer);
-  const [oldest] = kept.keys();
-  if (kept.size > KEPT_MAX && oldest !== undefined) kept.delete(oldest);
+function remember(path: string, answer: unknown): void {
+  cache.delete(path);
+  cache.set(path, answer);
+  const [oldest] = cache.keys();
+  if (cache.size > CACHE_SIZE_MAX && oldest !== undefined) cache.delete(oldest);
 }

@@ -1,55 +1,55 @@
 import type { AuditAnswer, TokenSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { remove } from '../data/api.ts';
-import { visitor, whyNot } from '../data/session.ts';
+import { authState, missingRight } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
-import { useAnswer } from '../data/use-answer.ts';
-import { AskDialog } from '../parts/ask-dialog.tsx';
+import { useQuery } from '../data/use-answer.ts';
+import { FormDialog } from '../parts/ask-dialog.tsx';
 import { GuardedButton } from '../parts/guarded-button.tsx';
 import { NewToken } from '../parts/new-token.tsx';
 import { type Column, Rows } from '../parts/rows.tsx';
 import { Copyable, Count, Empty, Loading, Time } from '../parts/text.tsx';
 
-/** Who has a key, what it allows, and who has changed what. */
+/** API keys and the audit log. */
 export function AccessPage() {
-  const obstacle = whyNot(useStore(visitor), 'admin');
+  const disabledReason = missingRight(useStore(authState), 'admin');
   return (
     <>
       <h1>Access</h1>
-      {obstacle === undefined ? (
+      {disabledReason === undefined ? (
         <>
           <Tokens />
-          <Changes />
+          <AuditLog />
         </>
       ) : (
-        <Empty title={obstacle} />
+        <Empty title={disabledReason} />
       )}
     </>
   );
 }
 
 function Tokens() {
-  const { data, refusal, reload } = useAnswer<{ readonly tokens: readonly TokenSummary[] }>('/tokens');
-  const [isAsking, setAsking] = useState(false);
-  const [leaving, setLeaving] = useState<TokenSummary>();
-  if (data === undefined) return refusal ? <p class="refusal">{refusal.message}</p> : <Loading />;
+  const { data, loadError, reload } = useQuery<{ readonly tokens: readonly TokenSummary[] }>('/tokens');
+  const [isCreating, setCreating] = useState(false);
+  const [revoking, setRevoking] = useState<TokenSummary>();
+  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
   return (
     <section aria-labelledby="tokens">
-      <h2 id="tokens">Keys for programs</h2>
+      <h2 id="tokens">API keys</h2>
       <div class="bar">
-        <GuardedButton needs="admin" look="main" onClick={() => setAsking(true)}>
-          New key…
+        <GuardedButton needs="admin" look="main" onClick={() => setCreating(true)}>
+          Create API key…
         </GuardedButton>
       </div>
       {data.tokens.length === 0 ? (
-        <Empty title="There is none: whoever uses this console has come by a link">
+        <Empty title="No API keys yet">
           <Copyable text="reeve token create ci --may read,submit" />
         </Empty>
       ) : (
-        <Rows columns={tokenColumns(setLeaving)} rows={data.tokens} keyOf={({ name }) => name} />
+        <Rows columns={tokenColumns(setRevoking)} rows={data.tokens} keyOf={({ name }) => name} />
       )}
-      {isAsking && <NewToken onClose={() => setAsking(false)} onMade={reload} />}
-      {leaving && <Revoke token={leaving} onClose={() => setLeaving(undefined)} onDone={reload} />}
+      {isCreating && <NewToken onClose={() => setCreating(false)} onCreated={reload} />}
+      {revoking && <Revoke token={revoking} onClose={() => setRevoking(undefined)} onDone={reload} />}
     </section>
   );
 }
@@ -57,13 +57,13 @@ function Tokens() {
 function tokenColumns(onRevoke: (token: TokenSummary) => void): readonly Column<TokenSummary>[] {
   return [
     { head: 'Name', is: 'name', cell: ({ name }) => name },
-    { head: 'May', cell: ({ may }) => may.join(', ') },
+    { head: 'Rights', cell: ({ may }) => may.join(', ') },
     { head: 'Queues', cell: ({ queues }) => queues?.join(', ') ?? 'all' },
-    { head: 'Expires', cell: expiryOf },
-    { head: 'Used', cell: ({ usedAt }) => (usedAt === undefined ? 'never' : <Time at={usedAt} />) },
-    { head: 'Made by', cell: ({ createdBy }) => createdBy },
+    { head: 'Expires', cell: renderExpiry },
+    { head: 'Last used', cell: ({ usedAt }) => (usedAt === undefined ? 'never' : <Time at={usedAt} />) },
+    { head: 'Created by', cell: ({ createdBy }) => createdBy },
     {
-      head: 'Change',
+      head: 'Actions',
       is: 'steps',
       cell: (token) => (
         <GuardedButton needs="admin" label={`Revoke ${token.name}`} onClick={() => onRevoke(token)}>
@@ -74,12 +74,12 @@ function tokenColumns(onRevoke: (token: TokenSummary) => void): readonly Column<
   ];
 }
 
-function expiryOf({ expiresAt }: TokenSummary) {
+function renderExpiry({ expiresAt }: TokenSummary) {
   if (expiresAt === undefined) return 'never';
   if (expiresAt > Date.now()) return <Time at={expiresAt} />;
   return (
     <span class="bad">
-      ✕ is over since <Time at={expiresAt} />
+      ✕ expired <Time at={expiresAt} />
     </span>
   );
 }
@@ -98,19 +98,19 @@ function Revoke({ token: { name }, onClose, onDone }: RevokeProps) {
   };
   const command = `reeve token revoke ${name}`;
   return (
-    <AskDialog title={`Revoke ${name}?`} verb="Revoke" command={command} onSubmit={revoke} onClose={onClose}>
-      <p>Whoever uses this key is let in no more.</p>
-    </AskDialog>
+    <FormDialog title={`Revoke ${name}?`} verb="Revoke" command={command} onSubmit={revoke} onClose={onClose}>
+      <p>Requests that use this API key will be rejected. This cannot be undone.</p>
+    </FormDialog>
   );
 }
 
 type Entry = AuditAnswer['entries'][number];
 
-const CHANGE_COLUMNS: readonly Column<Entry>[] = [
-  { head: 'When', cell: ({ lastAt }) => <Time at={lastAt} /> },
-  { head: 'Who', is: 'name', cell: ({ by }) => by },
+const AUDIT_COLUMNS: readonly Column<Entry>[] = [
+  { head: 'Time', cell: ({ lastAt }) => <Time at={lastAt} /> },
+  { head: 'User', is: 'name', cell: ({ by }) => by },
   {
-    head: 'What',
+    head: 'Action',
     cell: ({ call, times }) => (
       <>
         {call}{' '}
@@ -122,20 +122,20 @@ const CHANGE_COLUMNS: readonly Column<Entry>[] = [
       </>
     ),
   },
-  { head: 'About', cell: ({ about }) => <code>{JSON.stringify(about)}</code> },
+  { head: 'Details', cell: ({ about }) => <code>{JSON.stringify(about)}</code> },
 ];
 
-function Changes() {
-  const { data, refusal } = useAnswer<AuditAnswer>('/audit');
-  if (data === undefined) return refusal ? <p class="refusal">{refusal.message}</p> : <Loading />;
+function AuditLog() {
+  const { data, loadError } = useQuery<AuditAnswer>('/audit');
+  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
   return (
     <section aria-labelledby="changes">
-      <h2 id="changes">Last changes</h2>
+      <h2 id="changes">Audit log</h2>
       {data.entries.length === 0 ? (
-        <Empty title="Nobody has changed anything here or by the API" />
+        <Empty title="No changes have been made through the console or the HTTP API" />
       ) : (
         <Rows
-          columns={CHANGE_COLUMNS}
+          columns={AUDIT_COLUMNS}
           rows={data.entries}
           keyOf={({ by, call, about, firstAt }) => `${firstAt} ${by} ${call} ${JSON.stringify(about)}`}
         />

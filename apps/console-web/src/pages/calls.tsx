@@ -1,11 +1,11 @@
-import { type ApiDocument, curlOf, type Operation } from '../data/call-examples.ts';
-import { useAnswer } from '../data/use-answer.ts';
+import { type ApiDocument, buildCurlCommand, type Operation } from '../data/call-examples.ts';
+import { useQuery } from '../data/use-answer.ts';
 import { Copyable, Loading } from '../parts/text.tsx';
 
-/** Each call of the HTTP API, ready to be tried in a shell. */
-export function CallsPage() {
-  const { data, refusal } = useAnswer<ApiDocument>('/openapi.json', 'once');
-  if (data === undefined) return refusal ? <p class="refusal">{refusal.message}</p> : <Loading />;
+/** Lists the HTTP API operations, each with a curl example. */
+export function ApiPage() {
+  const { data, loadError } = useQuery<ApiDocument>('/openapi.json', 'once');
+  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
   const calls = Object.entries(data.paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
   );
@@ -13,8 +13,8 @@ export function CallsPage() {
     <>
       <h1>API</h1>
       <p class="rest">
-        Whatever this console does, programs can do as well. <code>$KEY</code> is the key of your link, or one of the
-        page <a href="/access">Access</a>. All of it as{' '}
+        Everything in this console is available through the HTTP API. Set <code>$KEY</code> to an API key from the{' '}
+        <a href="/access">Access</a> page. The full specification is available as{' '}
         <a href="/api/v1/openapi.json" target="_blank" rel="noreferrer">
           OpenAPI
         </a>
@@ -47,10 +47,10 @@ function Call({ path, method, operation }: CallProps) {
       </h2>
       <p>
         {summary}
-        {right && <span class="detail"> needs "{right}"</span>}
+        {right && <span class="detail"> Requires the "{right}" right.</span>}
       </p>
-      {inQuery.length > 0 && <p class="detail">in the address: {inQuery.join(', ')}</p>}
-      <Copyable text={curlOf(location.origin, [path, method], operation)} />
+      {inQuery.length > 0 && <p class="detail">Query parameters: {inQuery.join(', ')}</p>}
+      <Copyable text={buildCurlCommand(location.origin, [path, method], operation)} />
     </li>
   );
 }

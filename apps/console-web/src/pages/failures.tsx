@@ -1,9 +1,9 @@
 import type { Failures, HandlerSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
-import { address, type Filter, go, tasksHref } from '../data/address.ts';
+import { address, type Filter, navigate, tasksHref } from '../data/address.ts';
 import { useStore } from '../data/store.ts';
-import { useAnswer } from '../data/use-answer.ts';
-import { question } from '../parts/change-dialog.tsx';
+import { useQuery } from '../data/use-answer.ts';
+import { pendingChange } from '../parts/change-dialog.tsx';
 import { Chart } from '../parts/chart.tsx';
 import { Completeness } from '../parts/completeness.tsx';
 import { GuardedButton } from '../parts/guarded-button.tsx';
@@ -12,35 +12,39 @@ import { Count, Empty, Loading, Span } from '../parts/text.tsx';
 import { countText, durationText, holdText, numberText } from '../parts/words.ts';
 
 const PERIODS = [
-  ['1h', 'last hour'],
-  ['24h', 'last 24 hours'],
-  ['7d', 'last 7 days'],
+  ['1h', 'Last hour'],
+  ['24h', 'Last 24 hours'],
+  ['7d', 'Last 7 days'],
 ] as const;
 
-/** Those that are not tried again. */
-const ENDED = ['failed', 'lost', 'expired'] as const;
+/** Failure states in which no automatic retry is pending. */
+const FINAL_FAILURES = ['failed', 'lost', 'expired'] as const;
 
 type Cause = Failures['causes'][number];
 
-/** What fails, since when, and whether it is one cause. */
+/** Recent failures, grouped by cause. */
 export function FailuresPage() {
   const { query } = useStore(address);
   const since = query.get('since') ?? '24h';
-  const again = query.get('again') === 'no' ? 'no' : 'yes';
-  const states = again === 'no' ? ENDED.map((state) => `&state=${state}`).join('') : '';
-  const { data, refusal } = useAnswer<Failures>(`/failures?finishedSince=${encodeURIComponent(since)}${states}`);
-  const { data: known } = useAnswer<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
+  const includeRetrying = query.get('again') !== 'no';
+  const states = includeRetrying ? '' : FINAL_FAILURES.map((state) => `&state=${state}`).join('');
+  const { data, loadError } = useQuery<Failures>(`/failures?finishedSince=${encodeURIComponent(since)}${states}`);
+  const { data: known } = useQuery<{ readonly handlers: readonly HandlerSummary[] }>('/handlers');
   const [pausing, setPausing] = useState<string>();
   const handlers = known?.handlers ?? [];
   const shown = new Set(data?.causes.map(({ handler }) => handler));
   const tasks = data?.causes.reduce((sum, cause) => sum + cause.tasks + cause.again, 0) ?? 0;
   return (
     <>
-      <h1>{data === undefined ? 'Failures' : titleOf(tasks, data.causes.length)}</h1>
+      <h1>{data === undefined ? 'Failures' : formatTitle(tasks, data.causes.length)}</h1>
       <div class="periods">
-        <nav class="periods" aria-label="Since when">
+        <nav class="periods" aria-label="Time range">
           {PERIODS.map(([value, text]) => (
-            <a key={value} href={hrefOf(value, again)} aria-current={value === since ? 'true' : undefined}>
+            <a
+              key={value}
+              href={failuresHref(value, { includeRetrying })}
+              aria-current={value === since ? 'true' : undefined}
+            >
               {text}
             </a>
           ))}
@@ -48,17 +52,17 @@ export function FailuresPage() {
         <label class="choice">
           <input
             type="checkbox"
-            checked={again === 'yes'}
-            onChange={() => go(hrefOf(since, again === 'yes' ? 'no' : 'yes'), 'replace')}
+            checked={includeRetrying}
+            onChange={() => navigate(failuresHref(since, { includeRetrying: !includeRetrying }), 'replace')}
           />
-          also those that will be tried again
+          Include tasks that are being retried
         </label>
       </div>
-      {refusal && data === undefined && <p class="refusal">{refusal.message}</p>}
-      {data === undefined && !refusal && <Loading />}
+      {loadError && data === undefined && <p class="refusal">{loadError.message}</p>}
+      {data === undefined && !loadError && <Loading />}
       {data && <Completeness of={data} />}
       {data?.causes.length === 0 && (
-        <Empty title="Nothing has failed in this time">Each failure would stand here, put together by cause.</Empty>
+        <Empty title="No failures in this time range">Failed tasks appear here, grouped by cause.</Empty>
       )}
       <ul class="causes">
         {data?.causes.map((cause) => (
@@ -78,21 +82,21 @@ export function FailuresPage() {
   );
 }
 
-function hrefOf(since: string, again: 'yes' | 'no'): string {
-  return `/failures?since=${encodeURIComponent(since)}${again === 'no' ? '&again=no' : ''}`;
+function failuresHref(since: string, { includeRetrying }: { readonly includeRetrying: boolean }): string {
+  return `/failures?since=${encodeURIComponent(since)}${includeRetrying ? '' : '&again=no'}`;
 }
 
-function titleOf(tasks: number, causes: number): string {
+function formatTitle(tasks: number, causes: number): string {
   if (causes === 0) return 'No failures';
-  return `${countText(tasks, 'task')} failed for ${causes === 1 ? 'one cause' : `${causes} causes`}`;
+  return `${countText(tasks, 'failed task')}, ${countText(causes, 'cause')}`;
 }
 
 interface CauseProps {
   readonly cause: Cause;
-  /** The time that is shown, milliseconds since the epoch. */
+  /** The displayed time range, in milliseconds since the epoch. */
   readonly since: number;
   readonly until: number;
-  /** Present while its handler is. */
+  /** Set while the handler is paused. */
   readonly paused: HandlerSummary['paused'];
   readonly onPause: (handler: string) => void;
 }
@@ -102,12 +106,12 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
   const stepMs = (until - since) / timeline.length;
   const work = handler === undefined ? `$ ${command}` : handler;
   const filter: Filter = {
-    state: ENDED,
+    state: FINAL_FAILURES,
     ...(handler !== undefined && { handler }),
     ...(command !== undefined && { command }),
     cause: error.cause,
   };
-  const all = { ...filter, state: again > 0 ? [...ENDED, 'waiting', 'running'] : ENDED };
+  const all = { ...filter, state: again > 0 ? [...FINAL_FAILURES, 'waiting', 'running'] : FINAL_FAILURES };
   const shared = [
     common.host && `host ${common.host}`,
     common.release && `release ${common.release}`,
@@ -119,7 +123,7 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
         <strong>
           <Count of={tasks + again} />
         </strong>
-        {again > 0 && <span>{tasks === 0 ? 'will be tried again' : `${numberText(again)} will be tried again`}</span>}
+        {again > 0 && <span>{tasks === 0 ? 'retrying' : `${numberText(again)} retrying`}</span>}
       </p>
       <div class="says">
         <p>
@@ -137,9 +141,9 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
             </>
           )}
           {shared.length > 0 && (
-            <strong class="common"> · all on {shared.join(' and ')}, where most successes are not</strong>
+            <strong class="common"> · all on {shared.join(' and ')}, unlike most successful tasks</strong>
           )}
-          {common.tag && <strong class="common"> · all have {common.tag}, as most successes do not</strong>}
+          {common.tag && <strong class="common"> · all tagged {common.tag}, unlike most successful tasks</strong>}
         </p>
         {paused && <p class="detail">{holdText('Paused', paused)}</p>}
       </div>
@@ -149,28 +153,24 @@ function CauseLine({ cause, since, until, paused, onPause }: CauseProps) {
         name="Failed"
         from={since}
         stepMs={stepMs}
-        says={`${countText(tasks, 'failure')}, at most ${numberText(Math.max(...timeline))} in ${durationText(stepMs)}`}
+        text={`${countText(tasks, 'failure')}, peaking at ${numberText(Math.max(...timeline))} in ${durationText(stepMs)}`}
       />
       <div class="steps">
-        <a
-          class="button"
-          href={`/tasks/${latest}`}
-          aria-label={`Open the latest that failed: ${work}, ${error.message}`}
-        >
-          Latest
+        <a class="button" href={`/tasks/${latest}`} aria-label={`View latest failure: ${work}, ${error.message}`}>
+          View latest
         </a>
         {tasks > 0 && (
           <GuardedButton
             look="main"
             data-key="r"
             label={`Retry ${numberText(tasks)}: ${work}, ${error.message}`}
-            onClick={() => question.set({ do: 'retry', filter })}
+            onClick={() => pendingChange.set({ do: 'retry', filter })}
           >
             Retry <Count of={tasks} />…
           </GuardedButton>
         )}
         {handler !== undefined && (
-          <PauseHandlerButton handler={{ handler, ...(paused && { paused }) }} onAsk={() => onPause(handler)} />
+          <PauseHandlerButton handler={{ handler, ...(paused && { paused }) }} onConfirm={() => onPause(handler)} />
         )}
       </div>
     </li>

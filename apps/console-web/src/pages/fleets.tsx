@@ -1,4 +1,4 @@
-import { useAnswer } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-answer.ts';
 import { Copyable, Empty, Loading, Time } from '../parts/text.tsx';
 import { countText } from '../parts/words.ts';
 
@@ -22,10 +22,10 @@ interface Host {
   readonly drain?: { readonly since: number };
 }
 
-/** Which release runs where. */
+/** Fleets, their releases and their hosts. */
 export function FleetsPage() {
-  const { data, refusal } = useAnswer<Fleets>('/fleets');
-  if (data === undefined) return refusal ? <p class="refusal">{refusal.message}</p> : <Loading />;
+  const { data, loadError } = useQuery<Fleets>('/fleets');
+  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
   const { fleets, hosts } = data;
   const workersOf = (name: string) =>
     hosts.flatMap(({ agent }) => agent?.workers ?? []).filter(({ fleet }) => fleet === name);
@@ -33,8 +33,8 @@ export function FleetsPage() {
     <>
       <h1>{fleets.length === 0 ? 'Fleets' : countText(fleets.length, 'fleet')}</h1>
       {fleets.length === 0 ? (
-        <Empty title="No fleet runs here">
-          <p>A fleet is workers on many machines, release by release.</p>
+        <Empty title="No fleets">
+          <p>A fleet runs workers on many hosts and updates them with rolling deployments.</p>
           <Copyable text="reeve fleet apply fleet.yaml" />
         </Empty>
       ) : (
@@ -49,8 +49,8 @@ export function FleetsPage() {
                 Revision
               </th>
               <th scope="col">Release</th>
-              <th scope="col">Since</th>
-              <th scope="col">Stands</th>
+              <th scope="col">Deployed</th>
+              <th scope="col">Status</th>
             </tr>
           </thead>
           <tbody>
@@ -63,12 +63,12 @@ export function FleetsPage() {
                 <td class="number" data-name="Revision">
                   {revision}
                 </td>
-                <td data-name="Release">{spec.release?.slice(0, 12) ?? 'files of the hosts'}</td>
-                <td data-name="Since">
+                <td data-name="Release">{spec.release?.slice(0, 12) ?? 'local files'}</td>
+                <td data-name="Deployed">
                   <Time at={at} />
                 </td>
-                <td data-name="Stands">
-                  {problem === undefined ? (good === revision ? '✓ healthy' : '↻ on its way') : `✕ ${problem}`}
+                <td data-name="Status">
+                  {problem === undefined ? (good === revision ? '✓ healthy' : '↻ rolling out') : `✕ ${problem}`}
                 </td>
               </tr>
             ))}
@@ -82,8 +82,8 @@ export function FleetsPage() {
             {hosts.map(({ host, agent, drain }) => (
               <li key={host}>
                 <strong>{host}</strong>{' '}
-                {agent === undefined ? 'its agent is away' : countText(agent.workers?.length ?? 0, 'worker')}
-                {drain && ', nothing new is to run there'}
+                {agent === undefined ? 'agent offline' : countText(agent.workers?.length ?? 0, 'worker')}
+                {drain && ', drained'}
               </li>
             ))}
           </ul>

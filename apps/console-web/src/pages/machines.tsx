@@ -2,7 +2,7 @@ import type { HostSettings, TaskGroupsAnswer } from '@reeve/console/answers';
 import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
 import { tasksHref } from '../data/address.ts';
-import { useAnswer } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-answer.ts';
 import { Coordinators } from '../parts/coordinators.tsx';
 import { DrainButton, DrainDialog, type Draining } from '../parts/drain-button.tsx';
 import { type Column, Rows } from '../parts/rows.tsx';
@@ -15,24 +15,25 @@ interface Host extends HostSettings {
   readonly busy: number;
 }
 
-/** A host as its agent and those who have drained it say. */
+/** A host known from its agent or from a drain. */
 interface KnownHost extends HostSettings {
   readonly agent?: { readonly workers: readonly unknown[] };
 }
 
-/** Who is there, what they run, and where it fails. */
+/** Hosts with their workers, followed by masters and coordinators. */
 export function MachinesPage() {
-  const { data, refusal } = useAnswer<{ readonly workers: readonly WorkerSummary[] }>('/workers');
-  const { data: masters } = useAnswer<{ readonly masters: readonly MasterSummary[] }>('/masters');
-  const { data: fleets } = useAnswer<{ readonly hosts: readonly KnownHost[] }>('/fleets');
+  const { data, loadError } = useQuery<{ readonly workers: readonly WorkerSummary[] }>('/workers');
+  const { data: masters } = useQuery<{ readonly masters: readonly MasterSummary[] }>('/masters');
+  const { data: fleets } = useQuery<{ readonly hosts: readonly KnownHost[] }>('/fleets');
   const [draining, setDraining] = useState<Draining>();
-  const { data: running } = useAnswer<TaskGroupsAnswer>('/tasks/groups?state=running&by=worker,handler,command');
-  const { data: failed } = useAnswer<TaskGroupsAnswer>(
+  const { data: running } = useQuery<TaskGroupsAnswer>('/tasks/groups?state=running&by=worker,handler,command');
+  const { data: failed } = useQuery<TaskGroupsAnswer>(
     '/tasks/groups?state=failed&state=lost&finishedSince=24h&by=host',
   );
-  if (data === undefined) return refusal ? <p class="refusal">{refusal.message}</p> : <Loading />;
-  const hosts = hostsOf(data.workers, fleets?.hosts ?? []);
-  const ask = ({ host, busy }: Host) => setDraining({ host, tasks: busy, ...whoElse(host, hosts, fleets?.hosts) });
+  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
+  const hosts = groupByHost(data.workers, fleets?.hosts ?? []);
+  const confirmDrain = ({ host, busy }: Host) =>
+    setDraining({ host, tasks: busy, ...describeDrainImpact(host, hosts, fleets?.hosts) });
   const slots = hosts.reduce((sum, host) => sum + host.slots, 0);
   return (
     <>
@@ -44,17 +45,17 @@ export function MachinesPage() {
         {countText(slots, 'slot')}, {hosts.reduce((sum, host) => sum + host.busy, 0)} busy
       </p>
       {data.workers.length === 0 && (
-        <Empty title="No worker is here: no task can start">
+        <Empty title="No workers are connected, so no task can start">
           <Copyable text="reeve worker --commands" />
         </Empty>
       )}
-      <Gone running={running?.groups ?? []} workers={data.workers} />
+      <DisconnectedWorkers running={running?.groups ?? []} workers={data.workers} />
       <ul class="hosts">
         {hosts.map((host) => (
           <HostCard
             key={host.host}
             host={host}
-            onDrain={() => ask(host)}
+            onDrain={() => confirmDrain(host)}
             running={running?.groups ?? []}
             failed={failed?.groups.find((group) => group.host === host.host)?.tasks ?? 0}
           />
@@ -67,23 +68,26 @@ export function MachinesPage() {
   );
 }
 
-/** What workers had that are there no more: others get it. */
-function Gone({ running, workers }: Pick<HostProps, 'running'> & { readonly workers: readonly WorkerSummary[] }) {
-  const living = new Set(workers.map(({ workerId }) => workerId));
-  const lost = running.filter(({ worker }) => worker !== undefined && !living.has(worker));
+/** Reports running tasks whose workers have disconnected. */
+function DisconnectedWorkers({
+  running,
+  workers,
+}: Pick<HostProps, 'running'> & { readonly workers: readonly WorkerSummary[] }) {
+  const connected = new Set(workers.map(({ workerId }) => workerId));
+  const lost = running.filter(({ worker }) => worker !== undefined && !connected.has(worker));
   if (lost.length === 0) return null;
   const names = [...new Set(lost.map(({ worker }) => worker))];
   const tasks = lost.reduce((sum, group) => sum + group.tasks, 0);
   return (
     <p class="refusal">
       ✕ {names.slice(0, 5).join(', ')} {names.length > 5 && `and ${names.length - 5} others `}
-      {names.length === 1 ? 'is' : 'are'} gone: {countText(tasks, 'task')} on their way to others
+      disconnected. Reassigning {countText(tasks, 'task')}.
     </p>
   );
 }
 
-/** The hosts with workers, and those that are drained. */
-function hostsOf(workers: readonly WorkerSummary[], known: readonly KnownHost[]): readonly Host[] {
+/** Returns the hosts that have workers or are drained. */
+function groupByHost(workers: readonly WorkerSummary[], known: readonly KnownHost[]): readonly Host[] {
   const now = Date.now();
   const drains = new Map(
     known.flatMap(({ host, drain }) => (drain && (drain.until ?? now) >= now ? [[host, drain] as const] : [])),
@@ -98,16 +102,15 @@ function hostsOf(workers: readonly WorkerSummary[], known: readonly KnownHost[])
   });
 }
 
-/** Where workers are whose records cannot be read. */
+/** Host name for workers whose records are unreadable. */
 const UNKNOWN = 'unknown';
 
-/** What is left when a host takes no tasks any more. */
-function whoElse(host: string, hosts: readonly Host[], known: readonly KnownHost[] = []) {
+/** Describes the capacity that remains when a host is drained. */
+function describeDrainImpact(host: string, hosts: readonly Host[], known: readonly KnownHost[] = []) {
   const takesTasks = ({ record }: WorkerSummary) => record?.phase === 'accepting';
-  const isTaking = hosts.some((other) => other.host !== host && other.workers.some(takesTasks));
+  const hasOtherHosts = hosts.some((other) => other.host !== host && other.workers.some(takesTasks));
   const { agent } = known.find((one) => one.host === host) ?? {};
-  const some = (is: boolean) => (is ? ('some' as const) : ('none' as const));
-  return { others: some(isTaking), fleets: some((agent?.workers.length ?? 0) > 0) };
+  return { hasOtherHosts, hasFleetWorkers: (agent?.workers.length ?? 0) > 0 };
 }
 
 interface HostProps {
@@ -133,7 +136,7 @@ function HostCard({ host: settings, running, failed, onDrain }: HostProps) {
         )}
         {host !== UNKNOWN && (
           <div class="steps">
-            <DrainButton host={settings} onAsk={onDrain} />
+            <DrainButton host={settings} onConfirm={onDrain} />
           </div>
         )}
       </header>
@@ -147,10 +150,10 @@ function HostCard({ host: settings, running, failed, onDrain }: HostProps) {
 
 function workerColumns(running: HostProps['running']): readonly Column<WorkerSummary>[] {
   return [
-    { head: 'Worker', is: 'name', cell: nameOf },
-    { head: 'Slots', cell: slotsOf },
+    { head: 'Worker', is: 'name', cell: renderName },
+    { head: 'Slots', cell: renderSlots },
     {
-      head: 'Runs now',
+      head: 'Running',
       cell: ({ workerId }) =>
         running
           .filter(({ worker }) => worker === workerId)
@@ -158,40 +161,38 @@ function workerColumns(running: HostProps['running']): readonly Column<WorkerSum
           .join(' · ') || '–',
     },
     { head: 'Queues', cell: ({ record }) => record?.queues.join(', ') },
-    { head: 'Since', cell: ({ record }) => record && <Time at={record.startedAt} /> },
+    { head: 'Started', cell: ({ record }) => record && <Time at={record.startedAt} /> },
   ];
 }
 
-function nameOf({ workerId, record, problem, drain }: WorkerSummary) {
+function renderName({ workerId, record, problem, drain }: WorkerSummary) {
   return (
     <>
       <a class="row-link" href={tasksHref({ worker: workerId })}>
         {workerId}
       </a>
       {record?.labels.release && <span class="why">release {record.labels.release}</span>}
-      {record?.phase === 'draining' && (
-        <span class="why">{drain ? 'takes nothing new' : 'leaving: takes nothing new'}</span>
-      )}
+      {record?.phase === 'draining' && <span class="why">{drain ? 'draining' : 'shutting down'}</span>}
       {problem && <span class="why">{problem}</span>}
     </>
   );
 }
 
-function slotsOf({ record, assigned }: WorkerSummary) {
+function renderSlots({ record, assigned }: WorkerSummary) {
   const slots = record?.slots ?? 0;
   const busy = Math.min(assigned, slots);
   return (
     <>
       <meter min={0} max={Math.max(1, slots)} value={busy} aria-label={`${assigned} of ${slots} slots`} /> {busy}/
       {slots}
-      {assigned > slots && <span class="detail"> +{assigned - slots} next</span>}
+      {assigned > slots && <span class="detail"> +{assigned - slots} queued</span>}
     </>
   );
 }
 
 const MASTER_COLUMNS: readonly Column<MasterSummary>[] = [
   { head: 'Master', is: 'name', cell: ({ masterId }) => masterId },
-  { head: 'Role', cell: ({ role }) => (role === 'primary' ? '✓ decides' : 'stands by') },
+  { head: 'Role', cell: ({ role }) => (role === 'primary' ? '✓ primary' : 'standby') },
   { head: 'Host', cell: ({ host }) => host },
   { head: 'Since', cell: ({ since }) => <Time at={since} /> },
 ];
@@ -201,7 +202,7 @@ function Masters({ masters }: { readonly masters: readonly MasterSummary[] }) {
     <section aria-labelledby="masters">
       <h2 id="masters">Masters</h2>
       {masters.length === 0 ? (
-        <Empty title="No master is here: nobody decides">
+        <Empty title="No master is running, so no task is assigned">
           <Copyable text="reeve master" />
         </Empty>
       ) : (

@@ -1,9 +1,9 @@
 import type { Overview, Problem, QueueSummary } from '@reeve/console/answers';
 import { type Filter, tasksHref } from '../data/address.ts';
-import { type Aside, canWait, isAside, keyOf, withoutOver } from '../data/aside.ts';
+import { canDismiss, type DismissedProblems, isDismissed, keyOf, withoutResolved } from '../data/aside.ts';
 import { overview } from '../data/live.ts';
-import { keptStore, useStore } from '../data/store.ts';
-import { question } from '../parts/change-dialog.tsx';
+import { persistentStore, useStore } from '../data/store.ts';
+import { pendingChange } from '../parts/change-dialog.tsx';
 import { Chart } from '../parts/chart.tsx';
 import { Completeness } from '../parts/completeness.tsx';
 import { GuardedButton } from '../parts/guarded-button.tsx';
@@ -16,24 +16,24 @@ const QUEUES_SHOWN = 20;
 const MINUTE_MS = 60_000;
 const TEN_SECONDS_MS = 10_000;
 
-/** As text, since browsers keep nothing else. */
-const aside = keptStore<string>('aside', '{}');
+/** Dismissed problems, as JSON because local storage holds only strings. */
+const dismissed = persistentStore<string>('aside', '{}');
 overview.follow(() => {
-  const before = JSON.parse(aside.value) as Aside;
-  const left = overview.value === undefined ? before : withoutOver(before, overview.value);
-  if (left !== before) aside.set(JSON.stringify(left));
+  const before = JSON.parse(dismissed.value) as DismissedProblems;
+  const left = overview.value === undefined ? before : withoutResolved(before, overview.value);
+  if (left !== before) dismissed.set(JSON.stringify(left));
 });
 
-/** Is something wrong, and what first? */
-export function NowPage() {
+/** Current problems, cluster health, throughput and queues. */
+export function OverviewPage() {
   const now = useStore(overview);
-  const hidden = JSON.parse(useStore(aside)) as Aside;
+  const hidden = JSON.parse(useStore(dismissed)) as DismissedProblems;
   if (now === undefined) return <Loading />;
-  const open = now.problems.filter((problem) => !isAside(hidden, problem));
+  const open = now.problems.filter((problem) => !isDismissed(hidden, problem));
   const tasks = Object.values(now.tasks).reduce((sum, count) => sum + count, 0);
   return (
     <>
-      <h1>{verdictOf(open.length)}</h1>
+      <h1>{formatHeadline(open.length)}</h1>
       {open.length > 0 && (
         <ul class="problems">
           {open.map((problem) => (
@@ -41,11 +41,11 @@ export function NowPage() {
           ))}
         </ul>
       )}
-      {now.away === undefined && <Rest now={now} isAllWell={open.length === 0} />}
+      {now.away === undefined && <ClusterSummary now={now} isHealthy={open.length === 0} />}
       {now.problems.length > open.length && (
         <p class="aside">
-          {countText(now.problems.length - open.length, 'problem')} put aside until it grows.{' '}
-          <button type="button" class="quiet" onClick={() => aside.set('{}')}>
+          {countText(now.problems.length - open.length, 'problem')} dismissed.{' '}
+          <button type="button" class="quiet" onClick={() => dismissed.set('{}')}>
             Show
           </button>
         </p>
@@ -57,14 +57,14 @@ export function NowPage() {
   );
 }
 
-export function verdictOf(problems: number): string {
-  if (problems === 0) return 'All is well';
-  return problems === 1 ? 'One thing needs you' : `${problems} things need you`;
+export function formatHeadline(problems: number): string {
+  if (problems === 0) return 'No problems';
+  return `${countText(problems, 'problem')} ${problems === 1 ? 'needs' : 'need'} attention`;
 }
 
 function ProblemLine({ problem }: { readonly problem: Problem }) {
   const { severity, message, since, advice, filter, retry, page, tasks = 0 } = problem;
-  const putAside = () => aside.set(JSON.stringify({ ...JSON.parse(aside.value), [keyOf(problem)]: tasks }));
+  const dismiss = () => dismissed.set(JSON.stringify({ ...JSON.parse(dismissed.value), [keyOf(problem)]: tasks }));
   return (
     <li class={severity}>
       <span class="sign" aria-hidden="true">
@@ -75,7 +75,7 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
         <p class="detail">
           {since !== undefined && (
             <>
-              since <Time at={since} />
+              Since <Time at={since} />
             </>
           )}
           {advice !== undefined && `${since === undefined ? '' : '. '}${advice}`}
@@ -83,18 +83,18 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
       </div>
       <div class="steps">
         {filter && (
-          <a class="button row-link" href={tasksHref(filter)} aria-label={`See the tasks: ${message}`}>
-            See
+          <a class="button row-link" href={tasksHref(filter)} aria-label={`View tasks: ${message}`}>
+            View tasks
           </a>
         )}
         {filter && page && (
-          <a class="button" href={page} aria-label={`${nameOf(page)}: ${message}`}>
-            {nameOf(page)}
+          <a class="button" href={page} aria-label={`${pageName(page)}: ${message}`}>
+            {pageName(page)}
           </a>
         )}
         {!filter && page && (
-          <a class="button row-link" href={page} aria-label={`See more: ${message}`}>
-            See
+          <a class="button row-link" href={page} aria-label={`View details: ${message}`}>
+            View details
           </a>
         )}
         {retry && filter && (
@@ -102,14 +102,14 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
             look="main"
             label={`Retry ${numberText(tasks)}: ${message}`}
             data-key="r"
-            onClick={() => question.set({ do: 'retry', filter: filter as Filter })}
+            onClick={() => pendingChange.set({ do: 'retry', filter: filter as Filter })}
           >
             Retry <Count of={tasks} />…
           </GuardedButton>
         )}
-        {canWait(problem) && (
-          <button type="button" class="quiet" onClick={putAside} aria-label={`Put aside: ${message}`}>
-            Put aside
+        {canDismiss(problem) && (
+          <button type="button" class="quiet" onClick={dismiss} aria-label={`Dismiss: ${message}`}>
+            Dismiss
           </button>
         )}
       </div>
@@ -117,32 +117,33 @@ function ProblemLine({ problem }: { readonly problem: Problem }) {
   );
 }
 
-/** What a page is called: "Machines" is at /machines. */
-function nameOf(page: string): string {
+/** Derives a page's name from its path: /machines is "Machines". */
+function pageName(page: string): string {
   return `${page.charAt(1).toUpperCase()}${page.slice(2)}`;
 }
 
-/** What is as it should be. */
-function Rest({ now, isAllWell }: { readonly now: Overview; readonly isAllWell: boolean }) {
+/** Summarizes the cluster in one line. */
+function ClusterSummary({ now, isHealthy }: { readonly now: Overview; readonly isHealthy: boolean }) {
   const { primary, workers, masters, slots, tasks, coordinators } = now;
-  // Workers with short tasks have the next ones as well.
+  // Workers prefetch short tasks, so more tasks can be assigned than there are slots.
   const busy = Math.min(tasks.running ?? 0, slots);
   const backups = masters - (primary === undefined ? 0 : 1);
   return (
     <p class="rest">
-      <span aria-hidden="true" class="fine">
-        ✓
-      </span>{' '}
-      {!isAllWell && 'Else: '}
-      {primary === undefined ? 'no master decides' : `${primary.masterId} decides`}
-      {backups > 0 && `, ${backups} ${backups === 1 ? 'stands' : 'stand'} by`}, {countText(workers, 'worker')},{' '}
-      {numberText(busy)} of {countText(slots, 'slot')} busy
-      {coordinators?.status === 'whole' && `, ${countText(coordinators.known, 'coordinator')} at work`}.
+      {isHealthy && (
+        <span class="fine">
+          <span aria-hidden="true">✓</span> Cluster healthy.{' '}
+        </span>
+      )}
+      {primary === undefined ? 'No primary master' : `Primary: ${primary.masterId}`}
+      {backups > 0 && ` (${numberText(backups)} on standby)`}. {countText(workers, 'worker')}, {numberText(busy)} of{' '}
+      {countText(slots, 'slot')} busy.
+      {coordinators?.status === 'whole' && ` ${countText(coordinators.known, 'coordinator')} online.`}
     </p>
   );
 }
 
-/** Minutes are counted back from the ten seconds that go on. */
+/** The chart's minutes are counted back from the end of the current ten-second interval. */
 function startOfHour(at: number): number {
   return (Math.floor(at / TEN_SECONDS_MS) + 1) * TEN_SECONDS_MS - 60 * MINUTE_MS;
 }
@@ -150,8 +151,8 @@ function startOfHour(at: number): number {
 function LastHour({ now }: { readonly now: Overview }) {
   const { submitted, succeeded, failed } = now.perMinute;
   const lines = [
-    ['In', submitted, 'plain'],
-    ['Done', succeeded, 'ok'],
+    ['Submitted', submitted, 'plain'],
+    ['Succeeded', succeeded, 'ok'],
     ['Failed', failed, 'bad'],
   ] as const;
   return (
@@ -173,7 +174,7 @@ function LastHour({ now }: { readonly now: Overview }) {
                   from={startOfHour(now.at)}
                   stepMs={MINUTE_MS}
                   tone={tone}
-                  says={`${name}: ${countText(sum, 'task')} in the last hour, at most ${numberText(Math.max(...values))} a minute`}
+                  text={`${name}: ${countText(sum, 'task')} in the last hour, peaking at ${numberText(Math.max(...values))} per minute`}
                 />
               </dd>
             </div>
@@ -184,15 +185,15 @@ function LastHour({ now }: { readonly now: Overview }) {
   );
 }
 
-/** When a queue will be empty, at the rates of the last minute. */
-export function emptyIn(queue: QueueSummary): string {
+/** Describes a queue's backlog, extrapolating from the rates of the last minute. */
+export function describeBacklog(queue: QueueSummary): string {
   const { ready, paused, submittedPerSecond, succeededPerSecond, failedPerSecond } = queue;
-  if (paused !== undefined) return 'paused';
-  if (ready === 0) return '✓ empty';
+  if (paused !== undefined) return 'Paused';
+  if (ready === 0) return '✓ Empty';
   const gain = succeededPerSecond + failedPerSecond - submittedPerSecond;
-  if (succeededPerSecond + failedPerSecond === 0) return 'nothing moves';
-  if (gain <= 0) return gain > -0.1 ? 'not at this rate' : `never, ${rateText(-gain)}/s too few`;
-  return durationText((ready / gain) * 1_000);
+  if (succeededPerSecond + failedPerSecond === 0) return 'Stalled';
+  if (gain <= 0) return gain > -0.1 ? 'Steady' : `Growing by ${rateText(-gain)}/s`;
+  return `Clears in ${durationText((ready / gain) * 1_000)}`;
 }
 
 const QUEUE_COLUMNS: readonly Column<QueueSummary>[] = [
@@ -221,10 +222,10 @@ const QUEUE_COLUMNS: readonly Column<QueueSummary>[] = [
     is: 'number',
     cell: ({ readySince }) => (readySince === undefined ? '–' : <Since at={readySince} />),
   },
-  { head: 'In/s', is: 'number', cell: ({ submittedPerSecond }) => rateText(submittedPerSecond) },
-  { head: 'Done/s', is: 'number', cell: ({ succeededPerSecond }) => rateText(succeededPerSecond) },
-  { head: 'Empty in', cell: emptyIn },
-  { head: 'Change', is: 'steps', cell: (queue) => <PauseButton queue={queue} /> },
+  { head: 'Submitted/s', is: 'number', cell: ({ submittedPerSecond }) => rateText(submittedPerSecond) },
+  { head: 'Succeeded/s', is: 'number', cell: ({ succeededPerSecond }) => rateText(succeededPerSecond) },
+  { head: 'Backlog', cell: describeBacklog },
+  { head: 'Actions', is: 'steps', cell: (queue) => <PauseButton queue={queue} /> },
 ];
 
 function Queues({ queues }: { readonly queues: readonly QueueSummary[] }) {
@@ -245,8 +246,8 @@ function Queues({ queues }: { readonly queues: readonly QueueSummary[] }) {
 
 function FirstSteps() {
   return (
-    <Empty title="Nothing has run here yet">
-      <p>Type this into a terminal, and watch it come:</p>
+    <Empty title="No tasks yet">
+      <p>Submit your first task from a terminal:</p>
       <Copyable text="reeve submit -- echo hello" />
     </Empty>
   );

@@ -1,24 +1,24 @@
 import { STATUS, TITLES } from '@reeve/console/problem-codes';
 import { Empty } from '../parts/text.tsx';
 
-/** These pass by themselves. */
-const PASSING = [429, 503, 504];
+/** Statuses of transient errors. */
+const TRANSIENT_STATUSES = [429, 503, 504];
 
-/** What a call means that is refused: its answer names this page as its "type". */
+/** Explains an API error code. The `type` field of an error response links here. */
 export function ProblemPage({ code }: { readonly code: string }) {
   const status = Object.entries(STATUS).find(([name]) => name === code)?.[1];
   if (status === undefined) {
     return (
       <>
         <h1>{code}</h1>
-        <Empty title="No call answers so" />
+        <Empty title="Unknown error code" />
       </>
     );
   }
   const facts = [
     ['Code', code],
     ['Status', status],
-    ['Send it again?', PASSING.includes(status) ? 'Yes, a little later' : 'Not as it is'],
+    ['Retryable', TRANSIENT_STATUSES.includes(status) ? 'Yes, after a delay' : 'No, not without changes'],
   ] as const;
   return (
     <>
@@ -31,10 +31,10 @@ export function ProblemPage({ code }: { readonly code: string }) {
           </div>
         ))}
       </dl>
-      <p>In the answer, "detail" says what was in the way, and "advice" what helps.</p>
+      <p>In the response, "detail" describes the error and "advice" suggests a fix.</p>
       <p>
         <a class="button" href="/calls">
-          All calls
+          API reference
         </a>
       </p>
     </>

@@ -4,14 +4,14 @@ import { tasksHref } from '../data/address.ts';
 import { overview } from '../data/live.ts';
 import { useStore } from '../data/store.ts';
 import { LimitedKeys } from '../parts/limited-keys.tsx';
-import { LateButton, LimitButton, PauseButton } from '../parts/queue-buttons.tsx';
+import { LatencyThresholdButton, LimitButton, PauseButton } from '../parts/queue-buttons.tsx';
 import { Count, Empty, Loading, Since } from '../parts/text.tsx';
 import { countText, durationText, holdText, numberText, rateText } from '../parts/words.ts';
-import { emptyIn } from './now.tsx';
+import { describeBacklog } from './now.tsx';
 
 const SHOWN = 100;
 
-/** What waits where, and why. */
+/** Queues with their backlog, rates and settings. */
 export function QueuesPage() {
   const now = useStore(overview);
   const [shown, setShown] = useState(SHOWN);
@@ -20,7 +20,7 @@ export function QueuesPage() {
     <>
       <h1>{countText(now.queues.length, 'queue')}</h1>
       {now.queues.length === 0 ? (
-        <Empty title="Nothing waits, and nothing runs" />
+        <Empty title="No waiting or running tasks" />
       ) : (
         <ul class="hosts">
           {now.queues.slice(0, shown).map((queue) => (
@@ -45,14 +45,14 @@ function Queue({ queue }: { readonly queue: Overview['queues'][number] }) {
   const { queue: name, paused, ready, delayed, running, limit, lateMs, readySince } = queue;
   const facts = [
     ['Ready', <Count key="r" of={ready} />],
-    ['Later', <Count key="l" of={delayed} />],
+    ['Delayed', <Count key="l" of={delayed} />],
     ['Running', limit === undefined ? <Count key="n" of={running} /> : `${running} of ${limit}`],
     ['Oldest', readySince === undefined ? '–' : <Since key="s" at={readySince} />],
-    ['In', `${rateText(queue.submittedPerSecond)}/s`],
-    ['Done', `${rateText(queue.succeededPerSecond)}/s`],
+    ['Submitted', `${rateText(queue.submittedPerSecond)}/s`],
+    ['Succeeded', `${rateText(queue.succeededPerSecond)}/s`],
     ['Failed', `${rateText(queue.failedPerSecond)}/s`],
-    ['Empty in', emptyIn(queue)],
-    ...(lateMs === undefined ? [] : [['Late after', durationText(lateMs)] as const]),
+    ['Backlog', describeBacklog(queue)],
+    ...(lateMs === undefined ? [] : [['Latency threshold', durationText(lateMs)] as const]),
   ] as const;
   return (
     <li>
@@ -64,7 +64,7 @@ function Queue({ queue }: { readonly queue: Overview['queues'][number] }) {
         </h2>
         <div class="steps">
           <LimitButton queue={queue} />
-          <LateButton queue={queue} />
+          <LatencyThresholdButton queue={queue} />
           <PauseButton queue={queue} />
         </div>
       </header>
@@ -85,7 +85,7 @@ function Reasons({ reasons }: Pick<Overview, 'reasons'>) {
   if (reasons.length === 0) return null;
   return (
     <section aria-labelledby="reasons">
-      <h2 id="reasons">Why tasks wait</h2>
+      <h2 id="reasons">Why tasks are waiting</h2>
       <ul class="plain-list">
         {reasons.map(({ message, tasks }) => (
           <li key={message}>

@@ -3,35 +3,35 @@ import { useState } from 'preact/hooks';
 import { tasksHref } from '../data/address.ts';
 import { post } from '../data/api.ts';
 import { useStore } from '../data/store.ts';
-import { useAnswer } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-answer.ts';
 import { BackfillDialog } from '../parts/backfill-dialog.tsx';
 import { GuardedButton } from '../parts/guarded-button.tsx';
 import { type Column, Rows } from '../parts/rows.tsx';
 import { Copyable, Empty, Loading, Time } from '../parts/text.tsx';
 import { clockText, countText, durationText, zone } from '../parts/words.ts';
 
-/** Did the nightly one run, and when is the next? */
+/** Schedules with their next and last runs. */
 export function SchedulesPage() {
-  const { data, refusal, reload } = useAnswer<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
+  const { data, loadError, reload } = useQuery<{ readonly schedules: readonly ScheduleReport[] }>('/schedules');
   const [backfilled, setBackfilled] = useState<ScheduleReport>();
-  if (data === undefined) return refusal ? <p class="refusal">{refusal.message}</p> : <Loading />;
+  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
   const { schedules } = data;
   return (
     <>
       <h1>{schedules.length === 0 ? 'Schedules' : countText(schedules.length, 'schedule')}</h1>
       {schedules.length === 0 ? (
-        <Empty title="Nothing runs at set times yet">
+        <Empty title="No schedules yet">
           <Copyable text="reeve schedules put nightly --cron '30 2 * * *' -- ./report.sh" />
         </Empty>
       ) : (
-        <Rows columns={columnsWith(reload, setBackfilled)} rows={schedules} keyOf={({ name }) => name} />
+        <Rows columns={buildColumns(reload, setBackfilled)} rows={schedules} keyOf={({ name }) => name} />
       )}
       {backfilled && <BackfillDialog schedule={backfilled} onClose={() => setBackfilled(undefined)} />}
     </>
   );
 }
 
-function columnsWith(
+function buildColumns(
   reload: () => void,
   backfill: (schedule: ScheduleReport) => void,
 ): readonly Column<ScheduleReport>[] {
@@ -48,23 +48,23 @@ function columnsWith(
         </>
       ),
     },
-    { head: 'Due', cell: ruleOf },
-    { head: 'Next', cell: (schedule) => <Next schedule={schedule} /> },
-    { head: 'Last task', cell: lastOf },
+    { head: 'Runs', cell: formatRule },
+    { head: 'Next run', cell: (schedule) => <NextRun schedule={schedule} /> },
+    { head: 'Last run', cell: renderLastRun },
     {
-      head: 'What to do',
+      head: 'Actions',
       is: 'steps',
-      cell: (schedule) => <Orders schedule={schedule} reload={reload} onBackfill={() => backfill(schedule)} />,
+      cell: (schedule) => <ScheduleActions schedule={schedule} reload={reload} onBackfill={() => backfill(schedule)} />,
     },
   ];
 }
 
-function ruleOf({ cron, everyMs, timeZone }: ScheduleReport): string {
+function formatRule({ cron, everyMs, timeZone }: ScheduleReport): string {
   return everyMs > 0 ? `every ${durationText(everyMs)}` : `${cron.join(' and ')} ${timeZone}`;
 }
 
-/** When it is due next: by the clocks of whoever looks, and by those that its rule means. */
-function Next({ schedule }: { readonly schedule: ScheduleReport }) {
+/** Shows the next run in the viewer's time zone and, where it differs, in the schedule's. */
+function NextRun({ schedule }: { readonly schedule: ScheduleReport }) {
   const own = useStore(zone) === 'utc' ? 'UTC' : undefined;
   const { cron, timeZone, next } = schedule;
   const [at] = next;
@@ -82,7 +82,7 @@ function Next({ schedule }: { readonly schedule: ScheduleReport }) {
   );
 }
 
-function lastOf({ last }: ScheduleReport) {
+function renderLastRun({ last }: ScheduleReport) {
   if (last === undefined) return '–';
   return (
     <a href={`/tasks/${last.taskId}`}>
@@ -91,39 +91,39 @@ function lastOf({ last }: ScheduleReport) {
   );
 }
 
-interface OrdersProps {
+interface ScheduleActionsProps {
   readonly schedule: ScheduleReport;
   readonly reload: () => void;
   readonly onBackfill: () => void;
 }
 
-function Orders({ schedule, reload, onBackfill }: OrdersProps) {
+function ScheduleActions({ schedule, reload, onBackfill }: ScheduleActionsProps) {
   const { name, paused } = schedule;
-  const [says, setSays] = useState('');
-  const order = async (what: 'run' | 'pause' | 'resume') => {
+  const [notice, setNotice] = useState('');
+  const perform = async (what: 'run' | 'pause' | 'resume') => {
     try {
       await post(`/schedules/${encodeURIComponent(name)}/${what}`);
-      setSays({ run: 'submitted', pause: 'paused', resume: 'goes on' }[what]);
+      setNotice({ run: 'Submitted', pause: 'Paused', resume: 'Resumed' }[what]);
     } catch (error) {
-      setSays((error as Error).message);
+      setNotice((error as Error).message);
     }
     reload();
   };
   return (
     <>
-      <GuardedButton onClick={() => void order('run')} label={`Run now: ${name}`}>
+      <GuardedButton onClick={() => void perform('run')} label={`Run now: ${name}`}>
         Run now
       </GuardedButton>
       <GuardedButton
-        onClick={() => void order(paused ? 'resume' : 'pause')}
-        label={paused ? `Go on: ${name}` : `Pause: ${name}`}
+        onClick={() => void perform(paused ? 'resume' : 'pause')}
+        label={paused ? `Resume: ${name}` : `Pause: ${name}`}
       >
-        {paused ? 'Go on' : 'Pause'}
+        {paused ? 'Resume' : 'Pause'}
       </GuardedButton>
       <GuardedButton onClick={onBackfill} label={`Backfill: ${name}`}>
         Backfill…
       </GuardedButton>
-      <span role="status">{says}</span>
+      <span role="status">{notice}</span>
     </>
   );
 }

@@ -2,26 +2,26 @@ import type { TaskReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
 import { tasksHref } from '../data/address.ts';
 import { post } from '../data/api.ts';
-import { useAnswer } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-answer.ts';
 import { GuardedButton } from '../parts/guarded-button.tsx';
 import { useLinkedTasks } from '../parts/linked-tasks.tsx';
 import { type Column, Rows } from '../parts/rows.tsx';
-import { SubmitAgain } from '../parts/submit-again.tsx';
+import { RerunDialog } from '../parts/submit-again.tsx';
 import { Tags } from '../parts/tags.tsx';
 import { TaskLog } from '../parts/task-log.tsx';
 import { Copyable, CopyButton, Empty, Loading, State, TextBlock, Time } from '../parts/text.tsx';
 import { TextWithTasks } from '../parts/text-with-tasks.tsx';
-import { durationText, workflowIn } from '../parts/words.ts';
+import { durationText, workflowName } from '../parts/words.ts';
 import { WorkflowSteps } from '../parts/workflow-steps.tsx';
 
-/** What went in, what came out, and why it stands where it stands. */
+/** One task: its status, payload, result, attempts and log. */
 export function TaskPage({ taskId }: { readonly taskId: string }) {
-  const { data: task, refusal, reload } = useAnswer<TaskReport>(`/tasks/${encodeURIComponent(taskId)}`);
-  if (task === undefined && refusal?.problem.status === 404) {
+  const { data: task, loadError, reload } = useQuery<TaskReport>(`/tasks/${encodeURIComponent(taskId)}`);
+  if (task === undefined && loadError?.problem.status === 404) {
     return (
       <>
-        <h1>There is no such task</h1>
-        <Empty title="It was never submitted here, or its time of retention is over">
+        <h1>Task not found</h1>
+        <Empty title="The task was never submitted here, or its retention period has ended">
           <a class="button" href="/tasks">
             All tasks
           </a>
@@ -29,7 +29,7 @@ export function TaskPage({ taskId }: { readonly taskId: string }) {
       </>
     );
   }
-  if (task === undefined) return refusal ? <p class="refusal">{refusal.message}</p> : <Loading />;
+  if (task === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
   return <Report task={task} reload={reload} />;
 }
 
@@ -38,7 +38,7 @@ function Report({ task, reload }: { readonly task: TaskReport; readonly reload: 
   const { work } = spec;
   const attempts = status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
   const error = status?.error ?? retry?.lastError;
-  const workflow = work.kind === 'handler' ? workflowIn(work.handler) : undefined;
+  const workflow = work.kind === 'handler' ? workflowName(work.handler) : undefined;
   return (
     <article class="task">
       <h1>
@@ -50,7 +50,7 @@ function Report({ task, reload }: { readonly task: TaskReport; readonly reload: 
           task={{
             state,
             attempts: state === 'waiting' ? attempts : 0,
-            ...(state === 'waiting' && { notBefore: dueAtOf(task) }),
+            ...(state === 'waiting' && { notBefore: earliestStart(task) }),
           }}
         />
         {task.reason && task.reason.code !== 'not_due' && (
@@ -60,7 +60,7 @@ function Report({ task, reload }: { readonly task: TaskReport; readonly reload: 
         )}
         {task.reason?.code === 'not_due' && (
           <span>
-            attempt {attempts + 1} starts at <Time at={dueAtOf(task)} />
+            attempt {attempts + 1} starts at <Time at={earliestStart(task)} />
           </span>
         )}
         {assignment && (
@@ -68,12 +68,12 @@ function Report({ task, reload }: { readonly task: TaskReport; readonly reload: 
             attempt {assignment.attempt} on {assignment.workerId} since <Time at={assignment.since} />
           </span>
         )}
-        {task.cancel && <span>it is asked to end</span>}
+        {task.cancel && <span>cancellation requested</span>}
       </p>
-      <Course task={task} />
+      <Timeline task={task} />
       {progress && (
         <p class="progress">
-          <progress value={progress.fraction} aria-label="how far it is" /> {Math.round(progress.fraction * 100)} %{' '}
+          <progress value={progress.fraction} aria-label="Progress" /> {Math.round(progress.fraction * 100)} %{' '}
           {progress.note}
         </p>
       )}
@@ -81,7 +81,7 @@ function Report({ task, reload }: { readonly task: TaskReport; readonly reload: 
       {workflow !== undefined && <WorkflowSteps task={task} onRetry={reload} />}
       {error && (
         <section aria-labelledby="error">
-          <h2 id="error">Why</h2>
+          <h2 id="error">Error</h2>
           <p class="message">
             <strong>{error.code}</strong> {error.message}
           </p>
@@ -108,7 +108,7 @@ function Report({ task, reload }: { readonly task: TaskReport; readonly reload: 
           {isHidden(task) ? (
             <Hidden />
           ) : status?.result === undefined ? (
-            <p class="detail">none{status ? '' : ' yet'}</p>
+            <p class="detail">{status ? 'No result' : 'No result yet'}</p>
           ) : (
             <Json name="result" value={status.result} />
           )}
@@ -123,18 +123,18 @@ function Report({ task, reload }: { readonly task: TaskReport; readonly reload: 
   );
 }
 
-/** How long it waited for a worker, and when all was over. */
-function Course({ task: { spec, status, attempts, assignment, retried } }: { readonly task: TaskReport }) {
+/** Shows when the task was submitted, how long it waited and when it finished. */
+function Timeline({ task: { spec, status, attempts, assignment, retried } }: { readonly task: TaskReport }) {
   const first = attempts.find(({ attempt }) => attempt === 1)?.startedAt;
   const startedAt = first ?? (assignment?.attempt === 1 ? assignment.since : undefined);
   const dueAt = Math.max(spec.submittedAt, spec.notBefore, retried?.at ?? 0);
   return (
     <p class="detail">
-      submitted <Time at={spec.submittedAt} />
+      Submitted <Time at={spec.submittedAt} />
       {startedAt !== undefined && ` · waited ${durationText(Math.max(0, startedAt - dueAt))} for a worker`}
       {status && (
         <>
-          {' · ended '}
+          {' · finished '}
           <Time at={status.finishedAt} />
         </>
       )}
@@ -142,69 +142,69 @@ function Course({ task: { spec, status, attempts, assignment, retried } }: { rea
   );
 }
 
-const DONE = {
-  retry: 'It runs again.',
-  cancel: 'It is asked to end.',
-  start: 'It starts as soon as a worker is free.',
+const CONFIRMATIONS = {
+  retry: 'Retry submitted.',
+  cancel: 'Cancellation requested.',
+  start: 'The task will start as soon as a worker is free.',
 };
 
-/** When a task may start that waits. */
-function dueAtOf({ spec, retry }: TaskReport): number {
+/** Returns the earliest start time of a waiting task. */
+function earliestStart({ spec, retry }: TaskReport): number {
   return Math.max(spec.notBefore, retry?.notBefore ?? 0);
 }
 
 function Actions({ task, reload }: { readonly task: TaskReport; readonly reload: () => void }) {
-  const [says, setSays] = useState('');
+  const [notice, setNotice] = useState('');
   const [isOpen, setOpen] = useState(false);
-  const isOver = task.status !== undefined;
+  const isFinished = task.status !== undefined;
   const { work } = task.spec;
-  const isWorkflow = work.kind === 'handler' && workflowIn(work.handler) !== undefined;
-  const isEarly = task.state === 'waiting' && dueAtOf(task) > Date.now();
-  const change = async (what: keyof typeof DONE) => {
+  const isWorkflow = work.kind === 'handler' && workflowName(work.handler) !== undefined;
+  const isDelayed = task.state === 'waiting' && earliestStart(task) > Date.now();
+  const change = async (what: keyof typeof CONFIRMATIONS) => {
     try {
       await post(`/tasks/${task.taskId}/${what}`);
-      setSays(DONE[what]);
+      setNotice(CONFIRMATIONS[what]);
     } catch (error) {
-      setSays((error as Error).message);
+      setNotice((error as Error).message);
     }
     reload();
   };
   return (
     <div class="bar">
-      {isOver && !(isWorkflow && task.state === 'succeeded') && (
+      {isFinished && !(isWorkflow && task.state === 'succeeded') && (
         <GuardedButton
           look={task.state === 'succeeded' ? 'plain' : 'main'}
           onClick={() => void change('retry')}
           data-key="r"
-          data-acts="at once"
+          data-acts="immediately"
         >
-          {isWorkflow ? 'Retry' : 'Run again'}
+          Retry
         </GuardedButton>
       )}
-      {isEarly && (
-        <GuardedButton look="main" onClick={() => void change('start')} data-key="s" data-acts="at once">
+      {isDelayed && (
+        <GuardedButton look="main" onClick={() => void change('start')} data-key="s" data-acts="immediately">
           Run now
         </GuardedButton>
       )}
-      {!isOver && (
-        <GuardedButton onClick={() => void change('cancel')} data-key="c" data-acts="at once">
-          Cancel
+      {!isFinished && (
+        <GuardedButton onClick={() => void change('cancel')} data-key="c" data-acts="immediately">
+          Cancel task
         </GuardedButton>
       )}
       <GuardedButton needs="submit" onClick={() => setOpen(true)}>
-        Again with changes…
+        Edit and rerun…
       </GuardedButton>
-      <span role="status">{says}</span>
-      {isOpen && <SubmitAgain task={task} onClose={() => setOpen(false)} />}
+      <span role="status">{notice}</span>
+      {isOpen && <RerunDialog task={task} onClose={() => setOpen(false)} />}
     </div>
   );
 }
 
 const ATTEMPT_COLUMNS: readonly Column<TaskReport['attempts'][number]>[] = [
   { head: '#', is: 'name', cell: ({ attempt }) => attempt },
-  { head: 'Ended', cell: ({ endedAt }) => <Time at={endedAt} /> },
+  { head: 'Finished', cell: ({ endedAt }) => <Time at={endedAt} /> },
   {
-    head: 'Ran',
+    head: 'Duration',
     is: 'number',
     cell: ({ startedAt, endedAt }) => (startedAt === undefined ? '–' : durationText(endedAt - startedAt)),
   },
@@ -223,7 +223,7 @@ const ATTEMPT_COLUMNS: readonly Column<TaskReport['attempts'][number]>[] = [
     ),
   },
   {
-    head: 'How',
+    head: 'Outcome',
     cell: ({ code, message }) => (
       <>
         {code === 'succeeded' ? '✓ succeeded' : `✕ ${code}`} {message && <span class="why">{message}</span>}
@@ -237,7 +237,7 @@ function Attempts({ task: { attempts, spec } }: { readonly task: TaskReport }) {
   return (
     <section aria-labelledby="attempts">
       <h2 id="attempts">
-        Attempts <span class="count">{spec.retry.attemptsMax > 1 && `at most ${spec.retry.attemptsMax}`}</span>
+        Attempts <span class="count">{spec.retry.attemptsMax > 1 && `max ${spec.retry.attemptsMax}`}</span>
       </h2>
       <Rows
         columns={ATTEMPT_COLUMNS}
@@ -250,7 +250,7 @@ function Attempts({ task: { attempts, spec } }: { readonly task: TaskReport }) {
 
 function Facts({ task: { taskId, spec, status, retried } }: { readonly task: TaskReport }) {
   const children = useLinkedTasks({ parent: taskId });
-  const repeats = useLinkedTasks({ retryOf: taskId });
+  const reruns = useLinkedTasks({ retryOf: taskId });
   const { queue, priority, timeoutMs, repeat, keys, on, memoryMb, tags, schedule, by, unique, trace } = spec;
   const facts = [
     [
@@ -261,12 +261,12 @@ function Facts({ task: { taskId, spec, status, retried } }: { readonly task: Tas
     ],
     ['Tags', tags && <Tags key="g" tags={tags} />],
     ['Priority', priority === 0 ? undefined : priority],
-    ['Time limit', timeoutMs === 0 ? undefined : durationText(timeoutMs)],
-    ['Runs', repeat === 'once' ? 'only once, whatever happens' : undefined],
-    ['Keys', keys && <Keys key="k" keys={keys} />],
-    ['Unique', unique?.key],
+    ['Timeout', timeoutMs === 0 ? undefined : durationText(timeoutMs)],
+    ['Delivery', repeat === 'once' ? 'At most once' : undefined],
+    ['Concurrency keys', keys && <Keys key="k" keys={keys} />],
+    ['Deduplication key', unique?.key],
     [
-      'Asks for',
+      'Required labels',
       on &&
         Object.entries(on)
           .map(([name, value]) => `${name}=${value}`)
@@ -283,14 +283,14 @@ function Facts({ task: { taskId, spec, status, retried } }: { readonly task: Tas
     ],
     ['Submitted by', by],
     ['Trace', trace?.traceparent.split('-')[1]],
-    ['Child of', spec.parent && <TaskLink key="p" taskId={spec.parent} />],
-    ['Has submitted', children],
-    ['Repeats', spec.retryOf && <TaskLink key="o" taskId={spec.retryOf} />],
-    ['Repeated by', repeats],
-    ['Run again', retried && <Time key="r" at={retried.at} />],
-    ['Run again by', retried?.by],
+    ['Parent', spec.parent && <TaskLink key="p" taskId={spec.parent} />],
+    ['Children', children],
+    ['Rerun of', spec.retryOf && <TaskLink key="o" taskId={spec.retryOf} />],
+    ['Reruns', reruns],
+    ['Retried at', retried && <Time key="r" at={retried.at} />],
+    ['Retried by', retried?.by],
     ['Cancelled by', status?.cancellation?.by],
-    ['Reason', status?.cancellation?.reason],
+    ['Cancellation reason', status?.cancellation?.reason],
   ] as const;
   return (
     <dl class="facts">
@@ -306,7 +306,7 @@ function Facts({ task: { taskId, spec, status, retried } }: { readonly task: Tas
   );
 }
 
-/** Each leads to the open tasks that have it: they wait for one another. */
+/** Each concurrency key links to the unfinished tasks that share it. */
 function Keys({ keys }: { readonly keys: readonly string[] }) {
   return (
     <ul class="tags">
@@ -325,22 +325,22 @@ function TaskLink({ taskId }: { readonly taskId: string }) {
   return <a href={`/tasks/${taskId}`}>task {taskId}</a>;
 }
 
-/** Whether payloads are left out for whoever looks. */
+/** Whether the viewer's rights hide the payload and result. */
 function isHidden(task: TaskReport): boolean {
   return 'omitted' in task;
 }
 
 function Hidden() {
-  return <p class="detail">hidden: your key lacks the right "payloads"</p>;
+  return <p class="detail">Hidden: requires the "payloads" right</p>;
 }
 
-/** It comes from strangers: text, never HTML. */
+/** Renders untrusted JSON as text, never as HTML. */
 function Json({ name, value }: { readonly name: string; readonly value: unknown }) {
   const text = JSON.stringify(value, null, 2);
   return (
     <>
       <TextBlock text={text} />
-      <CopyButton text={text} what={`the ${name}`} />
+      <CopyButton text={text} what={name} />
     </>
   );
 }

@@ -1,36 +1,36 @@
 import type { TaskGroupsAnswer, TaskPage } from '@reeve/console/answers';
 import { spanIn } from '@reeve/console/moment';
 import { useRef, useState } from 'preact/hooks';
-import { address, FILTER_NAMES, type Filter, filterIn, go, queryOf, tasksHref } from '../data/address.ts';
+import { address, FILTER_NAMES, type Filter, filterFromQuery, navigate, tasksHref, toQuery } from '../data/address.ts';
 import { post } from '../data/api.ts';
-import { pushedOut, stillOf } from '../data/still.ts';
+import { pushedOut, stabilizeRows } from '../data/still.ts';
 import { useStore } from '../data/store.ts';
-import { useAnswer } from '../data/use-answer.ts';
-import { question } from '../parts/change-dialog.tsx';
+import { useQuery } from '../data/use-answer.ts';
+import { pendingChange } from '../parts/change-dialog.tsx';
 import { Completeness } from '../parts/completeness.tsx';
 import { GuardedButton } from '../parts/guarded-button.tsx';
 import { TaskTable } from '../parts/task-table.tsx';
 import { Copyable, Count, Empty, Loading, Time } from '../parts/text.tsx';
-import { ToTime } from '../parts/to-time.tsx';
-import { typedValue } from '../parts/typed-time.ts';
+import { GoToTime } from '../parts/to-time.tsx';
+import { normalizeFilterValue } from '../parts/typed-time.ts';
 import { countText } from '../parts/words.ts';
 
 const PAGE = 50;
 const TAG = 'tag';
 const STATES = ['waiting', 'running', 'succeeded', 'failed', 'cancelled', 'lost', 'expired'];
 
-/** The tasks that fit the filter in the address. */
+/** Lists the tasks that match the filter in the URL. */
 export function TasksPage() {
   const { query } = useStore(address);
-  const filter = filterIn(query);
+  const filter = filterFromQuery(query);
   const before = query.get('before');
   const start = before === null ? undefined : spanIn(before, { now: Date.now(), clocks: 'utc' })?.from;
-  const words = `${queryOf(filter)}`;
+  const words = `${toQuery(filter)}`;
   const path = `/tasks?${words}&limit=${PAGE}${before ? `&before=${encodeURIComponent(before)}` : ''}`;
-  const { data, refusal, reload } = useAnswer<TaskPage>(path);
-  const { data: groups } = useAnswer<TaskGroupsAnswer>(`/tasks/groups?by=state&${words}`);
-  const { page, newer, show } = useStill(path, data);
-  const { marked, mark, unmark } = useMarked(path);
+  const { data, loadError, reload } = useQuery<TaskPage>(path);
+  const { data: groups } = useQuery<TaskGroupsAnswer>(`/tasks/groups?by=state&${words}`);
+  const { page, newer, show } = useStableRows(path, data);
+  const { selected, toggle, clearSelection } = useSelection(path);
   return (
     <>
       <h1>
@@ -42,20 +42,20 @@ export function TasksPage() {
         )}
       </h1>
       <Filters filter={filter} />
-      {refusal && data === undefined && <p class="refusal">{refusal.message}</p>}
+      {loadError && data === undefined && <p class="refusal">{loadError.message}</p>}
       <Actions
         filter={filter}
-        marked={marked}
+        selected={selected}
         onDone={() => {
-          unmark();
+          clearSelection();
           reload();
         }}
       />
       {data && <Completeness of={data} />}
-      {page === undefined && !refusal && <Loading />}
+      {page === undefined && !loadError && <Loading />}
       {newer > 0 && before === null && (
         <button type="button" class="newer" onClick={show} data-key="]">
-          {newer >= PAGE ? `${PAGE} or more` : newer} newer: show
+          Show {newer >= PAGE ? `${PAGE}+` : newer} newer
         </button>
       )}
       {start !== undefined && (
@@ -63,11 +63,11 @@ export function TasksPage() {
           Submitted before <Time at={start} />
         </p>
       )}
-      {page?.tasks.length === 0 && (before === null ? <NoTasks filter={filter} /> : <Empty title="None is older" />)}
+      {page?.tasks.length === 0 && (before === null ? <NoTasks filter={filter} /> : <Empty title="No older tasks" />)}
       {page !== undefined && page.tasks.length > 0 && (
-        <TaskTable tasks={page.tasks} filter={filter} marked={marked} onMark={mark} />
+        <TaskTable tasks={page.tasks} filter={filter} selected={selected} onSelect={toggle} />
       )}
-      <nav class="pager" aria-label="Pages">
+      <nav class="pager" aria-label="Pagination">
         {before !== null && (
           <a class="button" href={tasksHref(filter)} data-key="]">
             ← Newest
@@ -78,7 +78,7 @@ export function TasksPage() {
             Older →
           </a>
         )}
-        <ToTime filter={filter} />
+        <GoToTime filter={filter} />
       </nav>
     </>
   );
@@ -86,30 +86,30 @@ export function TasksPage() {
 
 const NONE: ReadonlySet<string> = new Set();
 
-/** The marked tasks of a page: on another one, none is. */
-function useMarked(path: string) {
-  const [marks, setMarks] = useState({ path, ids: NONE });
-  const on = (now: typeof marks) => (now.path === path ? now.ids : NONE);
-  const mark = (taskId: string) =>
-    setMarks((now) => {
+/** Tracks the selected tasks. The selection is cleared when the list changes. */
+function useSelection(path: string) {
+  const [selection, setSelection] = useState({ path, ids: NONE });
+  const on = (now: typeof selection) => (now.path === path ? now.ids : NONE);
+  const toggle = (taskId: string) =>
+    setSelection((now) => {
       const ids = on(now);
       return { path, ids: ids.has(taskId) ? without(ids, taskId) : new Set([...ids, taskId]) };
     });
-  return { marked: on(marks), mark, unmark: () => setMarks({ path, ids: NONE }) };
+  return { selected: on(selection), toggle, clearSelection: () => setSelection({ path, ids: NONE }) };
 }
 
-/** Holds the rows of a page still while it is open. */
-function useStill(path: string, data: TaskPage | undefined) {
+/** Keeps the displayed rows in place while newer tasks arrive. */
+function useStableRows(path: string, data: TaskPage | undefined) {
   const shown = useRef<{ path: string; page: TaskPage | undefined }>({ path: '', page: undefined });
-  const [, draw] = useState({});
+  const [, rerender] = useState({});
   const before = shown.current.path === path ? shown.current.page : undefined;
   const ids = pushedOut(before, data).slice(0, PAGE);
-  const { data: others } = useAnswer<TaskPage>(ids.length === 0 ? undefined : `/tasks?id=${ids.join('&id=')}`);
-  const still = stillOf(before, data, others?.tasks);
+  const { data: others } = useQuery<TaskPage>(ids.length === 0 ? undefined : `/tasks?id=${ids.join('&id=')}`);
+  const still = stabilizeRows(before, data, others?.tasks);
   shown.current = { path, page: still.page };
   const show = () => {
     shown.current = { path, page: data };
-    draw({});
+    rerender({});
   };
   return { ...still, show };
 }
@@ -126,10 +126,10 @@ function Filters({ filter }: { readonly filter: Filter }) {
   const add = (event: SubmitEvent) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    const query = queryOf(filter);
+    const query = toQuery(filter);
     const value = String(form.get('value')).trim();
-    query.append(...conditionOf(String(form.get('name')), value));
-    if (value !== '') go(`/tasks?${query}`);
+    query.append(...toQueryParameter(String(form.get('name')), value));
+    if (value !== '') navigate(`/tasks?${query}`);
   };
   return (
     <div class="filters">
@@ -137,7 +137,7 @@ function Filters({ filter }: { readonly filter: Filter }) {
         <ul aria-label="Filter">
           {all.map(([name, value]) => (
             <li key={`${name} ${value}`}>
-              <a class="chip" href={drop(name, value)} aria-label={`${name}: ${value}. Leave this condition out`}>
+              <a class="chip" href={drop(name, value)} aria-label={`${name}: ${value}. Remove filter`}>
                 <span>{name}</span> {value} <span aria-hidden="true">×</span>
               </a>
             </li>
@@ -154,16 +154,16 @@ function Filters({ filter }: { readonly filter: Filter }) {
         </ul>
       )}
       <details>
-        <summary>+ filter</summary>
+        <summary>+ Add filter</summary>
         <form onSubmit={add}>
-          <select name="name" aria-label="What to filter by">
+          <select name="name" aria-label="Filter field">
             {[...FILTER_NAMES, TAG].map((name) => (
               <option key={name}>{name}</option>
             ))}
           </select>
           <input
             name="value"
-            aria-label="Its value; a time may be 2h, a tag is customer=42"
+            aria-label="Filter value, for example 2h for a time or customer=42 for a tag"
             placeholder="value, 2h, customer=42"
             autocomplete="off"
           />
@@ -176,31 +176,36 @@ function Filters({ filter }: { readonly filter: Filter }) {
   );
 }
 
-/** A tag is one text, `customer=42`; all else has a name and a value. */
-function conditionOf(name: string, value: string): [string, string] {
+/** Converts form input to a query parameter. A tag is typed as `customer=42`. */
+function toQueryParameter(name: string, value: string): [string, string] {
   const at = value.indexOf('=');
-  return name === TAG && at > 0 ? [`tag.${value.slice(0, at)}`, value.slice(at + 1)] : [name, typedValue(name, value)];
+  return name === TAG && at > 0
+    ? [`tag.${value.slice(0, at)}`, value.slice(at + 1)]
+    : [name, normalizeFilterValue(name, value)];
 }
 
 interface ActionsProps {
   readonly filter: Filter;
-  readonly marked: ReadonlySet<string>;
+  readonly selected: ReadonlySet<string>;
   readonly onDone: () => void;
 }
 
-/** What can be done to the marked tasks, or else to all that fit. */
-function Actions({ filter, marked, onDone }: ActionsProps) {
-  const [says, setSays] = useState('');
+/** Bulk actions on the selected tasks, or on all matching tasks when none is selected. */
+function Actions({ filter, selected, onDone }: ActionsProps) {
+  const [notice, setNotice] = useState('');
   const each = async (what: 'retry' | 'cancel') => {
-    const results = await Promise.allSettled([...marked].map((taskId) => post(`/tasks/${taskId}/${what}`)));
-    const refused = results.filter(({ status }) => status === 'rejected').length;
-    const done = results.length - refused;
-    setSays(`${countText(done, 'task')} done${refused === 0 ? '' : `, ${refused} refused: their state forbids it`}.`);
+    const results = await Promise.allSettled([...selected].map((taskId) => post(`/tasks/${taskId}/${what}`)));
+    const skipped = results.filter(({ status }) => status === 'rejected').length;
+    const done = results.length - skipped;
+    const summary = `${what === 'retry' ? 'Retried' : 'Cancelled'} ${countText(done, 'task')}.`;
+    const failure = results.find((result) => result.status === 'rejected')?.reason as Error | undefined;
+    setNotice(failure === undefined ? summary : `${summary} ${skipped} skipped: ${failure.message}`);
     onDone();
   };
-  const change = (what: 'retry' | 'cancel') => (marked.size > 0 ? void each(what) : question.set({ do: what, filter }));
-  const which = marked.size > 0 ? ` ${marked.size} marked` : ' all…';
-  const acts = marked.size > 0 ? 'at once' : undefined;
+  const change = (what: 'retry' | 'cancel') =>
+    selected.size > 0 ? void each(what) : pendingChange.set({ do: what, filter });
+  const which = selected.size > 0 ? ` ${selected.size} selected` : ' all…';
+  const acts = selected.size > 0 ? 'immediately' : undefined;
   return (
     <div class="bar">
       <GuardedButton onClick={() => change('retry')} data-key="r" data-acts={acts}>
@@ -209,16 +214,16 @@ function Actions({ filter, marked, onDone }: ActionsProps) {
       <GuardedButton onClick={() => change('cancel')} data-key="c" data-acts={acts}>
         Cancel{which}
       </GuardedButton>
-      {marked.size === 0 && (
+      {selected.size === 0 && (
         <>
-          <GuardedButton onClick={() => question.set({ do: 'move', filter })}>Move all…</GuardedButton>
-          <GuardedButton onClick={() => question.set({ do: 'delete', filter })}>Delete all…</GuardedButton>
+          <GuardedButton onClick={() => pendingChange.set({ do: 'move', filter })}>Move all…</GuardedButton>
+          <GuardedButton onClick={() => pendingChange.set({ do: 'delete', filter })}>Delete all…</GuardedButton>
         </>
       )}
       <a class="button quiet" href={`/api/v1${tasksHref(filter)}`} target="_blank" rel="noreferrer">
         JSON
       </a>
-      <span role="status">{says}</span>
+      <span role="status">{notice}</span>
     </div>
   );
 }
@@ -229,21 +234,21 @@ function NoTasks({ filter }: { readonly filter: Filter }) {
     names.find((name) => name.startsWith('tag.')) ?? FILTER_NAMES.findLast((name) => names.includes(name));
   if (narrowest === undefined) {
     return (
-      <Empty title="There are no tasks yet">
+      <Empty title="No tasks yet">
         <Copyable text="reeve submit -- echo hello" />
       </Empty>
     );
   }
   const { [narrowest]: value, ...rest } = filter;
   return (
-    <Empty title="No task fits">
+    <Empty title="No tasks match this filter">
       <a class="button" href={tasksHref(rest)}>
-        Without {narrowest}: {[value].flat().join(', ')}
+        Remove {narrowest}: {[value].flat().join(', ')}
       </a>
     </Empty>
   );
 }
 
-function without(marked: ReadonlySet<string>, taskId: string): ReadonlySet<string> {
-  return new Set([...marked].filter((one) => one !== taskId));
+function without(selected: ReadonlySet<string>, taskId: string): ReadonlySet<string> {
+  return new Set([...selected].filter((one) => one !== taskId));
 }

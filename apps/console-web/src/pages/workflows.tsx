@@ -1,5 +1,5 @@
 import type { Workflows } from '@reeve/console/answers';
-import { useAnswer } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-answer.ts';
 import { Completeness } from '../parts/completeness.tsx';
 import { type Column, Rows } from '../parts/rows.tsx';
 import { StateCounts } from '../parts/state-counts.tsx';
@@ -8,18 +8,18 @@ import { countText, durationText } from '../parts/words.ts';
 
 type Runs = Workflows['workflows'][number];
 
-/** Which workflows there are, and how the latest run of each went. */
+/** Workflows with the outcome of their latest run. */
 export function WorkflowsPage() {
-  const { data, refusal } = useAnswer<Workflows>('/workflows');
-  if (data === undefined) return refusal ? <p class="refusal">{refusal.message}</p> : <Loading />;
+  const { data, loadError } = useQuery<Workflows>('/workflows');
+  if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
   const { workflows } = data;
   return (
     <>
       <h1>{workflows.length === 0 ? 'Workflows' : countText(workflows.length, 'workflow')}</h1>
       <Completeness of={data} />
       {workflows.length === 0 ? (
-        <Empty title="No workflow has run yet">
-          <p>Tasks that depend on each other stand in a file:</p>
+        <Empty title="No workflow runs yet">
+          <p>Define the steps in a YAML file and submit it:</p>
           <Copyable text="reeve workflows submit FILE.yaml" />
         </Empty>
       ) : (
@@ -51,7 +51,7 @@ const COLUMNS: readonly Column<Runs>[] = [
     ),
   },
   {
-    head: 'Took',
+    head: 'Duration',
     is: 'number',
     cell: ({ latest: { startedAt, finishedAt } }) =>
       startedAt !== undefined && finishedAt !== undefined ? durationText(finishedAt - startedAt) : '–',

@@ -5,25 +5,25 @@ import { Copyable } from './text.tsx';
 
 interface Props {
   readonly title: string;
-  /** What the button says that does it. */
+  /** Label of the submit button. */
   readonly verb: string;
-  /** The same for a terminal. */
+  /** Equivalent CLI command. */
   readonly command?: string;
-  /** `no`: there is nothing to do yet. */
-  readonly isReady?: 'yes' | 'no';
-  /** Does it, and closes the dialog. What it throws is shown. */
+  /** `false` disables the submit button. */
+  readonly isReady?: boolean;
+  /** Performs the action and closes the dialog. A thrown error is shown in the dialog. */
   readonly onSubmit: (form: FormData) => Promise<void>;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
 
-/** Asks for what a change needs to know. A refusal is told where it was asked for. */
-export function AskDialog({ title, verb, command, isReady = 'yes', onSubmit, onClose, children }: Props) {
-  const [why, setWhy] = useState('');
+/** A dialog with a form, which shows submission errors inline. */
+export function FormDialog({ title, verb, command, isReady = true, onSubmit, onClose, children }: Props) {
+  const [errorText, setErrorText] = useState('');
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    onSubmit(form).catch((error: unknown) => setWhy((error as Error).message));
+    onSubmit(form).catch((error: unknown) => setErrorText((error as Error).message));
   };
   return (
     <Dialog title={title} onClose={onClose}>
@@ -31,19 +31,19 @@ export function AskDialog({ title, verb, command, isReady = 'yes', onSubmit, onC
         {children}
         {command && (
           <p class="detail">
-            In a terminal: <Copyable text={command} />
+            CLI equivalent: <Copyable text={command} />
           </p>
         )}
-        {why && (
+        {errorText && (
           <p class="refusal" role="alert">
-            {why}
+            {errorText}
           </p>
         )}
         <div class="actions">
           <button type="button" class="plain" onClick={onClose}>
-            Leave it
+            Cancel
           </button>
-          <button type="submit" class="main" disabled={isReady === 'no'}>
+          <button type="submit" class="main" disabled={!isReady}>
             {verb}
           </button>
         </div>
@@ -52,7 +52,7 @@ export function AskDialog({ title, verb, command, isReady = 'yes', onSubmit, onC
   );
 }
 
-/** A dialog that only says something has one way out. */
+/** The only button of an informational dialog. */
 export function Close() {
   return (
     <form method="dialog" class="actions">

@@ -4,17 +4,17 @@ import { useEffect, useState } from 'preact/hooks';
 import { tasksHref } from '../data/address.ts';
 import { post } from '../data/api.ts';
 import { useStore } from '../data/store.ts';
-import { AskDialog, Close } from './ask-dialog.tsx';
+import { Close, FormDialog } from './ask-dialog.tsx';
 import { Dialog } from './dialog.tsx';
 import { clockText, countText, numberText, zone } from './words.ts';
 
 const DAY_MS = 24 * 3_600_000;
-/** Whoever types is not asked about each digit. */
-const PAUSE_MS = 250;
-/** Whoever types a year has begun with another one. */
+/** Debounce delay for the preview request. */
+const DEBOUNCE_MS = 250;
+/** A partly typed year, such as 0002, is a valid date and must not be previewed. */
 const FIRST_DAY = '1970';
 
-/** A time that is over, as clocks in the zone of the schedule show it. */
+/** A past time range in the schedule's time zone. */
 interface Span {
   readonly from: string;
   readonly until: string;
@@ -25,7 +25,7 @@ interface Props {
   readonly onClose: () => void;
 }
 
-/** Submits the tasks of times that are over, after it has said which they are. */
+/** Previews a schedule's past runs and submits them. */
 export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose }: Props) {
   const [span, setSpan] = useState(() => yesterdayIn(timeZone));
   const [parallel, setParallel] = useState('');
@@ -36,7 +36,7 @@ export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose 
     return (
       <Dialog title={`${countText(done.tasks, 'task')} submitted`} onClose={onClose}>
         <p>
-          <a href={tasksHref({ schedule: name })}>See the tasks of {name}</a>
+          <a href={tasksHref({ schedule: name })}>View tasks of {name}</a>
         </p>
         <Close />
       </Dialog>
@@ -44,22 +44,22 @@ export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose 
   }
   const isCurrent = preview?.from === span.from && preview.until === span.until;
   const tasks = isCurrent ? (preview.found?.tasks ?? 0) : 0;
-  const atOnce = parallel === '' ? '' : ` --parallel ${parallel}`;
+  const parallelFlag = parallel === '' ? '' : ` --parallel ${parallel}`;
   const submit = async () => {
     setDone(await post<Backfill>(path, { ...span, ...(parallel !== '' && { parallel: Number(parallel) }) }));
   };
   return (
-    <AskDialog
+    <FormDialog
       title={`Backfill ${name}`}
       verb={tasks === 0 ? 'Submit' : `Submit ${countText(tasks, 'task')}`}
-      command={`reeve schedules backfill ${name} --from ${span.from} --to ${span.until}${atOnce}`}
-      isReady={tasks === 0 ? 'no' : 'yes'}
+      command={`reeve schedules backfill ${name} --from ${span.from} --to ${span.until}${parallelFlag}`}
+      isReady={tasks > 0}
       onSubmit={submit}
       onClose={onClose}
     >
-      <p>Submits the tasks of a time that is over. The same again adds nothing.</p>
+      <p>Submits one task for each past run in this range. Repeating a backfill does not create duplicates.</p>
       <label class="field">
-        From, as clocks in {timeZone} show it
+        From ({timeZone})
         <input
           type="datetime-local"
           required
@@ -68,7 +68,7 @@ export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose 
         />
       </label>
       <label class="field">
-        Until, which does not count
+        Until (exclusive)
         <input
           type="datetime-local"
           required
@@ -77,7 +77,7 @@ export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose 
         />
       </label>
       <label class="field">
-        How many of them may run at the same time. Leave it empty for {overlap === 'allow' ? 'all' : 'one'}
+        Concurrency (default: {overlap === 'allow' ? 'unlimited' : '1'})
         <input
           type="number"
           min={1}
@@ -87,69 +87,68 @@ export function BackfillDialog({ schedule: { name, timeZone, overlap }, onClose 
         />
       </label>
       <div role="status">{preview && <Preview preview={preview} timeZone={timeZone} />}</div>
-    </AskDialog>
+    </FormDialog>
   );
 }
 
-/** The day before today. */
 function yesterdayIn(timeZone: string): Span {
   const [, today = ''] = clockText(Date.now(), timeZone).split(' ');
   const yesterday = new Date(Date.parse(today) - DAY_MS).toISOString().slice(0, 10);
   return { from: `${yesterday}T00:00`, until: `${today}T00:00` };
 }
 
-/** What would be submitted, or why that cannot be. */
-interface Previewed extends Span {
+/** The result of a dry run, or its error. */
+interface DryRun extends Span {
   readonly found?: Backfill;
-  readonly why?: string;
+  readonly errorText?: string;
 }
 
-/** What is known of this time; that of the last one stays until then. */
-function usePreview(path: string, { from, until }: Span): Previewed | undefined {
-  const [preview, setPreview] = useState<Previewed>();
+/** Fetches a dry run for the range. The previous preview stays until the new one arrives. */
+function usePreview(path: string, { from, until }: Span): DryRun | undefined {
+  const [preview, setPreview] = useState<DryRun>();
   useEffect(() => {
     if (from < FIRST_DAY || until === '') return;
-    let isOver = false;
-    const show = (told: Omit<Previewed, keyof Span>) => !isOver && setPreview({ from, until, ...told });
+    let isStale = false;
+    const show = (outcome: Omit<DryRun, keyof Span>) => !isStale && setPreview({ from, until, ...outcome });
     const timer = setTimeout(() => {
       post<Backfill>(path, { from, until, dryRun: true }).then(
         (found) => show({ found }),
-        (error: unknown) => show({ why: (error as Error).message }),
+        (error: unknown) => show({ errorText: (error as Error).message }),
       );
-    }, PAUSE_MS);
+    }, DEBOUNCE_MS);
     return () => {
-      isOver = true;
+      isStale = true;
       clearTimeout(timer);
     };
   }, [path, from, until]);
   return preview;
 }
 
-function Preview({ preview, timeZone }: { readonly preview: Previewed; readonly timeZone: string }) {
-  const { found, why } = preview;
-  if (found === undefined) return <p class="refusal">{why}</p>;
+function Preview({ preview, timeZone }: { readonly preview: DryRun; readonly timeZone: string }) {
+  const { found, errorText } = preview;
+  if (found === undefined) return <p class="refusal">{errorText}</p>;
   const { tasks, firstAt, lastAt } = found;
-  if (firstAt === undefined || lastAt === undefined) return <p>It was not due in this time.</p>;
+  if (firstAt === undefined || lastAt === undefined) return <p>The schedule has no runs in this range.</p>;
   return (
     <dl class="facts">
       <div>
         <dt>Tasks</dt>
         <dd>{numberText(tasks)}</dd>
       </div>
-      <Moment name={tasks === 1 ? 'For' : 'First for'} at={firstAt} timeZone={timeZone} />
-      {tasks > 1 && <Moment name="Last for" at={lastAt} timeZone={timeZone} />}
+      <RunTime name={tasks === 1 ? 'Run' : 'First run'} at={firstAt} timeZone={timeZone} />
+      {tasks > 1 && <RunTime name="Last run" at={lastAt} timeZone={timeZone} />}
     </dl>
   );
 }
 
-interface MomentProps {
+interface RunTimeProps {
   readonly name: string;
   readonly at: number;
   readonly timeZone: string;
 }
 
-/** A moment in the zone of the schedule, and in that of whoever looks. */
-function Moment({ name, at, timeZone }: MomentProps) {
+/** Shows a time in the schedule's time zone and in the viewer's. */
+function RunTime({ name, at, timeZone }: RunTimeProps) {
   const own = useStore(zone) === 'utc' ? 'UTC' : undefined;
   const [there, here] = [clockText(at, timeZone), clockText(at, own)];
   return (
@@ -157,7 +156,7 @@ function Moment({ name, at, timeZone }: MomentProps) {
       <dt>{name}</dt>
       <dd>
         {there} {timeZone}
-        {there !== here && <span class="why">{here} here</span>}
+        {there !== here && <span class="why">{here} your time</span>}
       </dd>
     </div>
   );

@@ -3,8 +3,8 @@ import type { Filter } from '../data/address.ts';
 import { TIME_NAMES } from '../data/time-names.ts';
 import { shellWord } from './shell-word.ts';
 
-/** What is to become of which tasks, as the API takes it. */
-interface Order {
+/** A bulk change in the format of the API request body. */
+interface BulkChange {
   readonly do: 'retry' | 'cancel' | 'move' | 'delete';
   readonly filter: Filter;
   readonly to?: string;
@@ -14,10 +14,10 @@ interface Order {
 
 const TAG = 'tag.';
 
-/** The same change in a terminal. It asks before it does anything. */
-export function changeCommand({ do: what, filter, to, once, perSecond }: Order): string {
+/** Builds the equivalent CLI command, which asks for confirmation when run. */
+export function changeCommand({ do: what, filter, to, once, perSecond }: BulkChange): string {
   const conditions = Object.entries(filter).flatMap(([name, values]) =>
-    [values].flat().map((value) => optionOf(name, value)),
+    [values].flat().map((value) => toFlag(name, value)),
   );
   return [
     `reeve tasks ${what}`,
@@ -28,15 +28,15 @@ export function changeCommand({ do: what, filter, to, once, perSecond }: Order):
   ].join(' ');
 }
 
-/** Options have the names of the API: `finishedSince` is `--finished-since`. */
-function optionOf(name: string, value: string): string {
+/** Converts an API filter to a flag: `finishedSince` becomes `--finished-since`. */
+function toFlag(name: string, value: string): string {
   if (name.startsWith(TAG)) return `--tag ${shellWord(`${name.slice(TAG.length)}=${value}`)}`;
   const option = name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-  return `--${option} ${shellWord(TIME_NAMES.has(name) ? timeOf(value) : value)}`;
+  return `--${option} ${shellWord(TIME_NAMES.has(name) ? toAbsoluteTime(value) : value)}`;
 }
 
-/** Addresses name times by UTC, and commands by the clocks of their machine: this one is the same by both. */
-function timeOf(value: string): string {
+/** URLs are read as UTC and the CLI uses local time, so an absolute time needs an explicit zone. */
+function toAbsoluteTime(value: string): string {
   const span = isAgo(value) ? undefined : spanIn(value, { now: Date.now(), clocks: 'utc' });
   return span === undefined ? value : new Date(span.from).toISOString();
 }

@@ -1,7 +1,7 @@
 import type { ChangePreview, ChangeProgress, TaskSummary } from '@reeve/console/answers';
 import { useEffect, useState } from 'preact/hooks';
 import type { Filter } from '../data/address.ts';
-import { ask, post, postForLines } from '../data/api.ts';
+import { post, postForLines, request } from '../data/api.ts';
 import { Store, useStore } from '../data/store.ts';
 import { changeCommand } from './change-command.ts';
 import { Dialog } from './dialog.tsx';
@@ -11,79 +11,79 @@ import { countText } from './words.ts';
 type Change = 'retry' | 'cancel' | 'move' | 'delete';
 
 const VERBS = { retry: 'Retry', cancel: 'Cancel', move: 'Move', delete: 'Delete' } as const;
-const PAST = { retry: 'run again', cancel: 'are cancelled', move: 'are moved', delete: 'are deleted' } as const;
+const PAST = { retry: 'Retried', cancel: 'Cancelled', move: 'Moved', delete: 'Deleted' } as const;
 
-/** What is asked about: what is to become of which tasks. */
-export interface Question {
+/** A bulk change awaiting confirmation. */
+export interface PendingChange {
   readonly do: Change;
   readonly filter: Filter;
 }
 
-/** The question that is open; any part of the page may ask it. */
-export const question = new Store<Question | undefined>(undefined);
+/** Setting this store opens the confirmation dialog. */
+export const pendingChange = new Store<PendingChange | undefined>(undefined);
 
 type Step =
   | { readonly is: 'counting' }
-  | { readonly is: 'asked' }
-  | { readonly is: 'at work'; readonly progress?: ChangeProgress }
+  | { readonly is: 'confirming' }
+  | { readonly is: 'running'; readonly progress?: ChangeProgress }
   | { readonly is: 'done'; readonly progress: ChangeProgress }
-  | { readonly is: 'refused'; readonly why: string };
+  | { readonly is: 'failed'; readonly errorText: string };
 
 const RATES = [
-  ['', 'as fast as it goes'],
-  ['50', '50 a second'],
-  ['10', '10 a second'],
-  ['1', '1 a second'],
+  ['', 'Unlimited'],
+  ['50', '50 per second'],
+  ['10', '10 per second'],
+  ['1', '1 per second'],
 ] as const;
 
-/** Says how many tasks a change is about before it happens, and touches only those. */
+/** Confirms a bulk change with a task count, and changes only the tasks that it counted. */
 export function ChangeDialog() {
-  const asked = useStore(question);
+  const asked = useStore(pendingChange);
   return asked === undefined ? null : <Change key={JSON.stringify(asked)} asked={asked} />;
 }
 
-function Change({ asked }: { readonly asked: Question }) {
+function Change({ asked }: { readonly asked: PendingChange }) {
   const [step, setStep] = useState<Step>({ is: 'counting' });
   const [preview, setPreview] = useState<ChangePreview>();
-  const [once, setOnce] = useState<'out' | 'too'>('out');
+  const [includeOnce, setIncludeOnce] = useState(false);
   const [rate, setRate] = useState('');
   const [to, setTo] = useState('');
   const [tried, setTried] = useState<{ readonly taskId: string }>();
-  const [gone] = useState(() => new AbortController());
-  useEffect(() => () => gone.abort(), [gone]);
-  const order = {
+  const [controller] = useState(() => new AbortController());
+  useEffect(() => () => controller.abort(), [controller]);
+  const change = {
     ...asked,
-    ...(once === 'too' && { once }),
+    ...(includeOnce && { once: 'too' as const }),
     ...(asked.do === 'move' && { to: to.trim() || 'default' }),
   };
-  const refused = (error: unknown) => setStep({ is: 'refused', why: (error as Error).message });
+  const showError = (error: unknown) => setStep({ is: 'failed', errorText: (error as Error).message });
   useEffect(() => {
-    let isOver = false;
-    post<ChangePreview>('/tasks/change', { ...order, dryRun: true }).then(
+    let isStale = false;
+    post<ChangePreview>('/tasks/change', { ...change, dryRun: true }).then(
       (counted) => {
-        if (isOver) return;
+        if (isStale) return;
         setPreview(counted);
-        setStep({ is: 'asked' });
+        setStep({ is: 'confirming' });
       },
-      (error: unknown) => !isOver && refused(error),
+      (error: unknown) => !isStale && showError(error),
     );
     return () => {
-      isOver = true;
+      isStale = true;
     };
-  }, [once, tried]);
+  }, [includeOnce, tried]);
   const run = async (limit?: number) => {
-    setStep({ is: 'at work' });
-    const told = { ...order, upTo: preview?.upTo, ...(rate && { perSecond: Number(rate) }), ...(limit && { limit }) };
+    setStep({ is: 'running' });
+    const body = { ...change, upTo: preview?.upTo, ...(rate && { perSecond: Number(rate) }), ...(limit && { limit }) };
     try {
       let last: ChangeProgress = { done: 0, skipped: 0, failed: 0, tasks: 0 };
-      for await (const progress of postForLines<ChangeProgress>('/tasks/change', told, gone.signal)) {
+      for await (const progress of postForLines<ChangeProgress>('/tasks/change', body, controller.signal)) {
         last = progress;
-        setStep({ is: 'at work', progress });
+        setStep({ is: 'running', progress });
       }
       if (limit === undefined) setStep({ is: 'done', progress: last });
-      else setTried({ taskId: latestOf(preview) });
+      else setTried({ taskId: newestTaskId(preview) });
     } catch (error) {
-      refused(error);
+      showError(error);
     }
   };
   const verb = VERBS[asked.do];
@@ -91,29 +91,29 @@ function Change({ asked }: { readonly asked: Question }) {
   return (
     <Dialog
       title={preview === undefined ? `${verb}…` : `${verb} ${countText(tasks, 'task')}?`}
-      onClose={() => question.set(undefined)}
+      onClose={() => pendingChange.set(undefined)}
     >
       {preview && <Preview preview={preview} />}
-      {tried && <Tried taskId={tried.taskId} />}
-      {step.is === 'refused' && <p class="refusal">{step.why}</p>}
-      {(preview?.leftOut.once ?? 0) + (once === 'too' ? 1 : 0) > 0 && (
+      {tried && <TrialRetry taskId={tried.taskId} />}
+      {step.is === 'failed' && <p class="refusal">{step.errorText}</p>}
+      {(includeOnce || (preview?.leftOut.once ?? 0) > 0) && (
         <label class="choice">
           <input
             type="checkbox"
-            checked={once === 'too'}
+            checked={includeOnce}
             onChange={() => {
-              // Nothing is done that was not counted.
+              // Disable the action until the new count arrives.
               setStep({ is: 'counting' });
-              setOnce(once === 'too' ? 'out' : 'too');
+              setIncludeOnce(!includeOnce);
             }}
           />
-          Also those that may run only once ({preview?.leftOut.once || 'included'}): they may have done their work
-          already
+          Include at-most-once tasks{preview?.leftOut.once ? ` (${preview.leftOut.once})` : ''}. Their side effects may
+          be repeated.
         </label>
       )}
-      {asked.do === 'retry' && tasks > 1 && step.is === 'asked' && (
+      {asked.do === 'retry' && tasks > 1 && step.is === 'confirming' && (
         <label class="choice">
-          At most
+          Rate limit
           <select value={rate} onChange={({ currentTarget }) => setRate(currentTarget.value)}>
             {RATES.map(([value, text]) => (
               <option key={value} value={value}>
@@ -123,38 +123,49 @@ function Change({ asked }: { readonly asked: Question }) {
           </select>
         </label>
       )}
-      {asked.do === 'move' && (step.is === 'asked' || step.is === 'counting') && (
+      {asked.do === 'move' && (step.is === 'confirming' || step.is === 'counting') && (
         <label class="field">
-          To which queue
+          Target queue
           <input
             value={to}
             placeholder="default"
             autocomplete="off"
             onInput={({ currentTarget }) => setTo(currentTarget.value)}
-            onKeyDown={({ key }) => key === 'Enter' && step.is === 'asked' && tasks > 0 && void run()}
+            onKeyDown={({ key }) => key === 'Enter' && step.is === 'confirming' && tasks > 0 && void run()}
           />
         </label>
       )}
-      {asked.do === 'delete' && tasks > 0 && step.is === 'asked' && (
-        <p>Their payloads, results and logs are gone then. Nobody can bring them back.</p>
+      {asked.do === 'delete' && tasks > 0 && step.is === 'confirming' && (
+        <p>This permanently deletes their payloads, results and logs.</p>
       )}
-      {step.is === 'asked' && tasks > 0 && (
+      {step.is === 'confirming' && tasks > 0 && (
         <p class="detail">
-          In a terminal: <Copyable text={changeCommand({ ...order, ...(rate && { perSecond: Number(rate) }) })} />
+          CLI equivalent: <Copyable text={changeCommand({ ...change, ...(rate && { perSecond: Number(rate) }) })} />
         </p>
       )}
       <Outcome step={step} what={asked.do} />
       <form method="dialog" class="actions">
         <button type="submit" class="plain">
-          {step.is === 'done' ? 'Close' : step.is === 'at work' ? 'Stop' : 'Leave it'}
+          {step.is === 'done'
+            ? 'Close'
+            : step.is === 'running'
+              ? 'Stop'
+              : asked.do === 'cancel'
+                ? 'Keep tasks'
+                : 'Cancel'}
         </button>
-        {asked.do === 'retry' && tasks > 1 && step.is === 'asked' && (
+        {asked.do === 'retry' && tasks > 1 && step.is === 'confirming' && (
           <button type="button" class="plain" onClick={() => void run(1)}>
-            Try one first
+            Retry one first
           </button>
         )}
         {step.is !== 'done' && (
-          <button type="button" class="main" disabled={step.is !== 'asked' || tasks === 0} onClick={() => void run()}>
+          <button
+            type="button"
+            class="main"
+            disabled={step.is !== 'confirming' || tasks === 0}
+            onClick={() => void run()}
+          >
             {verb} {tasks > 1 ? 'all' : ''}
           </button>
         )}
@@ -163,8 +174,8 @@ function Change({ asked }: { readonly asked: Question }) {
   );
 }
 
-/** The newest is tried first. */
-function latestOf(preview: ChangePreview | undefined): string {
+/** Returns the newest task, which "Retry one first" retries. */
+function newestTaskId(preview: ChangePreview | undefined): string {
   const latest = preview?.by.map((group) => group.latest) ?? [];
   return latest.toSorted().at(-1) ?? '';
 }
@@ -172,50 +183,50 @@ function latestOf(preview: ChangePreview | undefined): string {
 function Preview({ preview }: { readonly preview: ChangePreview }) {
   const shown = preview.by.slice(0, 5);
   if (shown.length === 0)
-    return <p>{preview.leftOut.once > 0 ? 'All that fit may run only once.' : 'No task fits any more.'}</p>;
+    return <p>{preview.leftOut.once > 0 ? 'All matching tasks are at-most-once tasks.' : 'No tasks match.'}</p>;
   const first = Math.min(...preview.by.map(({ firstAt }) => firstAt));
   const last = Math.max(...preview.by.map(({ lastAt }) => lastAt));
   return (
     <ul class="plain-list">
       {shown.map(({ handler, command, queue, tasks }) => (
         <li key={`${handler} ${command} ${queue}`}>
-          <strong>{handler ?? command ?? 'a task'}</strong> <Count of={tasks} />, queue {queue}
+          <strong>{handler ?? command ?? 'Unknown handler'}</strong> <Count of={tasks} />, queue {queue}
         </li>
       ))}
-      {preview.by.length > shown.length && <li>and {preview.by.length - shown.length} other kinds</li>}
+      {preview.by.length > shown.length && <li>and {preview.by.length - shown.length} more groups</li>}
       <li class="detail">
-        submitted <Span from={first} to={last} />
+        Submitted <Span from={first} to={last} />
       </li>
     </ul>
   );
 }
 
-/** What became of the one that was tried first. */
-function Tried({ taskId }: { readonly taskId: string }) {
+/** Shows the outcome of the trial retry. */
+function TrialRetry({ taskId }: { readonly taskId: string }) {
   const [task, setTask] = useState<Pick<TaskSummary, 'state' | 'attempts'>>();
   useEffect(() => {
-    ask<TaskSummary>(`/tasks/${taskId}?waitMs=30000`).then(
+    request<TaskSummary>(`/tasks/${taskId}?waitMs=30000`).then(
       ({ state }) => setTask({ state, attempts: 0 }),
       () => {},
     );
   }, [taskId]);
   return (
     <p role="status">
-      The first one: {task === undefined ? 'it runs…' : <State task={task} />} <a href={`/tasks/${taskId}`}>see it</a>
+      First task: {task === undefined ? 'running…' : <State task={task} />} <a href={`/tasks/${taskId}`}>View task</a>
     </p>
   );
 }
 
 function Outcome({ step, what }: { readonly step: Step; readonly what: Change }) {
-  if (step.is !== 'at work' && step.is !== 'done') return null;
+  if (step.is !== 'running' && step.is !== 'done') return null;
   const { done = 0, tasks = 1, skipped = 0, failed = 0 } = step.progress ?? {};
   return (
     <div role="status">
-      <progress value={done + skipped + failed} max={Math.max(1, tasks)} aria-label="how far it is" />
+      <progress value={done + skipped + failed} max={Math.max(1, tasks)} aria-label="Progress" />
       <p>
-        {countText(done, 'task')} {PAST[what]}
-        {skipped > 0 && `, ${skipped} had changed meanwhile`}
-        {failed > 0 && `, ${failed} could not, as another task has their unique key`}.
+        {PAST[what]} {countText(done, 'task')}
+        {skipped > 0 && `, skipped ${skipped} that changed in the meantime`}
+        {failed > 0 && `, skipped ${failed} whose deduplication key is held by another task`}.
       </p>
     </div>
   );

@@ -4,31 +4,31 @@ import { numberText } from './words.ts';
 
 interface Props {
   readonly values: readonly number[];
-  /** The same in a sentence, for those who do not see it. */
-  readonly says: string;
-  /** What is counted. */
+  /** Text alternative for screen readers. */
+  readonly text: string;
+  /** Name of the counted quantity. */
   readonly name: string;
-  /** When the first value begins, milliseconds since the epoch, and how long each lasts. */
+  /** Start of the first interval, in milliseconds since the epoch. */
   readonly from: number;
   readonly stepMs: number;
   readonly tone?: 'ok' | 'bad' | 'plain';
 }
 
-/** Small columns. Whoever presses them sees the numbers. */
+/** A small column chart that expands to a data table. */
 export function Chart(props: Props) {
-  const [is, setIs] = useState<'open' | 'closed'>('closed');
+  const [isOpen, setOpen] = useState(false);
   return (
-    <details class="chart" name="chart" onToggle={({ currentTarget }) => setIs(currentTarget.open ? 'open' : 'closed')}>
-      <summary title="Show the numbers">
+    <details class="chart" name="chart" onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary title="Show data table">
         <Columns {...props} />
       </summary>
-      {is === 'open' && <Numbers {...props} />}
+      {isOpen && <DataTable {...props} />}
     </details>
   );
 }
 
-/** Closes the numbers that are shown; `false` where there are none. */
-export function closeNumbers(): boolean {
+/** Closes the open data table. Returns `false` when none is open. */
+export function closeDataTable(): boolean {
   const shown = document.querySelector<HTMLDetailsElement>('details.chart[open]');
   if (shown === null) return false;
   shown.open = false;
@@ -36,7 +36,7 @@ export function closeNumbers(): boolean {
   return true;
 }
 
-function Columns({ values, says, tone = 'ok' }: Props) {
+function Columns({ values, text, tone = 'ok' }: Props) {
   const most = Math.max(1, ...values);
   const height = (value: number) => (value === 0 ? 0 : Math.max(2, (value / most) * 23));
   return (
@@ -45,7 +45,7 @@ function Columns({ values, says, tone = 'ok' }: Props) {
       viewBox={`0 0 ${values.length * 4} 24`}
       preserveAspectRatio="none"
       role="img"
-      aria-label={says}
+      aria-label={text}
     >
       <rect class="ground" x="0" y="23.5" width={values.length * 4} height="0.5" />
       {values.map((value, at) => (
@@ -55,14 +55,14 @@ function Columns({ values, says, tone = 'ok' }: Props) {
   );
 }
 
-/** The newest first. Most of the time nothing happens: that is one row. */
-function Numbers({ values, says, name, from, stepMs }: Props) {
+/** Lists the intervals, newest first. All empty intervals share one row. */
+function DataTable({ values, text, name, from, stepMs }: Props) {
   const rows = values.map((value, at) => ({ value, at: from + at * stepMs })).filter(({ value }) => value > 0);
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: it may scroll, and keys are to reach what scrolls.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard.
     <div class="numbers" tabIndex={0}>
       <table>
-        <caption class="unseen">{says}</caption>
+        <caption class="unseen">{text}</caption>
         <thead>
           <tr>
             <th scope="col">From</th>
@@ -80,7 +80,7 @@ function Numbers({ values, says, name, from, stepMs }: Props) {
           ))}
           {rows.length < values.length && (
             <tr>
-              <th scope="row">{rows.length === 0 ? 'all the time' : 'else'}</th>
+              <th scope="row">{rows.length === 0 ? 'All intervals' : 'Other intervals'}</th>
               <td>0</td>
             </tr>
           )}

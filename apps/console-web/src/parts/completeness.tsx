@@ -2,21 +2,20 @@ import type { TaskPage } from '@reeve/console/answers';
 import { Time } from './text.tsx';
 import { countText } from './words.ts';
 
-/** Says why tasks may be missing from an answer. */
+/** Explains why a list may be incomplete. */
 export function Completeness({ of }: { readonly of: Pick<TaskPage, 'reading' | 'searchedSince' | 'completeTo'> }) {
   const { reading, searchedSince, completeTo } = of;
   return (
     <>
-      {reading && <p class="note">The console still reads {countText(reading.tasks, 'task')}: some may be missing.</p>}
+      {reading && <p class="note">Still loading {countText(reading.tasks, 'task')}. Results may be incomplete.</p>}
       {searchedSince !== undefined && (
         <p class="note">
-          Only tasks submitted since <Time at={searchedSince} /> were searched: of older ones the console keeps no text.
+          Only tasks submitted since <Time at={searchedSince} /> were searched. Older payloads are not indexed.
         </p>
       )}
       {completeTo !== undefined && (
         <p class="note">
-          Complete to <Time at={completeTo} />: there are more tasks than the console keeps, and some that were
-          submitted earlier are left out.
+          The task index is full. Some tasks submitted before <Time at={completeTo} /> are not shown.
         </p>
       )}
     </>

@@ -1,23 +1,23 @@
 import type { Coordinators as Answer } from '@reeve/console/answers';
-import { useAnswer } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-answer.ts';
 import { type Column, Rows } from './rows.tsx';
 import { countText, numberText, sizeText } from './words.ts';
 
-const VERDICTS = {
-  whole: '✓ whole',
-  degraded: '✕ something is missing or slow',
-  no_quorum: '✕ none of them leads: nothing can be written',
+const STATUS_LABELS = {
+  whole: '✓ healthy',
+  degraded: '✕ degraded',
+  no_quorum: '✕ no quorum: writes are unavailable',
 } as const;
 
 const COLUMNS: readonly Column<Answer['members'][number]>[] = [
   { head: 'Coordinator', is: 'name', cell: ({ address }) => address },
   {
     head: 'Role',
-    cell: ({ role }) => (role === 'leader' ? '✓ leads' : role === 'standalone' ? '✓ alone' : (role ?? '–')),
+    cell: ({ role }) => (role === 'leader' ? '✓ leader' : role === 'standalone' ? '✓ standalone' : (role ?? '–')),
   },
-  { head: 'Behind', is: 'number', cell: ({ behind }) => (behind === undefined ? '–' : numberText(behind)) },
+  { head: 'Lag', is: 'number', cell: ({ behind }) => (behind === undefined ? '–' : numberText(behind)) },
   {
-    head: 'Holds',
+    head: 'Data',
     cell: ({ znodes, dataBytes }) =>
       (znodes === undefined ? '–' : countText(znodes, 'znode')) +
       (dataBytes === undefined ? '' : `, ${sizeText(dataBytes)}`),
@@ -25,15 +25,15 @@ const COLUMNS: readonly Column<Answer['members'][number]>[] = [
   { head: 'Problem', cell: ({ problem }) => (problem === '' ? 'none' : <span class="bad">{problem}</span>) },
 ];
 
-/** Who leads, who lags, and how much they hold. */
+/** The coordinators' roles, replication lag and data size. */
 export function Coordinators() {
-  const { data } = useAnswer<Answer>('/coordinators');
+  const { data } = useQuery<Answer>('/coordinators');
   if (data === undefined) return null;
   const { status, members } = data;
   return (
     <section aria-labelledby="coordinators">
       <h2 id="coordinators">
-        Coordinators <span class="count">{VERDICTS[status]}</span>
+        Coordinators <span class="count">{STATUS_LABELS[status]}</span>
       </h2>
       <Rows columns={COLUMNS} rows={members} keyOf={({ address }) => address} />
     </section>

@@ -7,12 +7,12 @@ interface Props {
   readonly children: ComponentChildren;
 }
 
-/** A question before the page: the browser keeps the focus in it, and closes it with Escape. */
+/** A modal dialog. The browser traps the focus and closes it on Escape. */
 export function Dialog({ title, onClose, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const close = useRef(onClose);
   close.current = onClose;
-  // At once: the next key that somebody types is for the question.
+  // Open before the next paint, so that the next keystroke goes to the dialog.
   useLayoutEffect(() => {
     const { current: shown } = dialog;
     if (shown === null) return;
@@ -21,7 +21,7 @@ export function Dialog({ title, onClose, children }: Props) {
     shown.showModal();
     return () => {
       shown.removeEventListener('close', closed);
-      // Then the focus goes back to where it was: the next key is for the same row.
+      // Closing restores the focus, so the next keystroke applies to the same row.
       shown.close();
     };
   }, []);

@@ -6,38 +6,42 @@ import { countText } from './words.ts';
 
 interface Props {
   readonly host: HostSettings;
-  /** Opens the question. */
-  readonly onAsk: () => void;
+  /** Opens the confirmation dialog. */
+  readonly onConfirm: () => void;
 }
 
-/** Has the workers of a host take nothing new, or tasks again. */
-export function DrainButton({ host, onAsk }: Props) {
+/** Drains or resumes a host. */
+export function DrainButton({ host, onConfirm }: Props) {
   return (
     <HoldButton
       verb="Drain"
       what={`host ${host.host}`}
-      is={host.drain === undefined ? 'open' : 'held'}
+      isHeld={host.drain !== undefined}
       letter="d"
-      onAsk={onAsk}
+      onConfirm={onConfirm}
       onResume={() => changeHost(host, { drain: false })}
     />
   );
 }
 
-/** What is to be drained, and what that means for tasks. */
+/** The host to drain and the effect on its tasks. */
 export interface Draining {
   readonly host: string;
-  /** Tasks that its workers have. */
+  /** Number of tasks assigned to the host's workers. */
   readonly tasks: number;
-  /** Whether workers on other hosts take tasks. */
-  readonly others: 'some' | 'none';
-  /** Whether its agent runs workers of fleets. */
-  readonly fleets: 'some' | 'none';
+  /** Whether workers on other hosts accept tasks. */
+  readonly hasOtherHosts: boolean;
+  /** Whether the host's agent runs fleet workers. */
+  readonly hasFleetWorkers: boolean;
 }
 
-/** Asks before a host is drained. */
-export function DrainDialog({ host, tasks, others, fleets, onClose }: Draining & { readonly onClose: () => void }) {
-  const has = tasks === 1 ? 'They finish the task' : `They finish the ${countText(tasks, 'task')}`;
+export function DrainDialog({
+  host,
+  tasks,
+  hasOtherHosts,
+  hasFleetWorkers,
+  onClose,
+}: Draining & { readonly onClose: () => void }) {
   return (
     <HoldDialog
       verb="Drain"
@@ -46,11 +50,14 @@ export function DrainDialog({ host, tasks, others, fleets, onClose }: Draining &
       onHold={(drain) => changeHost({ host }, { drain })}
       onClose={onClose}
     >
-      <p>Its workers are given no new tasks until somebody resumes it. {tasks > 0 && `${has} that they have.`}</p>
-      {fleets === 'some' && (
-        <p>Workers of fleets go on until others have started elsewhere. Where no other host has room, they stay.</p>
+      <p>
+        Workers on this host receive no new tasks until you resume it.{' '}
+        {tasks > 0 && `${countText(tasks, 'assigned task')} will finish.`}
+      </p>
+      {hasFleetWorkers && (
+        <p>Fleet workers keep running until their replacements start. They stay here if no other host has capacity.</p>
       )}
-      {others === 'none' && <p class="refusal">No other host takes tasks: new ones will wait.</p>}
+      {!hasOtherHosts && <p class="refusal">No other host accepts tasks, so new tasks will wait.</p>}
     </HoldDialog>
   );
 }

@@ -1,27 +1,26 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { enterWith } from '../data/session.ts';
+import { signIn } from '../data/session.ts';
 import { Copyable } from './text.tsx';
 
-/** Nobody gets in without a key: this says where it is. */
-export function Entrance({ why }: { readonly why?: string | undefined }) {
+export function SignIn({ errorText }: { readonly errorText?: string | undefined }) {
   const [key, setKey] = useState('');
   const field = useRef<HTMLInputElement>(null);
-  // A link is pasted at once.
+  // Focus the field so that a link can be pasted straight away.
   useLayoutEffect(() => field.current?.focus(), []);
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    void enterWith(key);
+    void signIn(key);
   };
   return (
     <main class="entrance">
       <h1>Reeve</h1>
-      <p>This console needs a key. Open a link to it, or paste one here. In a terminal, this prints one:</p>
+      <p>Sign in with a console link or an API key. To get a link, run:</p>
       <p>
         <Copyable text="reeve console link" />
       </p>
       <form onSubmit={submit}>
         <label class="field">
-          Link or key
+          Console link or API key
           <input
             ref={field}
             type="password"
@@ -31,12 +30,12 @@ export function Entrance({ why }: { readonly why?: string | undefined }) {
           />
         </label>
         <button type="submit" class="main">
-          Come in
+          Sign in
         </button>
       </form>
-      {why && (
+      {errorText && (
         <p class="refusal" role="alert">
-          {why}
+          {errorText}
         </p>
       )}
     </main>

@@ -1,44 +1,44 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { AskDialog } from './ask-dialog.tsx';
+import { FormDialog } from './ask-dialog.tsx';
 import { GuardedButton } from './guarded-button.tsx';
 
-/** What can be held back, and how that is called. */
+/** A resource that can be paused or drained. */
 interface Holdable {
   readonly verb: 'Pause' | 'Drain';
-  /** Such as `queue images`. */
+  /** For example `queue images`. */
   readonly what: string;
 }
 
 interface ButtonProps extends Holdable {
-  readonly is: 'held' | 'open';
-  /** The key that presses it. */
+  readonly isHeld: boolean;
+  /** Keyboard shortcut. */
   readonly letter: string;
-  /** Opens the question. */
-  readonly onAsk: () => void;
+  /** Opens the confirmation dialog. */
+  readonly onConfirm: () => void;
   readonly onResume: () => Promise<void>;
 }
 
-/** Has something take nothing new, or go on. */
-export function HoldButton({ verb, what, is, letter, onAsk, onResume }: ButtonProps) {
-  const [why, setWhy] = useState('');
+/** Pauses or drains a resource, or resumes it. */
+export function HoldButton({ verb, what, isHeld, letter, onConfirm, onResume }: ButtonProps) {
+  const [errorText, setErrorText] = useState('');
   const resume = () => {
-    setWhy('');
-    onResume().catch((error: unknown) => setWhy((error as Error).message));
+    setErrorText('');
+    onResume().catch((error: unknown) => setErrorText((error as Error).message));
   };
-  if (is === 'open') {
+  if (!isHeld) {
     return (
-      <GuardedButton label={`${verb} ${what}`} data-key={letter} onClick={onAsk}>
+      <GuardedButton label={`${verb} ${what}`} data-key={letter} onClick={onConfirm}>
         {verb}…
       </GuardedButton>
     );
   }
   return (
     <>
-      <GuardedButton look="main" label={`Resume ${what}`} data-key={letter} data-acts="at once" onClick={resume}>
+      <GuardedButton look="main" label={`Resume ${what}`} data-key={letter} data-acts="immediately" onClick={resume}>
         Resume
       </GuardedButton>
-      {why && <span class="refusal">{why}</span>}
+      {errorText && <span class="refusal">{errorText}</span>}
     </>
   );
 }
@@ -47,11 +47,11 @@ interface DialogProps extends Holdable {
   readonly command: string;
   readonly onHold: (hold: { readonly reason?: string }) => Promise<void>;
   readonly onClose: () => void;
-  /** What that means. */
+  /** Explains the effect. */
   readonly children: ComponentChildren;
 }
 
-/** Asks before something is held back, and why it is to be. */
+/** Confirms a pause or drain, with an optional reason. */
 export function HoldDialog({ verb, what, command, onHold, onClose, children }: DialogProps) {
   const hold = async (form: FormData) => {
     const reason = String(form.get('reason')).trim();
@@ -59,12 +59,12 @@ export function HoldDialog({ verb, what, command, onHold, onClose, children }: D
     onClose();
   };
   return (
-    <AskDialog title={`${verb} ${what}?`} verb={verb} command={command} onSubmit={hold} onClose={onClose}>
+    <FormDialog title={`${verb} ${what}?`} verb={verb} command={command} onSubmit={hold} onClose={onClose}>
       {children}
       <label class="field">
-        Why, for those who ask later
+        Reason (optional)
         <input name="reason" maxLength={500} autocomplete="off" />
       </label>
-    </AskDialog>
+    </FormDialog>
   );
 }

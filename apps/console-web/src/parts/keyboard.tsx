@@ -1,17 +1,18 @@
-import { address, go, isFilterName } from '../data/address.ts';
-import { toggleHold } from '../data/live.ts';
-import { keptStore, Store, useStore } from '../data/store.ts';
+import { address, isFilterName, navigate } from '../data/address.ts';
+import { togglePause } from '../data/live.ts';
+import { persistentStore, Store, useStore } from '../data/store.ts';
 import { Close } from './ask-dialog.tsx';
-import { closeNumbers } from './chart.tsx';
+import { closeDataTable } from './chart.tsx';
 import { Dialog } from './dialog.tsx';
-import { taskIn } from './find.tsx';
+import { findTaskHref } from './find.tsx';
 import { zone } from './words.ts';
 
-/** Single letters disturb who speaks to the computer: they can be turned off. */
-const letters = keptStore<'on' | 'off'>('letters', 'on');
-const help = new Store<'open' | 'closed'>('closed');
+/** Single-key shortcuts interfere with speech input, so they can be turned off. */
+const singleKeyShortcuts = persistentStore<'on' | 'off'>('letters', 'on');
+const isHelpOpen = new Store(false);
 
 const PAGES: Readonly<Record<string, string>> = {
+  o: '/',
   n: '/',
   t: '/tasks',
   f: '/failures',
@@ -21,62 +22,62 @@ const PAGES: Readonly<Record<string, string>> = {
   m: '/machines',
 };
 
-const KEYS = [
-  ['/', 'find a task'],
-  ['Ctrl+V', 'open the task whose id was copied, from wherever it came'],
-  ['g then n, t, f, q, s, w, m', 'go to Now, Tasks, Failures, Queues, Schedules, Workflows, Machines'],
-  ['j, k', 'next row, row before'],
-  ['Enter', 'open it'],
-  ['x', 'mark it'],
-  ['f', 'only tasks of the same handler'],
-  ['r, c', 'retry, cancel: asks first, or waits for Enter'],
-  ['s', 'start a task that waits for its time'],
-  ['p, l', 'pause a queue or a handler or let it go on, limit a queue or keys'],
-  ['d', 'drain a host, or have it take tasks again'],
-  ['z', 'undo that'],
-  ['[ and ]', 'older, newer'],
-  ['t', 'go to a time'],
-  ['u', 'times in UTC or in yours'],
-  ['Space', 'hold all still, or go on'],
-  ['Esc', 'back'],
+const SHORTCUTS = [
+  ['/', 'Search'],
+  ['Ctrl+V', 'Open the task whose id is on the clipboard'],
+  ['g then o, t, f, q, s, w, m', 'Go to Overview, Tasks, Failures, Queues, Schedules, Workflows, Machines'],
+  ['j, k', 'Next row, previous row'],
+  ['Enter', 'Open the row'],
+  ['x', 'Select the row'],
+  ['f', "Filter by the row's handler"],
+  ['r, c', 'Retry, cancel (confirm with Enter)'],
+  ['s', 'Run a delayed task now'],
+  ['p, l', 'Pause or resume a queue or handler, set a concurrency limit'],
+  ['d', 'Drain or resume a host'],
+  ['z', 'Undo'],
+  ['[ and ]', 'Older page, newest page'],
+  ['t', 'Go to a time'],
+  ['u', 'Switch between UTC and local time'],
+  ['Space', 'Pause or resume live updates'],
+  ['Esc', 'Go back'],
 ] as const;
 
-let isGoing = false;
+let isAwaitingPage = false;
 
-/** Listens to keys wherever nobody types a text. */
+/** Installs the keyboard shortcuts. */
 export function listenToKeys(): void {
   document.addEventListener('keydown', (event) => {
     const target = event.target as HTMLElement;
-    // Where "[" takes AltGr, browsers say that Ctrl and Alt are pressed.
+    // On layouts where "[" needs AltGr, browsers report Ctrl and Alt as pressed.
     const isChord = (event.ctrlKey || event.metaKey || event.altKey) && !event.getModifierState('AltGraph');
-    if (isChord || isMeant(target)) return;
-    if (event.key === 'Escape') return closeNumbers() ? undefined : history.back();
+    if (isChord || capturesKeys(target)) return;
+    if (event.key === 'Escape') return closeDataTable() ? undefined : history.back();
     const isUsed = target.matches('button, a, summary, input') && (event.key === ' ' || event.key === 'Enter');
-    if (letters.value === 'off' || isUsed || !act(event.key)) return;
+    if (singleKeyShortcuts.value === 'off' || isUsed || !runShortcut(event.key)) return;
     event.preventDefault();
   });
   document.addEventListener('paste', (event) => {
-    const task = taskIn(event.clipboardData?.getData('text') ?? '');
-    if (task !== undefined && !isMeant(event.target as HTMLElement)) go(task);
+    const task = findTaskHref(event.clipboardData?.getData('text') ?? '');
+    if (task !== undefined && !capturesKeys(event.target as HTMLElement)) navigate(task);
   });
 }
 
-/** Whether keys are for a field or a question, and not for the page. */
-function isMeant(target: HTMLElement): boolean {
+/** Whether keystrokes belong to a form field or a dialog. */
+function capturesKeys(target: HTMLElement): boolean {
   return (
     target.matches('input:not([type=checkbox]), textarea, select') || document.querySelector('dialog[open]') !== null
   );
 }
 
-/** Does what a key stands for; `false` when it stands for nothing. */
-function act(key: string): boolean {
-  const page = isGoing ? PAGES[key] : undefined;
-  isGoing = key === 'g' && !isGoing;
-  if (page !== undefined) go(page);
+/** Runs a shortcut. Returns `false` when the key has none. */
+function runShortcut(key: string): boolean {
+  const page = isAwaitingPage ? PAGES[key] : undefined;
+  isAwaitingPage = key === 'g' && !isAwaitingPage;
+  if (page !== undefined) navigate(page);
   else if (key === 'g') return true;
   else if (key === '/') document.querySelector<HTMLInputElement>('#find')?.focus();
-  else if (key === '?') help.set('open');
-  else if (key === ' ') toggleHold();
+  else if (key === '?') openHelp();
+  else if (key === ' ') togglePause();
   else if (key === 'u') zone.set(zone.value === 'utc' ? 'local' : 'utc');
   else if (key === 'j' || key === 'k') move(key === 'j' ? 1 : -1);
   else if (key === 'x') currentRow()?.querySelector<HTMLInputElement>('input[type=checkbox]')?.click();
@@ -85,14 +86,17 @@ function act(key: string): boolean {
   return true;
 }
 
-/** Buttons and links say themselves which key presses them: those of the row first. One that asks nothing waits for Enter. */
+/**
+ * Activates the element with this `data-key`, preferring the current row. An action without confirmation is only
+ * focused.
+ */
 function press(key: string): boolean {
   const wanted = `[data-key="${CSS.escape(key)}"]`;
   const row = currentRow();
-  // A row may stand in a card that has the buttons.
+  // The buttons may belong to the card that contains the row.
   const near = [row, row?.parentElement?.closest('li'), document];
   const found = near.map((part) => part?.querySelector<HTMLElement>(wanted)).find((button) => button) ?? null;
-  if (found?.dataset.acts === 'at once') found.focus();
+  if (found?.dataset.acts === 'immediately') found.focus();
   else found?.click();
   return found !== null;
 }
@@ -114,32 +118,36 @@ function filterByRow(): void {
   if (handler === null || handler === undefined) return;
   const query = new URLSearchParams([...address.value.query].filter(([name]) => isFilterName(name)));
   query.set('handler', handler);
-  go(`/tasks?${query}`);
+  navigate(`/tasks?${query}`);
 }
 
 export function openHelp(): void {
-  help.set('open');
+  isHelpOpen.set(true);
 }
 
-/** All keys, and the switch for them. */
-export function KeyHelp() {
-  const [isOpen, are] = [useStore(help) === 'open', useStore(letters)];
+/** Lists the keyboard shortcuts. */
+export function ShortcutHelp() {
+  const [isOpen, setting] = [useStore(isHelpOpen), useStore(singleKeyShortcuts)];
   if (!isOpen) return null;
   return (
-    <Dialog title="Keys" onClose={() => help.set('closed')}>
+    <Dialog title="Keyboard shortcuts" onClose={() => isHelpOpen.set(false)}>
       <dl class="keys">
-        {KEYS.map(([key, does]) => (
+        {SHORTCUTS.map(([key, description]) => (
           <div key={key}>
             <dt>
               <kbd>{key}</kbd>
             </dt>
-            <dd>{does}</dd>
+            <dd>{description}</dd>
           </div>
         ))}
       </dl>
       <label class="choice">
-        <input type="checkbox" checked={are === 'on'} onChange={() => letters.set(are === 'on' ? 'off' : 'on')} />
-        Single keys work
+        <input
+          type="checkbox"
+          checked={setting === 'on'}
+          onChange={() => singleKeyShortcuts.set(setting === 'on' ? 'off' : 'on')}
+        />
+        Enable single-key shortcuts
       </label>
       <Close />
     </Dialog>

@@ -1,30 +1,36 @@
-import { AskDialog } from './ask-dialog.tsx';
+import { FormDialog } from './ask-dialog.tsx';
 
 interface Props {
-  /** Such as `queue images`. */
+  /** For example `queue images`. */
   readonly what: string;
-  /** What the number says. */
-  readonly says: string;
+  /** Label of the input field. */
+  readonly label: string;
   readonly now: number | undefined;
-  /** The same for a terminal, with a number. */
+  /** Builds the equivalent CLI command. */
   readonly commandWith: (limit: number) => string;
   readonly onLimit: (limit: number | false) => Promise<void>;
   readonly onClose: () => void;
 }
 
-/** Asks how many tasks may run at the same time. */
-export function LimitDialog({ what, says, now, commandWith, onLimit, onClose }: Props) {
+/** Sets or removes a concurrency limit. */
+export function LimitDialog({ what, label, now, commandWith, onLimit, onClose }: Props) {
   const limit = async (form: FormData) => {
     const text = String(form.get('limit')).trim();
     await onLimit(text === '' ? false : Number(text));
     onClose();
   };
   return (
-    <AskDialog title={`Limit ${what}?`} verb="Set" command={commandWith(now ?? 10)} onSubmit={limit} onClose={onClose}>
+    <FormDialog
+      title={`Concurrency limit for ${what}`}
+      verb="Save"
+      command={commandWith(now ?? 10)}
+      onSubmit={limit}
+      onClose={onClose}
+    >
       <label class="field">
-        {says}
+        {label}
         <input name="limit" type="number" min={0} max={1_000_000} defaultValue={now?.toString()} />
       </label>
-    </AskDialog>
+    </FormDialog>
   );
 }

@@ -2,7 +2,7 @@ import type { LimitedKeys as Answer } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { tasksHref } from '../data/address.ts';
 import { type LimitedName, limitKeys } from '../data/key-changes.ts';
-import { useAnswer } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-answer.ts';
 import { GuardedButton } from './guarded-button.tsx';
 import { LimitDialog } from './limit-dialog.tsx';
 import { type Column, Rows } from './rows.tsx';
@@ -12,71 +12,73 @@ import { countText, numberText } from './words.ts';
 type Family = Answer['families'][number];
 type Key = Answer['keys'][number];
 
-/** What is asked about, and the setting that says it. */
-interface Asked extends LimitedName {
+/** The key or family being edited, with the config key that stores its limit. */
+interface LimitTarget extends LimitedName {
   readonly setting: string;
 }
 
-type Ask = (asked: Asked) => void;
+type EditLimit = (target: LimitTarget) => void;
 
-/** Which keys limit how many tasks run, the fullest first; nothing where tasks name none. */
+/** Per-key concurrency limits, fullest first. Renders nothing when no task has a concurrency key. */
 export function LimitedKeys() {
-  const { data, reload } = useAnswer<Answer>('/keys');
-  const [asked, ask] = useState<Asked>();
+  const { data, reload } = useQuery<Answer>('/keys');
+  const [target, edit] = useState<LimitTarget>();
   if (data === undefined || data.families.length === 0) return null;
   const { families, keys, limited, uncounted = 0 } = data;
   return (
     <section aria-labelledby="keys">
       <h2 id="keys">
-        Limits by key <span class="count">{limited > 0 && countText(limited, 'limited key')}</span>
+        Per-key concurrency limits <span class="count">{limited > 0 && countText(limited, 'limited key')}</span>
       </h2>
-      <Rows columns={familyColumns(ask)} rows={families} keyOf={({ family }) => family} />
+      <Rows columns={familyColumns(edit)} rows={families} keyOf={({ family }) => family} />
       {keys.length > 0 && (
         <div class="below">
-          <Rows columns={keyColumns(ask)} rows={keys} keyOf={({ key }) => key} />
+          <Rows columns={keyColumns(edit)} rows={keys} keyOf={({ key }) => key} />
         </div>
       )}
-      {limited > keys.length && <p class="detail">{numberText(limited - keys.length)} more are less full.</p>}
+      {limited > keys.length && (
+        <p class="detail">{numberText(limited - keys.length)} more keys with lower usage are not shown.</p>
+      )}
       {uncounted > 0 && <p class="detail">{countText(uncounted, 'task')} with other keys are not counted.</p>}
-      {asked && (
+      {target && (
         <LimitDialog
-          what={asked.name}
-          says={
-            asked.name.includes(':')
-              ? 'How many tasks with this key run at the same time. Leave it empty for the limit of its family'
-              : 'How many tasks with the same key of this family run at the same time. Leave it empty for no limit'
+          what={target.name}
+          label={
+            target.name.includes(':')
+              ? 'Maximum concurrent tasks with this key. Leave empty to use the limit of its family.'
+              : 'Maximum concurrent tasks per key in this family. Leave empty for no limit.'
           }
-          now={asked.own}
-          commandWith={(limit) => `reeve config set ${asked.setting}=${limit}`}
+          now={target.own}
+          commandWith={(limit) => `reeve config set ${target.setting}=${limit}`}
           onLimit={async (limit) => {
-            await limitKeys(asked, { limit });
+            await limitKeys(target, { limit });
             reload();
           }}
-          onClose={() => ask(undefined)}
+          onClose={() => edit(undefined)}
         />
       )}
     </section>
   );
 }
 
-function familyColumns(ask: Ask): readonly Column<Family>[] {
+function familyColumns(edit: EditLimit): readonly Column<Family>[] {
   return [
     { head: 'Family', is: 'name', cell: ({ family }) => family },
-    { head: 'Each key', cell: ({ limit }) => (limit === undefined ? 'no limit' : `${numberText(limit)} at a time`) },
+    { head: 'Limit per key', cell: ({ limit }) => (limit === undefined ? 'Unlimited' : numberText(limit)) },
     { head: 'Running', is: 'number', cell: ({ running }) => <Count of={running} /> },
     { head: 'Ready', is: 'number', cell: ({ ready }) => <Count of={ready} /> },
     {
-      head: 'Change',
+      head: 'Actions',
       is: 'steps',
-      cell: ({ family, limit, setting }) => <LimitKeys name={family} own={limit} setting={setting} ask={ask} />,
+      cell: ({ family, limit, setting }) => <KeyLimitButton name={family} own={limit} setting={setting} edit={edit} />,
     },
   ];
 }
 
-function keyColumns(ask: Ask): readonly Column<Key>[] {
+function keyColumns(edit: EditLimit): readonly Column<Key>[] {
   return [
     {
-      head: 'Key',
+      head: 'Concurrency key',
       is: 'name',
       cell: ({ key }) => (
         <a class="row-link" href={tasksHref({ state: ['waiting', 'running'], key })}>
@@ -91,10 +93,10 @@ function keyColumns(ask: Ask): readonly Column<Key>[] {
     },
     { head: 'Ready', is: 'number', cell: ({ ready }) => <Count of={ready} /> },
     {
-      head: 'Change',
+      head: 'Actions',
       is: 'steps',
       cell: ({ key, limit, exception, setting }) => (
-        <LimitKeys name={key} own={exception && limit} setting={setting} ask={ask} />
+        <KeyLimitButton name={key} own={exception && limit} setting={setting} edit={edit} />
       ),
     },
   ];
@@ -102,15 +104,15 @@ function keyColumns(ask: Ask): readonly Column<Key>[] {
 
 interface ButtonProps extends LimitedName {
   readonly setting: string | undefined;
-  readonly ask: Ask;
+  readonly edit: EditLimit;
 }
 
-/** Nothing where no setting can say the limit. */
-function LimitKeys({ name, own, setting, ask }: ButtonProps) {
+/** Renders nothing when the name cannot be expressed as a config key. */
+function KeyLimitButton({ name, own, setting, edit }: ButtonProps) {
   if (setting === undefined) return null;
   return (
-    <GuardedButton label={`Limit ${name}`} data-key="l" onClick={() => ask({ name, own, setting })}>
-      Limit…
+    <GuardedButton label={`Set limit: ${name}`} data-key="l" onClick={() => edit({ name, own, setting })}>
+      Set limit…
     </GuardedButton>
   );
 }

@@ -1,14 +1,14 @@
 import type { TaskGroupsAnswer } from '@reeve/console/answers';
-import { queryOf, tasksHref } from '../data/address.ts';
-import { useAnswer } from '../data/use-answer.ts';
+import { tasksHref, toQuery } from '../data/address.ts';
+import { useQuery } from '../data/use-answer.ts';
 import { numberText } from './words.ts';
 
-/** Tasks that name this one: those that it has submitted, or that repeat it. */
-export type NamingTask = { readonly parent: string } | { readonly retryOf: string };
+/** Selects a task's children or reruns. */
+export type RelatedTasksFilter = { readonly parent: string } | { readonly retryOf: string };
 
-/** How these tasks stand, as a link to them; nothing where there are none. */
-export function useLinkedTasks(filter: NamingTask) {
-  const { data } = useAnswer<TaskGroupsAnswer>(`/tasks/groups?by=state&${queryOf(filter)}`);
+/** Returns a link to the matching tasks with counts by state, or `undefined` when there are none. */
+export function useLinkedTasks(filter: RelatedTasksFilter) {
+  const { data } = useQuery<TaskGroupsAnswer>(`/tasks/groups?by=state&${toQuery(filter)}`);
   if (data === undefined || data.tasks === 0) return undefined;
   const states = data.groups.map(({ state, tasks }) => `${numberText(tasks)} ${state}`);
   return <a href={tasksHref(filter)}>{states.join(', ')}</a>;

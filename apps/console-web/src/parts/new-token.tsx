@@ -2,30 +2,30 @@ import type { NewTokenAnswer } from '@reeve/console/answers';
 import { RIGHT_MEANINGS, RIGHTS, type Right } from '@reeve/console/rights';
 import { useState } from 'preact/hooks';
 import { post } from '../data/api.ts';
-import { visitor } from '../data/session.ts';
+import { authState } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
-import { AskDialog, Close } from './ask-dialog.tsx';
+import { Close, FormDialog } from './ask-dialog.tsx';
 import { Dialog } from './dialog.tsx';
 import { Copyable } from './text.tsx';
 
 const DAY_MS = 24 * 3_600_000;
-const TIMES = [
+const EXPIRY_CHOICES = [
   ['90', '90 days'],
   ['7', '7 days'],
-  ['365', 'a year'],
-  ['', 'until it is revoked'],
+  ['365', '1 year'],
+  ['', 'Never'],
 ] as const;
 
 interface Props {
   readonly onClose: () => void;
-  readonly onMade: () => void;
+  readonly onCreated: () => void;
 }
 
-/** Makes a key for a program, and shows it this once. */
-export function NewToken({ onClose, onMade }: Props) {
-  const [made, setMade] = useState<NewTokenAnswer>();
-  const make = async (form: FormData) => {
-    const queues = wordsIn(form.get('queues'));
+/** Creates an API key and shows it once. */
+export function NewToken({ onClose, onCreated }: Props) {
+  const [created, setCreated] = useState<NewTokenAnswer>();
+  const create = async (form: FormData) => {
+    const queues = splitCommas(form.get('queues'));
     const days = Number(form.get('days'));
     const token = {
       name: String(form.get('name')).trim(),
@@ -33,52 +33,52 @@ export function NewToken({ onClose, onMade }: Props) {
       ...(queues.length > 0 && { queues }),
       ...(days > 0 && { expiresInMs: days * DAY_MS }),
     };
-    setMade(await post<NewTokenAnswer>('/tokens', token));
-    onMade();
+    setCreated(await post<NewTokenAnswer>('/tokens', token));
+    onCreated();
   };
-  if (made !== undefined) {
+  if (created !== undefined) {
     return (
-      <Dialog title={`The key of ${made.name}`} onClose={onClose}>
-        <p>Take it along now: nobody can find it out later.</p>
+      <Dialog title={`API key for ${created.name}`} onClose={onClose}>
+        <p>Copy the key now. It cannot be shown again.</p>
         <p>
-          <Copyable text={made.key} />
+          <Copyable text={created.key} />
         </p>
         <Close />
       </Dialog>
     );
   }
   return (
-    <AskDialog title="A new key" verb="Make it" onSubmit={make} onClose={onClose}>
+    <FormDialog title="Create API key" verb="Create" onSubmit={create} onClose={onClose}>
       <label class="field">
-        Whose key it is
+        Name
         <input name="name" required autocomplete="off" placeholder="ci" />
       </label>
       <Rights />
       <label class="field">
-        Only these queues, with commas between them
+        Allowed queues (comma-separated)
         <input name="queues" autocomplete="off" placeholder="all" />
       </label>
       <label class="choice">
-        It holds for
+        Expires after
         <select name="days">
-          {TIMES.map(([days, text]) => (
+          {EXPIRY_CHOICES.map(([days, text]) => (
             <option key={days} value={days}>
               {text}
             </option>
           ))}
         </select>
       </label>
-    </AskDialog>
+    </FormDialog>
   );
 }
 
-/** What it is to allow: nobody gives away what they do not have. */
+/** Checkboxes for the key's rights. Users can grant only the rights that they hold. */
 function Rights() {
-  const who = useStore(visitor);
-  const has = (right: Right) => who.is === 'in' && who.may.includes(right);
+  const who = useStore(authState);
+  const has = (right: Right) => who.is === 'signed-in' && who.may.includes(right);
   return (
     <fieldset>
-      <legend>What it allows</legend>
+      <legend>Rights</legend>
       {RIGHTS.map((right) => (
         <label key={right} class="choice">
           <input type="checkbox" name="may" value={right} defaultChecked={right === 'read'} disabled={!has(right)} />
@@ -91,7 +91,7 @@ function Rights() {
   );
 }
 
-function wordsIn(text: FormDataEntryValue | null): readonly string[] {
+function splitCommas(text: FormDataEntryValue | null): readonly string[] {
   return String(text ?? '')
     .split(',')
     .map((word) => word.trim())

@@ -1,35 +1,34 @@
 import type { HandlerSummary, TaskGroupsAnswer } from '@reeve/console/answers';
 import { tasksHref } from '../data/address.ts';
 import { changeHandler } from '../data/handler-changes.ts';
-import { useAnswer } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-answer.ts';
 import { HoldButton, HoldDialog } from './hold-button.tsx';
 import { shellWord } from './shell-word.ts';
-import { countText, holdText, numberText } from './words.ts';
+import { holdText, numberText } from './words.ts';
 
 interface Props {
   readonly handler: Pick<HandlerSummary, 'handler' | 'paused'>;
-  /** Opens the question. */
-  readonly onAsk: () => void;
+  /** Opens the confirmation dialog. */
+  readonly onConfirm: () => void;
 }
 
-/** Has no task start for a handler, or lets it go on. */
-export function PauseHandlerButton({ handler, onAsk }: Props) {
+/** Pauses or resumes a handler. */
+export function PauseHandlerButton({ handler, onConfirm }: Props) {
   return (
     <HoldButton
       verb="Pause"
       what={`handler ${handler.handler}`}
-      is={handler.paused === undefined ? 'open' : 'held'}
+      isHeld={handler.paused !== undefined}
       letter="p"
-      onAsk={onAsk}
+      onConfirm={onConfirm}
       onResume={() => changeHandler(handler, false)}
     />
   );
 }
 
-/** Asks before a handler is paused. */
 export function PauseHandlerDialog({ handler, onClose }: { readonly handler: string; readonly onClose: () => void }) {
   const filter = `handler=${encodeURIComponent(handler)}`;
-  const { data } = useAnswer<TaskGroupsAnswer>(`/tasks/groups?by=state&state=waiting&state=running&${filter}`);
+  const { data } = useQuery<TaskGroupsAnswer>(`/tasks/groups?by=state&state=waiting&state=running&${filter}`);
   const countOf = (state: string) => data?.groups.find((group) => group.state === state)?.tasks ?? 0;
   const [waiting, running] = [countOf('waiting'), countOf('running')];
   return (
@@ -40,18 +39,17 @@ export function PauseHandlerDialog({ handler, onClose }: { readonly handler: str
       onHold={(paused) => changeHandler({ handler }, paused)}
       onClose={onClose}
     >
-      <p>No task of it starts until somebody resumes it, in whatever queue. Running tasks go on.</p>
+      <p>No task for this handler starts, in any queue, until you resume it. Running tasks continue.</p>
       {data && waiting + running > 0 && (
         <p>
-          At present {countText(waiting, 'task')} of it {waiting === 1 ? 'waits' : 'wait'}, and {numberText(running)}{' '}
-          {running === 1 ? 'runs' : 'run'}.
+          Currently {numberText(waiting)} waiting and {numberText(running)} running.
         </p>
       )}
     </HoldDialog>
   );
 }
 
-/** Handlers that somebody has paused, of which no failure is shown. */
+/** Lists the paused handlers that have no failure on the page. */
 export function PausedHandlers({ handlers }: { readonly handlers: readonly HandlerSummary[] }) {
   const held = handlers.filter(({ paused }) => paused !== undefined);
   if (held.length === 0) return null;
@@ -69,7 +67,7 @@ export function PausedHandlers({ handlers }: { readonly handlers: readonly Handl
               </h3>
               <span>{handler.paused && holdText('Paused', handler.paused)}</span>
               <div class="steps">
-                <PauseHandlerButton handler={handler} onAsk={() => {}} />
+                <PauseHandlerButton handler={handler} onConfirm={() => {}} />
               </div>
             </header>
           </li>

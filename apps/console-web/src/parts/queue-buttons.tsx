@@ -1,9 +1,9 @@
 import type { QueueSummary } from '@reeve/console/answers';
 import { durationIn, durationWord } from '@reeve/console/moment';
-import { Refusal } from '../data/api.ts';
+import { RequestError } from '../data/api.ts';
 import { changeQueue } from '../data/queue-changes.ts';
 import { Store, useStore } from '../data/store.ts';
-import { AskDialog } from './ask-dialog.tsx';
+import { FormDialog } from './ask-dialog.tsx';
 import { GuardedButton } from './guarded-button.tsx';
 import { HoldButton, HoldDialog } from './hold-button.tsx';
 import { LimitDialog } from './limit-dialog.tsx';
@@ -12,56 +12,57 @@ interface Props {
   readonly queue: QueueSummary;
 }
 
-interface Asked extends Props {
+interface OpenDialog extends Props {
   readonly about: 'pause' | 'limit' | 'late';
 }
 
-/** What is asked: it stays open when the queue has no tasks left meanwhile, and leaves the page. */
-const asked = new Store<Asked | undefined>(undefined);
-const close = () => asked.set(undefined);
+/** The open dialog. It lives outside the queue's row, which disappears when the queue empties. */
+const openDialog = new Store<OpenDialog | undefined>(undefined);
+const close = () => openDialog.set(undefined);
 
-/** Holds a queue, or lets it go on. */
+/** Pauses or resumes a queue. */
 export function PauseButton({ queue }: Props) {
   return (
     <HoldButton
       verb="Pause"
       what={`queue ${queue.queue}`}
-      is={queue.paused === undefined ? 'open' : 'held'}
+      isHeld={queue.paused !== undefined}
       letter="p"
-      onAsk={() => asked.set({ about: 'pause', queue })}
+      onConfirm={() => openDialog.set({ about: 'pause', queue })}
       onResume={() => changeQueue(queue, { paused: false })}
     />
   );
 }
 
-/** Says how many tasks of a queue run at the same time. */
 export function LimitButton({ queue }: Props) {
   return (
     <GuardedButton
-      label={`Limit queue ${queue.queue}`}
+      label={`Set limit: queue ${queue.queue}`}
       data-key="l"
-      onClick={() => asked.set({ about: 'limit', queue })}
+      onClick={() => openDialog.set({ about: 'limit', queue })}
     >
-      Limit…
+      Set limit…
     </GuardedButton>
   );
 }
 
-/** Says when a queue is late. */
-export function LateButton({ queue }: Props) {
+export function LatencyThresholdButton({ queue }: Props) {
   return (
-    <GuardedButton label={`Late after: queue ${queue.queue}`} onClick={() => asked.set({ about: 'late', queue })}>
-      Late after…
+    <GuardedButton
+      label={`Set latency threshold: queue ${queue.queue}`}
+      onClick={() => openDialog.set({ about: 'late', queue })}
+    >
+      Set latency threshold…
     </GuardedButton>
   );
 }
 
-/** Asks what a change of a queue needs to know. */
+/** Renders the open queue dialog, if any. */
 export function QueueDialog() {
-  const question = useStore(asked);
-  if (question === undefined) return null;
-  const { about, queue } = question;
-  if (about === 'late') return <LateDialog queue={queue} />;
+  const current = useStore(openDialog);
+  if (current === undefined) return null;
+  const { about, queue } = current;
+  if (about === 'late') return <LatencyThresholdDialog queue={queue} />;
   return about === 'pause' ? <PauseDialog queue={queue} /> : <QueueLimitDialog queue={queue} />;
 }
 
@@ -74,7 +75,7 @@ function PauseDialog({ queue }: Props) {
       onHold={(paused) => changeQueue(queue, { paused })}
       onClose={close}
     >
-      <p>No worker is given a task of it until somebody resumes it. Running tasks go on.</p>
+      <p>No task in this queue starts until you resume it. Running tasks continue.</p>
     </HoldDialog>
   );
 }
@@ -84,7 +85,7 @@ function QueueLimitDialog({ queue }: Props) {
   return (
     <LimitDialog
       what={`queue ${name}`}
-      says="How many of its tasks run at the same time. Leave it empty for as many as workers have room for"
+      label="Maximum concurrent tasks. Leave empty for no limit."
       now={now}
       commandWith={(limit) => `reeve queues set ${name} --limit ${limit}`}
       onLimit={(limit) => changeQueue(queue, { limit })}
@@ -93,25 +94,33 @@ function QueueLimitDialog({ queue }: Props) {
   );
 }
 
-function LateDialog({ queue }: Props) {
+function LatencyThresholdDialog({ queue }: Props) {
   const { queue: name, lateMs } = queue;
-  const say = async (form: FormData) => {
+  const save = async (form: FormData) => {
     const text = String(form.get('late'));
     const ms = text.trim() === '' ? false : durationIn(text);
     if (ms === undefined || ms === 0)
-      throw new Refusal({ detail: `"${text}" is no duration: say it like 30s, 5m or 2h` });
+      throw new RequestError({
+        detail: `Invalid duration "${text}". Use a number with a unit, such as 30s, 5m or 2h.`,
+      });
     await changeQueue(queue, { lateMs: ms });
     close();
   };
   const now = lateMs === undefined ? undefined : durationWord(lateMs);
   const command = `reeve queues set ${name} --late ${now ?? '5m'}`;
   return (
-    <AskDialog title={`When is queue ${name} late?`} verb="Set" command={command} onSubmit={say} onClose={close}>
-      <p>The first page says so when its oldest task has waited longer than this, and so do notifications.</p>
+    <FormDialog
+      title={`Latency threshold for queue ${name}`}
+      verb="Save"
+      command={command}
+      onSubmit={save}
+      onClose={close}
+    >
+      <p>When the oldest ready task has waited longer than this, the overview and notifications report a problem.</p>
       <label class="field">
-        Such as 30s, 5m or 2h. Leave it empty for 5m
+        Duration, such as 30s, 5m or 2h (default: 5m)
         <input name="late" autocomplete="off" defaultValue={now} />
       </label>
-    </AskDialog>
+    </FormDialog>
   );
 }

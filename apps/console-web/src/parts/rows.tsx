@@ -1,10 +1,10 @@
 import type { ComponentChildren } from 'preact';
 
-/** A column: what stands above it, and beside its values on small screens. */
+/** A table column. On small screens its heading is shown beside each value. */
 export interface Column<Row> {
   readonly head: string;
   readonly cell: (row: Row) => ComponentChildren;
-  /** `name`: what the row is about; `steps`: buttons, which need no head for those who see them. */
+  /** `name` is the row header. `steps` holds action buttons, and its heading is visually hidden. */
   readonly is?: 'name' | 'number' | 'steps';
 }
 
@@ -14,7 +14,7 @@ interface Props<Row> {
   readonly keyOf: (row: Row) => string;
 }
 
-/** Things of a kind as a table; on small screens each is a block. */
+/** A table whose rows become blocks on small screens. */
 export function Rows<Row>({ columns, rows, keyOf }: Props<Row>) {
   return (
     <table class="rows">

@@ -4,11 +4,11 @@ import { numberText } from './words.ts';
 
 interface Props {
   readonly of: Readonly<Partial<Record<TaskSummary['state'], number>>>;
-  /** Which tasks these are. */
+  /** The filter that selects the counted tasks. */
   readonly filter: Filter;
 }
 
-/** How many tasks stand how: each number leads to them. */
+/** Task counts by state, each linking to the tasks. */
 export function StateCounts({ of, filter }: Props) {
   return (
     <ul class="tags counts">

@@ -1,26 +1,26 @@
 import type { TaskReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
-import { go } from '../data/address.ts';
+import { navigate } from '../data/address.ts';
 import { post } from '../data/api.ts';
 import { Dialog } from './dialog.tsx';
 
-/** Submits a new task like this one, with another payload. */
-export function SubmitAgain({ task, onClose }: { readonly task: TaskReport; readonly onClose: () => void }) {
-  const [text, setText] = useState(() => JSON.stringify(requestOf(task), null, 2));
-  const [why, setWhy] = useState('');
+/** Submits an edited copy of a task. */
+export function RerunDialog({ task, onClose }: { readonly task: TaskReport; readonly onClose: () => void }) {
+  const [text, setText] = useState(() => JSON.stringify(toRerunRequest(task), null, 2));
+  const [errorText, setErrorText] = useState('');
   const submit = async () => {
     try {
       const { taskId } = await post<{ readonly taskId: string }>('/tasks', JSON.parse(text) as object);
       onClose();
-      go(`/tasks/${taskId}`);
+      navigate(`/tasks/${taskId}`);
     } catch (error) {
-      setWhy((error as Error).message);
+      setErrorText((error as Error).message);
     }
   };
   return (
-    <Dialog title="Submit a task like this one" onClose={onClose}>
+    <Dialog title="Edit and rerun" onClose={onClose}>
       <label class="field">
-        What to submit
+        Task (JSON)
         <textarea
           rows={14}
           spellcheck={false}
@@ -28,14 +28,14 @@ export function SubmitAgain({ task, onClose }: { readonly task: TaskReport; read
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
       </label>
-      {why && (
+      {errorText && (
         <p class="refusal" role="alert">
-          {why}
+          {errorText}
         </p>
       )}
       <form method="dialog" class="actions">
         <button type="submit" class="plain">
-          Leave it
+          Cancel
         </button>
         <button type="button" class="main" onClick={() => void submit()}>
           Submit
@@ -45,8 +45,8 @@ export function SubmitAgain({ task, onClose }: { readonly task: TaskReport; read
   );
 }
 
-/** A task as it would be submitted anew, to repeat this one: without what belonged to the old one, such as its times and its unique key. */
-function requestOf({ taskId, spec }: TaskReport): object {
+/** Builds the request for a rerun. It omits options tied to the original, such as its times and deduplication key. */
+function toRerunRequest({ taskId, spec }: TaskReport): object {
   const { work, queue, priority, timeoutMs, retry, repeat, keys, on, memoryMb, tags } = spec;
   const { kind: _, ...what } = work;
   return {

@@ -2,24 +2,20 @@ import { type Filter, tasksHref } from '../data/address.ts';
 
 interface Props {
   readonly tags: Readonly<Record<string, string>>;
-  /** What else tasks are filtered by; each tag is one more condition. */
+  /** The current filter, to which each tag link adds its condition. */
   readonly filter?: Filter;
-  /** Further ones are only counted. */
+  /** Maximum number of tags to show. The rest are counted. */
   readonly most?: number;
 }
 
-/** What a task is found by: each finds the others that have it. */
+/** A task's tags, each linking to the tasks that share it. */
 export function Tags({ tags, filter = {}, most = Number.POSITIVE_INFINITY }: Props) {
   const all = Object.entries(tags);
   return (
     <ul class="tags">
       {all.slice(0, most).map(([name, value]) => (
         <li key={name}>
-          <a
-            class="tag"
-            href={tasksHref({ ...filter, [`tag.${name}`]: value })}
-            title={`Only tasks with ${name}=${value}`}
-          >
+          <a class="tag" href={tasksHref({ ...filter, [`tag.${name}`]: value })} title={`Filter by ${name}=${value}`}>
             {name}={value}
           </a>
         </li>

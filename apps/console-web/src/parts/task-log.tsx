@@ -1,27 +1,27 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { AGAIN, askLog } from '../data/api.ts';
-import { freshness } from '../data/live.ts';
-import { type LogWindow, textOf, withEarlier, withLater } from '../data/log-window.ts';
+import { BACKGROUND_REFRESH, fetchLog } from '../data/api.ts';
+import { liveState } from '../data/live.ts';
+import { decodeLog, type LogWindow, withEarlier, withLater } from '../data/log-window.ts';
 import { useStore } from '../data/store.ts';
 import { TerminalText } from './text.tsx';
 import { numberText } from './words.ts';
 
-/** So much is asked for at a time, bytes: the last part first. */
-const WINDOW = 64 * 1024;
-const LOOK_MS = 1_000;
+/** Bytes fetched per request, starting from the end of the log. */
+const WINDOW_BYTES = 64 * 1024;
+const POLL_MS = 1_000;
 
 interface Props {
   readonly taskId: string;
-  /** How many attempts have started. */
+  /** Number of attempts that have started. */
   readonly attempts: number;
 }
 
-/** What a task writes: the end of it, what comes, and what stood before. */
+/** Shows the tail of an attempt's log, follows it, and loads earlier output on request. */
 export function TaskLog({ taskId, attempts }: Props) {
   const [chosen, choose] = useState<number>();
   const [follows, setFollows] = useState(true);
   const attempt = chosen ?? attempts;
-  const { log, why, showEarlier } = useLog({ taskId, attempt, follows });
+  const { log, errorText, showEarlier } = useLog({ taskId, attempt, follows });
   return (
     <section aria-labelledby="log">
       <h2 id="log">Log</h2>
@@ -46,7 +46,7 @@ export function TaskLog({ taskId, attempts }: Props) {
         )}
         {log !== undefined && log.from > 0 && (
           <button type="button" class="plain" onClick={showEarlier}>
-            Earlier: {numberText(Math.ceil(log.from / 1024))} KiB more
+            Load earlier ({numberText(Math.ceil(log.from / 1024))} KiB remaining)
           </button>
         )}
         <a
@@ -55,10 +55,10 @@ export function TaskLog({ taskId, attempts }: Props) {
           target="_blank"
           rel="noreferrer"
         >
-          All as text
+          View raw log
         </a>
       </div>
-      {why && <p class="refusal">{why}</p>}
+      {errorText && <p class="refusal">{errorText}</p>}
       {log !== undefined && <LogText log={log} />}
     </section>
   );
@@ -67,7 +67,7 @@ export function TaskLog({ taskId, attempts }: Props) {
 function LogText({ log }: { readonly log: LogWindow }) {
   const block = useRef<HTMLPreElement>(null);
   const isAtEnd = useRef(true);
-  const text = textOf(log);
+  const text = decodeLog(log);
   useLayoutEffect(() => {
     if (isAtEnd.current && block.current !== null) block.current.scrollTop = block.current.scrollHeight;
   }, [text]);
@@ -78,21 +78,21 @@ function LogText({ log }: { readonly log: LogWindow }) {
   }) => {
     isAtEnd.current = scrollHeight - scrollTop - clientHeight < 8;
   };
-  if (text === '') return <p class="detail">{log.state === 'over' ? 'It wrote nothing.' : 'Nothing yet.'}</p>;
+  if (text === '') return <p class="detail">{log.state === 'over' ? 'No output.' : 'No output yet.'}</p>;
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: it may scroll, and keys are to reach what scrolls.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard.
     <pre ref={block} class="log" tabIndex={0} onScroll={scrolled}>
       <TerminalText text={text} />
     </pre>
   );
 }
 
-/** Holds a window of a log, and has it grow while somebody follows. */
+/** Loads a window of the log and polls for more while `follows` is set. */
 function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number; follows: boolean }) {
   const [log, setLog] = useState<LogWindow>();
-  const [why, setWhy] = useState('');
+  const [errorText, setErrorText] = useState('');
   const shown = useRef<LogWindow | undefined>(undefined);
-  const isHeld = useStore(freshness).is === 'held';
+  const isHeld = useStore(liveState).is === 'held';
   const show = (next: LogWindow | undefined) => {
     shown.current = next;
     setLog(next);
@@ -100,29 +100,30 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
   useEffect(() => show(undefined), [taskId, attempt]);
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
-    let isOver = false;
-    const look = async (how?: RequestInit) => {
+    let isStale = false;
+    const poll = async (how?: RequestInit) => {
       const known = shown.current;
       try {
-        const from = known === undefined ? -WINDOW : known.from + known.bytes.length;
-        const later = await askLog(taskId, { attempt, from }, how);
-        if (isOver) return;
-        // It is shorter than it was: the task was run again from its first attempt.
+        const from = known === undefined ? -WINDOW_BYTES : known.from + known.bytes.length;
+        const later = await fetchLog(taskId, { attempt, from }, how);
+        if (isStale) return;
+        // The log shrank, so the task was retried and its attempts restarted from 1.
         if (later.total < from) {
           show(undefined);
-          return void look();
+          return void poll();
         }
         show(known === undefined ? later : withLater(known, later));
-        setWhy('');
+        setErrorText('');
       } catch (error) {
-        if (isOver) return;
-        setWhy((error as Error).message);
+        if (isStale) return;
+        setErrorText((error as Error).message);
       }
-      if (follows && !isHeld && shown.current?.state !== 'over') timer = setTimeout(() => void look(AGAIN), LOOK_MS);
+      if (follows && !isHeld && shown.current?.state !== 'over')
+        timer = setTimeout(() => void poll(BACKGROUND_REFRESH), POLL_MS);
     };
-    void look();
+    void poll();
     return () => {
-      isOver = true;
+      isStale = true;
       clearTimeout(timer);
     };
   }, [taskId, attempt, follows, isHeld]);
@@ -130,11 +131,11 @@ function useLog({ taskId, attempt, follows }: { taskId: string; attempt: number;
     const known = shown.current;
     if (known === undefined) return;
     try {
-      const earlier = await askLog(taskId, { attempt, from: Math.max(0, known.from - WINDOW), to: known.from });
+      const earlier = await fetchLog(taskId, { attempt, from: Math.max(0, known.from - WINDOW_BYTES), to: known.from });
       if (shown.current !== undefined) show(withEarlier(shown.current, earlier));
     } catch (error) {
-      setWhy((error as Error).message);
+      setErrorText((error as Error).message);
     }
   };
-  return { log, why, showEarlier: () => void showEarlier() };
+  return { log, errorText, showEarlier: () => void showEarlier() };
 }

@@ -3,45 +3,45 @@ import type { ComponentChildren } from 'preact';
 import type { Filter } from '../data/address.ts';
 import { Tags } from './tags.tsx';
 import { State, Time } from './text.tsx';
-import { durationText, workflowIn } from './words.ts';
+import { durationText, workflowName } from './words.ts';
 
-/** What a task runs, in a word. */
-function workOf({ spec }: Pick<TaskSummary, 'spec'>): string {
+/** Returns the handler, workflow or command name of a task. */
+function taskName({ spec }: Pick<TaskSummary, 'spec'>): string {
   if (spec === undefined) return '…';
   if (spec.work.kind === 'command') return `$ ${spec.work.argv[0] ?? ''}`;
-  return workflowIn(spec.work.handler) ?? spec.work.handler;
+  return workflowName(spec.work.handler) ?? spec.work.handler;
 }
 
-/** So many tags are shown in a row. */
+/** Maximum number of tags per row. */
 const TAGS_SHOWN = 3;
 
 interface Props {
   readonly tasks: readonly TaskSummary[];
-  /** What they were found by: a tag is one more condition. */
+  /** The current filter, which tag links extend. */
   readonly filter: Filter;
-  readonly marked: ReadonlySet<string>;
-  readonly onMark: (taskId: string) => void;
+  readonly selected: ReadonlySet<string>;
+  readonly onSelect: (taskId: string) => void;
 }
 
-/** Tasks as rows; on small screens each is two lines. */
-export function TaskTable({ tasks, filter, marked, onMark }: Props) {
+/** The task list. On small screens each row takes two lines. */
+export function TaskTable({ tasks, filter, selected, onSelect }: Props) {
   const haveTags = tasks.some(({ spec }) => spec?.tags !== undefined);
   return (
     <table class="rows tasks">
       <thead>
         <tr>
           <th scope="col">
-            <span class="unseen">Marked</span>
+            <span class="unseen">Selected</span>
           </th>
           <th scope="col">Submitted</th>
-          <th scope="col">Runs</th>
+          <th scope="col">Handler</th>
           <th scope="col">Queue</th>
-          <th scope="col">State</th>
+          <th scope="col">Status</th>
           <th scope="col" class="number">
             Attempts
           </th>
           <th scope="col" class="number">
-            Took
+            Duration
           </th>
           <th scope="col" class="worker">
             Worker
@@ -51,7 +51,7 @@ export function TaskTable({ tasks, filter, marked, onMark }: Props) {
       </thead>
       <tbody>
         {tasks.map((task) => (
-          <Row key={task.taskId} task={task} isMarked={marked.has(task.taskId)} onMark={onMark}>
+          <Row key={task.taskId} task={task} isSelected={selected.has(task.taskId)} onSelect={onSelect}>
             {haveTags && (
               <td class="tagged" data-name="Tags">
                 {task.spec?.tags && <Tags tags={task.spec.tags} filter={filter} most={TAGS_SHOWN} />}
@@ -66,23 +66,23 @@ export function TaskTable({ tasks, filter, marked, onMark }: Props) {
 
 interface RowProps extends Pick<Props, 'onMark'> {
   readonly task: TaskSummary;
-  readonly isMarked: boolean;
+  readonly isSelected: boolean;
   readonly children: ComponentChildren;
 }
 
-function Row({ task, isMarked, onMark, children }: RowProps) {
+function Row({ task, isSelected, onSelect, children }: RowProps) {
   const { taskId, spec, submittedAt, startedAt, finishedAt, workerId, attempts, error } = task;
-  const name = workOf(task);
-  const isWorkflow = spec?.work.kind === 'handler' && workflowIn(spec.work.handler) !== undefined;
+  const name = taskName(task);
+  const isWorkflow = spec?.work.kind === 'handler' && workflowName(spec.work.handler) !== undefined;
   const took = startedAt !== undefined && finishedAt !== undefined ? durationText(finishedAt - startedAt) : '';
   return (
     <tr data-task={taskId} data-handler={spec?.work.kind === 'handler' ? spec.work.handler : undefined}>
       <td class="mark">
         <input
           type="checkbox"
-          checked={isMarked}
-          onChange={() => onMark(taskId)}
-          aria-label={`Mark ${name} ${taskId}`}
+          checked={isSelected}
+          onChange={() => onSelect(taskId)}
+          aria-label={`Select ${name} ${taskId}`}
         />
       </td>
       <td class="when">
@@ -104,7 +104,7 @@ function Row({ task, isMarked, onMark, children }: RowProps) {
       <td class="number" data-name="Attempts">
         {attempts === 0 ? '' : `${attempts}/${Math.max(attempts, spec?.retry.attemptsMax ?? 1)}`}
       </td>
-      <td class="number" data-name="Took">
+      <td class="number" data-name="Duration">
         {took}
       </td>
       <td class="worker" data-name="Worker">

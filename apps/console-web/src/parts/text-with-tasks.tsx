@@ -1,8 +1,8 @@
-import { ID } from './find.tsx';
+import { TASK_ID_PATTERN } from './find.tsx';
 
-/** A sentence in which the ids of tasks lead to them. */
+/** Renders text with task ids turned into links. */
 export function TextWithTasks({ text }: { readonly text: string }) {
-  const parts = text.split(new RegExp(`(${ID.source})`, 'i'));
+  const parts = text.split(new RegExp(`(${TASK_ID_PATTERN.source})`, 'i'));
   return (
     <>
       {parts.map((part, at) =>

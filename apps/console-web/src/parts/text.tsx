@@ -2,10 +2,10 @@ import type { TaskSummary } from '@reeve/console/answers';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { useStore } from '../data/store.ts';
-import { stretchesOf } from '../data/terminal-text.ts';
+import { parseTerminalText } from '../data/terminal-text.ts';
 import { durationText, numberText, shortNumber, timeText, zone } from './words.ts';
 
-/** A number: short where it is long, exact on hover and for screen readers. */
+/** Abbreviates a large number. The exact value is shown on hover and to screen readers. */
 export function Count({ of }: { readonly of: number }) {
   const [short, exact] = [shortNumber(of), numberText(of)];
   if (short === exact) return <>{exact}</>;
@@ -17,7 +17,7 @@ export function Count({ of }: { readonly of: number }) {
   );
 }
 
-/** A moment, in UTC on hover. */
+/** A timestamp, with UTC on hover. */
 export function Time({ at }: { readonly at: number }) {
   const where = useStore(zone);
   const date = new Date(at);
@@ -34,7 +34,7 @@ interface SpanProps {
   readonly to: number;
 }
 
-/** From one moment to another; one of them where both read the same. */
+/** A time range, shown as one time when both ends read the same. */
 export function Span({ from, to }: SpanProps) {
   const where = useStore(zone);
   const [first, last] = [from, to].map((at) => timeText(at, Date.now(), where));
@@ -51,18 +51,18 @@ export function Span({ from, to }: SpanProps) {
   );
 }
 
-/** How long ago something was; it goes on by itself. */
+/** Elapsed time, updated every second. */
 export function Since({ at }: { readonly at: number }) {
-  const [, draw] = useState({});
+  const [, rerender] = useState({});
   useEffect(() => {
-    const timer = setInterval(() => draw({}), 1_000);
+    const timer = setInterval(() => rerender({}), 1_000);
     return () => clearInterval(timer);
   }, []);
   const seconds = Math.max(1, Math.floor((Date.now() - at) / 1_000));
   return <>{durationText(seconds * 1_000)}</>;
 }
 
-const SIGNS = {
+const ICONS = {
   waiting: '◔',
   running: '▶',
   succeeded: '✓',
@@ -75,27 +75,27 @@ const SIGNS = {
   skipped: '↷',
 } as const;
 
-/** A sign, a word and a colour, so that none of them has to be enough. */
-export function Standing({ is, word = is }: { readonly is: keyof typeof SIGNS; readonly word?: string }) {
+/** Shows a status as icon, word and colour, so that it never depends on colour alone. */
+export function StatusBadge({ is, word = is }: { readonly is: keyof typeof ICONS; readonly word?: string }) {
   return (
     <span class={`state ${is}`}>
-      <span aria-hidden="true">{SIGNS[is]}</span> {word}
+      <span aria-hidden="true">{ICONS[is]}</span> {word}
     </span>
   );
 }
 
-/** Where a task stands. */
+/** A task's status, including a pending retry or delay. */
 export function State({ task }: { readonly task: Pick<TaskSummary, 'state' | 'notBefore' | 'attempts'> }) {
   const { state, notBefore = 0, attempts } = task;
-  const isAgain = state === 'waiting' && attempts > 0;
+  const isRetrying = state === 'waiting' && attempts > 0;
   const inMs = notBefore - Date.now();
-  const isEarly = state === 'waiting' && inMs > 0;
-  const later = isEarly ? ` in ${durationText(inMs)}` : '';
-  const word = isAgain ? `again${later}` : isEarly ? `starts${later}` : state;
-  return <Standing is={isAgain ? 'again' : state} word={word} />;
+  const isDelayed = state === 'waiting' && inMs > 0;
+  const later = isDelayed ? ` in ${durationText(inMs)}` : '';
+  const word = isRetrying ? `retrying${later}` : isDelayed ? `starts${later}` : state;
+  return <StatusBadge is={isRetrying ? 'again' : state} word={word} />;
 }
 
-/** A command or a text that is ready to be taken along. */
+/** Text with a copy button. */
 export function Copyable({ text }: { readonly text: string }) {
   return (
     <span class="copyable">
@@ -107,11 +107,11 @@ export function Copyable({ text }: { readonly text: string }) {
 
 interface CopyProps {
   readonly text: string;
-  /** What is taken along, where several such buttons are on a page. */
+  /** Names the copied item when the page has several copy buttons. */
   readonly what?: string;
 }
 
-/** Takes a text along that stands before the button. */
+/** Copies text to the clipboard. The preceding element must display that text. */
 export function CopyButton({ text, what }: CopyProps) {
   const [isCopied, setCopied] = useState(false);
   const copy = async (shown: Element | null) => {
@@ -119,7 +119,7 @@ export function CopyButton({ text, what }: CopyProps) {
       () => true,
       () => false,
     );
-    // Pages without TLS have no clipboard: then the text is marked, for the keys that copy.
+    // Pages without TLS have no clipboard API, so select the text for manual copying.
     if (isDone !== true) {
       if (shown !== null) getSelection()?.selectAllChildren(shown);
       return;
@@ -139,11 +139,11 @@ export function CopyButton({ text, what }: CopyProps) {
   );
 }
 
-/** What others wrote: text, never HTML, in the colours that it has in a terminal. */
+/** Renders untrusted terminal output as text with its ANSI colours, never as HTML. */
 export function TerminalText({ text }: { readonly text: string }) {
   return (
     <>
-      {stretchesOf(text).map((stretch, at) =>
+      {parseTerminalText(text).map((stretch, at) =>
         stretch.look === '' ? (
           stretch.text
         ) : (
@@ -156,17 +156,17 @@ export function TerminalText({ text }: { readonly text: string }) {
   );
 }
 
-/** The same in a block of its own. */
+/** Renders terminal output in a scrollable block. */
 export function TextBlock({ text }: { readonly text: string }) {
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: it may scroll, and keys are to reach what scrolls.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard.
     <pre tabIndex={0}>
       <TerminalText text={text} />
     </pre>
   );
 }
 
-/** What a page says that has nothing to show. */
+/** An empty state. */
 export function Empty({ title, children }: { readonly title: string; readonly children?: ComponentChildren }) {
   return (
     <div class="empty">
@@ -176,7 +176,7 @@ export function Empty({ title, children }: { readonly title: string; readonly ch
   );
 }
 
-/** A line that comes only when loading takes long. */
+/** A loading indicator. The style sheet delays it, so it appears only when loading is slow. */
 export function Loading() {
   return <p class="loading">Loading…</p>;
 }

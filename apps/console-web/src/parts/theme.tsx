@@ -1,7 +1,7 @@
-import { keptStore, useStore } from '../data/store.ts';
+import { persistentStore, useStore } from '../data/store.ts';
 
 const THEMES = ['system', 'light', 'dark'] as const;
-const theme = keptStore<(typeof THEMES)[number]>('theme', 'system');
+const theme = persistentStore<(typeof THEMES)[number]>('theme', 'system');
 
 const apply = () => {
   document.documentElement.style.colorScheme = theme.value === 'system' ? '' : theme.value;
@@ -9,13 +9,13 @@ const apply = () => {
 theme.follow(apply);
 apply();
 
-/** Light, dark, or as the system has it. */
+/** Cycles through the system, light and dark themes. */
 export function Theme() {
   const now = useStore(theme);
   const next = THEMES[(THEMES.indexOf(now) + 1) % THEMES.length] ?? 'system';
   return (
     <button type="button" class="quiet" onClick={() => theme.set(next)}>
-      Colours: {now === 'system' ? 'as the system' : now}
+      Theme: {now}
     </button>
   );
 }

@@ -1,36 +1,36 @@
 import { useState } from 'preact/hooks';
-import { type Filter, go, tasksHref } from '../data/address.ts';
+import { type Filter, navigate, tasksHref } from '../data/address.ts';
 import { useStore } from '../data/store.ts';
-import { AskDialog } from './ask-dialog.tsx';
-import { addressOf, typedTime } from './typed-time.ts';
+import { FormDialog } from './ask-dialog.tsx';
+import { parseTypedTime, toUrlTime } from './typed-time.ts';
 import { zone } from './words.ts';
 
-/** Goes to the tasks of a time, and from there on backwards. */
-export function ToTime({ filter }: { readonly filter: Filter }) {
-  const [is, setIs] = useState<'open' | 'closed'>('closed');
+/** Jumps to the tasks submitted up to a given time. */
+export function GoToTime({ filter }: { readonly filter: Filter }) {
+  const [isOpen, setOpen] = useState(false);
   const where = useStore(zone);
-  const close = () => setIs('closed');
+  const close = () => setOpen(false);
   const goThere = async (form: FormData) => {
-    // Whoever says 02:47 wants to see what came in that minute.
-    const { to } = typedTime(String(form.get('time')));
+    // Use the end of the typed interval, so that 02:47 includes that whole minute.
+    const { to } = parseTypedTime(String(form.get('time')));
     close();
-    go(`${tasksHref(filter)}&before=${addressOf(to)}`);
+    navigate(`${tasksHref(filter)}&before=${toUrlTime(to)}`);
   };
   return (
     <>
-      <button type="button" class="plain" onClick={() => setIs('open')} data-key="t">
+      <button type="button" class="plain" onClick={() => setOpen(true)} data-key="t">
         Go to time…
       </button>
-      {is === 'open' && (
-        <AskDialog title="Go to a time" verb="Go" onSubmit={goThere} onClose={close}>
+      {isOpen && (
+        <FormDialog title="Go to time" verb="Go" onSubmit={goThere} onClose={close}>
           <label class="field">
-            When they were submitted{where === 'utc' && ', in UTC'}
+            Submission time{where === 'utc' && ' (UTC)'}
             <input name="time" required autocomplete="off" placeholder="02:47" aria-describedby="time-forms" />
           </label>
           <p class="detail" id="time-forms">
-            Such as 02:47, yesterday 14:00, 2026-12-23 02:47, or 2h ago
+            For example 02:47, yesterday 14:00, 2026-12-23 02:47 or 2h ago
           </p>
-        </AskDialog>
+        </FormDialog>
       )}
     </>
   );

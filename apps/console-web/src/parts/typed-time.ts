@@ -1,23 +1,25 @@
 import { isAgo, type Span, spanIn } from '@reeve/console/moment';
-import { Refusal } from '../data/api.ts';
+import { RequestError } from '../data/api.ts';
 import { TIME_NAMES } from '../data/time-names.ts';
 import { zone } from './words.ts';
 
-/** What somebody has typed, by the clocks that the page shows. @throws Refusal */
-export function typedTime(text: string): Span {
+/** Parses a typed time in the page's time zone. @throws RequestError */
+export function parseTypedTime(text: string): Span {
   const span = spanIn(text, { now: Date.now(), clocks: zone.value });
   if (span !== undefined) return span;
-  throw new Refusal({ detail: `"${text}" is no time: say it like those above` });
+  throw new RequestError({ detail: `Invalid time "${text}". Use a format such as 02:47 or 2h ago.` });
 }
 
-/** A value of a filter as it stands in addresses: 02:47 is another moment for a colleague elsewhere, and tomorrow. */
-export function typedValue(name: string, value: string): string {
+/**
+ * Normalizes a typed filter value for the URL. A time such as 02:47 becomes absolute, so that shared links stay valid.
+ */
+export function normalizeFilterValue(name: string, value: string): string {
   if (!TIME_NAMES.has(name) || isAgo(value)) return value;
   const span = spanIn(value, { now: Date.now(), clocks: zone.value });
-  return span === undefined ? value : addressOf(span.from);
+  return span === undefined ? value : toUrlTime(span.from);
 }
 
-/** A time that others read alike. */
-export function addressOf(at: number): string {
+/** Formats a time for a URL, in UTC. */
+export function toUrlTime(at: number): string {
   return new Date(at).toISOString().replace('.000', '');
 }

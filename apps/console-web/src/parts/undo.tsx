@@ -4,25 +4,25 @@ import { lastChange } from '../data/queue-changes.ts';
 import { useStore } from '../data/store.ts';
 import { GuardedButton } from './guarded-button.tsx';
 
-// Whoever goes on to another page has left it so.
+// Leaving the page accepts the change.
 address.follow(() => lastChange.set(undefined));
 
-/** Says what was changed last, and takes it back. */
+/** Confirms the last change and offers to undo it. */
 export function Undo() {
   const change = useStore(lastChange);
-  const [why, setWhy] = useState('');
-  useEffect(() => setWhy(''), [change]);
+  const [errorText, setErrorText] = useState('');
+  useEffect(() => setErrorText(''), [change]);
   const undo = () =>
     change?.undo().then(
       () => lastChange.set(undefined),
-      (error: unknown) => setWhy((error as Error).message),
+      (error: unknown) => setErrorText((error as Error).message),
     );
   return (
     <div role="status" class={change && 'undo'}>
       {change && (
         <>
-          {why || change.says}
-          <GuardedButton onClick={() => void undo()} data-key="z" data-acts="at once">
+          {errorText || change.text}
+          <GuardedButton onClick={() => void undo()} data-key="z" data-acts="immediately">
             Undo
           </GuardedButton>
           <button type="button" class="quiet" onClick={() => lastChange.set(undefined)}>

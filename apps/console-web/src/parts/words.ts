@@ -1,11 +1,11 @@
-import { keptStore } from '../data/store.ts';
+import { persistentStore } from '../data/store.ts';
 
-/** Whether times are those of this browser, or UTC. */
-export const zone = keptStore<'local' | 'utc'>('zone', 'local');
+/** Whether times are shown in the browser's time zone or in UTC. */
+export const zone = persistentStore<'local' | 'utc'>('zone', 'local');
 
 const exact = new Intl.NumberFormat('en');
 const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
-/** Up to here, all digits are as easy to read. */
+/** Numbers below this are not abbreviated. */
 const EXACT_MAX = 100_000;
 
 export function numberText(count: number): string {
@@ -26,27 +26,27 @@ export function rateText(perSecond: number): string {
   return perSecond < 10 ? perSecond.toFixed(1) : exact.format(Math.round(perSecond));
 }
 
-/** Bytes in the unit that leaves few digits. */
+/** Formats a size in KiB or MiB. */
 export function sizeText(bytes: number): string {
   const mebibytes = bytes / 1024 / 1024;
   return mebibytes < 1 ? `${exact.format(Math.ceil(bytes / 1024))} KiB` : `${exact.format(Math.round(mebibytes))} MiB`;
 }
 
-/** A duration in at most two units: short ones to the millisecond. */
+/** Formats a duration with at most two units. */
 export function durationText(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
   if (ms < 60_000) return `${Math.round(ms / 100) / 10} s`;
   const minutes = Math.floor(ms / 60_000);
-  if (minutes < 60) return inTwo([minutes, 'min'], [Math.floor((ms % 60_000) / 1_000), 's']);
+  if (minutes < 60) return joinAmounts([minutes, 'min'], [Math.floor((ms % 60_000) / 1_000), 's']);
   const hours = Math.floor(minutes / 60);
   return hours < 24
-    ? inTwo([hours, 'h'], [minutes % 60, 'min'])
-    : inTwo([Math.floor(hours / 24), 'd'], [hours % 24, 'h']);
+    ? joinAmounts([hours, 'h'], [minutes % 60, 'min'])
+    : joinAmounts([Math.floor(hours / 24), 'd'], [hours % 24, 'h']);
 }
 
 type Amount = readonly [count: number, unit: string];
 
-function inTwo(large: Amount, small: Amount): string {
+function joinAmounts(large: Amount, small: Amount): string {
   return [large, small]
     .filter(([count]) => count > 0)
     .map((amount) => amount.join(' '))
@@ -55,7 +55,7 @@ function inTwo(large: Amount, small: Amount): string {
 
 const DAY_MS = 24 * 3_600_000;
 
-/** A moment as people say it: the time where it was today, else the day as well. */
+/** Formats a timestamp. The date is omitted when it is today. */
 export function timeText(at: number, now: number, utc: 'local' | 'utc'): string {
   const timeZone = utc === 'utc' ? { timeZone: 'UTC' } : {};
   const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium', ...timeZone }).format(at);
@@ -66,7 +66,7 @@ export function timeText(at: number, now: number, utc: 'local' | 'utc'): string 
   return `${date.format(at)} ${time.slice(0, 5)}`;
 }
 
-/** What clocks in a zone show, `Mon 2026-12-14 02:30`; those of this browser unless a zone is given. */
+/** Formats a time as `Mon 2026-12-14 02:30`, in the given time zone or the browser's. */
 export function clockText(at: number, timeZone?: string): string {
   const where = timeZone === undefined ? {} : { timeZone };
   const timeStyle = at % 60_000 === 0 ? 'short' : 'medium';
@@ -74,12 +74,12 @@ export function clockText(at: number, timeZone?: string): string {
     const day = new Intl.DateTimeFormat('en-GB', { weekday: 'short', ...where }).format(at);
     return `${day} ${new Intl.DateTimeFormat('sv-SE', { dateStyle: 'short', timeStyle, ...where }).format(at)}`;
   } catch {
-    // Zones are renamed, and some browsers are old.
+    // An older browser may not know a renamed time zone.
     return `${clockText(at, 'UTC')} UTC`;
   }
 }
 
-/** That something takes nothing new. */
+/** A pause or a drain. */
 interface Hold {
   readonly since: number;
   readonly until?: number | undefined;
@@ -87,17 +87,17 @@ interface Hold {
   readonly reason?: string | undefined;
 }
 
-/** Who wanted that, since when, and why; `what` is what was done. */
+/** Describes a pause or drain, such as "Paused by ada since 14:02: disk full". */
 export function holdText(what: string, { since, until, by, reason }: Hold): string {
-  const textOf = (at: number) => timeText(at, Date.now(), zone.value);
+  const format = (at: number) => timeText(at, Date.now(), zone.value);
   const who = by === undefined ? '' : ` by ${by}`;
-  const end = until === undefined ? '' : ` until ${textOf(until)}`;
-  return `${what}${who} since ${textOf(since)}${end}${reason === undefined ? '' : `: ${reason}`}`;
+  const end = until === undefined ? '' : ` until ${format(until)}`;
+  return `${what}${who} since ${format(since)}${end}${reason === undefined ? '' : `: ${reason}`}`;
 }
 
 const WORKFLOW = 'workflow:';
 
-/** The workflow that a handler stands for; undefined for all others. */
-export function workflowIn(handler = ''): string | undefined {
+/** Returns the workflow name of a workflow handler, or `undefined` for other handlers. */
+export function workflowName(handler = ''): string | undefined {
   return handler.startsWith(WORKFLOW) ? handler.slice(WORKFLOW.length) : undefined;
 }

@@ -1,29 +1,29 @@
 import { render } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { ChangeDialog } from './components/change-dialog.tsx';
+import { listenToKeys, openHelp, ShortcutHelp } from './components/keyboard.tsx';
+import { QueueDialog } from './components/queue-buttons.tsx';
+import { Search } from './components/search.tsx';
+import { SignIn } from './components/sign-in.tsx';
+import { Empty, Time } from './components/text.tsx';
+import { Theme } from './components/theme.tsx';
+import { Undo } from './components/undo.tsx';
 import { address, followLinks } from './data/address.ts';
 import { liveState, overview, startLive, togglePause } from './data/live.ts';
 import { authState, startSession } from './data/session.ts';
 import { useStore } from './data/store.ts';
 import { AccessPage } from './pages/access.tsx';
-import { ApiPage } from './pages/calls.tsx';
+import { ApiPage } from './pages/api.tsx';
 import { FailuresPage } from './pages/failures.tsx';
 import { FleetsPage } from './pages/fleets.tsx';
 import { MachinesPage } from './pages/machines.tsx';
-import { formatHeadline, OverviewPage } from './pages/now.tsx';
+import { formatHeadline, OverviewPage } from './pages/overview.tsx';
 import { ProblemPage } from './pages/problem.tsx';
 import { QueuesPage } from './pages/queues.tsx';
 import { SchedulesPage } from './pages/schedules.tsx';
 import { TaskPage } from './pages/task.tsx';
 import { TasksPage } from './pages/tasks.tsx';
 import { WorkflowsPage } from './pages/workflows.tsx';
-import { ChangeDialog } from './parts/change-dialog.tsx';
-import { SignIn } from './parts/entrance.tsx';
-import { Search } from './parts/find.tsx';
-import { listenToKeys, openHelp, ShortcutHelp } from './parts/keyboard.tsx';
-import { QueueDialog } from './parts/queue-buttons.tsx';
-import { Empty, Time } from './parts/text.tsx';
-import { Theme } from './parts/theme.tsx';
-import { Undo } from './parts/undo.tsx';
 
 const PAGES = [
   ['/', 'Overview', OverviewPage],

@@ -1,14 +1,14 @@
 import type { AuditAnswer, TokenSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
+import { FormDialog } from '../components/form-dialog.tsx';
+import { GuardedButton } from '../components/guarded-button.tsx';
+import { NewToken } from '../components/new-token.tsx';
+import { type Column, Rows } from '../components/rows.tsx';
+import { Copyable, Count, Empty, Loading, Time } from '../components/text.tsx';
 import { remove } from '../data/api.ts';
 import { authState, missingRight } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
-import { useQuery } from '../data/use-answer.ts';
-import { FormDialog } from '../parts/ask-dialog.tsx';
-import { GuardedButton } from '../parts/guarded-button.tsx';
-import { NewToken } from '../parts/new-token.tsx';
-import { type Column, Rows } from '../parts/rows.tsx';
-import { Copyable, Count, Empty, Loading, Time } from '../parts/text.tsx';
+import { useQuery } from '../data/use-query.ts';
 
 /** API keys and the audit log. */
 export function AccessPage() {

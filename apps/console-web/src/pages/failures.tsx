@@ -1,15 +1,15 @@
 import type { Failures, HandlerSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
+import { pendingChange } from '../components/change-dialog.tsx';
+import { Chart } from '../components/chart.tsx';
+import { Completeness } from '../components/completeness.tsx';
+import { countText, durationText, holdText, numberText } from '../components/format.ts';
+import { GuardedButton } from '../components/guarded-button.tsx';
+import { PausedHandlers, PauseHandlerButton, PauseHandlerDialog } from '../components/paused-handlers.tsx';
+import { Count, Empty, Loading, Span } from '../components/text.tsx';
 import { address, type Filter, navigate, tasksHref } from '../data/address.ts';
 import { useStore } from '../data/store.ts';
-import { useQuery } from '../data/use-answer.ts';
-import { pendingChange } from '../parts/change-dialog.tsx';
-import { Chart } from '../parts/chart.tsx';
-import { Completeness } from '../parts/completeness.tsx';
-import { GuardedButton } from '../parts/guarded-button.tsx';
-import { PausedHandlers, PauseHandlerButton, PauseHandlerDialog } from '../parts/paused-handlers.tsx';
-import { Count, Empty, Loading, Span } from '../parts/text.tsx';
-import { countText, durationText, holdText, numberText } from '../parts/words.ts';
+import { useQuery } from '../data/use-query.ts';
 
 const PERIODS = [
   ['1h', 'Last hour'],

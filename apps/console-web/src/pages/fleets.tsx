@@ -1,6 +1,6 @@
-import { useQuery } from '../data/use-answer.ts';
-import { Copyable, Empty, Loading, Time } from '../parts/text.tsx';
-import { countText } from '../parts/words.ts';
+import { countText } from '../components/format.ts';
+import { Copyable, Empty, Loading, Time } from '../components/text.tsx';
+import { useQuery } from '../data/use-query.ts';
 
 interface Fleets {
   readonly fleets: readonly Fleet[];

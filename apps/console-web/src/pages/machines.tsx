@@ -1,13 +1,13 @@
 import type { HostSettings, TaskGroupsAnswer } from '@reeve/console/answers';
 import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
+import { Coordinators } from '../components/coordinators.tsx';
+import { DrainButton, DrainDialog, type Draining } from '../components/drain-button.tsx';
+import { countText, holdText } from '../components/format.ts';
+import { type Column, Rows } from '../components/rows.tsx';
+import { Copyable, Count, Empty, Loading, Time } from '../components/text.tsx';
 import { tasksHref } from '../data/address.ts';
-import { useQuery } from '../data/use-answer.ts';
-import { Coordinators } from '../parts/coordinators.tsx';
-import { DrainButton, DrainDialog, type Draining } from '../parts/drain-button.tsx';
-import { type Column, Rows } from '../parts/rows.tsx';
-import { Copyable, Count, Empty, Loading, Time } from '../parts/text.tsx';
-import { countText, holdText } from '../parts/words.ts';
+import { useQuery } from '../data/use-query.ts';
 
 interface Host extends HostSettings {
   readonly workers: readonly WorkerSummary[];

@@ -1,13 +1,13 @@
 import type { Overview } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
+import { countText, durationText, holdText, numberText, rateText } from '../components/format.ts';
+import { LimitedKeys } from '../components/limited-keys.tsx';
+import { LatencyThresholdButton, LimitButton, PauseButton } from '../components/queue-buttons.tsx';
+import { Count, Empty, Loading, Since } from '../components/text.tsx';
 import { tasksHref } from '../data/address.ts';
 import { overview } from '../data/live.ts';
 import { useStore } from '../data/store.ts';
-import { LimitedKeys } from '../parts/limited-keys.tsx';
-import { LatencyThresholdButton, LimitButton, PauseButton } from '../parts/queue-buttons.tsx';
-import { Count, Empty, Loading, Since } from '../parts/text.tsx';
-import { countText, durationText, holdText, numberText, rateText } from '../parts/words.ts';
-import { describeBacklog } from './now.tsx';
+import { describeBacklog } from './overview.tsx';
 
 const SHOWN = 100;
 

@@ -1,14 +1,14 @@
 import type { ScheduleReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
+import { BackfillDialog } from '../components/backfill-dialog.tsx';
+import { clockText, countText, durationText, zone } from '../components/format.ts';
+import { GuardedButton } from '../components/guarded-button.tsx';
+import { type Column, Rows } from '../components/rows.tsx';
+import { Copyable, Empty, Loading, Time } from '../components/text.tsx';
 import { tasksHref } from '../data/address.ts';
 import { post } from '../data/api.ts';
 import { useStore } from '../data/store.ts';
-import { useQuery } from '../data/use-answer.ts';
-import { BackfillDialog } from '../parts/backfill-dialog.tsx';
-import { GuardedButton } from '../parts/guarded-button.tsx';
-import { type Column, Rows } from '../parts/rows.tsx';
-import { Copyable, Empty, Loading, Time } from '../parts/text.tsx';
-import { clockText, countText, durationText, zone } from '../parts/words.ts';
+import { useQuery } from '../data/use-query.ts';
 
 /** Schedules with their next and last runs. */
 export function SchedulesPage() {

@@ -1,18 +1,18 @@
 import type { TaskReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
+import { durationText, workflowName } from '../components/format.ts';
+import { GuardedButton } from '../components/guarded-button.tsx';
+import { useLinkedTasks } from '../components/linked-tasks.tsx';
+import { RerunDialog } from '../components/rerun-dialog.tsx';
+import { type Column, Rows } from '../components/rows.tsx';
+import { Tags } from '../components/tags.tsx';
+import { TaskLog } from '../components/task-log.tsx';
+import { Copyable, CopyButton, Empty, Loading, State, TextBlock, Time } from '../components/text.tsx';
+import { TextWithTasks } from '../components/text-with-tasks.tsx';
+import { WorkflowSteps } from '../components/workflow-steps.tsx';
 import { tasksHref } from '../data/address.ts';
 import { post } from '../data/api.ts';
-import { useQuery } from '../data/use-answer.ts';
-import { GuardedButton } from '../parts/guarded-button.tsx';
-import { useLinkedTasks } from '../parts/linked-tasks.tsx';
-import { type Column, Rows } from '../parts/rows.tsx';
-import { RerunDialog } from '../parts/submit-again.tsx';
-import { Tags } from '../parts/tags.tsx';
-import { TaskLog } from '../parts/task-log.tsx';
-import { Copyable, CopyButton, Empty, Loading, State, TextBlock, Time } from '../parts/text.tsx';
-import { TextWithTasks } from '../parts/text-with-tasks.tsx';
-import { durationText, workflowName } from '../parts/words.ts';
-import { WorkflowSteps } from '../parts/workflow-steps.tsx';
+import { useQuery } from '../data/use-query.ts';
 
 /** One task: its status, payload, result, attempts and log. */
 export function TaskPage({ taskId }: { readonly taskId: string }) {

@@ -1,10 +1,10 @@
 import type { Workflows } from '@reeve/console/answers';
-import { useQuery } from '../data/use-answer.ts';
-import { Completeness } from '../parts/completeness.tsx';
-import { type Column, Rows } from '../parts/rows.tsx';
-import { StateCounts } from '../parts/state-counts.tsx';
-import { Copyable, Empty, Loading, State, Time } from '../parts/text.tsx';
-import { countText, durationText } from '../parts/words.ts';
+import { Completeness } from '../components/completeness.tsx';
+import { countText, durationText } from '../components/format.ts';
+import { type Column, Rows } from '../components/rows.tsx';
+import { StateCounts } from '../components/state-counts.tsx';
+import { Copyable, Empty, Loading, State, Time } from '../components/text.tsx';
+import { useQuery } from '../data/use-query.ts';
 
 type Runs = Workflows['workflows'][number];
 

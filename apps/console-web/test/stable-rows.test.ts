@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { TaskPage } from '@reeve/console/answers';
-import { pushedOut, stabilizeRows } from '../src/data/still.ts';
+import { pushedOut, stabilizeRows } from '../src/data/stable-rows.ts';
 
 type State = TaskPage['tasks'][number]['state'];
 const page = (...tasks: readonly [string, State][]): TaskPage => ({

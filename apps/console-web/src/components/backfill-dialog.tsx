@@ -4,9 +4,9 @@ import { useEffect, useState } from 'preact/hooks';
 import { tasksHref } from '../data/address.ts';
 import { post } from '../data/api.ts';
 import { useStore } from '../data/store.ts';
-import { Close, FormDialog } from './ask-dialog.tsx';
 import { Dialog } from './dialog.tsx';
-import { clockText, countText, numberText, zone } from './words.ts';
+import { Close, FormDialog } from './form-dialog.tsx';
+import { clockText, countText, numberText, zone } from './format.ts';
 
 const DAY_MS = 24 * 3_600_000;
 /** Debounce delay for the preview request. */

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
+import { numberText } from './format.ts';
 import { Time } from './text.tsx';
-import { numberText } from './words.ts';
 
 interface Props {
   readonly values: readonly number[];

@@ -3,7 +3,7 @@ import { durationIn, durationWord } from '@reeve/console/moment';
 import { RequestError } from '../data/api.ts';
 import { changeQueue } from '../data/queue-changes.ts';
 import { Store, useStore } from '../data/store.ts';
-import { FormDialog } from './ask-dialog.tsx';
+import { FormDialog } from './form-dialog.tsx';
 import { GuardedButton } from './guarded-button.tsx';
 import { HoldButton, HoldDialog } from './hold-button.tsx';
 import { LimitDialog } from './limit-dialog.tsx';

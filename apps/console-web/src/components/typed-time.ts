@@ -1,7 +1,7 @@
 import { isAgo, type Span, spanIn } from '@reeve/console/moment';
 import { RequestError } from '../data/api.ts';
 import { TIME_NAMES } from '../data/time-names.ts';
-import { zone } from './words.ts';
+import { zone } from './format.ts';
 
 /** Parses a typed time in the page's time zone. @throws RequestError */
 export function parseTypedTime(text: string): Span {

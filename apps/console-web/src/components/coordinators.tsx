@@ -1,7 +1,7 @@
 import type { Coordinators as Answer } from '@reeve/console/answers';
-import { useQuery } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-query.ts';
+import { countText, numberText, sizeText } from './format.ts';
 import { type Column, Rows } from './rows.tsx';
-import { countText, numberText, sizeText } from './words.ts';
 
 const STATUS_LABELS = {
   whole: '✓ healthy',

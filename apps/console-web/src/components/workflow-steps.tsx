@@ -3,14 +3,14 @@ import type { TaskReport } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
 import { type Filter, tasksHref } from '../data/address.ts';
 import { post } from '../data/api.ts';
-import { useQuery } from '../data/use-answer.ts';
-import { FormDialog } from './ask-dialog.tsx';
+import { useQuery } from '../data/use-query.ts';
+import { FormDialog } from './form-dialog.tsx';
+import { durationText } from './format.ts';
 import { GuardedButton } from './guarded-button.tsx';
 import { type Column, Rows } from './rows.tsx';
 import { shellWord } from './shell-word.ts';
 import { StateCounts } from './state-counts.tsx';
 import { Since, StatusBadge } from './text.tsx';
-import { durationText } from './words.ts';
 
 /** A workflow's steps in dependency order, with their status and timing. */
 export function WorkflowSteps({ task, onRetry }: { readonly task: TaskReport; readonly onRetry: () => void }) {

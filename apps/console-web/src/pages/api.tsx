@@ -1,6 +1,6 @@
-import { type ApiDocument, buildCurlCommand, type Operation } from '../data/call-examples.ts';
-import { useQuery } from '../data/use-answer.ts';
-import { Copyable, Loading } from '../parts/text.tsx';
+import { Copyable, Loading } from '../components/text.tsx';
+import { type ApiDocument, buildCurlCommand, type Operation } from '../data/curl-examples.ts';
+import { useQuery } from '../data/use-query.ts';
 
 /** Lists the HTTP API operations, each with a curl example. */
 export function ApiPage() {

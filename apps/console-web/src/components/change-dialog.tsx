@@ -5,8 +5,8 @@ import { post, postForLines, request } from '../data/api.ts';
 import { Store, useStore } from '../data/store.ts';
 import { changeCommand } from './change-command.ts';
 import { Dialog } from './dialog.tsx';
+import { countText } from './format.ts';
 import { Copyable, Count, Span, State } from './text.tsx';
-import { countText } from './words.ts';
 
 type Change = 'retry' | 'cancel' | 'move' | 'delete';
 

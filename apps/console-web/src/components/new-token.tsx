@@ -4,8 +4,8 @@ import { useState } from 'preact/hooks';
 import { post } from '../data/api.ts';
 import { authState } from '../data/session.ts';
 import { useStore } from '../data/store.ts';
-import { Close, FormDialog } from './ask-dialog.tsx';
 import { Dialog } from './dialog.tsx';
+import { Close, FormDialog } from './form-dialog.tsx';
 import { Copyable } from './text.tsx';
 
 const DAY_MS = 24 * 3_600_000;

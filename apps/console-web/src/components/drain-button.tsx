@@ -1,8 +1,8 @@
 import type { HostSettings } from '@reeve/console/answers';
 import { changeHost } from '../data/host-changes.ts';
+import { countText } from './format.ts';
 import { HoldButton, HoldDialog } from './hold-button.tsx';
 import { shellWord } from './shell-word.ts';
-import { countText } from './words.ts';
 
 interface Props {
   readonly host: HostSettings;

@@ -1,16 +1,16 @@
 import type { Overview, Problem, QueueSummary } from '@reeve/console/answers';
+import { pendingChange } from '../components/change-dialog.tsx';
+import { Chart } from '../components/chart.tsx';
+import { Completeness } from '../components/completeness.tsx';
+import { countText, durationText, numberText, rateText } from '../components/format.ts';
+import { GuardedButton } from '../components/guarded-button.tsx';
+import { PauseButton } from '../components/queue-buttons.tsx';
+import { type Column, Rows } from '../components/rows.tsx';
+import { Copyable, Count, Empty, Loading, Since, Time } from '../components/text.tsx';
 import { type Filter, tasksHref } from '../data/address.ts';
-import { canDismiss, type DismissedProblems, isDismissed, keyOf, withoutResolved } from '../data/aside.ts';
+import { canDismiss, type DismissedProblems, isDismissed, keyOf, withoutResolved } from '../data/dismissed-problems.ts';
 import { overview } from '../data/live.ts';
 import { persistentStore, useStore } from '../data/store.ts';
-import { pendingChange } from '../parts/change-dialog.tsx';
-import { Chart } from '../parts/chart.tsx';
-import { Completeness } from '../parts/completeness.tsx';
-import { GuardedButton } from '../parts/guarded-button.tsx';
-import { PauseButton } from '../parts/queue-buttons.tsx';
-import { type Column, Rows } from '../parts/rows.tsx';
-import { Copyable, Count, Empty, Loading, Since, Time } from '../parts/text.tsx';
-import { countText, durationText, numberText, rateText } from '../parts/words.ts';
 
 const QUEUES_SHOWN = 20;
 const MINUTE_MS = 60_000;

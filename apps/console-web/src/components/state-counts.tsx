@@ -1,6 +1,6 @@
 import type { TaskSummary } from '@reeve/console/answers';
 import { type Filter, tasksHref } from '../data/address.ts';
-import { numberText } from './words.ts';
+import { numberText } from './format.ts';
 
 interface Props {
   readonly of: Readonly<Partial<Record<TaskSummary['state'], number>>>;

@@ -1,10 +1,10 @@
 import type { HandlerSummary, TaskGroupsAnswer } from '@reeve/console/answers';
 import { tasksHref } from '../data/address.ts';
 import { changeHandler } from '../data/handler-changes.ts';
-import { useQuery } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-query.ts';
+import { holdText, numberText } from './format.ts';
 import { HoldButton, HoldDialog } from './hold-button.tsx';
 import { shellWord } from './shell-word.ts';
-import { holdText, numberText } from './words.ts';
 
 interface Props {
   readonly handler: Pick<HandlerSummary, 'handler' | 'paused'>;

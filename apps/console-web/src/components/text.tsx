@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { useStore } from '../data/store.ts';
 import { parseTerminalText } from '../data/terminal-text.ts';
-import { durationText, numberText, shortNumber, timeText, zone } from './words.ts';
+import { durationText, numberText, shortNumber, timeText, zone } from './format.ts';
 
 /** Abbreviates a large number. The exact value is shown on hover and to screen readers. */
 export function Count({ of }: { readonly of: number }) {

@@ -3,8 +3,8 @@ import { BACKGROUND_REFRESH, fetchLog } from '../data/api.ts';
 import { liveState } from '../data/live.ts';
 import { decodeLog, type LogWindow, withEarlier, withLater } from '../data/log-window.ts';
 import { useStore } from '../data/store.ts';
+import { numberText } from './format.ts';
 import { TerminalText } from './text.tsx';
-import { numberText } from './words.ts';
 
 /** Bytes fetched per request, starting from the end of the log. */
 const WINDOW_BYTES = 64 * 1024;

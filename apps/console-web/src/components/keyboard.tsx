@@ -1,11 +1,11 @@
 import { address, isFilterName, navigate } from '../data/address.ts';
 import { togglePause } from '../data/live.ts';
 import { persistentStore, Store, useStore } from '../data/store.ts';
-import { Close } from './ask-dialog.tsx';
 import { closeDataTable } from './chart.tsx';
 import { Dialog } from './dialog.tsx';
-import { findTaskHref } from './find.tsx';
-import { zone } from './words.ts';
+import { Close } from './form-dialog.tsx';
+import { zone } from './format.ts';
+import { findTaskHref } from './search.tsx';
 
 /** Single-key shortcuts interfere with speech input, so they can be turned off. */
 const singleKeyShortcuts = persistentStore<'on' | 'off'>('letters', 'on');

@@ -1,4 +1,4 @@
-import { TASK_ID_PATTERN } from './find.tsx';
+import { TASK_ID_PATTERN } from './search.tsx';
 
 /** Renders text with task ids turned into links. */
 export function TextWithTasks({ text }: { readonly text: string }) {

@@ -2,12 +2,12 @@ import type { LimitedKeys as Answer } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { tasksHref } from '../data/address.ts';
 import { type LimitedName, limitKeys } from '../data/key-changes.ts';
-import { useQuery } from '../data/use-answer.ts';
+import { useQuery } from '../data/use-query.ts';
+import { countText, numberText } from './format.ts';
 import { GuardedButton } from './guarded-button.tsx';
 import { LimitDialog } from './limit-dialog.tsx';
 import { type Column, Rows } from './rows.tsx';
 import { Count } from './text.tsx';
-import { countText, numberText } from './words.ts';
 
 type Family = Answer['families'][number];
 type Key = Answer['keys'][number];

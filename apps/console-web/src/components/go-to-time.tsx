@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 import { type Filter, navigate, tasksHref } from '../data/address.ts';
 import { useStore } from '../data/store.ts';
-import { FormDialog } from './ask-dialog.tsx';
+import { FormDialog } from './form-dialog.tsx';
+import { zone } from './format.ts';
 import { parseTypedTime, toUrlTime } from './typed-time.ts';
-import { zone } from './words.ts';
 
 /** Jumps to the tasks submitted up to a given time. */
 export function GoToTime({ filter }: { readonly filter: Filter }) {

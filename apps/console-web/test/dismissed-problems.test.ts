@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Overview, Problem } from '@reeve/console/answers';
-import { type DismissedProblems, isDismissed, keyOf, withoutResolved } from '../src/data/aside.ts';
+import { type DismissedProblems, isDismissed, keyOf, withoutResolved } from '../src/data/dismissed-problems.ts';
 
 const failing = (tasks: number): Problem => ({
   code: 'failing',

@@ -1,7 +1,7 @@
 import type { TaskGroupsAnswer } from '@reeve/console/answers';
 import { tasksHref, toQuery } from '../data/address.ts';
-import { useQuery } from '../data/use-answer.ts';
-import { numberText } from './words.ts';
+import { useQuery } from '../data/use-query.ts';
+import { numberText } from './format.ts';
 
 /** Selects a task's children or reruns. */
 export type RelatedTasksFilter = { readonly parent: string } | { readonly retryOf: string };

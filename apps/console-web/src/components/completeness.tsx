@@ -1,6 +1,6 @@
 import type { TaskPage } from '@reeve/console/answers';
+import { countText } from './format.ts';
 import { Time } from './text.tsx';
-import { countText } from './words.ts';
 
 /** Explains why a list may be incomplete. */
 export function Completeness({ of }: { readonly of: Pick<TaskPage, 'reading' | 'searchedSince' | 'completeTo'> }) {

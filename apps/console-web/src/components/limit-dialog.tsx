@@ -1,4 +1,4 @@
-import { FormDialog } from './ask-dialog.tsx';
+import { FormDialog } from './form-dialog.tsx';
 
 interface Props {
   /** For example `queue images`. */

@@ -1,9 +1,9 @@
 import type { TaskSummary } from '@reeve/console/answers';
 import type { ComponentChildren } from 'preact';
 import type { Filter } from '../data/address.ts';
+import { durationText, workflowName } from './format.ts';
 import { Tags } from './tags.tsx';
 import { State, Time } from './text.tsx';
-import { durationText, workflowName } from './words.ts';
 
 /** Returns the handler, workflow or command name of a task. */
 function taskName({ spec }: Pick<TaskSummary, 'spec'>): string {

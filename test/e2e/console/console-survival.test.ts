@@ -94,10 +94,10 @@ describe('what the console does survives', () => {
       await page.getByText(/^The coordinator is unreachable/).waitFor();
       await sleep(2_000);
       expect(await rows.count()).toBe(before);
-      for (const name of ['Queues', 'Machines', 'Now', 'Tasks']) {
+      for (const name of ['Queues', 'Machines', 'Overview', 'Tasks']) {
         await page.getByRole('link', { name, exact: true }).click();
         await page.locator('main h1').waitFor();
-        expect(await page.locator('main').textContent()).not.toMatch(/no worker is here|no task fits/i);
+        expect(await page.locator('main').textContent()).not.toMatch(/no workers are connected|no tasks match/i);
       }
       expect(await rows.count()).toBe(before);
       await end();

@@ -64,7 +64,7 @@ export function TaskTable({ tasks, filter, selected, onSelect }: Props) {
   );
 }
 
-interface RowProps extends Pick<Props, 'onMark'> {
+interface RowProps extends Pick<Props, 'onSelect'> {
   readonly task: TaskSummary;
   readonly isSelected: boolean;
   readonly children: ComponentChildren;

@@ -183,6 +183,9 @@ importers:
       '@reeve/discovery':
         specifier: workspace:*
         version: link:../../packages/coordination/discovery
+      '@reeve/execution':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/execution
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../../packages/scheduling/fleets
@@ -286,6 +289,9 @@ importers:
       '@reeve/client':
         specifier: workspace:*
         version: link:../../packages/coordination/client
+      '@reeve/execution':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/execution
       '@reeve/fleets':
         specifier: workspace:*
         version: link:../../packages/scheduling/fleets
@@ -304,9 +310,6 @@ importers:
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
-      '@reeve/worker':
-        specifier: workspace:*
-        version: link:../worker
       fastify:
         specifier: 5.12.10
         version: 5.12.10
@@ -353,6 +356,9 @@ importers:
       '@reeve/base':
         specifier: workspace:*
         version: link:../../packages/foundation/base
+      '@reeve/execution':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/execution
       '@reeve/master':
         specifier: workspace:*
         version: link:../master
@@ -412,36 +418,21 @@ importers:
 
   apps/worker:
     dependencies:
-      '@reeve/access':
-        specifier: workspace:*
-        version: link:../../packages/scheduling/access
       '@reeve/base':
         specifier: workspace:*
         version: link:../../packages/foundation/base
-      '@reeve/client':
+      '@reeve/execution':
         specifier: workspace:*
-        version: link:../../packages/coordination/client
-      '@reeve/configuration':
-        specifier: workspace:*
-        version: link:../../packages/coordination/configuration
+        version: link:../../packages/scheduling/execution
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../../packages/scheduling/sdk
-      '@reeve/task-store':
-        specifier: workspace:*
-        version: link:../../packages/scheduling/task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../../packages/scheduling/tasks
-      '@reeve/workflows':
-        specifier: workspace:*
-        version: link:../../packages/scheduling/workflows
       jiti:
         specifier: 2.7.0
         version: 2.7.0
-      prom-client:
-        specifier: 15.1.3
-        version: 15.1.3
 
   packages/coordination/admin:
     dependencies:
@@ -629,6 +620,36 @@ importers:
       zod:
         specifier: 4.6.7
         version: 4.6.7
+
+  packages/scheduling/execution:
+    dependencies:
+      '@reeve/access':
+        specifier: workspace:*
+        version: link:../access
+      '@reeve/base':
+        specifier: workspace:*
+        version: link:../../foundation/base
+      '@reeve/client':
+        specifier: workspace:*
+        version: link:../../coordination/client
+      '@reeve/configuration':
+        specifier: workspace:*
+        version: link:../../coordination/configuration
+      '@reeve/sdk':
+        specifier: workspace:*
+        version: link:../sdk
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../task-store
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../tasks
+      '@reeve/workflows':
+        specifier: workspace:*
+        version: link:../workflows
+      prom-client:
+        specifier: 15.1.3
+        version: 15.1.3
 
   packages/scheduling/fleets:
     dependencies:

@@ -1,12 +1,12 @@
 import { HttpError } from '@reeve/admin';
 import type { Logger } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
+import type { WorkerSettings } from '@reeve/execution';
+import { AttemptMetrics, BoundedLabels } from '@reeve/execution/metrics';
 import { type ConnectOptions, connect, type TaskChange } from '@reeve/sdk';
 import { resolveTarget } from '@reeve/sdk/connecting';
 import { getSession } from '@reeve/sdk/following';
 import { type OpenTasks, surveyOf, TaskIndex } from '@reeve/task-index';
-import { AttemptMetrics, BoundedLabels } from '@reeve/worker/metrics';
-import type { WorkerSettings } from '@reeve/worker/remote';
 import type { FastifyInstance } from 'fastify';
 import { Registry } from 'prom-client';
 import { Audit } from './audit/audit.ts';
@@ -25,8 +25,8 @@ import { linkTo } from './links/links.ts';
 import { startNotifier } from './notify/notifier.ts';
 import { lookClosely } from './overview/closer-look.ts';
 import { overviewOf } from './overview/overview.ts';
+import { TurnWorkers } from './remote-workers/turn-workers.ts';
 import { TokenHolders } from './tokens/token-holders.ts';
-import { TurnWorkers } from './turns/turn-workers.ts';
 
 /** How old an overview may be that somebody is shown, milliseconds. */
 const OVERVIEW_MS_MAX = 250;

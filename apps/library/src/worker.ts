@@ -1,4 +1,4 @@
-import type { ProgramWorker, ProgramWorkerOptions } from '@reeve/worker/program-options';
+import type { ProgramWorker, ProgramWorkerOptions } from '@reeve/execution/in-process-options';
 
 export type {
   ProgramWorker,
@@ -6,7 +6,7 @@ export type {
   RunningWorker,
   WorkerErrorFacts,
   WorkerReport,
-} from '@reeve/worker/program-options';
+} from '@reeve/execution/in-process-options';
 
 /**
  * Runs handlers in this very process, many at a time, as a worker of Reeve. Resolves when it takes tasks; a session that is
@@ -17,6 +17,6 @@ export type {
  */
 export async function runWorker(options: ProgramWorkerOptions): Promise<ProgramWorker> {
   // Programs that only submit tasks need none of it.
-  const { runInProgram } = await import('@reeve/worker/in-program');
-  return runInProgram(options);
+  const { runInProcess } = await import('@reeve/execution/in-process');
+  return runInProcess(options);
 }

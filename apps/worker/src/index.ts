@@ -1,14 +1,16 @@
-/** A worker: takes the tasks that it is assigned, runs them in processes of their own, and writes what comes of them. */
-export { type LoggedAttempt, TaskLogs } from './logs/task-logs.ts';
-export { PoolError, type PoolFacts } from './pool/pool-error.ts';
-export { runWorker } from './run-worker.ts';
-export type { RunnerUser } from './runner-user.ts';
-export type { RunningWorker, WorkerReport } from './running-worker.ts';
+/** The worker process: runs its assigned tasks in child processes and records their results. */
 export {
   type AttemptReport,
+  PoolError,
+  type PoolFacts,
   type Registration,
+  type RunnerUser,
+  type RunningWorker,
   type ServedTaskLogs,
   type WorkerOptionFacts,
   type WorkerOptions,
   WorkerOptionsError,
-} from './worker-options.ts';
+  type WorkerReport,
+} from '@reeve/execution';
+export { type LoggedAttempt, TaskLogs } from './logs/task-logs.ts';
+export { runWorker } from './run-worker.ts';

@@ -1,9 +1,12 @@
-import { Pool } from './pool/pool.ts';
-import type { PoolEvents } from './pool/worker-pool.ts';
-import type { RunningWorker } from './running-worker.ts';
-import { startWorker } from './worker.ts';
-import { completeOptions, type WorkerOptions } from './worker-options.ts';
-import { PoolWithWorkflows } from './workflows/pool-with-workflows.ts';
+import {
+  completeOptions,
+  type PoolEvents,
+  PoolWithWorkflows,
+  type RunningWorker,
+  startWorker,
+  type WorkerOptions,
+} from '@reeve/execution';
+import { Pool } from './executors/pool.ts';
 
 /**
  * Starts a worker whose attempts run in processes of their own. Resolves when it is registered; a session that is lost

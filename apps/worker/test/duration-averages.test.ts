@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { DurationAverages } from '../src/pool/duration-averages.ts';
+import { DurationAverages } from '../src/executors/duration-averages.ts';
 
 test('nothing is expected of a handler before it has run a few times', () => {
   const averages = new DurationAverages();

@@ -3,9 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, jest, test } from '@jest/globals';
 import { type Coordination, monotonicClock } from '@reeve/client';
+import { computeLease, monotonicMs } from '@reeve/execution';
 import { eventually } from '@reeve/testkit';
-import { monotonicMs } from '../src/message.ts';
-import { leaseOf } from '../src/session/lease.ts';
 import { AMPLE_GRACE_MS, isAlive, PoolHarness } from './pool-harness.ts';
 
 const harness = new PoolHarness();
@@ -49,7 +48,7 @@ describe('the lease', () => {
     };
     const sessionEndMs = monotonicMs() + client.sessionDeadline - monotonicClock.now();
     const spy = jest.spyOn(process, 'hrtime').mockImplementationOnce(standStill as typeof hrtime);
-    const { endMs } = leaseOf(client, 5_000);
+    const { endMs } = computeLease(client, 5_000);
     spy.mockRestore();
     expect(sessionEndMs - endMs).toBeGreaterThan(199);
   });

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from '@jest/globals';
-import { Ledger, LedgerWriter } from '../src/ledger.ts';
+import { Ledger, LedgerWriter } from '../src/protocol/ledger.ts';
 
 const ledgers: Ledger[] = [];
 const open = () => {

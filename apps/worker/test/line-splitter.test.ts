@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { LineSplitter } from '../src/line-splitter.ts';
+import { LineSplitter } from '../src/protocol/line-splitter.ts';
 
 function split(pieces: readonly string[], charactersMax?: number): readonly string[] {
   const lines: string[] = [];

@@ -1,16 +1,15 @@
 import { expect, test } from '@jest/globals';
+import type { AttemptSpec, StartAnswer } from '@reeve/execution';
 import { eventually } from '@reeve/testkit';
-import type { Execution } from '../src/pool/execution.ts';
-import type { StartAnswer } from '../src/pool/start-notices.ts';
 import { PoolHarness } from './pool-harness.ts';
 
-const answers = new Map<Execution, (answer: StartAnswer) => void>();
+const answers = new Map<AttemptSpec, (answer: StartAnswer) => void>();
 const harness = new PoolHarness({
   announceStart: (execution) => new Promise((resolve) => answers.set(execution, resolve)),
 });
 const TO_ANNOUNCE = { repeat: 'once', start: 'announced' } as const;
 
-async function answer(execution: Execution, how: StartAnswer): Promise<void> {
+async function answer(execution: AttemptSpec, how: StartAnswer): Promise<void> {
   const settle = await eventually(() => answers.get(execution), { what: 'the start is announced' });
   settle(how);
 }

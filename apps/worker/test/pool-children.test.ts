@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
+import type { AttemptRequests, AttemptSpec } from '@reeve/execution';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { TaskId } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
-import type { AttemptRequests, Execution } from '../src/pool/execution.ts';
 import { AMPLE_GRACE_MS, PoolHarness } from './pool-harness.ts';
 
 /** A worker whose children succeed with the name that they were given, except for the endless ones. */
@@ -17,7 +17,7 @@ class Children implements AttemptRequests {
 
   progress(): void {}
 
-  async child(_: Execution, request: ChildRequest): Promise<ChildAnswer> {
+  async child(_: AttemptSpec, request: ChildRequest): Promise<ChildAnswer> {
     this.asked.push(request);
     if (request.do === 'submit') return { kind: 'done', value: { taskId: nameOf(request), how: 'submitted' } };
     if (request.do !== 'finished') return { kind: 'done' };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
+import { monotonicMs } from '@reeve/execution';
 import { eventually } from '@reeve/testkit';
-import { monotonicMs } from '../src/message.ts';
 import { AMPLE_GRACE_MS, isAlive, PoolHarness } from './pool-harness.ts';
 
 const harness = new PoolHarness({ slots: 2, modules: [] });
@@ -54,7 +54,7 @@ describe('a command that ends', () => {
     ['kill -SEGV $$', { signal: 'SIGSEGV', message: '"/bin/sh" was ended by SIGSEGV', stdout: 'out\n' }],
   ])('%s fails', async (line, error) => {
     const end = await harness.end(harness.shell(`echo out; ${line}`));
-    expect(end).toMatchObject({ kind: 'failed', hope: 'retry', error: { code: 'command_failed', ...error } });
+    expect(end).toMatchObject({ kind: 'failed', retry: 'policy', error: { code: 'command_failed', ...error } });
   });
 
   test('a program that is not there fails', async () => {
@@ -67,7 +67,7 @@ describe('a command that ends', () => {
 
   test('arguments that no program can have fail', async () => {
     const end = await harness.end(harness.add({ kind: 'command', argv: ['echo', 'a\0b'] }));
-    expect(end).toMatchObject({ hope: 'give_up', error: { code: 'command_failed' } });
+    expect(end).toMatchObject({ retry: 'never', error: { code: 'command_failed' } });
   });
 
   test('what it left running ends with it', async () => {

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
+import type { AttemptSpec } from '@reeve/execution';
 import { eventually } from '@reeve/testkit';
-import type { Execution } from '../src/pool/execution.ts';
 import { isAlive, PoolHarness } from './pool-harness.ts';
 
 const harness = new PoolHarness({ slots: 2, memoryMaxMb: 48 });
@@ -93,7 +93,7 @@ describe('a handler that blocks', () => {
     const blocker = single.handle('act', { does: 'block', file, id: 'blocker', log });
     const behind = Array.from({ length: 5 }, (_, i) => single.handle('act', { id: `${i}`, log }));
     await eventually(() => single.lines('ran-taken-back'), { what: 'the blocker runs' });
-    expect(new Set(single.pool.takeUnstarted())).toEqual(new Set<Execution>(behind));
+    expect(new Set(single.pool.takeUnstarted())).toEqual(new Set<AttemptSpec>(behind));
     writeFileSync(file, '');
     expect(await single.result(blocker)).toBe('unblocked');
     expect(await single.result(single.handle('act', { id: 'last', log }))).toBe('last');

@@ -27,13 +27,13 @@ describe('what a handler returns', () => {
     ['abyss', /more than 1000 levels deep/],
   ])('%s is refused, and not tried again', async (what, message) => {
     const end = await harness.end(harness.handle('answer', what));
-    expect(end).toMatchObject({ kind: 'failed', hope: 'give_up', error: { code: 'result_invalid' } });
+    expect(end).toMatchObject({ kind: 'failed', retry: 'never', error: { code: 'result_invalid' } });
     expect(end.kind === 'failed' && end.error.message).toMatch(message);
   });
 
   test('a result that does not fit its schema is refused', async () => {
     const end = await harness.end(harness.handle('checked-result', 3));
-    expect(end).toMatchObject({ hope: 'retry', error: { code: 'result_invalid', message: /n: must be even/ } });
+    expect(end).toMatchObject({ retry: 'policy', error: { code: 'result_invalid', message: /n: must be even/ } });
   });
 });
 
@@ -56,7 +56,7 @@ describe('what a handler is given', () => {
 
   test('a payload that does not fit its schema fails at once, whatever the policy', async () => {
     const end = await harness.end(harness.handle('checked', 3));
-    expect(end).toMatchObject({ hope: 'give_up', error: { code: 'payload_invalid' } });
+    expect(end).toMatchObject({ retry: 'never', error: { code: 'payload_invalid' } });
   });
 
   test('a handler that is not there is named, with those that are', async () => {
@@ -81,7 +81,7 @@ describe('what a handler throws', () => {
   });
 
   test('DoNotRetry is obeyed', async () => {
-    expect(await harness.end(harness.handle('doNotRetry'))).toMatchObject({ hope: 'give_up' });
+    expect(await harness.end(harness.handle('doNotRetry'))).toMatchObject({ retry: 'never' });
   });
 
   test('a rejection that nobody caught fails the attempt that caused it', async () => {

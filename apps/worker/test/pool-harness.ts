@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Logger } from '@reeve/base';
+import type { AttemptResult, AttemptSpec } from '@reeve/execution';
 import type { TaskId, Work } from '@reeve/tasks';
 import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
-import type { Execution, ExecutionEnd } from '../src/pool/execution.ts';
-import { Pool } from '../src/pool/pool.ts';
-import type { PoolOptions } from '../src/pool/pool-options.ts';
+import { Pool } from '../src/executors/pool.ts';
+import type { PoolOptions } from '../src/executors/pool-options.ts';
 
 /** What a test may choose of a pool. */
 export interface HarnessOptions {
@@ -37,7 +37,7 @@ export class PoolHarness {
   readonly pool: Pool;
   readonly logged: { readonly facts: object; readonly message: string }[] = [];
   readonly directory = temporaryDirectory();
-  readonly #ends = new Map<Execution, ExecutionEnd[]>();
+  readonly #ends = new Map<AttemptSpec, AttemptResult[]>();
   #count = 0;
 
   constructor({
@@ -69,9 +69,9 @@ export class PoolHarness {
   }
 
   /** Adds an execution without waiting for it. */
-  add(work: Work, options: Partial<Execution> = {}): Execution {
+  add(work: Work, options: Partial<AttemptSpec> = {}): AttemptSpec {
     this.#count += 1;
-    const execution: Execution = {
+    const execution: AttemptSpec = {
       taskId: `task-${this.#count}` as TaskId,
       workerId: 'worker-1',
       queue: 'default',
@@ -89,30 +89,30 @@ export class PoolHarness {
     return execution;
   }
 
-  handle(handler: string, payload: unknown = {}, options: Partial<Execution> = {}): Execution {
+  handle(handler: string, payload: unknown = {}, options: Partial<AttemptSpec> = {}): AttemptSpec {
     return this.add({ kind: 'handler', handler, payload }, options);
   }
 
-  shell(line: string, options: Partial<Execution> = {}): Execution {
+  shell(line: string, options: Partial<AttemptSpec> = {}): AttemptSpec {
     return this.add({ kind: 'command', argv: ['/bin/sh', '-c', line] }, options);
   }
 
   /** Every end that was told of an execution: there should be one. */
-  endsOf(execution: Execution): readonly ExecutionEnd[] {
+  endsOf(execution: AttemptSpec): readonly AttemptResult[] {
     return this.#ends.get(execution) ?? [];
   }
 
-  async end(execution: Execution): Promise<ExecutionEnd> {
+  async end(execution: AttemptSpec): Promise<AttemptResult> {
     const what = `${JSON.stringify(execution.work)} ends`;
     return await eventually(() => this.endsOf(execution)[0], { what, deadlineMs: END_MS_MAX });
   }
 
-  async result(execution: Execution): Promise<unknown> {
+  async result(execution: AttemptSpec): Promise<unknown> {
     const end = await this.end(execution);
     return end.kind === 'succeeded' ? end.result : end;
   }
 
-  async error(execution: Execution) {
+  async error(execution: AttemptSpec) {
     const end = await this.end(execution);
     return end.kind === 'failed' ? end.error : undefined;
   }
@@ -123,7 +123,7 @@ export class PoolHarness {
   }
 
   /** Starts an attempt that blocks its event loop until there is a file, and waits until it does. */
-  async block(name: string): Promise<Execution> {
+  async block(name: string): Promise<AttemptSpec> {
     const execution = this.handle('act', {
       does: 'block',
       id: name,

@@ -1,16 +1,15 @@
 import { describe, expect, test } from '@jest/globals';
+import type { AttemptRequests, AttemptSpec, OutputPiece, SaveAnswer } from '@reeve/execution';
 import { eventually } from '@reeve/testkit';
-import type { OutputPiece, SaveAnswer } from '../src/message.ts';
-import type { AttemptRequests, Execution } from '../src/pool/execution.ts';
 import { AMPLE_GRACE_MS, PoolHarness } from './pool-harness.ts';
 
 /** What was asked for by each execution, and the answer to whoever saves. */
 class Requests implements AttemptRequests {
   answer: SaveAnswer = 'saved';
-  readonly states: [Execution, unknown][] = [];
-  readonly told: [Execution, { readonly fraction: number; readonly note: string }][] = [];
+  readonly states: [AttemptSpec, unknown][] = [];
+  readonly told: [AttemptSpec, { readonly fraction: number; readonly note: string }][] = [];
 
-  async save(execution: Execution, state: unknown): Promise<SaveAnswer> {
+  async save(execution: AttemptSpec, state: unknown): Promise<SaveAnswer> {
     this.states.push([execution, state]);
     return this.answer;
   }
@@ -19,27 +18,27 @@ class Requests implements AttemptRequests {
     throw new Error('nobody has a child here');
   }
 
-  readonly pieces: [Execution, readonly OutputPiece[]][] = [];
+  readonly pieces: [AttemptSpec, readonly OutputPiece[]][] = [];
 
-  output(execution: Execution, pieces: readonly OutputPiece[]): void {
+  output(execution: AttemptSpec, pieces: readonly OutputPiece[]): void {
     this.pieces.push([execution, pieces]);
   }
 
   /** All that it has written, with the streams where these change. */
-  writtenBy(execution: Execution): string {
+  writtenBy(execution: AttemptSpec): string {
     const own = this.pieces.filter(([owner]) => owner === execution).flatMap(([, pieces]) => pieces);
     return own.map(({ stream, text }, i) => (own[i - 1]?.stream === stream ? text : `<${stream}>${text}`)).join('');
   }
 
-  progress(execution: Execution, { fraction, note }: { readonly fraction: number; readonly note: string }): void {
+  progress(execution: AttemptSpec, { fraction, note }: { readonly fraction: number; readonly note: string }): void {
     this.told.push([execution, { fraction, note }]);
   }
 
-  statesOf(execution: Execution): readonly unknown[] {
+  statesOf(execution: AttemptSpec): readonly unknown[] {
     return this.states.filter(([owner]) => owner === execution).map(([, state]) => state);
   }
 
-  toldBy(execution: Execution) {
+  toldBy(execution: AttemptSpec) {
     return this.told.filter(([owner]) => owner === execution).map(([, progress]) => progress);
   }
 }

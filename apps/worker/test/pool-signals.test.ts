@@ -31,7 +31,7 @@ describe('a handler whose runner is sent a signal to stop', () => {
     await harness.result(
       harness.shell(`echo fail > '${harness.file('new')}'; mv '${harness.file('new')}' '${harness.file('hurt')}'`),
     );
-    expect(await harness.end(execution)).toMatchObject({ kind: 'failed', hope: 'elsewhere' });
+    expect(await harness.end(execution)).toMatchObject({ kind: 'failed', retry: 'reassign' });
   });
 });
 
@@ -46,7 +46,7 @@ describe('a command that is sent a signal to stop', () => {
   test('has failed when only it was meant', async () => {
     const { execution, command } = await start('alone', ':');
     process.kill(command, 'SIGTERM');
-    expect(await harness.end(execution)).toMatchObject({ hope: 'retry', error: { signal: 'SIGTERM' } });
+    expect(await harness.end(execution)).toMatchObject({ retry: 'policy', error: { signal: 'SIGTERM' } });
   });
 
   test.each([
@@ -55,6 +55,6 @@ describe('a command that is sent a signal to stop', () => {
   ])('is to run elsewhere when it %s, and all of the service is stopped', async (name, line, error) => {
     const { execution, runner, command } = await start(name, line);
     for (const pid of [runner, command]) process.kill(pid, 'SIGTERM');
-    expect(await harness.end(execution)).toMatchObject({ hope: 'elsewhere', error });
+    expect(await harness.end(execution)).toMatchObject({ retry: 'reassign', error });
   });
 });

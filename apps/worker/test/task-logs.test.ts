@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { silent } from '@reeve/base';
+import type { AttemptSpec } from '@reeve/execution';
 import type { TaskId } from '@reeve/tasks';
 import { atTestEnd } from '@reeve/testkit';
 import fc from 'fast-check';
 import { AttemptLog } from '../src/logs/attempt-log.ts';
 import { TaskLogs } from '../src/logs/task-logs.ts';
-import type { Execution } from '../src/pool/execution.ts';
 
 const limits = { headMax: 10, tailMax: 12, memoryMax: 4, waitingMax: 1_000 };
 
@@ -49,8 +49,8 @@ test('of what an attempt writes, the beginning and the end are kept, each where 
   await fc.assert(property, { numRuns: 200 });
 });
 
-function attemptOf(name: string, fence = 1): Execution {
-  return { taskId: name as TaskId, workerId: 'w', attempt: 1, fence } as Execution;
+function attemptOf(name: string, fence = 1): AttemptSpec {
+  return { taskId: name as TaskId, workerId: 'w', attempt: 1, fence } as AttemptSpec;
 }
 
 async function textOf(logs: TaskLogs, name: string): Promise<string | undefined> {

@@ -5,6 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { connect } from '@reeve/client';
+import { completeOptions, WorkerSession } from '@reeve/execution';
 import { initialise, TaskStore, WorkerStore } from '@reeve/task-store';
 import { encodeAssignment, encodeBatch, Layout, newTaskId, SPEC_DEFAULTS, type TaskId } from '@reeve/tasks';
 import {
@@ -16,9 +17,7 @@ import {
   startReeveCoordinator,
   temporaryDirectory,
 } from '@reeve/testkit';
-import { Pool } from '../src/pool/pool.ts';
-import { WorkerSession } from '../src/session/worker-session.ts';
-import { completeOptions } from '../src/worker-options.ts';
+import { Pool } from '../src/executors/pool.ts';
 
 jest.setTimeout(60_000);
 

@@ -1,6 +1,6 @@
 import type { Logger } from '@reeve/base';
+import { BoundedLabels } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermReport } from '@reeve/master';
-import { BoundedLabels } from '@reeve/worker/metrics';
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { Health, ProcessMetrics } from './serve-metrics.ts';
 import { TermMetrics } from './term-metrics.ts';

@@ -1,5 +1,5 @@
+import { type BoundedLabels, finishedCounter } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermSurvey } from '@reeve/master';
-import { type BoundedLabels, finishedCounter } from '@reeve/worker/metrics';
 import { Counter, Gauge, type Registry } from 'prom-client';
 
 type QueueOf = TermSurvey['queues'][number];

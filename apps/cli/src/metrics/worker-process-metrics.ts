@@ -1,5 +1,5 @@
+import { WorkerMetrics } from '@reeve/execution/metrics';
 import type { AttemptReport, RunningWorker, WorkerReport } from '@reeve/worker';
-import { WorkerMetrics } from '@reeve/worker/metrics';
 import { Counter, collectDefaultMetrics, Histogram } from 'prom-client';
 import type { Health, ProcessMetrics } from './serve-metrics.ts';
 

@@ -1,4 +1,4 @@
-import { TURN_ROUTES } from '../turns/turn-routes.ts';
+import { TURN_ROUTES } from '../remote-workers/turn-routes.ts';
 import { CHANGE_ROUTES } from './change-routes.ts';
 import { HANDLER_ROUTES } from './handler-routes.ts';
 import { HOST_ROUTES } from './host-routes.ts';

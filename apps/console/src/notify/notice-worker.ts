@@ -1,10 +1,10 @@
 import { hostname } from 'node:os';
 import { type Logger, messageOf } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
+import type { RunningWorker } from '@reeve/execution/in-process-options';
 import type { ConnectOptions } from '@reeve/sdk';
 import type { TaskIndex } from '@reeve/task-index';
 import { NOTICE_HANDLER, NOTICE_QUEUE } from '@reeve/tasks';
-import type { RunningWorker } from '@reeve/worker/program-options';
 import { deliver, messageIn, type Sender } from './deliver.ts';
 
 const LOOK_MS = 500;
@@ -62,10 +62,10 @@ export class NoticeWorker {
   async #start(): Promise<RunningWorker> {
     const { place, sender, logger } = this.#parts;
     // Most consoles never need it.
-    const { runInProgram } = await import('@reeve/worker/in-program');
+    const { runInProcess } = await import('@reeve/execution/in-process');
     const tell = (payload: unknown, { taskId, signal }: { readonly taskId: string; readonly signal: AbortSignal }) =>
       deliver(sender, { ...messageIn(payload), id: `msg_${taskId}`, signal });
-    return runInProgram({
+    return runInProcess({
       ...place,
       logger,
       name: `console-${hostname()}`.slice(0, NAME_MAX),

@@ -1,4 +1,5 @@
 import { silent } from '@reeve/base';
+import { type AttemptResult, type AttemptSpec, ProgramPool } from '@reeve/execution/pool';
 import {
   type AsJson,
   type AttemptContext,
@@ -10,7 +11,6 @@ import {
   type TaskError,
   type TaskId,
 } from '@reeve/sdk';
-import { type Execution, type ExecutionEnd, ProgramPool } from '@reeve/worker/program-pool';
 import { ChildAnswers, type ChildHandlers } from './child-answers.ts';
 
 /** What a handler is run with, as a worker would. */
@@ -94,7 +94,7 @@ class Trial {
   #thrown: { readonly thrown: unknown } | undefined;
   #saved: { state: unknown };
   #log = '';
-  #onEnd: (end: ExecutionEnd) => void = () => {};
+  #onEnd: (end: AttemptResult) => void = () => {};
 
   constructor(handler: Handler | HandlerFunction, options: RunHandlerOptions) {
     this.#options = options;
@@ -136,7 +136,7 @@ class Trial {
       if (end.kind === 'succeeded') return { outcome: 'succeeded', result: end.result, ...this.#told(attempts) };
       const { error } = end;
       if (error.code === 'cancelled') return { outcome: 'cancelled', error, ...this.#told(attempts) };
-      if (end.hope === 'give_up' || attempts > retries) return { outcome: 'failed', error, ...this.#told(attempts) };
+      if (end.retry === 'never' || attempts > retries) return { outcome: 'failed', error, ...this.#told(attempts) };
     }
   }
 
@@ -146,12 +146,12 @@ class Trial {
     return state === undefined ? told : { ...told, saved: state };
   }
 
-  async #attempt(payload: unknown, attempt: number): Promise<ExecutionEnd> {
+  async #attempt(payload: unknown, attempt: number): Promise<AttemptResult> {
     const { signal } = this.#options;
     const execution = this.#execution(payload, attempt);
     const cancel = () => this.#pool.abort(execution, 'cancelled');
     this.#thrown = undefined;
-    const ended = new Promise<ExecutionEnd>((resolve) => {
+    const ended = new Promise<AttemptResult>((resolve) => {
       this.#onEnd = resolve;
     });
     this.#pool.add(execution);
@@ -160,7 +160,7 @@ class Trial {
     return ended.finally(() => signal?.removeEventListener('abort', cancel));
   }
 
-  #execution(payload: unknown, attempt: number): Execution {
+  #execution(payload: unknown, attempt: number): AttemptSpec {
     const { timeoutMs = 0, context = {} } = this.#options;
     return {
       taskId: newTaskId() as TaskId,

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { setTimeout } from '@reeve/base/timers';
+import type { ProgramWorkerOptions, RunningWorker } from '@reeve/execution/in-process-options';
 import { connect as connectTo, type Reeve, ReeveError } from '@reeve/sdk';
-import type { ProgramWorkerOptions, RunningWorker } from '@reeve/worker/program-options';
 import { runWorker } from '../worker.ts';
 import type { FromTestServer, TestServerOptions } from './test-server-messages.ts';
 

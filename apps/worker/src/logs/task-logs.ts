@@ -1,11 +1,10 @@
 import { codeOf, type Logger, messageOf } from '@reeve/base';
+import type { AttemptResult, AttemptSpec, OutputPiece } from '@reeve/execution';
 import { SUCCESS_LOG_BYTES_MAX } from '@reeve/tasks';
-import type { OutputPiece } from '../message.ts';
-import type { Execution, ExecutionEnd } from '../pool/execution.ts';
 import { AttemptLog, type LogLimits, type LogPiece } from './attempt-log.ts';
 
 /** Whose log it is. */
-export type LoggedAttempt = Pick<Execution, 'taskId' | 'workerId' | 'attempt'>;
+export type LoggedAttempt = Pick<AttemptSpec, 'taskId' | 'workerId' | 'attempt'>;
 
 /** Bounds of all logs of a worker together, and of each. */
 export interface TaskLogLimits extends LogLimits {
@@ -47,7 +46,7 @@ export class TaskLogs {
   }
 
   /** Takes what an attempt has written. */
-  write(attempt: Execution, pieces: readonly OutputPiece[]): void {
+  write(attempt: AttemptSpec, pieces: readonly OutputPiece[]): void {
     const { log } = this.#logOf(attempt);
     if (log.isClosed) return;
     const before = log.kept;
@@ -60,7 +59,7 @@ export class TaskLogs {
   }
 
   /** An attempt is over. */
-  ended(attempt: Execution, { kind }: Pick<ExecutionEnd, 'kind'>): void {
+  ended(attempt: AttemptSpec, { kind }: Pick<AttemptResult, 'kind'>): void {
     const key = keyOf(attempt);
     const kept = this.#running.get(key);
     if (kept?.fence !== attempt.fence) return;
@@ -78,7 +77,7 @@ export class TaskLogs {
     return log === undefined || log.isClosed ? undefined : log.read(from);
   }
 
-  #logOf(attempt: Execution): Kept {
+  #logOf(attempt: AttemptSpec): Kept {
     const key = keyOf(attempt);
     const known = this.#running.get(key);
     if (known?.fence === attempt.fence) return known;

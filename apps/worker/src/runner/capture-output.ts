@@ -1,10 +1,10 @@
 import { StringDecoder } from 'node:string_decoder';
-import type { Attempt } from './attempt.ts';
+import type { RunningAttempt } from '@reeve/execution/runtime';
 
 type Write = (chunk: unknown, ...rest: readonly unknown[]) => boolean;
 
 /** Hands what code of this process writes to the attempt that it belongs to, beside where it goes anyway. */
-export function captureOutput(speaker: () => Attempt | undefined): void {
+export function captureOutput(speaker: () => RunningAttempt | undefined): void {
   for (const name of ['stdout', 'stderr'] as const) {
     const stream = process[name] as unknown as { write: Write };
     const write = stream.write.bind(stream);

@@ -1,9 +1,8 @@
 import { unreachable } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import type { RunnerSettings, RunOrder, ToRunner } from '../message.ts';
+import { AttemptOutput, type AttemptResult, abortError, type RunMessage, timeoutError } from '@reeve/execution/runtime';
+import type { RunnerSettings, ToRunner } from '../protocol/messages.ts';
 import { startFailure } from '../start-failure.ts';
-import { abortError, type Outcome, timeoutError } from './attempt.ts';
-import { AttemptOutput } from './attempt-output.ts';
 import { Command, launchOf } from './command.ts';
 import type { Reporter } from './reporter.ts';
 import { StopSignals } from './stop-signals.ts';
@@ -50,10 +49,10 @@ export class CommandRunner {
     this.#leave();
   }
 
-  #run(order: RunOrder): void {
+  #run(order: RunMessage): void {
     const at = Date.now();
     const startedMs = performance.now();
-    const onEnd = async (outcome: Outcome) => {
+    const onEnd = async (outcome: AttemptResult) => {
       const ms = Math.round(performance.now() - startedMs);
       const judged = await this.#signals.judgeCommand(outcome);
       this.#running.delete(order.n);
@@ -70,14 +69,14 @@ export class CommandRunner {
     } catch (error) {
       // What `spawn` refuses outright, such as a null byte in an argument.
       const message = `the command could not be started: ${startFailure(error, launchOf(order, work))}`;
-      void onEnd({ kind: 'failed', error: { code: 'command_failed', message }, hope: 'give_up' });
+      void onEnd({ kind: 'failed', error: { code: 'command_failed', message }, retry: 'never' });
     }
   }
 
   #start(
-    order: RunOrder,
-    work: Extract<RunOrder['work'], { kind: 'command' }>,
-    onEnd: (outcome: Outcome) => Promise<void>,
+    order: RunMessage,
+    work: Extract<RunMessage['work'], { kind: 'command' }>,
+    onEnd: (outcome: AttemptResult) => Promise<void>,
   ): Command {
     let timer: NodeJS.Timeout | undefined;
     const output = new AttemptOutput(order.n, (message) => this.#reporter.tell(message));

@@ -3,12 +3,10 @@ import type { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { programName } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
+import { type AttemptResult, OutputTail, type RunMessage } from '@reeve/execution/runtime';
 import type { TaskError, Work } from '@reeve/tasks';
-import type { RunOrder } from '../message.ts';
+import { signalGroup } from '../protocol/process-group.ts';
 import { type Start, startFailure } from '../start-failure.ts';
-import type { Outcome } from './attempt.ts';
-import { OutputTail } from './output-tail.ts';
-import { signalGroup } from './process-group.ts';
 
 const TAIL_BYTES_MAX = 8 * 1024;
 
@@ -30,7 +28,7 @@ export interface CommandOptions {
   readonly graceMs: number;
   /** Hears what it writes. */
   readonly onOutput: (stream: 'stdout' | 'stderr', text: string) => void;
-  readonly onEnd: (outcome: Outcome) => void;
+  readonly onEnd: (outcome: AttemptResult) => void;
 }
 
 /** A command that runs, with everything that it starts, in a process group of its own. */
@@ -43,7 +41,7 @@ export class Command {
   #stopped: TaskError | undefined;
   #ended = false;
 
-  constructor(order: RunOrder, work: CommandWork, options: CommandOptions) {
+  constructor(order: RunMessage, work: CommandWork, options: CommandOptions) {
     this.#graceMs = options.graceMs;
     const launch = launchOf(order, work);
     const { file, rest, cwd, env } = launch;
@@ -78,7 +76,7 @@ export class Command {
     signalGroup(this.pid, 'SIGKILL');
   }
 
-  #outcome(work: CommandWork, exit: CommandExit): Outcome {
+  #outcome(work: CommandWork, exit: CommandExit): AttemptResult {
     const tails = { stdout: this.#stdout.text(), stderr: this.#stderr.text() };
     if (this.#stopped === undefined && exit.code === 0) {
       return { kind: 'succeeded', result: { exitCode: 0, ...tails } };
@@ -88,7 +86,7 @@ export class Command {
       ...(exit.code === null ? {} : { exitCode: exit.code }),
       ...(exit.signal === null ? {} : { signal: exit.signal }),
     };
-    return { kind: 'failed', error: { ...reason, ...how, ...tails }, hope: 'retry' };
+    return { kind: 'failed', error: { ...reason, ...how, ...tails }, retry: 'policy' };
   }
 }
 
@@ -98,7 +96,7 @@ interface Launch extends Start {
 }
 
 /** How the command of an order is started. */
-export function launchOf(order: RunOrder, work: CommandWork): Launch {
+export function launchOf(order: RunMessage, work: CommandWork): Launch {
   const argv = work.shell === undefined ? work.argv : ['/bin/sh', '-c', work.shell, ...work.argv];
   const [file = '', ...rest] = argv;
   const env = {
@@ -142,14 +140,14 @@ function describeExit(work: CommandWork, exit: CommandExit): string {
 }
 
 /** What makes the spans of a command belong to those of who has submitted it, as OpenTelemetry names these variables. */
-function traceOf({ trace }: RunOrder): Readonly<Record<string, string>> {
+function traceOf({ trace }: RunMessage): Readonly<Record<string, string>> {
   if (trace === undefined) return {};
   const { traceparent, tracestate } = trace;
   return { TRACEPARENT: traceparent, ...(tracestate !== undefined && { TRACESTATE: tracestate }) };
 }
 
 /** The moments that a scheduled task is about, as `date -d` reads them. */
-function scheduleOf({ schedule }: RunOrder): Readonly<Record<string, string>> {
+function scheduleOf({ schedule }: RunMessage): Readonly<Record<string, string>> {
   if (schedule === undefined) return {};
   const { name, at, previousAt } = schedule;
   const previous = previousAt === undefined ? {} : { REEVE_SCHEDULE_PREVIOUS_AT: new Date(previousAt).toISOString() };

@@ -1,6 +1,6 @@
-import { DESCRIPTORS, type RunnerSettings } from '../message.ts';
+import { DESCRIPTORS, type RunnerSettings } from '../protocol/messages.ts';
 import { CommandRunner } from './command-runner.ts';
-import { readOrders } from './orders.ts';
+import { readMessages } from './read-messages.ts';
 import { Reporter } from './reporter.ts';
 import { RunnerLease } from './runner-lease.ts';
 
@@ -11,7 +11,7 @@ const runner = new CommandRunner({ reporter, settings, leave: () => process.exit
 new RunnerLease(DESCRIPTORS.lease, { onOver: () => runner.end() });
 
 reporter.report({ kind: 'ready', handlers: [] });
-readOrders(
+readMessages(
   (message) => runner.receive(message),
   () => runner.orphaned(),
 );

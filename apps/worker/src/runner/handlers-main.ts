@@ -1,12 +1,12 @@
 import { Worker } from 'node:worker_threads';
 import { messageOf } from '@reeve/base';
-import { LedgerWriter } from '../ledger.ts';
-import { DESCRIPTORS, type RunnerSettings } from '../message.ts';
+import { collectRunOptions } from '@reeve/execution/runtime';
+import { LedgerWriter } from '../protocol/ledger.ts';
+import { DESCRIPTORS, type RunnerSettings } from '../protocol/messages.ts';
 import { captureOutput } from './capture-output.ts';
-import { HandlerRunner } from './handler-runner.ts';
+import { IsolatedRunner } from './isolated-runner.ts';
 import { loadHandlers, ModuleError } from './load-handlers.ts';
-import { mannersOf } from './manners.ts';
-import { readOrders } from './orders.ts';
+import { readMessages } from './read-messages.ts';
 import { Reporter } from './reporter.ts';
 import { SharedRunner } from './shared-runner.ts';
 import { StopSignals } from './stop-signals.ts';
@@ -23,15 +23,15 @@ async function start(): Promise<void> {
   startWatchdog();
   const handlers = await loadHandlers(settings.modules);
   const parts = { handlers, reporter, settings, signals, leave: exit };
-  const runner = settings.isShared === true ? new SharedRunner(parts) : new HandlerRunner({ ...parts, ledger });
+  const runner = settings.isShared === true ? new SharedRunner(parts) : new IsolatedRunner({ ...parts, ledger });
   process.on('uncaughtException', (thrown, origin) => {
     const unhandled = origin === 'unhandledRejection';
     runner.uncaught(thrown, unhandled ? 'a promise was rejected and nobody caught it: ' : 'nobody caught: ');
   });
   captureOutput(() => runner.speaker);
   process.exit = (code) => runner.exitCalled(Number(code ?? process.exitCode ?? 0));
-  reporter.report({ kind: 'ready', handlers: [...handlers.keys()], manners: mannersOf(handlers) });
-  readOrders(
+  reporter.report({ kind: 'ready', handlers: [...handlers.keys()], manners: collectRunOptions(handlers) });
+  readMessages(
     (message) => runner.receive(message),
     () => runner.orphaned(),
   );

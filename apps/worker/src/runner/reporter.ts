@@ -1,7 +1,7 @@
 import { writeSync } from 'node:fs';
 import { codeOf } from '@reeve/base';
-import type { LedgerWriter } from '../ledger.ts';
-import type { FromRunner } from '../message.ts';
+import type { LedgerWriter } from '../protocol/ledger.ts';
+import type { FromRunner } from '../protocol/messages.ts';
 
 /** A report may wait for company that long, milliseconds, and in that number. */
 const WAIT_MS = 1;

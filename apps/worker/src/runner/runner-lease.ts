@@ -1,8 +1,8 @@
 import { readSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { setTimeout } from '@reeve/base/timers';
-import { LineSplitter } from '../line-splitter.ts';
-import { monotonicMs } from '../message.ts';
+import { monotonicMs } from '@reeve/execution/clock';
+import { LineSplitter } from '../protocol/line-splitter.ts';
 
 const READ_BYTES = 4_096;
 

@@ -1,18 +1,25 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { messageOf, unreachable } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
+import {
+  type AttemptResult,
+  failureOf,
+  followAttempts,
+  handlersOfOrders,
+  type RunMessage,
+  RunningAttempt,
+  recordable,
+  runHandler,
+  StallWatch,
+  timeoutError,
+} from '@reeve/execution/runtime';
 import type { Handler } from '@reeve/sdk/handlers';
-import type { RunnerSettings, RunOrder, ToRunner } from '../message.ts';
-import { Attempt, type Outcome, timeoutError } from './attempt.ts';
-import { recordable } from './outcome.ts';
+import type { RunnerSettings, ToRunner } from '../protocol/messages.ts';
 import type { Reporter } from './reporter.ts';
-import { failureOf, runHandler } from './run-handler.ts';
-import { handlersOfOrders, StallWatch } from './stall-watch.ts';
 import type { StopSignals } from './stop-signals.ts';
-import { followAttempts } from './waits.ts';
 
 /** What a shared runner is made of. */
-export interface SharedRunnerParts {
+export interface SharedRunnerOptions {
   readonly handlers: ReadonlyMap<string, Handler>;
   readonly reporter: Reporter;
   readonly settings: RunnerSettings;
@@ -23,13 +30,13 @@ export interface SharedRunnerParts {
 
 /** Runs all attempts that it is sent at the same time: while one waits for the network, others go on. */
 export class SharedRunner {
-  readonly #parts: SharedRunnerParts;
-  readonly #owner = new AsyncLocalStorage<Attempt>();
-  readonly #attempts = new Map<number, Attempt>();
+  readonly #parts: SharedRunnerOptions;
+  readonly #owner = new AsyncLocalStorage<RunningAttempt>();
+  readonly #attempts = new Map<number, RunningAttempt>();
   #phase: 'working' | 'leaving' = 'working';
   readonly #stalls = new StallWatch((ms) => this.#onStall(ms));
 
-  constructor(parts: SharedRunnerParts) {
+  constructor(parts: SharedRunnerOptions) {
     this.#parts = parts;
     followAttempts(this.#owner, (kind, { order: { n } }) => parts.reporter.report({ kind, n }));
   }
@@ -49,7 +56,7 @@ export class SharedRunner {
   }
 
   /** The attempt that the code which runs now belongs to. */
-  get speaker(): Attempt | undefined {
+  get speaker(): RunningAttempt | undefined {
     return this.#owner.getStore();
   }
 
@@ -81,18 +88,18 @@ export class SharedRunner {
     const owner = this.#owner.getStore();
     const error = { code: 'handler_exited', message: `the handler called process.exit(${exitCode})`, exitCode };
     if (owner === undefined) return this.#parts.leave(exitCode);
-    owner.end({ kind: 'failed', error, hope: 'retry' });
+    owner.end({ kind: 'failed', error, retry: 'policy' });
     throw new Exited();
   }
 
-  #start(order: RunOrder): void {
-    const attempt = new Attempt(order, Date.now(), (message) => this.#parts.reporter.tell(message));
+  #start(order: RunMessage): void {
+    const attempt = new RunningAttempt(order, Date.now(), (message) => this.#parts.reporter.tell(message));
     this.#attempts.set(order.n, attempt);
     this.#stalls.start();
     const { timeoutMs } = order;
     const timer = timeoutMs > 0 ? setTimeout(() => attempt.abort(timeoutError(timeoutMs)), timeoutMs) : undefined;
     this.#owner.run(attempt, runHandler, attempt, this.#parts.handlers);
-    const finish = (outcome: Outcome) => {
+    const finish = (outcome: AttemptResult) => {
       clearTimeout(timer);
       this.#attempts.delete(order.n);
       this.#report(attempt, outcome);
@@ -103,7 +110,7 @@ export class SharedRunner {
     else finish(outcome);
   }
 
-  #report(attempt: Attempt, outcome: Outcome): void {
+  #report(attempt: RunningAttempt, outcome: AttemptResult): void {
     const { reporter, settings, signals } = this.#parts;
     const head = { n: attempt.order.n, at: attempt.startedAt, ms: attempt.ranMs };
     if (outcome.kind === 'failed') return reporter.report({ ...head, ...signals.judge(outcome) });

@@ -1,0 +1,85 @@
+import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
+import type { TaskError } from '@reeve/tasks';
+import type { AbortReason } from './messages.ts';
+
+/**
+ * Whether to run a failed task again. `policy`: as its retry policy allows. `never`: another attempt cannot help.
+ * `reassign`: the worker is shutting down, so the task moves to another worker without using up a retry.
+ */
+export type RetryDecision = 'policy' | 'never' | 'reassign';
+
+/** The result of one attempt, from the handler's return to the worker session. */
+export type AttemptResult = (
+  | { readonly kind: 'succeeded'; readonly result: unknown }
+  | {
+      readonly kind: 'failed';
+      readonly error: TaskError;
+      readonly retry: RetryDecision;
+      /** Overrides the backoff of the retry policy. */
+      readonly tryAfterMs?: number | undefined;
+    }
+) & {
+  /** Set by the executor, in epoch milliseconds. Missing if the attempt never started. */
+  readonly startedAt?: number;
+};
+
+/** How an attempt fails. */
+export type Failure = Extract<AttemptResult, { kind: 'failed' }>;
+
+type Recordable = { readonly kind: 'json'; readonly json: string | undefined } | Failure;
+
+/** What may be recorded of a value, and what it is called in messages. */
+interface RecordLimits {
+  readonly bytesMax: number;
+  readonly what: 'result' | 'state' | 'payload';
+}
+
+/** A value as JSON; refused when it is none, or too large for a znode, or too deep for whoever reads it. */
+export function recordable(value: unknown, { bytesMax, what }: RecordLimits): Recordable {
+  try {
+    const json = JSON.stringify(value) as string | undefined;
+    // A character takes three bytes at most.
+    const bytes = json === undefined || json.length * 3 <= bytesMax ? 0 : Buffer.byteLength(json);
+    if (json !== undefined && isNestedDeeper(json, NESTING_MAX)) return tooDeep(what);
+    if (bytes <= bytesMax) return { kind: 'json', json };
+    return failed('result_invalid', `the ${what} has ${bytes} bytes of JSON; ${bytesMax} are allowed`, 'never');
+  } catch (error) {
+    if (isTooDeepToWrite(error)) return tooDeep(what);
+    return failed('result_invalid', `the ${what} is no JSON: ${messageOf(error)}`, 'never');
+  }
+}
+
+function tooDeep(what: string): Failure {
+  return failed('result_invalid', `the ${what} is nested more than ${NESTING_MAX} levels deep`, 'never');
+}
+
+export function failed(code: string, message: string, retry: RetryDecision): Failure {
+  return { kind: 'failed', error: { code, message }, retry };
+}
+
+/** What fails so long after a signal to stop, milliseconds, may have failed because of it. */
+const BLAME_MS_MAX = 10_000;
+
+/** What an attempt came to: not a failure of its task when the stop of the whole service, at `signalMs`, may have caused it. */
+export function judgeAfterSignal(outcome: AttemptResult, signalMs: number): AttemptResult {
+  if (outcome.kind === 'succeeded' || outcome.retry !== 'policy' || outcome.error.code === 'timed_out') return outcome;
+  const isRecent = performance.now() - signalMs < BLAME_MS_MAX;
+  return isRecent ? { ...outcome, retry: 'reassign' } : outcome;
+}
+
+/** The error of an attempt that was asked to stop. */
+export function abortError(reason: AbortReason): TaskError {
+  switch (reason) {
+    case 'cancelled':
+      return { code: 'cancelled', message: 'the task was cancelled' };
+    case 'session_lost':
+      return { code: 'worker_lost', message: 'the worker lost its session' };
+    case 'draining':
+      return { code: 'worker_lost', message: 'the worker was stopped before the attempt had ended' };
+  }
+}
+
+/** The error of an attempt whose time is up. */
+export function timeoutError(timeoutMs: number): TaskError {
+  return { code: 'timed_out', message: `it ran longer than its time-out of ${timeoutMs} ms` };
+}

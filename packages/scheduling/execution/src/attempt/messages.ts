@@ -1,0 +1,48 @@
+import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
+import type { ScheduleTick, TaskId, TraceContext, Work } from '@reeve/tasks';
+
+/** One attempt, as a runner gets it. `n` counts what this runner was sent, so both sides agree on an order. */
+export interface RunMessage {
+  readonly kind: 'run';
+  readonly n: number;
+  readonly taskId: TaskId;
+  readonly queue: string;
+  readonly attempt: number;
+  readonly workerId: string;
+  readonly fence: number;
+  /** The most milliseconds it may run; 0 = no limit. */
+  readonly timeoutMs: number;
+  readonly work: Work;
+  /** The tick of a schedule that the task is for. */
+  readonly schedule?: ScheduleTick | undefined;
+  /** The span that has submitted the task. */
+  readonly trace?: TraceContext | undefined;
+  /** What was saved last, by this attempt or an earlier one. */
+  readonly saved?: unknown;
+}
+
+/** Why a worker stops an attempt that runs. */
+export type AbortReason = 'cancelled' | 'session_lost' | 'draining';
+
+/** A chunk of an attempt's output. The stream `log` is `context.log`. */
+export interface OutputPiece {
+  readonly at: number;
+  readonly stream: 'stdout' | 'stderr' | 'log';
+  readonly text: string;
+}
+
+/** `taken`: the state was not written, because the attempt no longer owns the task. */
+export type SaveAnswer = 'saved' | 'taken';
+
+/** A message from a running handler to its worker. `save` and `ask` get a reply. */
+export type HandlerMessage =
+  | { readonly kind: 'save'; readonly n: number; readonly state: unknown }
+  /** A request about a child task. `call` numbers these requests within the attempt. */
+  | { readonly kind: 'ask'; readonly n: number; readonly call: number; readonly request: ChildRequest }
+  | { readonly kind: 'progress'; readonly n: number; readonly fraction: number; readonly note: string }
+  | { readonly kind: 'output'; readonly n: number; readonly pieces: readonly OutputPiece[] };
+
+/** The worker's reply to a `HandlerMessage`. */
+export type HandlerReply =
+  | { readonly kind: 'saved'; readonly n: number; readonly answer: SaveAnswer }
+  | { readonly kind: 'answer'; readonly n: number; readonly call: number; readonly answer: ChildAnswer };

@@ -1,0 +1,10 @@
+/** A worker without its processes: the session, the attempt pool and the executors that need no child process. */
+export * from './attempt/monotonic-clock.ts';
+export * from './pool.ts';
+export * from './session/lease.ts';
+export * from './session/worker-record.ts';
+export * from './session/worker-session.ts';
+export * from './worker/running-worker.ts';
+export * from './worker/worker.ts';
+export * from './worker/worker-options.ts';
+export * from './workflows/workflow-executor.ts';

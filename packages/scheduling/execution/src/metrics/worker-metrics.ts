@@ -1,0 +1,40 @@
+import type { Logger } from '@reeve/base';
+import { Gauge, Registry } from 'prom-client';
+import type { RunningWorker, WorkerReport } from '../worker/running-worker.ts';
+import type { AttemptReport } from '../worker/worker-options.ts';
+import { AttemptMetrics } from './attempt-metrics.ts';
+import { BoundedLabels } from './bounded-labels.ts';
+
+/** The figures of a worker. */
+export class WorkerMetrics {
+  readonly registry = new Registry();
+  protected readonly labels: BoundedLabels;
+  readonly #attempts: AttemptMetrics;
+
+  constructor({ logger, namespace }: { readonly logger: Logger; readonly namespace: string }) {
+    this.labels = new BoundedLabels(logger);
+    this.#attempts = new AttemptMetrics(this.registry, { labels: this.labels, namespace });
+  }
+
+  /** Counts an attempt whose end is written. */
+  count(attempt: AttemptReport): void {
+    this.#attempts.count(attempt);
+  }
+
+  /** Tells of this worker from now on. */
+  watch(worker: RunningWorker): void {
+    const gauge = (name: string, help: string, value: (report: WorkerReport) => number) => {
+      new Gauge({
+        name,
+        help,
+        registers: [this.registry],
+        collect() {
+          this.set(value(worker.report()));
+        },
+      });
+    };
+    gauge('reeve_worker_slots', 'Attempts that may run at the same time', ({ slots }) => slots);
+    gauge('reeve_worker_attempts_running', 'Attempts that run', ({ running }) => running);
+    gauge('reeve_worker_tasks_waiting', 'Tasks that the worker has and has not started', ({ waiting }) => waiting);
+  }
+}

@@ -1,0 +1,19 @@
+import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
+import type { HandlerMessage, HandlerReply } from '../attempt/messages.ts';
+
+/** Passes a message from a running handler to the worker, and calls `reply` if the message has a reply. */
+export function serveRequest(
+  message: HandlerMessage,
+  { spec, requests }: { readonly spec: AttemptSpec; readonly requests: AttemptRequests },
+  reply: (message: HandlerReply) => void,
+): void {
+  const { n } = message;
+  if (message.kind === 'progress') requests.progress(spec, message);
+  else if (message.kind === 'output') requests.output(spec, message.pieces);
+  else if (message.kind === 'save') {
+    void requests.save(spec, message.state).then((answer) => reply({ kind: 'saved', n, answer }));
+  } else {
+    const { call, request } = message;
+    void requests.child(spec, request).then((answer) => reply({ kind: 'answer', n, call, answer }));
+  }
+}

@@ -1,0 +1,3 @@
+/** Workers that pull their attempts over HTTP. */
+export * from './remote/remote-pool.ts';
+export * from './remote/remote-worker-store.ts';

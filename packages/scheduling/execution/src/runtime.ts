@@ -1,0 +1,13 @@
+/** Runs one attempt of a handler. Imports no client, so that runner processes start fast. */
+export * from './attempt/attempt-output.ts';
+export * from './attempt/attempt-result.ts';
+export * from './attempt/attempt-spec.ts';
+export * from './attempt/messages.ts';
+export * from './attempt/output-tail.ts';
+export * from './attempt/task-error.ts';
+export * from './handler/current-attempt.ts';
+export * from './handler/progress-reporter.ts';
+export * from './handler/run-handler.ts';
+export * from './handler/run-options.ts';
+export * from './handler/running-attempt.ts';
+export * from './handler/stall-watch.ts';

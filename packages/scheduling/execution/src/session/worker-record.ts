@@ -1,0 +1,19 @@
+import { hostname } from 'node:os';
+import type { WorkerRecord } from '@reeve/tasks';
+import type { WorkerSettings } from '../worker/worker-options.ts';
+
+/** What a worker says of itself, beside its settings. */
+export type WorkerState = Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'>;
+
+/** What a worker registers with: what it takes, and how much of it. */
+export function workerRecord(settings: WorkerSettings, { handlers, startedAt, phase }: WorkerState): WorkerRecord {
+  const { slots, queues, labels, fleet, commands, memoryMaxMb, taskLogs } = settings;
+  const runs: WorkerRecord['runs'] = [
+    ...(handlers.length > 0 ? (['handlers'] as const) : []),
+    ...(commands === 'allowed' ? (['commands'] as const) : []),
+  ];
+  const own = { host: hostname(), pid: process.pid, announces: 'starts', takes: 'batches' } as const;
+  const memory = memoryMaxMb === undefined ? {} : { memoryMb: memoryMaxMb };
+  const logs = taskLogs?.address === undefined ? {} : { logs: taskLogs.address };
+  return { ...own, slots, queues, handlers, runs, phase, labels, ...memory, ...logs, fleet, startedAt };
+}

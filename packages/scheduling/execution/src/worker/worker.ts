@@ -1,0 +1,213 @@
+import { randomBytes } from 'node:crypto';
+import { AccessRules } from '@reeve/access';
+import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
+import { setTimeout, sleep } from '@reeve/base/timers';
+import { type Client, createClient } from '@reeve/client';
+import { initialise, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
+import { Layout } from '@reeve/tasks';
+import type { PoolEvents, WorkerPool } from '../pool/worker-pool.ts';
+import { ChildService } from '../session/child-service.ts';
+import { WorkerSession } from '../session/worker-session.ts';
+import type { RunningWorker, WorkerReport } from './running-worker.ts';
+import { SelfCheck } from './self-check.ts';
+import type { WorkerSettings } from './worker-options.ts';
+
+const reconnectBackoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 10_000, jitter: 0.5 };
+
+/** Endings that are left after a drain are written within this time, milliseconds, or not at all. */
+const FLUSH_MS_MAX = 5_000;
+
+/** Starts a worker whose attempts run in the pool that `makePool` makes. Resolves when it is registered. */
+export async function startWorker(
+  settings: WorkerSettings,
+  makePool: (events: PoolEvents) => WorkerPool,
+): Promise<RunningWorker> {
+  const worker = new Worker(settings, makePool);
+  await worker.start();
+  return worker;
+}
+
+const SESSION_LOST = { kind: 'failed', facts: { code: 'closed' }, message: 'the worker has lost its session' } as const;
+
+class Worker implements RunningWorker {
+  readonly #settings: WorkerSettings;
+  readonly #logger: Logger;
+  readonly #pool: WorkerPool;
+  readonly #startedAt = Date.now();
+  readonly #leaving = new AbortController();
+  readonly #check: SelfCheck | undefined;
+  #handlers: readonly string[] = [];
+  #client: Client | undefined;
+  #session: WorkerSession | undefined;
+  /** What handlers submit and wait for, in this session. */
+  #children: ChildService | undefined;
+  #workerId = '';
+  #left: Promise<void> | undefined;
+
+  constructor(settings: WorkerSettings, makePool: (events: PoolEvents) => WorkerPool) {
+    this.#settings = settings;
+    this.#logger = settings.logger;
+    if (settings.check !== undefined) this.#check = new SelfCheck(settings.check);
+    this.#pool = makePool({
+      onEnd: (execution, end) => {
+        settings.taskLogs?.logs.ended(execution, end);
+        this.#children?.forget(execution);
+        if (this.#check?.ended(execution, end) !== true) this.#session?.ended(execution, end);
+      },
+      onHandlers: (handlers) => {
+        this.#handlers = handlers;
+        this.#logger.warn(
+          { event: 'handlers_changed', handlers },
+          'the files of the handlers have changed; attempts that start from here on run the new version',
+        );
+        this.#session?.slotsChanged();
+      },
+      requests: {
+        child: async (execution, request) => (await this.#children?.answer(execution, request)) ?? SESSION_LOST,
+        save: async (execution, state) => (await this.#session?.save(execution, state)) ?? 'taken',
+        output: (execution, pieces) => {
+          settings.taskLogs?.logs.write(execution, pieces);
+          this.#session?.onOutput(execution, pieces);
+        },
+        progress: (execution, progress) => this.#session?.tellProgress(execution, progress),
+      },
+      onSlots: () => this.#session?.slotsChanged(),
+      announceStart: async (execution) => (await this.#session?.announceStart(execution)) ?? 'withheld',
+    });
+  }
+
+  get workerId(): string {
+    return this.#workerId;
+  }
+
+  report(): WorkerReport {
+    const { running, busy, waiting } = this.#pool;
+    const slots = this.#session?.slots ?? this.#settings.slots;
+    const once = this.#session?.once ?? 0;
+    return { state: this.#state(), slots, running, once, waiting: waiting + busy - running };
+  }
+
+  #state(): WorkerReport['state'] {
+    if (this.#left !== undefined) return 'stopping';
+    if (this.#session === undefined || this.#client?.state !== 'connected') return 'away';
+    return this.#pool.isSound ? 'working' : 'failing';
+  }
+
+  /** Loads the handlers, connects and registers; leaves nothing behind when one of them fails. */
+  async start(): Promise<void> {
+    try {
+      const [handlers] = await Promise.all([this.#pool.start(), this.#settings.taskLogs?.served]);
+      this.#handlers = handlers;
+      await this.#check?.run(this.#pool);
+      await this.#open();
+    } catch (error) {
+      await this.#pool.stop();
+      throw error;
+    }
+  }
+
+  drain(): Promise<void> {
+    this.#left ??= this.#leave(this.#settings.drainMs, this.#settings.once);
+    return this.#left;
+  }
+
+  stop(): Promise<void> {
+    this.#left ??= this.#leave(0, 'stopped');
+    return this.#left;
+  }
+
+  async #open(): Promise<void> {
+    const { connect: servers, auth, tls, sessionTimeoutMs, root, name } = this.#settings;
+    const secure = tls === undefined ? {} : { tls };
+    const access = new AccessRules();
+    const client = createClient({
+      servers,
+      auth,
+      ...secure,
+      sessionTimeoutMs,
+      logger: this.#logger,
+      aclOf: access.aclOf,
+    });
+    this.#client = client;
+    try {
+      await client.connected();
+      await access.follow(client, root);
+      const layout = new Layout(root);
+      await initialise(client, layout);
+      await requireRoomForWorker(client, layout);
+      this.#workerId = `${name}-${randomBytes(5).toString('hex')}`;
+      await this.#begin(client, new WorkerStore(client, this.#workerId, layout));
+    } catch (error) {
+      await client.close();
+      throw error;
+    }
+  }
+
+  async #begin(client: Client, store: WorkerStore): Promise<void> {
+    const session: WorkerSession = new WorkerSession({
+      client,
+      store,
+      pool: this.#pool,
+      settings: this.#settings,
+      handlers: () => this.#handlers,
+      startedAt: this.#startedAt,
+      logger: this.#logger,
+      onLost: () => void this.#reopen(client),
+    });
+    this.#session = session;
+    const { root, connect } = this.#settings;
+    this.#children = new ChildService({ client, root, connect });
+    try {
+      await session.begin();
+    } catch (error) {
+      session.end();
+      this.#session = undefined;
+      throw error;
+    }
+    const { workerId } = store;
+    this.#settings.onRegistered({ workerId, session: client.sessionKey, handlers: this.#handlers });
+  }
+
+  /** Nothing of the lost session may run on when the next one begins. */
+  async #reopen(lost: Client): Promise<void> {
+    this.#session = undefined;
+    await this.#pool.abortAll('session_lost');
+    await this.#children?.close();
+    lost.close().catch(() => undefined);
+    const { signal } = this.#leaving;
+    for (let failures = 1; !signal.aborted; failures += 1) {
+      try {
+        return await this.#open();
+      } catch (error) {
+        const waitMs = backoffMs(reconnectBackoff, failures, Math.random);
+        const facts = { code: codeOf(error), reason: messageOf(error), waitMs };
+        this.#logger.warn({ event: 'registration_failed', ...facts }, 'cannot register the worker again; retrying');
+        await sleep(waitMs, { signal }).catch(() => undefined);
+      }
+    }
+  }
+
+  async #leave(waitMs: number, once: WorkerSettings['once']): Promise<void> {
+    this.#leaving.abort();
+    this.#logger.info({ event: 'worker_stopping', workerId: this.#workerId, waitMs }, 'worker stopping');
+    const session = this.#session;
+    if (session !== undefined) await within(waitMs, session.drain());
+    if (session !== undefined && once === 'finished') await session.drainOnce();
+    await this.#pool.abortAll('draining');
+    if (session !== undefined) await within(FLUSH_MS_MAX, session.flushed());
+    session?.end();
+    await this.#children?.close();
+    await this.#client?.close();
+    await this.#pool.stop();
+    this.#logger.info({ event: 'worker_stopped', workerId: this.#workerId }, 'worker stopped');
+  }
+}
+
+/** Waits for `promise`, but no longer than `waitMs`. */
+async function within(waitMs: number, promise: Promise<void>): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  const deadline = new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, waitMs);
+  });
+  await Promise.race([promise, deadline]).finally(() => clearTimeout(timer));
+}

@@ -1,0 +1,113 @@
+import { describe, expect, test } from '@jest/globals';
+import fc from 'fast-check';
+import { type Difference, differenceOf, type TurnView } from '../src/remote/turn-difference.ts';
+
+const nothing = { foreign: [], dropped: [], untold: [], next: [] };
+
+function compare(view: Partial<Record<'said' | 'taken' | 'given', Readonly<Record<string, number>>>>, free = 0) {
+  const [said, taken, given] = [view.said, view.taken, view.given].map((one) => new Map(Object.entries(one ?? {})));
+  return differenceOf({ said, taken, given, waiting: ['w', 'x', 'y'], free } as TurnView);
+}
+
+describe('what a worker is told', () => {
+  test.each<[string, Difference, Partial<Difference>]>([
+    ['runs what it was given', compare({ said: { a: 1 }, taken: { a: 1 }, given: { a: 1 } }), {}],
+    ['has not heard of a task', compare({ given: { a: 1 } }), { untold: ['a'] }],
+    [
+      'says nothing any more of one that it has taken',
+      compare({ taken: { a: 1 }, given: { a: 1 } }),
+      { dropped: ['a'] },
+    ],
+    ["runs what is another's", compare({ said: { a: 1 }, taken: { a: 1 } }), { foreign: ['a'] }],
+    ['runs an earlier attempt', compare({ said: { a: 1 }, given: { a: 2 } }), { foreign: ['a'], untold: ['a'] }],
+    ['has room for two', compare({}, 2), { next: ['w', 'x'] }],
+    [
+      'has room for two, one of which is taken by what it has not heard of',
+      compare({ given: { a: 1 } }, 2),
+      { untold: ['a'], next: ['w'] },
+    ],
+    ['still runs an earlier attempt at what waits', compare({ said: { w: 1 } }, 1), { foreign: ['w'], next: ['x'] }],
+  ])('that %s', (_, difference, expected) => {
+    expect(difference).toEqual({ ...nothing, ...expected });
+  });
+});
+
+/** One turn: what becomes of it, how many of its tasks the worker ends before, and whether another console takes it. */
+const turn = fc.record({
+  lost: fc.constantFrom('nothing', 'nothing', 'request', 'answer'),
+  ends: fc.nat(3),
+  console: fc.constantFrom('same', 'same', 'another'),
+});
+
+/** A worker and its consoles, in the fewest words: tasks are numbered by their fences. */
+class Model {
+  readonly started: string[] = [];
+  readonly finished = new Set<string>();
+  readonly #slots: number;
+  #waiting: string[];
+  #given = new Map<string, number>();
+  #taken: ReadonlyMap<string, number> = new Map();
+  #running = new Map<string, number>();
+  #ended: string[] = [];
+
+  constructor(tasks: number, slots: number) {
+    this.#slots = slots;
+    this.#waiting = Array.from({ length: tasks }, (_, at) => `${at}`);
+  }
+
+  take({ lost, ends, console }: typeof turn extends fc.Arbitrary<infer T> ? T : never): Difference {
+    for (const taskId of [...this.#running.keys()].slice(0, ends)) {
+      this.#running.delete(taskId);
+      this.#ended.push(taskId);
+    }
+    if (lost === 'request') return nothing;
+    if (console === 'another') this.#moveOn();
+    for (const taskId of this.#ended) {
+      this.finished.add(taskId);
+      this.#given.delete(taskId);
+    }
+    const free = this.#slots - this.#running.size;
+    const view = { said: this.#running, taken: this.#taken, given: this.#given, waiting: this.#waiting, free };
+    const difference = differenceOf(view);
+    const told = [...difference.untold, ...difference.next];
+    this.#waiting = this.#waiting.filter((taskId) => !told.includes(taskId));
+    for (const taskId of told) this.#given.set(taskId, Number(taskId));
+    if (lost === 'answer') return difference;
+    this.#taken = new Map([...this.#running, ...told.map((taskId) => [taskId, Number(taskId)] as const)]);
+    this.#ended = [];
+    for (const taskId of told) this.#running.set(taskId, Number(taskId));
+    this.started.push(...told);
+    return difference;
+  }
+
+  /** Another console knows what the lease says, and what is assigned. */
+  #moveOn(): void {
+    const known = [...this.#given].filter(([taskId]) => this.#taken.has(taskId));
+    this.#waiting.unshift(...[...this.#given.keys()].filter((taskId) => !this.#taken.has(taskId)));
+    this.#given = new Map(known);
+  }
+}
+
+test('whatever is lost and whichever console answers, each task starts once and all of them end', () => {
+  const game = fc.record({
+    tasks: fc.integer({ min: 1, max: 12 }),
+    slots: fc.integer({ min: 1, max: 4 }),
+    turns: fc.array(turn),
+  });
+  fc.assert(
+    fc.property(game, ({ tasks, slots, turns }) => {
+      const model = new Model(tasks, slots);
+      const calm = Array.from(
+        { length: 2 * tasks + 2 },
+        () => ({ lost: 'nothing', ends: 3, console: 'same' }) as const,
+      );
+      for (const one of [...turns, ...calm]) {
+        const { dropped, foreign } = model.take(one);
+        expect({ dropped, foreign }).toEqual({ dropped: [], foreign: [] });
+      }
+      expect(new Set(model.started).size).toBe(model.started.length);
+      expect(model.finished.size).toBe(tasks);
+    }),
+    { seed: 7, numRuns: 500 },
+  );
+});

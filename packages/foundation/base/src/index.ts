@@ -2,6 +2,7 @@
 export * from './assert.ts';
 export * from './backoff.ts';
 export * from './bounded-queue.ts';
+export * from './chunk.ts';
 export * from './deferred.ts';
 export * from './each-limited.ts';
 export * from './errors.ts';
@@ -12,4 +13,5 @@ export * from './json-text.ts';
 export * from './nearest.ts';
 export * from './ports.ts';
 export * from './secrets.ts';
+export * from './single-flight.ts';
 export * from './text.ts';

@@ -3,41 +3,44 @@ import type { CreateOptions, TransactionPart } from './coordination.ts';
 
 type Data = Uint8Array | null | undefined;
 
-/** Why these arguments cannot be sent, as a sentence; `undefined` when they can. */
-export function argumentFault(path: string, data?: Data): string | undefined {
+/** Returns a description of the invalid argument, or `undefined` if the arguments are valid. */
+export function validateArguments(path: string, data?: Data): string | undefined {
   const fault = pathFault(path);
-  if (fault !== undefined) return `the path ${JSON.stringify(path)} ${fault}`;
-  return dataFault(data);
+  if (fault !== undefined) return `path ${JSON.stringify(path)} ${fault}`;
+  return validateData(data);
 }
 
-/** Why this create cannot be sent. */
-export function createFault(
+/** Validates the arguments of `create`. Returns a description of the problem, if any. */
+export function validateCreate(
   path: string,
   data: Data,
   { mode = 'persistent', ttlMs }: CreateOptions,
 ): string | undefined {
   const fault = mode.includes('sequential') ? sequentialPathFault(path) : pathFault(path);
-  if (fault !== undefined) return `the path ${JSON.stringify(path)} ${fault}`;
+  if (fault !== undefined) return `path ${JSON.stringify(path)} ${fault}`;
   const expires = mode === 'persistent_with_ttl' || mode === 'persistent_sequential_with_ttl';
-  if (expires && !(ttlMs !== undefined && ttlMs > 0)) return `the mode ${mode} needs a ttlMs above 0`;
-  if (!expires && ttlMs !== undefined) return `ttlMs means nothing to the mode ${mode}`;
-  return dataFault(data);
+  if (expires && !(ttlMs !== undefined && ttlMs > 0)) return `mode ${mode} requires a ttlMs greater than 0`;
+  if (!expires && ttlMs !== undefined)
+    return `ttlMs is only valid with a TTL mode, such as persistent_with_ttl; got mode ${mode}`;
+  return validateData(data);
 }
 
-/** Why this part of a transaction cannot be sent. */
-export function partFault(part: TransactionPart): string | undefined {
+/** Validates one operation of a multi. Returns a description of the problem, if any. */
+export function validatePart(part: TransactionPart): string | undefined {
   switch (part.op) {
     case 'create':
-      return createFault(part.path, part.data, part);
+      return validateCreate(part.path, part.data, part);
     case 'setData':
-      return argumentFault(part.path, part.data);
+      return validateArguments(part.path, part.data);
     case 'delete':
     case 'check':
-      return argumentFault(part.path);
+      return validateArguments(part.path);
   }
 }
 
-// For callers without types: a string here would be sent as that many zero bytes.
-function dataFault(data: Data): string | undefined {
-  return data === null || data === undefined || ArrayBuffer.isView(data) ? undefined : 'data must be bytes or null';
+// For JavaScript callers: a string would otherwise be sent as zero bytes of the same length.
+function validateData(data: Data): string | undefined {
+  return data === null || data === undefined || ArrayBuffer.isView(data)
+    ? undefined
+    : 'data must be a Uint8Array or null; convert text with Buffer.from(text)';
 }

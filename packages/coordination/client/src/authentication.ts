@@ -4,33 +4,33 @@ import type { Request } from './request.ts';
 
 interface Identity {
   readonly body: RequestOf<'auth'>;
-  /** Who waits for its first acknowledgement. */
+  /** The `addAuth` call that is waiting for the first acknowledgement. */
   request: Request | undefined;
 }
 
-/** The identities of a session: presented after each connect, answered in order. */
+/** The credentials of a session. They are resent on every connection and acknowledged in order. */
 export class Authentication {
   readonly #identities: Identity[] = [];
-  /** Sent on this connection and not answered yet. */
+  /** Credentials sent on the current connection and not yet acknowledged. */
   #unanswered: Identity[] = [];
 
-  /** Adds an identity to those that `bodies` will present from now on. */
+  /** Adds credentials to send on this and all later connections. */
   add(body: RequestOf<'auth'>, request?: Request): void {
     this.#identities.push({ body, request });
   }
 
-  /** A new connection: what must be sent, in this order. */
+  /** Returns the auth packets to send on a new connection, in order. */
   present(): readonly RequestOf<'auth'>[] {
     this.#unanswered = [...this.#identities];
     return this.#identities.map(({ body }) => body);
   }
 
-  /** The identity added last goes out on a connection that has presented the others. */
+  /** Records that the most recently added credentials were sent on an established connection. */
   presentLast(): void {
     this.#unanswered.push(...this.#identities.slice(-1));
   }
 
-  /** The server took the next identity. */
+  /** Records that the server accepted the oldest unacknowledged credentials. */
   acknowledged(): void {
     const identity = this.#unanswered.shift();
     identity?.request?.succeed(undefined);

@@ -1,10 +1,10 @@
 import type { WatchedEvent } from './coordination.ts';
 
-/** Translates between the paths of a client and those of the server, where the client's root is a znode of its own. */
+/** Translates between client paths and server paths when the connect string has a chroot suffix. */
 export class Chroot {
   readonly #prefix: string;
 
-  /** @param prefix the path of the znode that is the client's root; empty for the server's own root */
+  /** @param prefix the chroot path, or an empty string for no chroot */
   constructor(prefix: string) {
     this.#prefix = prefix;
   }
@@ -14,7 +14,7 @@ export class Chroot {
     return path === '/' ? this.#prefix : this.#prefix + path;
   }
 
-  /** The client's name of a server path; a path outside the client's root stays as it is. */
+  /** Strips the chroot from a server path. A path outside the chroot is returned unchanged. */
   toClient(path: string): string {
     const prefix = this.#prefix;
     if (prefix === '' || !path.startsWith(prefix)) return path;

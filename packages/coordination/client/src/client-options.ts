@@ -7,102 +7,107 @@ import { monotonicClock } from './monotonic-clock.ts';
 import type { SaslCredentials } from './sasl-login.ts';
 
 /**
- * An identity that a session presents after each connect. That of scheme `sasl` is proved by DIGEST-MD5 before
- * everything else, and its password is not sent.
+ * Credentials that the client sends on every connection. The `sasl` scheme uses DIGEST-MD5: it runs before any other
+ * request and never sends the password.
  */
 export interface AuthInfo {
-  /** Such as `digest`. */
+  /** The authentication scheme, such as `digest`. */
   readonly scheme: string;
-  /** Such as `user:password`, as bytes. */
+  /** The credentials as bytes, such as `user:password`. */
   readonly auth: Uint8Array;
 }
 
-/** How a client speaks TLS. Everything in PEM, and the certificates of the system's authorities trusted, unless given. */
+/** TLS options. Keys and certificates are in PEM format. */
 export interface ClientTls {
-  /** The certificates that the servers' certificates must go back to. */
+  /** CA certificates used to verify the servers. Default: the system's trusted CAs. */
   readonly ca?: string | Uint8Array;
-  /** The client's own certificate, for servers that ask for one; `key` belongs to it. */
+  /** The client certificate, for mutual TLS. Requires `key`. */
   readonly cert?: string | Uint8Array;
   readonly key?: string | Uint8Array;
-  /** Opens `key`. */
+  /** The passphrase of `key`. */
   readonly passphrase?: string;
-  /** The name that the servers' certificates must bear; that by which they are connected to unless given. */
+  /** The name to verify server certificates against. Default: the host name in the connect string. */
   readonly servername?: string;
 }
 
-/** What proves that a session is one's own. Whoever has it can take the session over, or end it. */
+/** A session id and its password. Keep it secret: it is enough to resume or close the session. */
 export interface SessionKey {
   readonly id: SessionId;
-  /** In hexadecimal. */
+  /** Hex-encoded. */
   readonly password: string;
 }
 
-/** What a client is made of. Only `servers` must be given. */
+/** Options of `connect` and `createClient`. Only `servers` is required. */
 export interface ClientOptions {
-  /** `host:port,host:port/chroot`: every server that may be asked, and the znode taken for the root. */
+  /** The connect string: `host:port,host:port/chroot`. The chroot suffix is optional. */
   readonly servers: string;
-  /** Goes on with this session instead of opening one. The client that has it is cut off. */
+  /** Resumes an existing session instead of creating one. The client that currently holds it is disconnected. */
   readonly session?: SessionKey;
-  /** The session time-out asked for, milliseconds; the server may grant another. 10 s unless given. */
+  /** Requested session timeout in milliseconds. The server may negotiate a different value. Default: 10 s. */
   readonly sessionTimeoutMs?: number;
-  /** Milliseconds until a request fails with `deadline_exceeded`, the wait for a connection included. 15 s. */
+  /** Request timeout in milliseconds, including time spent waiting for a connection. Default: 15 s. */
   readonly requestTimeoutMs?: number;
   /**
-   * Milliseconds that one server has to accept a connection and answer its first frame. Two thirds of the session
-   * time-out are shared by all addresses of the servers; each has 250 ms at least and 10 s at most.
+   * Timeout for connecting to one server and completing the handshake, in milliseconds. Default: two thirds of the
+   * session timeout divided by the number of server addresses, clamped to between 250 ms and 10 s.
    */
   readonly connectTimeoutMs?: number;
-  /** Requests sent and not answered; further ones wait their turn. 2048. */
+  /** Maximum number of requests in flight. Further requests are queued. Default: 2048. */
   readonly inFlightMax?: number;
-  /** Requests that wait for a connection or their turn; further ones fail with `too_many_requests`. 65536. */
+  /** Maximum number of queued requests. Further requests fail with `too_many_requests`. Default: 65536. */
   readonly waitingMax?: number;
-  /** The longest request in bytes, which is the server's `jute.maxbuffer`: it cuts a client that sends more. */
+  /** Maximum request size in bytes. Match the server's `jute.maxbuffer`: it disconnects clients that exceed it. */
   readonly requestBytesMax?: number;
-  /** The longest reply in bytes. 16 MiB. */
+  /** Maximum response size in bytes. Default: 16 MiB. */
   readonly replyBytesMax?: number;
-  /** Identities presented at each connect. */
+  /** Credentials to send on every connection. */
   readonly auth?: readonly AuthInfo[];
-  /** The access list of a znode that is created without one; open to everybody unless given, or where it gives none. */
+  /** Returns the ACL for znodes created without one, like Curator's `ACLProvider`. Default: open to everyone. */
   readonly aclOf?: (path: string) => readonly Acl[] | undefined;
-  /** Connects with TLS, to the servers' secure ports. */
+  /** Enables TLS. `servers` must then list the secure client ports. */
   readonly tls?: ClientTls;
-  /** Where the client reports what it does; nowhere unless given. */
+  /** Default: no logging. */
   readonly logger?: Logger;
-  /** Time, milliseconds since the epoch; `monotonicClock` unless given. */
+  /** The time source, in milliseconds since the epoch. Default: `monotonicClock`. */
   readonly clock?: Clock;
   readonly random?: Random;
 }
 
-/** The options of a client, complete and checked. */
+/** Validated client options with defaults applied. */
 export type ClientSettings = Required<Omit<ClientOptions, 'servers' | 'tls' | 'connectTimeoutMs' | 'session'>> &
   Pick<ClientOptions, 'session'> &
   ConnectString & {
-    /** What `connectTimeoutOf` says unless given. */
+    /** Default: the result of `defaultConnectTimeoutMs`. */
     readonly connectTimeoutMs?: number;
     readonly tls: TlsSettings | undefined;
-    /** Proved at each connect, before anything else. */
+    /** SASL authentication runs first on every connection. */
     readonly sasl: SaslCredentials | undefined;
   };
 
-/** What is needed to connect with TLS. */
 export interface TlsSettings {
   readonly secureContext: SecureContext;
   readonly servername: string | undefined;
 }
 
 /**
- * How long a server may take to answer the first frame unless somebody says so, milliseconds. Apache ZooKeeper now and
- * then never reads a connection that it accepted while it started: a long session is not to wait for it long.
+ * Bounds of the default connect timeout, in milliseconds. The upper bound matters for long sessions: Apache ZooKeeper
+ * sometimes never reads from a connection that it accepted during startup.
  */
 const connectTimeouts = { min: 250, max: 10_000 };
 
-/** What one of `servers` addresses has of a session, so that each gets its chance before that can have expired. */
-export function connectTimeoutOf({ sessionTimeoutMs, servers }: { sessionTimeoutMs: number; servers: number }): number {
+/** Divides the session timeout between the server addresses, so that each is tried before the session expires. */
+export function defaultConnectTimeoutMs({
+  sessionTimeoutMs,
+  servers,
+}: {
+  sessionTimeoutMs: number;
+  servers: number;
+}): number {
   const shareMs = Math.round((sessionTimeoutMs * 2) / 3 / servers);
   return Math.min(connectTimeouts.max, Math.max(connectTimeouts.min, shareMs));
 }
 
-/** Fills in the defaults and checks every option. @throws ClientError `invalid_argument` */
+/** Applies defaults and validates the options. @throws ClientError `invalid_argument` */
 export function completeOptions({ servers, tls, auth = [], ...options }: ClientOptions): ClientSettings {
   const settings = {
     sessionTimeoutMs: 10_000,
@@ -126,15 +131,16 @@ export function completeOptions({ servers, tls, auth = [], ...options }: ClientO
   return settings;
 }
 
-/** The scheme of identities that are proved by DIGEST-MD5. */
+/** The authentication scheme that uses SASL DIGEST-MD5. */
 export const SASL = 'sasl';
 
 function saslCredentials(auth: readonly AuthInfo[]): SaslCredentials | undefined {
   const [first, second] = auth.filter(({ scheme }) => scheme === SASL);
   if (first === undefined) return undefined;
   const [, user, password] = /^([^:]+):([\s\S]*)$/.exec(Buffer.from(first.auth).toString()) ?? [];
-  if (second !== undefined) throw illegal('there can be one identity of scheme sasl');
-  if (user === undefined || password === undefined) throw illegal('an identity of scheme sasl must be user:password');
+  if (second !== undefined) throw invalidArgument('Only one `auth` entry can use the sasl scheme.');
+  if (user === undefined || password === undefined)
+    throw invalidArgument('SASL credentials must have the form user:password.');
   return { user, password };
 }
 
@@ -151,11 +157,11 @@ function tlsSettings({ servername, ...options }: ClientTls): TlsSettings {
     });
     return { secureContext, servername };
   } catch (error) {
-    throw illegal(`key or certificates for TLS cannot be used: ${messageOf(error)}`);
+    throw invalidArgument(`Invalid TLS key or certificate: ${messageOf(error)}`);
   }
 }
 
-function illegal(detail: string) {
+function invalidArgument(detail: string) {
   return clientError({ code: 'invalid_argument', outcome: 'failed' }, detail);
 }
 
@@ -170,5 +176,5 @@ const LIMITS = [
 
 function requirePositive(name: string, value: number): void {
   if (Number.isSafeInteger(value) && value > 0) return;
-  throw illegal(`the option ${name} must be a whole number above 0, not ${value}`);
+  throw invalidArgument(`Option ${name} must be a positive integer; got ${value}.`);
 }

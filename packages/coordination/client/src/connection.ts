@@ -17,103 +17,103 @@ import type { TlsSettings } from './client-options.ts';
 import type { Server } from './hosts.ts';
 import { waitPatiently } from './patience.ts';
 
-/** Bytes gathered before they are handed to the socket without waiting for the end of the turn. */
+/** Buffered bytes are flushed at this size instead of at the end of the event loop iteration. */
 const FLUSH_BYTES = 64 * 1024;
-/** Bytes the socket may hold back before requests wait in line instead. */
+/** Backpressure threshold: above this many bytes in the socket's write buffer, requests stay queued. */
 const HELD_BYTES_MAX = 1024 * 1024;
-/** Requests whose last field, `content`, says that events may bring what their znodes hold. */
+/** Operations that accept Reeve's trailing `content` flag, which allows watch events to include znode data. */
 const WITH_CONTENT: ReadonlySet<number> = new Set([ops.exists.code, ops.addWatch.code, ops.setWatches2.code]);
 
-/** What a connection tells its owner. */
-export interface ConnectionOwner {
-  /** The server has answered the connect request. */
+/** Callbacks from a connection to its session. */
+export interface ConnectionHandler {
+  /** The server responded to the connect request. */
   accepted(reply: ConnectReply): void;
-  /** Bytes have arrived, which may hold several frames. */
+  /** A chunk of data arrived. It may contain several frames. */
   chunk(): void;
-  /** One frame after the connect reply; the reader is valid during the call only. */
+  /** A frame arrived after the handshake. The reader is only valid during the call. */
   frame(reader: Reader): void;
-  /** The socket takes requests again. */
+  /** The socket is writable again. */
   drained(): void;
-  /** The connection is over; called once, and never after `finish`. */
-  lost(reason: string, by: LostBy): void;
+  /** The connection ended. Called at most once, and never after `finish`. */
+  lost(reason: string, by: DisconnectKind): void;
 }
 
 /**
- * Whether the server has closed a connection in an orderly way, or anything else has ended it; and whether that was in
- * the midst of a frame from the server, whoever ended it.
+ * How a connection ended. `server`: the server closed it cleanly. `interruption`: it ended in the middle of an incoming
+ * frame, for any reason. `failure`: anything else.
  */
-export type LostBy = 'server' | 'failure' | 'interruption';
+export type DisconnectKind = 'server' | 'failure' | 'interruption';
 
-/** What the server sent is not an answer to anything: the connection is of no use any more. */
+/** The server sent a frame that matches no request, so the connection is unusable. */
 export class ProtocolViolation extends WireError {
   constructor(what: string) {
     super({ code: 'frame_malformed', offset: 0, what });
   }
 }
 
-/** One connection: the handshake, frames in, and everything written in one turn out in one write. */
+/** One TCP or TLS connection. Performs the handshake, splits incoming frames and coalesces writes. */
 export class Connection {
   readonly #socket: Socket;
-  readonly #owner: ConnectionOwner;
+  readonly #handler: ConnectionHandler;
   readonly #splitter: FrameSplitter;
   readonly #reader = new Reader();
   readonly #writer = new Writer(4_096);
   readonly #requestBytesMax: number;
-  #endPatience: () => void = () => undefined;
+  #cancelTimeout: () => void = () => undefined;
   #accepted = false;
   /**
-   * Whether the server skips fields that it does not know. ClickHouse Keeper takes them for the next request; its welcome
-   * lacks the last field, too.
+   * Whether the server ignores unknown trailing fields. ClickHouse Keeper parses them as the next request. It is
+   * recognized by the missing `readOnly` field in its connect response.
    */
   #skipsFields = false;
-  #over = false;
+  #closed = false;
   #flushing = false;
 
   constructor(
     server: Server,
     settings: {
       readonly hello: ConnectRequest;
-      /** How long the server may take; asked again when its name was looked up. */
+      /** The handshake timeout. Evaluated again after DNS resolution, which may add addresses. */
       readonly connectTimeoutMs: () => number;
       readonly requestBytesMax: number;
       readonly replyBytesMax: number;
       readonly tls: TlsSettings | undefined;
     },
-    owner: ConnectionOwner,
+    handler: ConnectionHandler,
   ) {
-    this.#owner = owner;
+    this.#handler = handler;
     this.#requestBytesMax = settings.requestBytesMax;
     this.#splitter = new FrameSplitter(settings.replyBytesMax);
     const { tls } = settings;
     const { host, port, addresses } = server;
-    const where = { host, port, lookup: addresses.lookup, noDelay: true, keepAlive: true };
-    const socket = tls === undefined ? connect(where) : secured(where, tls);
+    const target = { host, port, lookup: addresses.lookup, noDelay: true, keepAlive: true };
+    const socket = tls === undefined ? connect(target) : connectSecurely(target, tls);
     this.#socket = socket;
-    const late = () => this.#end('no answer to the connect request in time');
+    const onTimeout = () => this.#end('timed out waiting for the connect response');
     const waitForAnswer = () => {
-      this.#endPatience();
-      if (!this.#over) this.#endPatience = waitPatiently(settings.connectTimeoutMs(), late);
+      this.#cancelTimeout();
+      if (!this.#closed) this.#cancelTimeout = waitPatiently(settings.connectTimeoutMs(), onTimeout);
     };
     waitForAnswer();
     socket.on('lookup', waitForAnswer);
-    socket.on('connect', () => addresses.hadTurn(socket.remoteAddress ?? ''));
+    socket.on('connect', () => addresses.markTried(socket.remoteAddress ?? ''));
     socket.on(tls === undefined ? 'connect' : 'secureConnect', () => this.#sendHello(settings.hello));
     socket.on('data', (chunk) => this.#receive(chunk));
-    socket.on('drain', () => this.#owner.drained());
+    socket.on('drain', () => this.#handler.drained());
     socket.on('error', (error) => this.#end(tls === undefined ? messageOf(error) : tlsReason(error)));
     socket.on('end', () => this.#end('the server closed the connection', 'server'));
-    socket.on('close', () => this.#end('the connection is closed'));
+    socket.on('close', () => this.#end('the connection was closed'));
   }
 
-  /** Whether requests may be written now; `drained` says when that changes back. */
+  /** Whether requests can be written. After backpressure, `drained` signals that writing can resume. */
   get writable(): boolean {
-    return this.#accepted && !this.#over && this.#socket.writableLength < HELD_BYTES_MAX;
+    return this.#accepted && !this.#closed && this.#socket.writableLength < HELD_BYTES_MAX;
   }
 
   /**
-   * Writes a frame, which leaves at the end of the turn at the latest.
+   * Buffers a frame, to be flushed by the end of this event loop iteration.
    *
-   * @returns the frame's size when it is above the limit and was not written; 0 otherwise
+   * @returns 0, or the frame size if the frame exceeds the limit and was not written
    */
   send<T>(header: { readonly xid: number; readonly code: number }, codec: Codec<T>, body: T): number {
     const writer = this.#writer;
@@ -124,7 +124,7 @@ export class Connection {
       codec.encode(writer, body);
       if (this.#skipsFields && WITH_CONTENT.has(header.code)) writer.bool(true);
     } catch (error) {
-      // Half a frame would make nonsense of all that follows.
+      // A partial frame would corrupt the rest of the stream.
       writer.rewind(start);
       throw error;
     }
@@ -142,25 +142,25 @@ export class Connection {
     return 0;
   }
 
-  /** Ends the connection behind what was written; its owner hears nothing of it any more. */
+  /** Closes the connection after flushing pending writes. No further callbacks are made. */
   finish(): void {
     this.#flush();
-    this.#over = true;
-    this.#endPatience();
+    this.#closed = true;
+    this.#cancelTimeout();
     if (this.#accepted) this.#socket.destroySoon();
     else this.#socket.destroy();
-    // A server that reads nothing more must not keep this process alive.
+    // A server that has stopped reading must not keep the process alive.
     this.#socket.unref();
   }
 
-  /** Ends the connection as if it had failed. */
+  /** Destroys the connection and reports it as lost. */
   cut(reason: string): void {
     this.#end(reason);
   }
 
   #flush(): void {
     this.#flushing = false;
-    if (this.#over || this.#writer.length === 0) return;
+    if (this.#closed || this.#writer.length === 0) return;
     this.#socket.write(this.#writer.take());
   }
 
@@ -173,8 +173,8 @@ export class Connection {
   }
 
   #receive(chunk: Buffer): void {
-    if (this.#over) return;
-    this.#owner.chunk();
+    if (this.#closed) return;
+    this.#handler.chunk();
     try {
       this.#splitter.push(chunk, this.#takeFrame);
     } catch (error) {
@@ -184,34 +184,34 @@ export class Connection {
   }
 
   readonly #takeFrame = (bytes: Buffer, start: number, end: number): void => {
-    if (this.#over) return;
+    if (this.#closed) return;
     const reader = this.#reader.reset(bytes, start, end);
-    if (this.#accepted) return this.#owner.frame(reader);
+    if (this.#accepted) return this.#handler.frame(reader);
     const reply = connectReply.decode(reader);
     this.#accepted = true;
     this.#skipsFields = reply.readOnly !== undefined;
-    this.#endPatience();
-    this.#owner.accepted({ ...reply, password: reply.password === null ? null : Buffer.from(reply.password) });
+    this.#cancelTimeout();
+    this.#handler.accepted({ ...reply, password: reply.password === null ? null : Buffer.from(reply.password) });
   };
 
-  #end(reason: string, by: LostBy = 'failure'): void {
-    if (this.#over) return;
-    this.#over = true;
-    this.#endPatience();
+  #end(reason: string, by: DisconnectKind = 'failure'): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    this.#cancelTimeout();
     this.#socket.destroy();
-    this.#owner.lost(reason, this.#splitter.pending > 0 ? 'interruption' : by);
+    this.#handler.lost(reason, this.#splitter.pending > 0 ? 'interruption' : by);
   }
 }
 
-/** What went wrong, without the many words of OpenSSL. */
+/** Extracts a short reason from a verbose OpenSSL error. */
 function tlsReason(error: Error & { readonly reason?: string; readonly syscall?: string }): string {
   return error.syscall === undefined ? `TLS failed: ${error.reason ?? messageOf(error)}` : messageOf(error);
 }
 
-/** Connects with TLS; whoever answers must have a certificate for the name that it was called by. */
-function secured(where: TcpNetConnectOpts, { secureContext, servername }: TlsSettings): Socket {
-  const { host = '' } = where;
+/** Opens a TLS connection and verifies the server certificate against the host name. */
+function connectSecurely(target: TcpNetConnectOpts, { secureContext, servername }: TlsSettings): Socket {
+  const { host = '' } = target;
   const name = servername ?? (isIP(host) === 0 ? host : undefined);
-  const socket = connectTls({ ...where, secureContext, ...(name === undefined ? {} : { servername: name }) });
+  const socket = connectTls({ ...target, secureContext, ...(name === undefined ? {} : { servername: name }) });
   return socket.setNoDelay(true).setKeepAlive(true);
 }

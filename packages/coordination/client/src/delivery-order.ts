@@ -1,23 +1,23 @@
 type Delivery = () => void;
 
 /**
- * Lets the owner of a client see replies and events in the order of the server.
+ * Makes the application observe responses and watch events in server order.
  *
- * A reply settles a promise, whose owner runs only when the microtasks do; an event calls its listener at once. Of a
- * chunk that holds a reply and then an event, the listener would see the event before the owner of the promise saw
- * the older reply. So an event behind a reply waits until the microtasks have run, and so does all that follows it.
+ * A response settles a promise, whose continuation runs as a microtask, but an event calls its listener synchronously.
+ * If one chunk holds a response followed by an event, the application would see the event first. Such an event, and
+ * everything after it, is therefore held until the microtask queue has drained.
  */
 export class DeliveryOrder {
   readonly #held: { readonly kind: 'reply' | 'event'; readonly deliver: Delivery }[] = [];
-  /** Whether a reply was delivered whose owner may not have run yet. */
+  /** Whether a response was delivered whose continuation may not have run yet. */
   #replyUnseen = false;
 
-  /** Call at the start of every chunk: microtasks have run since the last one. */
+  /** Call at the start of every chunk. Microtasks have run since the previous one. */
   beginTurn(): void {
     if (this.#held.length === 0) this.#replyUnseen = false;
   }
 
-  /** Whether a reply may be delivered at once; say so with `replied`. */
+  /** Whether a response can be delivered immediately. Call `replied` after doing so. */
   get open(): boolean {
     return this.#held.length === 0;
   }
@@ -26,19 +26,19 @@ export class DeliveryOrder {
     this.#replyUnseen = true;
   }
 
-  /** Delivers a reply when everything before it has been seen. */
+  /** Queues a response behind the held deliveries. */
   reply(deliver: Delivery): void {
     this.#held.push({ kind: 'reply', deliver });
   }
 
-  /** Delivers an event when everything before it has been seen: at once, unless a reply came just before it. */
+  /** Delivers an event immediately, unless it must wait for an earlier response to be observed. */
   event(deliver: Delivery): void {
     if (this.open && !this.#replyUnseen) return deliver();
     this.#held.push({ kind: 'event', deliver });
     if (this.#held.length === 1) this.#afterMicrotasks();
   }
 
-  // A tick asked for inside a microtask runs when all microtasks have, and before the next input is read.
+  // A `nextTick` scheduled from a microtask runs after the microtask queue drains and before more I/O is read.
   #afterMicrotasks(): void {
     queueMicrotask(() => process.nextTick(() => this.#deliverHeld()));
   }

@@ -2,8 +2,9 @@ import { Client } from './client.ts';
 import type { ClientOptions, SessionKey } from './client-options.ts';
 
 /**
- * Ends the session of a process that has died, so that its ephemerals go at once rather than after its time-out. Never call
- * it while the owner may live: the owner would lose everything. A session that is over already is a success.
+ * Closes the session of a dead process, so that its ephemeral znodes are deleted without waiting for the timeout.
+ * Succeeds if the session has already ended. Never call it while the owner might be alive: the owner would lose its
+ * locks and ephemeral znodes.
  */
 export async function endSession(options: ClientOptions, session: SessionKey): Promise<void> {
   const client = new Client({ ...options, session });

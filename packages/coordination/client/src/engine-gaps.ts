@@ -1,41 +1,41 @@
 import type { OpName } from '@reeve/wire';
 
-/** Operations that not every engine offers: since when ZooKeeper has them, and what to do without. */
-const gaps: Partial<Record<OpName, string>> = {
-  addWatch: 'persistent watches need ZooKeeper 3.6 or later; use one-shot watches (exists, getData, getChildren)',
-  setWatches2: 'persistent watches need ZooKeeper 3.6 or later; use one-shot watches (exists, getData, getChildren)',
-  removeWatches: 'removing watches needs ZooKeeper 3.5 or later; a one-shot watch ends with its first event',
-  multiRead: 'reading in batches needs ZooKeeper 3.6 or later; read one znode at a time',
-  createContainer: 'container znodes need ZooKeeper 3.5.1 or later; delete the parent with its last child instead',
-  createTTL: 'znodes with a time to live need ZooKeeper 3.5.3 or later with zookeeper.extendedTypesEnabled=true',
-  getEphemerals: 'listing ephemerals needs ZooKeeper 3.6 or later; read the stat of the znodes in question',
-  getAllChildrenNumber: 'counting descendants needs ZooKeeper 3.6 or later; list the children level by level',
+/** Operations that some servers lack, with the required ZooKeeper version and a workaround. */
+const REQUIREMENTS: Partial<Record<OpName, string>> = {
+  addWatch: 'persistent watches require ZooKeeper 3.6 or later; use one-shot watches (exists, getData, getChildren)',
+  setWatches2: 'persistent watches require ZooKeeper 3.6 or later; use one-shot watches (exists, getData, getChildren)',
+  removeWatches: 'removing watches requires ZooKeeper 3.5 or later; a one-shot watch is removed when it fires',
+  multiRead: 'batched reads require ZooKeeper 3.6 or later; read one znode at a time',
+  createContainer: 'container znodes require ZooKeeper 3.5.1 or later; delete the parent after its last child instead',
+  createTTL: 'TTL znodes require ZooKeeper 3.5.3 or later with zookeeper.extendedTypesEnabled=true',
+  getEphemerals: "listing ephemeral znodes requires ZooKeeper 3.6 or later; check ephemeralOwner in each znode's stat",
+  getAllChildrenNumber: 'counting descendants requires ZooKeeper 3.6 or later; call getChildren recursively',
 };
 
 /**
- * Connections that the server may close at an operation before it is taken for the reason. Those between client and
- * server close some at the same request by chance, and whoever is told that the engine has a gap gives up for good.
+ * How often the server may close the connection on one request before the operation counts as unsupported. The
+ * threshold is high because proxies can close connections by coincidence, and callers treat the error as permanent.
  */
 const CLOSINGS_MAX = 6;
-/** The same of connections lost in whatever way. */
+/** The same threshold for connections lost for any reason. */
 const LOSSES_MAX = 10;
 
-/** What to say when the engine refuses `op` as unknown. */
-export function gapMessage(op: OpName): string {
-  return `this engine does not offer ${op}: ${gaps[op] ?? 'use another engine'}`;
+/** The error message for an operation that the server rejected as unimplemented. */
+export function unsupportedMessage(op: OpName): string {
+  return `the server does not support ${op}: ${REQUIREMENTS[op] ?? 'use a server that implements it'}`;
 }
 
-/** How many connections were lost with a request, and how many of these the server has closed. */
+/** How many connections were lost while a request was pending, and how many of those the server closed. */
 interface Losses {
   readonly losses: number;
   readonly closings: number;
 }
 
 /**
- * What to say when a request was lost with connection after connection: older engines close the connection at an
- * operation they do not know. `undefined` when it should be sent again.
+ * Returns an error message if a request has lost too many connections, or `undefined` if it should be retried. Older
+ * servers close the connection when they receive an unknown operation.
  */
 export function lossMessage(op: OpName, { losses, closings }: Losses): string | undefined {
-  if (gaps[op] === undefined || (closings < CLOSINGS_MAX && losses < LOSSES_MAX)) return undefined;
-  return `${losses} connections were closed at ${op}, as engines do that do not know it: ${gaps[op]}`;
+  if (REQUIREMENTS[op] === undefined || (closings < CLOSINGS_MAX && losses < LOSSES_MAX)) return undefined;
+  return `the connection was closed ${losses} times during ${op}, so the server probably does not support it: ${REQUIREMENTS[op]}`;
 }

@@ -5,21 +5,20 @@ import { NameAddresses } from './name-addresses.ts';
 
 const PORT_DEFAULT = 2181;
 
-/** Where a server listens. */
 export interface Host {
   readonly host: string;
   readonly port: number;
 }
 
-/** A connect string, parsed. */
+/** A parsed connect string. */
 export interface ConnectString {
   readonly hosts: readonly Host[];
-  /** The znode that the client takes for its root; empty for the real root. */
+  /** The chroot path, or an empty string for no chroot. */
   readonly chroot: string;
 }
 
 /**
- * Parses `host[:port],[ipv6]:port,…[/chroot]`; the port is 2181 unless given.
+ * Parses `host[:port],[ipv6]:port,…[/chroot]`. The default port is 2181.
  *
  * @throws ClientError `invalid_argument`
  */
@@ -27,13 +26,13 @@ export function parseConnectString(text: string): ConnectString {
   const slash = text.indexOf('/');
   const list = slash === -1 ? text : text.slice(0, slash);
   const path = slash === -1 ? '/' : text.slice(slash);
-  // Whoever writes user:password@host finds out, and nobody else.
+  // Do not echo the input here: user:password@host would leak the password.
   if (list.includes('@') || (path.startsWith('//') && path.includes('@'))) {
-    const detail = 'the connect string holds a "@": it names hosts alone, and identities are given apart (auth)';
+    const detail = 'Invalid connect string: it contains "@". List only hosts, and pass credentials in `auth`.';
     throw clientError({ code: 'invalid_argument', outcome: 'failed' }, detail);
   }
   const fault = pathFault(path);
-  if (fault !== undefined) throw illegal(text, `its chroot ${path} ${fault}`);
+  if (fault !== undefined) throw invalidConnectString(text, `chroot ${path} ${fault}`);
   const hosts = list.split(',').map((entry) => parseHost(entry.trim(), text));
   return { hosts, chroot: path === '/' ? '' : path };
 }
@@ -43,23 +42,27 @@ const HOST_PATTERN = /^(?:\[(?<ipv6>[0-9a-fA-F:.]+(?:%[\w.-]+)?)\]|(?<name>[^\s:
 function parseHost(entry: string, text: string): Host {
   const groups = HOST_PATTERN.exec(entry)?.groups;
   const host = groups?.ipv6 ?? groups?.name;
-  if (host === undefined) throw illegal(text, `${JSON.stringify(entry)} is not host:port (write IPv6 as [::1]:2181)`);
+  if (host === undefined)
+    throw invalidConnectString(
+      text,
+      `expected host:port, such as zk1:2181 or [::1]:2181; got ${JSON.stringify(entry.slice(0, 200))}`,
+    );
   const port = groups?.port === undefined ? PORT_DEFAULT : Number(groups.port);
-  if (port < 1 || port > 65_535) throw illegal(text, `there is no port ${port}`);
+  if (port < 1 || port > 65_535) throw invalidConnectString(text, `the port must be between 1 and 65535; got ${port}`);
   return { host, port };
 }
 
-function illegal(text: string, why: string) {
-  const detail = `the connect string ${JSON.stringify(text)} is not legal: ${why}`;
+function invalidConnectString(text: string, why: string) {
+  const detail = `Invalid connect string ${JSON.stringify(text.slice(0, 200))}: ${why}.`;
   return clientError({ code: 'invalid_argument', outcome: 'failed' }, detail);
 }
 
-/** One of the servers, and the addresses of its name. */
+/** A server and the addresses that its name resolves to. */
 export interface Server extends Host {
   readonly addresses: NameAddresses;
 }
 
-/** The servers in an order drawn by chance, so that many clients spread over them; goes round for ever. */
+/** Cycles through the servers in random order, which spreads clients across the ensemble. */
 export class HostRing {
   readonly #servers: readonly Server[];
   #next = 0;
@@ -68,7 +71,7 @@ export class HostRing {
     this.#servers = shuffled(hosts, random).map((host) => ({ ...host, addresses: new NameAddresses() }));
   }
 
-  /** How many addresses there are to try, as far as is known. */
+  /** The number of known addresses across all servers. */
   get size(): number {
     return this.#servers.reduce((sum, { addresses }) => sum + addresses.count, 0);
   }

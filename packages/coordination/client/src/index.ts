@@ -1,4 +1,4 @@
-/** A client of any ZooKeeper-protocol service: sessions that survive reconnects, typed watches, coded errors. */
+/** A ZooKeeper-protocol client with automatic reconnection, typed watches and coded errors. */
 export * from './client.ts';
 export { ClientError, type ClientErrorCode, type ClientFacts, type Outcome } from './client-error.ts';
 export type { AuthInfo, ClientOptions, ClientTls, SessionKey } from './client-options.ts';

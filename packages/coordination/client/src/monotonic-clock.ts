@@ -1,26 +1,26 @@
 import { uptime } from 'node:os';
 import type { Clock } from '@reeve/base';
 
-/** What a clock is made of: three that go at the same pace, milliseconds. */
+/** Three system clocks, all in milliseconds. */
 export interface TimeSources {
-  /** Never jumps, but stands still while the machine is suspended (`CLOCK_MONOTONIC` of Linux). */
+  /** Monotonic, but stops while the machine is suspended (`CLOCK_MONOTONIC` on Linux). */
   awake(): number;
-  /** Since the machine was started, asleep or not: right to a second, and slow to read. */
+  /** Time since boot, including suspension. Accurate to about a second, and slow to read. */
   sinceBoot(): number;
-  /** What the machine takes for the time, which anybody may set. */
+  /** The wall clock, which can be set to any value. */
   wall(): number;
 }
 
-/** How far wall clock and steady clock drift apart before it is worth to ask for the reason. */
+/** Drift between the wall clock and the monotonic clock that triggers a check for suspension. */
 const DRIFT_MS_MAX = 50;
-/** Shorter ones cannot be told from the inaccuracy of the time since the start. */
+/** Shorter suspensions are within the measurement error of the uptime. */
 const SLEEP_MS_MIN = 1_000;
 
 /**
- * A clock that never jumps by being set, and goes on while the machine is suspended: what may expire elsewhere expires
- * then, too.
+ * Creates a monotonic clock that keeps counting while the machine is suspended, because sessions and leases on other
+ * machines keep expiring during that time.
  */
-export function clockThroughSleep(sources: TimeSources): Clock {
+export function suspendAwareClock(sources: TimeSources): Clock {
   const bootedAt = sources.awake() - sources.sinceBoot();
   let asleepMs = 0;
   let aheadMs = sources.wall() - sources.awake();
@@ -28,7 +28,7 @@ export function clockThroughSleep(sources: TimeSources): Clock {
     now: () => {
       const awakeMs = sources.awake();
       const nowAheadMs = sources.wall() - awakeMs;
-      // Either somebody has set the wall clock, or it went on alone.
+      // Either the wall clock was set, or the machine was suspended.
       if (Math.abs(nowAheadMs - aheadMs) > DRIFT_MS_MAX) {
         aheadMs = nowAheadMs;
         const sleptMs = sources.sinceBoot() + bootedAt - awakeMs;
@@ -39,8 +39,8 @@ export function clockThroughSleep(sources: TimeSources): Clock {
   };
 }
 
-/** Milliseconds since the epoch that never jump: the wall clock at start plus the time passed since. */
-export const monotonicClock: Clock = clockThroughSleep({
+/** Monotonic milliseconds since the epoch: the wall clock at process start plus the elapsed time. */
+export const monotonicClock: Clock = suspendAwareClock({
   awake: () => performance.timeOrigin + performance.now(),
   sinceBoot: () => uptime() * 1_000,
   wall: () => Date.now(),

@@ -1,47 +1,47 @@
 import { type LookupAddress, type LookupOptions, lookup } from 'node:dns';
 
-type Found = (error: NodeJS.ErrnoException | null, address: string | LookupAddress[], family?: number) => void;
+type LookupCallback = (error: NodeJS.ErrnoException | null, address: string | LookupAddress[], family?: number) => void;
 
 /**
- * The addresses of a server's name. One of them may take connections and serve none: so each attempt begins with the
- * one whose turn was longest ago.
+ * Rotates through the addresses of a host name, least recently tried first. One address may accept connections without
+ * ever serving them.
  */
 export class NameAddresses {
-  /** Those that had their turn, the latest last. */
+  /** Addresses already tried, most recent last. */
   #tried: readonly string[] = [];
   #count = 1;
   readonly #lookup: typeof lookup;
 
-  /** @param ask how names are looked up; as all programs of the system do unless given */
-  constructor(ask: typeof lookup = lookup) {
-    this.#lookup = ask;
+  /** @param resolve the DNS lookup function; defaults to the system resolver */
+  constructor(resolve: typeof lookup = lookup) {
+    this.#lookup = resolve;
   }
 
-  /** How many the name had when it was last looked up. */
+  /** The number of addresses returned by the last lookup. */
   get count(): number {
     return this.#count;
   }
 
-  /** Looks the name up for a socket. */
-  readonly lookup = (name: string, options: LookupOptions, found: Found): void => {
+  /** The `lookup` option for a socket. */
+  readonly lookup = (name: string, options: LookupOptions, found: LookupCallback): void => {
     this.#lookup(name, { ...options, all: true }, (error, addresses) => {
-      const [first, ...others] = error === null ? this.#inTurn(addresses) : [];
+      const [first, ...others] = error === null ? this.#leastRecentlyTriedFirst(addresses) : [];
       if (first === undefined) return found(error, []);
       this.#count = addresses.length;
-      this.hadTurn(first.address);
+      this.markTried(first.address);
       if (options.all === true) found(null, [first, ...others]);
       else found(null, first.address, first.family);
     });
   };
 
-  /** An attempt has come to this address, perhaps because those before it refuse connections. */
-  hadTurn(address: string): void {
+  /** Records an attempt on this address. The socket may have fallen back to it from earlier addresses. */
+  markTried(address: string): void {
     this.#tried = [...this.#tried.filter((other) => other !== address), address];
   }
 
-  #inTurn(addresses: readonly LookupAddress[]): readonly LookupAddress[] {
+  #leastRecentlyTriedFirst(addresses: readonly LookupAddress[]): readonly LookupAddress[] {
     this.#tried = this.#tried.filter((tried) => addresses.some(({ address }) => address === tried));
-    const turn = ({ address }: LookupAddress) => this.#tried.indexOf(address);
-    return [...addresses].sort((a, b) => turn(a) - turn(b));
+    const rank = ({ address }: LookupAddress) => this.#tried.indexOf(address);
+    return [...addresses].sort((a, b) => rank(a) - rank(b));
   }
 }

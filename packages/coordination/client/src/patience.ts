@@ -1,23 +1,23 @@
 import { type SleepOptions, setTimeout } from '@reeve/base/timers';
 
-/** Timers are that late without anything being wrong. */
+/** Timer lag below this is normal. */
 const LATE_MS = 20;
-const MADE_UP_MS_MAX = 2_000;
+const GRACE_MS_MAX = 2_000;
 
-/** How much time whoever was late by `lateMs` gets for what it could not do meanwhile: as much again, 2 s at most. */
-function madeUpMs(lateMs: number): number {
-  return lateMs < LATE_MS ? 0 : Math.min(lateMs, MADE_UP_MS_MAX);
+/** The grace period after a stall of `lateMs`: the length of the stall, up to 2 s. */
+function gracePeriodMs(lateMs: number): number {
+  return lateMs < LATE_MS ? 0 : Math.min(lateMs, GRACE_MS_MAX);
 }
 
 /**
- * Calls `giveUp` after `ms`, unless the returned function is called before.
+ * Calls `onTimeout` after `ms`. Returns a function that cancels the timer.
  *
- * A process that was held up by a long computation, or suspended, has not read yet what came meanwhile: it gets some
- * time for that.
+ * If the event loop was blocked or the process was suspended, the timeout is extended so that the process can first
+ * read the data that arrived in the meantime.
  */
 export function waitPatiently(
   ms: number,
-  giveUp: () => void,
+  onTimeout: () => void,
   { ref = true }: Pick<SleepOptions, 'ref'> = {},
 ): () => void {
   const dueAt = performance.now() + ms;
@@ -25,32 +25,32 @@ export function waitPatiently(
     const started = setTimeout(then, waitMs);
     return ref ? started : started.unref();
   };
-  const look = () => {
-    const extraMs = madeUpMs(performance.now() - dueAt);
-    if (extraMs > 0) timer = wait(extraMs, giveUp);
-    else giveUp();
+  const check = () => {
+    const extraMs = gracePeriodMs(performance.now() - dueAt);
+    if (extraMs > 0) timer = wait(extraMs, onTimeout);
+    else onTimeout();
   };
-  let timer = wait(ms, look);
+  let timer = wait(ms, check);
   return () => clearTimeout(timer);
 }
 
-/** Says of something that is done at intervals whether it must be excused for what it missed. */
-export class Punctuality {
+/** Detects event loop stalls from the lag of a periodic timer, and grants a grace period after each. */
+export class StallDetector {
   #nextAt = Number.POSITIVE_INFINITY;
-  /** Until when it is excused; 0: it is not. */
-  #excusedUntil = 0;
+  /** The end of the current grace period, or 0 if there is none. */
+  #graceUntil = 0;
 
-  /** Call when an interval begins. */
+  /** Call when the timer is started. */
   begin(now: number, everyMs: number): void {
     this.#nextAt = now + everyMs;
   }
 
-  /** Call at each interval. Who is always late is excused every other time. */
-  isExcused(now: number, everyMs: number): boolean {
-    const extraMs = madeUpMs(now - this.#nextAt);
-    if (this.#excusedUntil > 0 && now >= this.#excusedUntil) this.#excusedUntil = 0;
-    else if (this.#excusedUntil === 0 && extraMs > 0) this.#excusedUntil = now + extraMs;
+  /** Call on every tick. A timer that always lags gets a grace period on every other tick, so timeouts still fire. */
+  inGracePeriod(now: number, everyMs: number): boolean {
+    const extraMs = gracePeriodMs(now - this.#nextAt);
+    if (this.#graceUntil > 0 && now >= this.#graceUntil) this.#graceUntil = 0;
+    else if (this.#graceUntil === 0 && extraMs > 0) this.#graceUntil = now + extraMs;
     this.begin(now, everyMs);
-    return now < this.#excusedUntil;
+    return now < this.#graceUntil;
   }
 }

@@ -4,26 +4,26 @@ import type { Request } from './request.ts';
 const XID_MAX = 0x7fffffff;
 
 /**
- * The requests of a client between call and answer: those sent, in the order their answers come, and those that wait
- * for a connection or their turn. Settled ones stay in line until their turn, so that order is never searched.
- * One that has left the line is not kept: its answer, which may be megabytes, would be kept with it.
+ * The pending requests of a client: those in flight, in response order, and those queued for sending. Settled requests
+ * stay in place until they reach the head, so the queues are never searched. Dequeued requests must not be retained,
+ * because they reference responses that can be megabytes.
  */
 export class Pipeline {
   readonly #waitingMax: number;
   readonly #sent: BoundedQueue<Request>;
   readonly #waiting: BoundedQueue<Request>;
   #xid = 0;
-  /** No request fails by its deadline before this moment. */
+  /** A lower bound on the earliest request deadline. */
   #nextDeadline = Number.POSITIVE_INFINITY;
 
   constructor(limits: { readonly inFlightMax: number; readonly waitingMax: number }) {
     this.#waitingMax = limits.waitingMax;
     this.#sent = new BoundedQueue(limits.inFlightMax);
-    // Those that were sent may come back.
+    // Leaves room to requeue the requests in flight after connection loss.
     this.#waiting = new BoundedQueue(limits.waitingMax + limits.inFlightMax);
   }
 
-  /** How many were sent and are not answered. */
+  /** The number of requests sent and not yet answered. */
   get inFlight(): number {
     return this.#sent.length;
   }
@@ -36,7 +36,7 @@ export class Pipeline {
     return this.#waiting.length;
   }
 
-  /** Puts a request in line, or says `false` when the line is full. */
+  /** Queues a request. Returns `false` if the queue is full. */
   enqueue(request: Request): boolean {
     if (this.waiting >= this.#waitingMax) return false;
     this.#waiting.offer(request);
@@ -44,7 +44,7 @@ export class Pipeline {
     return true;
   }
 
-  /** The next request to send, numbered and counted as sent; `undefined` when none may go now. */
+  /** Dequeues the next request, assigns its xid and marks it as sent. Returns `undefined` if none can be sent. */
   takeToSend(now: number): Request | undefined {
     while (this.waiting > 0 && this.inFlight < this.#sent.limit) {
       const request = this.#waiting.take() as Request;
@@ -59,48 +59,46 @@ export class Pipeline {
     return undefined;
   }
 
-  /** Takes back the request that `takeToSend` gave last: it was not sent after all. */
+  /** Undoes the last `takeToSend`, for a request that could not be sent. */
   untake(): void {
     this.#sent.takeLast();
   }
 
-  /** The request that this answer belongs to, or `undefined` when it is not the one whose turn it is. */
+  /** Dequeues the request that a response belongs to. Returns `undefined` if the xid is out of order. */
   takeAnswered(xid: number): Request | undefined {
     return this.#sent.peek()?.xid === xid ? this.#sent.take() : undefined;
   }
 
   /**
-   * The connection is gone with everything that was sent on it. Those that may be sent again go back in line, first
-   * and in their order.
+   * Handles connection loss. Retryable requests in flight return to the front of the queue, in order.
    *
-   * A write that was sent may or may not have taken effect. When there is one, the writes in line behind it fail too:
-   * the servers never see a later write of this client without the earlier one having been sent before.
+   * Writes in flight fail with an unknown outcome. If there are any, queued writes fail too, so that the server never
+   * applies a later write without the earlier one.
    *
-   * @param giveUp decides about the request whose turn it was, which may be what cost the connection, if it may be
-   * sent again: a message when it must fail
+   * @param giveUp called with the oldest request in flight, if it is retryable, because it may have caused the
+   * disconnect. Returns an error message to fail it.
    */
   connectionLost(giveUp: (request: Request) => string | undefined): void {
     const suspect = this.#sent.peek();
     const sent = this.#sent.takeAll().filter((request) => request.phase !== 'settled');
     const waiting = this.#waiting.toArray();
-    const writeLost = sent.some((request) => !request.repeatable);
-    if (suspect?.repeatable && suspect.phase !== 'settled') blame(suspect, giveUp);
-    const again = sent.filter(sendAgain);
-    if (writeLost) for (const request of waiting) if (!request.repeatable) request.fail('connection_loss');
-    this.#putInLine([...again, ...this.#waiting.takeAll()]);
+    const writeLost = sent.some((request) => !request.retryable);
+    if (suspect?.retryable && suspect.phase !== 'settled') failIfUnsupported(suspect, giveUp);
+    const again = sent.filter(prepareRetry);
+    if (writeLost) for (const request of waiting) if (!request.retryable) request.fail('connection_loss');
+    this.#requeue([...again, ...this.#waiting.takeAll()]);
   }
 
-  /** Ends every request. */
   failAll(code: 'session_expired' | 'client_closed' | 'auth_failed'): void {
     for (const request of [...this.#sent.takeAll(), ...this.#waiting.takeAll()]) request.fail(code);
   }
 
-  /** Ends the requests whose deadline has passed. One scan, and only when there is one. */
+  /** Fails the requests whose deadline has passed. Scans the queues only when a deadline is due. */
   expire(now: number): void {
     if (now < this.#nextDeadline) return;
     this.#nextDeadline = Number.POSITIVE_INFINITY;
     for (const request of [...this.#sent.toArray(), ...this.#waiting.toArray()]) this.#expireOne(request, now);
-    this.#putInLine(this.#waiting.takeAll());
+    this.#requeue(this.#waiting.takeAll());
   }
 
   #expireOne(request: Request, now: number): void {
@@ -109,19 +107,19 @@ export class Pipeline {
     else if (request.deadline < this.#nextDeadline) this.#nextDeadline = request.deadline;
   }
 
-  #putInLine(requests: readonly Request[]): void {
+  #requeue(requests: readonly Request[]): void {
     for (const request of requests) if (request.phase !== 'settled') this.#waiting.offer(request);
   }
 }
 
-function blame(suspect: Request, giveUp: (request: Request) => string | undefined): void {
+function failIfUnsupported(suspect: Request, giveUp: (request: Request) => string | undefined): void {
   const reason = giveUp(suspect);
   if (reason !== undefined) suspect.fail('engine_unsupported', reason);
 }
 
-/** Whether a request that was lost with its connection goes back in line; if not, it has failed. */
-function sendAgain(request: Request): boolean {
-  if (!request.repeatable) request.fail('connection_loss');
+/** Marks a lost request for resending and returns `true`, or fails it if it is not retryable. */
+function prepareRetry(request: Request): boolean {
+  if (!request.retryable) request.fail('connection_loss');
   if (request.phase === 'settled') return false;
   request.phase = 'waiting';
   return true;

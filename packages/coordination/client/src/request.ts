@@ -1,41 +1,41 @@
 import { type ErrorName, type OpName, ops } from '@reeve/wire';
 import { type ClientErrorCode, clientError, type Outcome } from './client-error.ts';
 
-/** What a request is, before it is made: an operation, its body, and what its answer becomes. */
+/** Describes a request: the operation, its body and how to convert the response. */
 export interface Call<T> {
   readonly op: OpName;
   readonly body: unknown;
-  /** The path as the caller gave it, for messages. */
+  /** The caller's path, without the chroot, for error messages. */
   readonly path?: string | undefined;
-  /** Turns the decoded reply into what the caller gets; may throw a `ClientError`. */
+  /** Converts the decoded response to the caller's result. May throw a `ClientError`. */
   readonly finish: (reply: never) => T;
-  /** A refusal that is an answer: the caller gets `undefined`. */
+  /** An error code that resolves to `undefined` instead of rejecting. */
   readonly undefinedAt?: ErrorName | undefined;
-  /** Called when the answer is there, in the order of the server and before anyone sees it. */
+  /** Called when the response arrives, in server order and before the caller sees it. */
   readonly answered?: ((error: ErrorName) => void) | undefined;
-  /** Called instead when nobody waits for the answer any more. */
+  /** Called instead of `answered` if the request has already timed out or been aborted. */
   readonly answeredLate?: ((error: ErrorName) => void) | undefined;
 }
 
-// These change nothing that a second time would change again, so they outlive the connection they were sent on.
-const repeatableWrites: ReadonlySet<OpName> = new Set(['sync', 'addWatch', 'removeWatches']);
+// These operations are idempotent, so they can be resent after connection loss.
+const RETRYABLE_WRITES: ReadonlySet<OpName> = new Set(['sync', 'addWatch', 'removeWatches']);
 
-/** One request on its way, from the call to the answer. */
+/** A pending request. */
 export class Request {
   readonly call: Call<unknown>;
-  /** When it fails, by the client's clock. */
+  /** When the request times out, on the client's clock. */
   readonly deadline: number;
-  /** The number of the operation in the wire. */
+  /** The protocol opcode. */
   readonly code: number;
   xid = 0;
-  /** When it was handed to the socket, or a little before. */
+  /** When the request was written to the socket, or slightly earlier. */
   sentAt = 0;
-  /** How many connections were lost when it was its turn to be answered, and nothing of an answer was there. */
+  /** How many connections were lost while this was the oldest request in flight and no response had begun. */
   losses = 0;
-  /** How many of these the server has closed in an orderly way. */
+  /** How many of those connections the server closed cleanly. */
   closings = 0;
   phase: 'waiting' | 'sent' | 'settled' = 'waiting';
-  /** Called once when it is settled. */
+  /** Called once, when the request settles. */
   onSettled: (() => void) | undefined;
   readonly #resolve: (value: never) => void;
   readonly #reject: (error: unknown) => void;
@@ -52,9 +52,9 @@ export class Request {
     this.#reject = settle.reject;
   }
 
-  /** Whether it may be sent again on another connection. */
-  get repeatable(): boolean {
-    return ops[this.call.op].kind === 'read' || repeatableWrites.has(this.call.op);
+  /** Whether the request is safe to resend on another connection. */
+  get retryable(): boolean {
+    return ops[this.call.op].kind === 'read' || RETRYABLE_WRITES.has(this.call.op);
   }
 
   succeed(reply: unknown): void {
@@ -67,15 +67,15 @@ export class Request {
     }
   }
 
-  /** Ends it with an error of the client; `detail` replaces what the code says by itself. */
+  /** Rejects with a client-side error. `detail` overrides the default message for the code. */
   fail(code: ClientErrorCode, detail?: string): void {
-    this.#fail(code, this.phase === 'sent' && !this.repeatable ? 'unknown' : 'failed', detail);
+    this.#fail(code, this.phase === 'sent' && !this.retryable ? 'unknown' : 'failed', detail);
   }
 
-  /** Ends it with the server's refusal. */
+  /** Settles the request with an error code from the server. */
   refuse(name: Exclude<ErrorName, 'ok'>, detail?: string): void {
     if (name !== this.call.undefinedAt) {
-      // The connection between the servers was lost: the one that answers does not know either.
+      // The server lost its connection to the leader, so it does not know the outcome either.
       const lost = name === 'connection_loss' || name === 'operation_timeout' || name === 'request_timeout';
       this.#fail(name === 'unimplemented' ? 'engine_unsupported' : name, lost ? 'unknown' : 'failed', detail);
       return;

@@ -1,13 +1,12 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { type Md5, SASL_URI, type SaslProof, saslAnswer, saslDirectives, saslProof } from '@reeve/wire';
 
-/** A name and a password to prove it by SASL. */
 export interface SaslCredentials {
   readonly user: string;
   readonly password: string;
 }
 
-/** What to do about a message of the server. */
+/** The client's next action after a server message. */
 export type LoginStep =
   | { readonly kind: 'answer'; readonly token: Buffer }
   | { readonly kind: 'done' }
@@ -16,7 +15,7 @@ export type LoginStep =
 const CNONCE_BYTES = 24;
 const md5: Md5 = (bytes) => createHash('md5').update(bytes).digest();
 
-/** The client's side of one DIGEST-MD5 exchange, which the server begins in answer to an empty message. */
+/** The client side of a DIGEST-MD5 exchange. The server sends its challenge in response to an empty token. */
 export class SaslLogin {
   readonly #credentials: SaslCredentials;
   readonly #cnonce: string;
@@ -27,28 +26,28 @@ export class SaslLogin {
     this.#cnonce = cnonce;
   }
 
-  /** Takes the next message of the server. */
+  /** Processes the next server token. */
   take(token: Buffer | null): LoginStep {
-    if (token === null) return failed('the server offers no SASL, or not to this user');
+    if (token === null) return failed('the server does not support SASL, or does not know this user');
     const directives = saslDirectives(token);
-    if (directives === undefined) return failed('the server said something that is no message of DIGEST-MD5');
-    return this.#proof === undefined ? this.#answer(directives) : this.#judge(this.#proof, directives);
+    if (directives === undefined) return failed('the server sent a malformed DIGEST-MD5 message');
+    return this.#proof === undefined ? this.#answer(directives) : this.#verifyServer(this.#proof, directives);
   }
 
   #answer(directives: ReadonlyMap<string, string>): LoginStep {
     const nonce = directives.get('nonce');
     const algorithm = directives.get('algorithm');
-    if (!nonce || algorithm !== 'md5-sess') return failed('the server offers no DIGEST-MD5 that is known here');
+    if (!nonce || algorithm !== 'md5-sess') return failed('the server sent an unsupported DIGEST-MD5 challenge');
     const realm = directives.get('realm') ?? '';
     const proof = { ...this.#credentials, realm, nonce, cnonce: this.#cnonce, uri: SASL_URI, authzid: undefined };
     this.#proof = proof;
     return { kind: 'answer', token: saslAnswer(proof, md5) };
   }
 
-  /** The server must know the password too. */
-  #judge(proof: SaslProof, directives: ReadonlyMap<string, string>): LoginStep {
+  /** Mutual authentication: the server must prove that it knows the password too. */
+  #verifyServer(proof: SaslProof, directives: ReadonlyMap<string, string>): LoginStep {
     if (directives.get('rspauth') === saslProof('server', proof, md5)) return { kind: 'done' };
-    return failed('the server did not prove that it knows the password');
+    return failed('the server failed mutual authentication (incorrect rspauth)');
   }
 }
 

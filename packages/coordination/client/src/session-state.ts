@@ -1,7 +1,7 @@
 import { unreachable } from '@reeve/base';
 
 /**
- * The states of a session, as its owner sees them:
+ * The client-side states of a session:
  *
  * ```
  *             connected          disconnected
@@ -11,29 +11,29 @@ import { unreachable } from '@reeve/base';
  *     │ auth_rejected     │                         ▼
  *     ├──────────────▶ auth_failed               expired
  *     │ closed
- *     └──────────▶ closed          (auth_rejected, expired and closed lead to their states from everywhere alive)
+ *     └──────────▶ closed          (auth_rejected, expired and closed apply in every non-terminal state)
  * ```
  *
- * `connecting`: no server has granted a session yet. `suspended`: the session may live on at the servers, but none is
- * in touch; only a server can say that it has expired. `expired`, `closed` and `auth_failed` are final: a new session
- * needs a new client.
+ * `connecting`: no session has been established yet. `suspended`: the client is disconnected, and the session may still
+ * be alive; only a server can report that it has expired. `expired`, `closed` and `auth_failed` are terminal: create a
+ * new client to get a new session.
  */
 export type SessionState = 'connecting' | 'connected' | 'suspended' | 'expired' | 'closed' | 'auth_failed';
 
-/** What can happen to a session. */
+/** The inputs of the session state machine. */
 export type SessionEvent =
-  /** A server has granted the session, or taken it up again. */
+  /** A server created or resumed the session. */
   | 'connected'
-  /** The connection, or an attempt at one, has failed. */
+  /** The connection was lost, or a connection attempt failed. */
   | 'disconnected'
-  /** A server has said that the session is over, or has answered with another one. */
+  /** A server reported that the session has expired, or responded with a different session. */
   | 'expired'
-  /** A server has refused an identity. */
+  /** A server rejected the credentials. */
   | 'auth_rejected'
-  /** The owner has closed it. */
+  /** The application closed the session. */
   | 'closed';
 
-/** What follows what; a cell that names its own row changes nothing. */
+/** The transition table: `nextState[state][event]`. */
 export const nextState: Readonly<Record<SessionState, Readonly<Record<SessionEvent, SessionState>>>> = {
   connecting: {
     connected: 'connected',
@@ -61,13 +61,13 @@ export const nextState: Readonly<Record<SessionState, Readonly<Record<SessionEve
   auth_failed: final('auth_failed'),
 };
 
-/** Whether nothing can follow this state. */
+/** Whether the state is terminal. */
 export function isFinal(state: SessionState): state is 'expired' | 'closed' | 'auth_failed' {
   return state === 'expired' || state === 'closed' || state === 'auth_failed';
 }
 
-/** With what requests fail once a session is over. */
-export function failureOf(
+/** Returns the error code that requests fail with in a terminal state. */
+export function toErrorCode(
   state: 'expired' | 'closed' | 'auth_failed',
 ): 'session_expired' | 'client_closed' | 'auth_failed' {
   switch (state) {

@@ -19,41 +19,39 @@ import {
 } from '@reeve/wire';
 import { Authentication } from './authentication.ts';
 import { Chroot } from './chroot.ts';
-import { type ClientSettings, connectTimeoutOf, type SessionKey } from './client-options.ts';
-import { Connection, type ConnectionOwner, type LostBy, ProtocolViolation } from './connection.ts';
+import { type ClientSettings, defaultConnectTimeoutMs, type SessionKey } from './client-options.ts';
+import { Connection, type ConnectionHandler, type DisconnectKind, ProtocolViolation } from './connection.ts';
 import type { SessionChange, WatchedEvent } from './coordination.ts';
 import { DeliveryOrder } from './delivery-order.ts';
-import { gapMessage, lossMessage } from './engine-gaps.ts';
-import { heartbeat, type Pulse, restMs, tickMs } from './heartbeat.ts';
+import { lossMessage, unsupportedMessage } from './engine-gaps.ts';
+import { type ConnectionActivity, heartbeat, idleTickMs, tickMs } from './heartbeat.ts';
 import { HostRing } from './hosts.ts';
-import { Punctuality, waitPatiently } from './patience.ts';
+import { StallDetector, waitPatiently } from './patience.ts';
 import { Pipeline } from './pipeline.ts';
 import type { Request } from './request.ts';
 import { SaslLogin } from './sasl-login.ts';
 import { sendRequest } from './send-request.ts';
-import { failureOf, isFinal, nextState, type SessionEvent, type SessionState } from './session-state.ts';
+import { isFinal, nextState, type SessionEvent, type SessionState, toErrorCode } from './session-state.ts';
 import { setWatchesPackets } from './set-watches.ts';
 import { failedPart } from './transaction.ts';
 import { WatchRegistry } from './watch-registry.ts';
 
 const PASSWORD_BYTES = 16;
-/** The longest session that the protocol can ask for, milliseconds. Servers grant less. */
+/** The largest session timeout that the protocol can encode, in milliseconds. */
 const SESSION_MS_MAX = 2 ** 31 - 1;
-/** No request has it. */
+/** Regular requests never use this xid. */
 const SASL_XID = 0;
 /**
- * ClickHouse Keeper answers so while it has no leader or is overloaded (KEEPER_PROTOCOL_VERSION_CONNECTION_REJECT), with
- * the session -1: it says nothing about a session that the client may have.
+ * ClickHouse Keeper responds with this version and session id -1 when it has no leader or is overloaded
+ * (KEEPER_PROTOCOL_VERSION_CONNECTION_REJECT). It does not mean that the client's session has expired.
  */
 const REFUSAL_VERSION = 42;
-const noneYet = sessionIdOf(0xffffffff, 0xffffffff);
-/** The wait before asking the next server; the failures of one round through all of them count as one. */
+const REJECTED_SESSION_ID = sessionIdOf(0xffffffff, 0xffffffff);
+/** Reconnect backoff. One pass through all the servers counts as one attempt. */
 const reconnectBackoff: Backoff = { baseMs: 25, factor: 2, ceilingMs: 1_000, jitter: 0.9 };
 
-/**
- * One session: kept alive over however many connections it takes, until a server or its owner ends it.
- */
-export class Session implements ConnectionOwner {
+/** Keeps one session alive across connections, until it expires or the application closes it. */
+export class Session implements ConnectionHandler {
   readonly watches = new WatchRegistry();
   readonly #chroot: Chroot;
   readonly #settings: ClientSettings;
@@ -62,38 +60,38 @@ export class Session implements ConnectionOwner {
   readonly #authentication = new Authentication();
   readonly #order = new DeliveryOrder();
   readonly #listeners = new Set<(change: SessionChange) => void>();
-  /** Operations that were answered, so that the engine has them. */
-  readonly #offered = new Set<OpName>();
+  /** Operations that the server has answered, and therefore supports. */
+  readonly #supportedOps = new Set<OpName>();
   #state: SessionState = 'connecting';
   #id: SessionId = NO_SESSION;
   #password: Buffer = Buffer.alloc(PASSWORD_BYTES);
   #timeoutMs: number;
-  /** The last change that was heard of: only servers that know it may be asked. */
+  /** The highest zxid seen. Servers that are behind it refuse the connection. */
   #lastZxid = 0;
   /**
-   * All events up to this change were told. An event of a later one says nothing of its siblings: one transaction may
-   * fire several watches. Only an answer comes behind all that was to be told before.
+   * All watch events up to this zxid have been received. Only responses advance it: one transaction can trigger several
+   * watches, so an event does not prove that the others have arrived.
    */
-  #toldZxid = 0;
+  #notifiedZxid = 0;
   #connection: Connection | undefined;
   #reconnect: NodeJS.Timeout | undefined;
-  /** What must be proved before the session may be used on this connection, and how long that may take. */
+  /** The SASL exchange in progress. The session is unusable on this connection until it completes. */
   #login: SaslLogin | undefined;
-  #endPatience: () => void = () => undefined;
+  #cancelTimeout: () => void = () => undefined;
   #ticking: NodeJS.Timeout | undefined;
-  /** Deadlines of requests need a closer look than a connection at rest. */
+  /** The timer runs faster while requests are pending, to enforce their deadlines. */
   #pace: 'busy' | 'idle' = 'busy';
-  readonly #punctuality = new Punctuality();
-  /** Attempts at a connection that failed since one succeeded. */
+  readonly #stallDetector = new StallDetector();
+  /** Consecutive failed connection attempts. */
   #failures = 0;
   #lastFailure = '';
   #helloSentAt = 0;
   #lastSentAt = 0;
   #lastReceivedAt = 0;
-  /** When the last request that was answered was sent: the server touched the session no earlier. */
+  /** The send time of the last answered request. The server renewed the session no earlier than this. */
   #touchedAt = 0;
   #pingSentAt: number | undefined;
-  /** The last request of this session, once its owner has asked for the end. */
+  /** The `closeSession` request, once `close` has been called. */
   #closing: Request | undefined;
 
   constructor(settings: ClientSettings) {
@@ -131,7 +129,7 @@ export class Session implements ConnectionOwner {
     return this.#touchedAt === 0 ? 0 : this.#touchedAt + this.#timeoutMs;
   }
 
-  /** Why the last connection, or attempt at one, failed; empty when none has. */
+  /** Why the last connection or connection attempt failed. Empty if none has. */
   get lastFailure(): string {
     return this.#lastFailure;
   }
@@ -146,25 +144,25 @@ export class Session implements ConnectionOwner {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Sends a request as soon as there is a connection and room for it. */
+  /** Queues a request, and sends it as soon as the connection allows. */
   submit(request: Request): void {
-    if (isFinal(this.#state)) return request.fail(failureOf(this.#state));
+    if (isFinal(this.#state)) return request.fail(toErrorCode(this.#state));
     if (this.#closing !== undefined) return request.fail('client_closed');
     if (!this.#pipeline.enqueue(request)) return request.fail('too_many_requests');
     if (this.#pace === 'idle') this.#tickEvery(this.#timeoutMs);
-    this.#pump();
+    this.#sendQueued();
   }
 
-  /** Presents an identity now, and again after each connect. */
+  /** Sends credentials now and on every later connection. */
   authenticate(body: RequestOf<'auth'>, request: Request): void {
-    if (isFinal(this.#state)) return request.fail(failureOf(this.#state));
+    if (isFinal(this.#state)) return request.fail(toErrorCode(this.#state));
     this.#authentication.add(body, request);
     if (this.#state !== 'connected') return;
     this.#authentication.presentLast();
     this.#send('auth', SPECIAL_XIDS.auth, body);
   }
 
-  /** Ends the session at the server once `closeSession`, the last request, is answered or has failed. */
+  /** Sends `closeSession` as the last request. The session is closed once that request settles. */
   close(closeSession: Request): void {
     if (isFinal(this.#state) || this.#closing !== undefined) return closeSession.fail('client_closed');
     closeSession.onSettled = () => this.#advance('closed');
@@ -173,17 +171,17 @@ export class Session implements ConnectionOwner {
     this.#closing = closeSession;
   }
 
-  /** Ends here, and says nothing of it to the server. */
+  /** Closes the client without notifying the server. */
   detach(): void {
     this.#advance('closed');
   }
 
   accepted(reply: ConnectReply): void {
-    if (reply.protocolVersion === REFUSAL_VERSION || reply.sessionId === noneYet)
+    if (reply.protocolVersion === REFUSAL_VERSION || reply.sessionId === REJECTED_SESSION_ID)
       return this.#connection?.cut('the server has no leader yet');
     const known = this.#id !== NO_SESSION;
     if (known && (reply.timeoutMs <= 0 || reply.sessionId !== this.#id)) return this.#expired(reply);
-    if (reply.timeoutMs <= 0) return this.#connection?.cut('the server refused to open a session');
+    if (reply.timeoutMs <= 0) return this.#connection?.cut('the server refused to create a session');
     this.#id = reply.sessionId;
     this.#password = reply.password ?? Buffer.alloc(PASSWORD_BYTES);
     this.#timeoutMs = reply.timeoutMs;
@@ -205,42 +203,42 @@ export class Session implements ConnectionOwner {
     const err = reader.int();
     if (zxid > this.#lastZxid) this.#lastZxid = zxid;
     if (err === ERRORS.session_closed_require_sasl_auth.code)
-      return this.#denied('the server requires another identity');
-    if (this.#login !== undefined) return this.#takeLogin(this.#login, err, reader);
+      return this.#failAuthentication('the server requires SASL authentication');
+    if (this.#login !== undefined) return this.#onSaslResponse(this.#login, err, reader);
     switch (xid) {
       case SPECIAL_XIDS.notification:
-        return this.#notified(reader, zxid);
+        return this.#onNotification(reader, zxid);
       case SPECIAL_XIDS.ping:
-        return this.#ponged();
+        return this.#onPong();
       case SPECIAL_XIDS.auth:
-        return this.#authenticated(err);
+        return this.#onAuthResponse(err);
       case SPECIAL_XIDS.setWatches:
-        return this.#rearmed(err);
+        return this.#onSetWatchesResponse(err);
       default:
-        if (zxid > this.#toldZxid) this.#toldZxid = zxid;
-        return this.#answered(xid, err, reader);
+        if (zxid > this.#notifiedZxid) this.#notifiedZxid = zxid;
+        return this.#onResponse(xid, err, reader);
     }
   }
 
   drained(): void {
-    this.#pump();
+    this.#sendQueued();
   }
 
-  lost(reason: string, by: LostBy): void {
+  lost(reason: string, by: DisconnectKind): void {
     this.#connection = undefined;
     this.#pingSentAt = undefined;
     this.#endLogin();
     this.#lastFailure = reason;
     const { logger } = this.#settings;
-    // What follows the loss is news only when it ends: the change of state says so.
+    // Log only the first loss at info level. The state change reports when the client reconnects.
     if (this.#state === 'connected') logger.info({ event: 'connection_lost', reason }, 'connection lost; reconnecting');
     else logger.debug({ reason, state: this.#state }, 'cannot connect; retrying');
-    // Nobody waits for another connection only to close it: everything ends here.
+    // Do not reconnect just to close the session.
     this.#closing?.fail('connection_loss');
     if (isFinal(this.#state)) return;
-    this.#pipeline.connectionLost((request) => this.#giveUp(request, by));
+    this.#pipeline.connectionLost((request) => this.#detectUnsupported(request, by));
     this.#advance('disconnected');
-    // Who heard of it may have closed the session.
+    // A state listener may have closed the session.
     if (isFinal(this.#state)) return;
     this.#failures += 1;
     const round = Math.ceil(this.#failures / this.#hosts.size);
@@ -266,25 +264,25 @@ export class Session implements ConnectionOwner {
 
   get #connectTimeoutMs(): number {
     const shared = { sessionTimeoutMs: this.#timeoutMs, servers: this.#hosts.size };
-    return this.#settings.connectTimeoutMs ?? connectTimeoutOf(shared);
+    return this.#settings.connectTimeoutMs ?? defaultConnectTimeoutMs(shared);
   }
 
-  /** The session may be used on this connection. */
+  /** Makes the session usable on this connection. */
   #begin(): void {
-    this.#introduce();
+    this.#restoreAuthAndWatches();
     this.#advance('connected');
-    this.#pump();
+    this.#sendQueued();
   }
 
   #logIn(login: SaslLogin): void {
     this.#login = login;
-    const late = () => this.#connection?.cut('no answer to the SASL login in time');
-    this.#endPatience = waitPatiently(this.#connectTimeoutMs, late);
+    const onTimeout = () => this.#connection?.cut('SASL authentication timed out');
+    this.#cancelTimeout = waitPatiently(this.#connectTimeoutMs, onTimeout);
     this.#send('sasl', SASL_XID, { token: Buffer.alloc(0) });
   }
 
-  #takeLogin(login: SaslLogin, err: number, reader: Reader): void {
-    if (err !== ERRORS.ok.code) return this.#denied('the server refused user or password');
+  #onSaslResponse(login: SaslLogin, err: number, reader: Reader): void {
+    if (err !== ERRORS.ok.code) return this.#failAuthentication('the server rejected the user name or password');
     const step = login.take(ops.sasl.reply.decode(reader).token);
     switch (step.kind) {
       case 'answer':
@@ -293,39 +291,39 @@ export class Session implements ConnectionOwner {
         this.#endLogin();
         return this.#begin();
       case 'failed':
-        return this.#denied(step.reason);
+        return this.#failAuthentication(step.reason);
       default:
         return unreachable(step);
     }
   }
 
   #endLogin(): void {
-    this.#endPatience();
+    this.#cancelTimeout();
     this.#login = undefined;
   }
 
-  /** No other attempt would end otherwise. */
-  #denied(reason: string): void {
+  /** Ends the session, because retrying with the same credentials would fail again. */
+  #failAuthentication(reason: string): void {
     this.#lastFailure = reason;
-    this.#settings.logger.error({ event: 'auth_rejected', reason }, 'authentication was rejected; the session is over');
+    this.#settings.logger.error({ event: 'auth_rejected', reason }, 'authentication failed; session closed');
     this.#advance('auth_rejected');
   }
 
-  /** What a new connection must hear before any request: who we are, and what we watch. */
-  #introduce(): void {
+  /** Resends credentials and watches. Must precede all requests on a new connection. */
+  #restoreAuthAndWatches(): void {
     for (const body of this.#authentication.present()) this.#send('auth', SPECIAL_XIDS.auth, body);
-    for (const { op, body } of setWatchesPackets(this.watches.armed(), this.#toldZxid)) {
+    for (const { op, body } of setWatchesPackets(this.watches.armed(), this.#notifiedZxid)) {
       this.#send(op, SPECIAL_XIDS.setWatches, body);
     }
   }
 
   #expired(reply: ConnectReply): void {
-    // ClickHouse Keeper opens another session instead of saying so; nobody wants that one.
+    // ClickHouse Keeper creates a new session instead of reporting expiry. Close it.
     if (reply.timeoutMs > 0) this.#send('closeSession', 0, NOTHING);
     this.#advance('expired');
   }
 
-  #pump(): void {
+  #sendQueued(): void {
     const connection = this.#connection;
     if (connection === undefined || this.#state !== 'connected' || this.#pipeline.waiting === 0) return;
     const now = this.#settings.clock.now();
@@ -346,103 +344,103 @@ export class Session implements ConnectionOwner {
     this.#connection?.send({ xid, code: ops[op].code }, ops[op].request as Codec<unknown>, body);
   }
 
-  #notified(reader: Reader, zxid: number): void {
+  #onNotification(reader: Reader, zxid: number): void {
     const { type, path } = watchEvent.decode(reader);
     if (type === 'none') return;
     const event: WatchedEvent =
       reader.remaining === 0 ? { type, path, zxid } : { type, path, zxid, content: ops.getData.reply.decode(reader) };
-    this.#order.event(() => this.#tell(event));
+    this.#order.event(() => this.#dispatch(event));
   }
 
-  #tell(event: WatchedEvent): void {
-    for (const { listener, event: told } of this.watches.concerned(event)) {
+  #dispatch(event: WatchedEvent): void {
+    for (const { listener, event: delivered } of this.watches.match(event)) {
       try {
-        listener(this.#chroot.event(told));
+        listener(this.#chroot.event(delivered));
       } catch (error) {
-        surface(error);
+        throwAsync(error);
       }
     }
   }
 
-  #ponged(): void {
+  #onPong(): void {
     if (this.#pingSentAt !== undefined) this.#touchedAt = this.#pingSentAt;
     this.#pingSentAt = undefined;
   }
 
-  #authenticated(err: number): void {
+  #onAuthResponse(err: number): void {
     if (err === ERRORS.ok.code) return this.#authentication.acknowledged();
-    this.#denied('the server refused an identity');
+    this.#failAuthentication('the server rejected the credentials');
   }
 
-  #rearmed(err: number): void {
+  #onSetWatchesResponse(err: number): void {
     if (err === ERRORS.ok.code) return;
     this.#settings.logger.error(
       { event: 'watches_not_restored', code: errorName(err) },
-      'the server did not restore the watches; reconnecting',
+      'failed to restore watches; reconnecting',
     );
-    this.#connection?.cut('the server did not re-arm the watches');
+    this.#connection?.cut('the server did not restore the watches');
   }
 
-  #answered(xid: number, err: number, reader: Reader): void {
+  #onResponse(xid: number, err: number, reader: Reader): void {
     const request = this.#pipeline.takeAnswered(xid);
-    if (request === undefined) throw new ProtocolViolation(`the answer to ${xid} comes out of turn`);
+    if (request === undefined) throw new ProtocolViolation(`the response with xid ${xid} is out of order`);
     this.#touchedAt = request.sentAt;
     const { op } = request.call;
-    // ZooKeeper says in the body alone that a multi has failed, ClickHouse Keeper in the header as well.
+    // ZooKeeper reports a failed multi only in the body. ClickHouse Keeper also sets the error in the header.
     const hasBody = err === ERRORS.ok.code || (op === 'multi' && reader.remaining > 0);
     const reply = hasBody ? ops[op].reply.decode(reader) : undefined;
     if (this.#order.open) {
       this.#order.replied();
       this.#settle(request, err, reply);
     } else this.#order.reply(() => this.#settle(request, err, reply));
-    this.#pump();
+    this.#sendQueued();
   }
 
   #settle(request: Request, err: number, reply: unknown): void {
     const { call } = request;
     const name = errorName(err);
-    this.#offered.add(call.op);
+    this.#supportedOps.add(call.op);
     if (request.phase === 'settled') return call.answeredLate?.(name);
     call.answered?.(name);
     if (name === 'ok' || (call.op === 'multi' && failedPart(reply as MultiResult[] | undefined) !== -1))
       request.succeed(reply);
-    else request.refuse(name, name === 'unimplemented' ? gapMessage(call.op) : undefined);
+    else request.refuse(name, name === 'unimplemented' ? unsupportedMessage(call.op) : undefined);
   }
 
-  #giveUp(request: Request, by: LostBy): string | undefined {
-    // Who was about to answer knows the operation.
+  #detectUnsupported(request: Request, by: DisconnectKind): string | undefined {
+    // A partial response shows that the server supports the operation.
     if (by === 'interruption') return undefined;
     request.losses += 1;
     if (by === 'server') request.closings += 1;
     const { op } = request.call;
-    return this.#offered.has(op) ? undefined : lossMessage(op, request);
+    return this.#supportedOps.has(op) ? undefined : lossMessage(op, request);
   }
 
   #tickEvery(timeoutMs: number, pace: 'busy' | 'idle' = 'busy'): void {
     const now = this.#settings.clock.now();
-    const everyMs = pace === 'busy' ? tickMs(timeoutMs) : restMs(this.#pulse, timeoutMs, now);
+    const everyMs = pace === 'busy' ? tickMs(timeoutMs) : idleTickMs(this.#activity, timeoutMs, now);
     clearInterval(this.#ticking);
     this.#pace = pace;
     this.#ticking = setInterval(() => this.#tick(), everyMs);
-    this.#punctuality.begin(now, everyMs);
+    this.#stallDetector.begin(now, everyMs);
   }
 
   #tick(): void {
     const now = this.#settings.clock.now();
-    // When this process was held up, answers are there but not read, and requests were not even sent.
-    if (!this.#punctuality.isExcused(now, tickMs(this.#timeoutMs))) {
+    // After a stall, responses may be unread and requests unsent, so postpone their timeouts.
+    if (!this.#stallDetector.inGracePeriod(now, tickMs(this.#timeoutMs))) {
       this.#pipeline.expire(now);
       this.#authentication.expire(now);
     }
     if (this.#state !== 'connected') return;
-    const need = heartbeat(this.#pulse, this.#timeoutMs, now);
+    const need = heartbeat(this.#activity, this.#timeoutMs, now);
     if (need === 'ping') this.#ping(now);
     if (this.#pipeline.isEmpty) this.#tickEvery(this.#timeoutMs, 'idle');
-    // When this process was held up, the bytes that show the server alive are there but not read: look after reading.
+    // After a stall, data from the server may be waiting in the socket. Check again after the I/O phase.
     if (need === 'cut') setImmediate(() => this.#cutIfSilent());
   }
 
-  get #pulse(): Pulse {
+  get #activity(): ConnectionActivity {
     const [sentAt, receivedAt] = [this.#lastSentAt, this.#lastReceivedAt];
     return { sentAt, receivedAt, pingSentAt: this.#pingSentAt, deadline: this.deadline };
   }
@@ -454,8 +452,8 @@ export class Session implements ConnectionOwner {
 
   #cutIfSilent(): void {
     const now = this.#settings.clock.now();
-    if (this.#state !== 'connected' || heartbeat(this.#pulse, this.#timeoutMs, now) !== 'cut') return;
-    this.#connection?.cut(`nothing came from the server for ${Math.round(now - this.#lastReceivedAt)} ms`);
+    if (this.#state !== 'connected' || heartbeat(this.#activity, this.#timeoutMs, now) !== 'cut') return;
+    this.#connection?.cut(`no data from the server for ${Math.round(now - this.#lastReceivedAt)} ms`);
   }
 
   #advance(event: SessionEvent): void {
@@ -463,13 +461,13 @@ export class Session implements ConnectionOwner {
     const to = nextState[from][event];
     if (from === to) return;
     this.#state = to;
-    if (isFinal(to)) this.#release(failureOf(to));
+    if (isFinal(to)) this.#release(toErrorCode(to));
     this.#settings.logger.info({ event: 'session_state', from, to, sessionId: this.#id }, 'session state changed');
     for (const listener of [...this.#listeners]) {
       try {
         listener({ from, to });
       } catch (error) {
-        surface(error);
+        throwAsync(error);
       }
     }
   }
@@ -486,8 +484,8 @@ export class Session implements ConnectionOwner {
   }
 }
 
-/** A listener that throws is a bug of its owner: it surfaces as an uncaught exception, and harms no one else. */
-function surface(error: unknown): void {
+/** Reports a listener's error as an uncaught exception, without affecting the other listeners. */
+function throwAsync(error: unknown): void {
   process.nextTick(() => {
     throw error;
   });

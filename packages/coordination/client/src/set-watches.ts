@@ -1,13 +1,13 @@
 import type { RequestOf } from '@reeve/wire';
 import type { ArmedPaths } from './watch-registry.ts';
 
-/** Servers cut a client whose packet is above `jute.maxbuffer`, so paths go in packets far below it (ZOOKEEPER-706). */
+/** Servers disconnect clients that exceed `jute.maxbuffer`, so paths are sent in small batches (ZOOKEEPER-706). */
 export const SET_WATCHES_BYTES_MAX = 128 * 1024;
 
-/** Bytes of a packet that are no path: its header, its zxid and five counts. */
+/** Packet overhead in bytes: the header, the zxid and five list lengths. */
 const FIXED_BYTES = 64;
 
-/** One packet that re-arms watches: the older form wherever it is enough, since every server knows it. */
+/** A packet that restores watches. Uses `setWatches` when possible, because every server supports it. */
 export type SetWatchesPacket =
   | { readonly op: 'setWatches'; readonly body: RequestOf<'setWatches'> }
   | { readonly op: 'setWatches2'; readonly body: RequestOf<'setWatches2'> };
@@ -15,8 +15,8 @@ export type SetWatchesPacket =
 type Lists = { [K in keyof ArmedPaths]: string[] };
 
 /**
- * The packets that arm `paths` at a server and make it tell what the one-shot ones have missed since `relativeZxid`.
- * Persistent ones come last: servers before 3.9 keep one mode per path, the last one they are told.
+ * Builds the packets that restore `paths` and trigger the one-shot watches that changed since `relativeZxid`.
+ * Persistent watches come last, because servers before 3.9 keep only the last mode set on a path.
  */
 export function setWatchesPackets(paths: ArmedPaths, relativeZxid: number): readonly SetWatchesPacket[] {
   const packets: Lists[] = [];

@@ -21,18 +21,18 @@ import type {
 
 const ANY_VERSION = -1;
 
-/** What paths and access lists of requests are made of. */
-export interface Writing {
+/** Client settings that affect how writes are encoded. */
+export interface WriteContext {
   readonly chroot: Chroot;
   readonly aclOf: (path: string) => readonly Acl[] | undefined;
 }
 
-/** One part of a transaction as the server takes it. Its path must be legal. */
-export function wirePart(part: TransactionPart, writing: Writing): MultiPart {
-  const path = writing.chroot.toServer(part.path);
+/** Converts one operation of a multi to its wire form. The path must be valid. */
+export function wirePart(part: TransactionPart, context: WriteContext): MultiPart {
+  const path = context.chroot.toServer(part.path);
   switch (part.op) {
     case 'create':
-      return wireCreate(part.path, part, writing);
+      return wireCreate(part.path, part, context);
     case 'delete':
     case 'check':
       return { op: part.op, path, version: part.version ?? ANY_VERSION };
@@ -41,10 +41,10 @@ export function wirePart(part: TransactionPart, writing: Writing): MultiPart {
   }
 }
 
-/** The three operations that create, by kind of znode; `create` answers the path alone, the others the stat as well. */
-export function wireCreate(own: string, znode: NewZnode, { chroot, aclOf }: Writing): WireCreate {
-  const { data = null, mode = 'persistent', acl = aclOf(own) ?? OPEN_ACL, ttlMs = 0 } = znode;
-  const path = chroot.toServer(own);
+/** Chooses the create operation for the mode. `create` returns only the path; the others also return the stat. */
+export function wireCreate(clientPath: string, znode: NewZnode, { chroot, aclOf }: WriteContext): WireCreate {
+  const { data = null, mode = 'persistent', acl = aclOf(clientPath) ?? OPEN_ACL, ttlMs = 0 } = znode;
+  const path = chroot.toServer(clientPath);
   const bytes = data as Buffer | null;
   const flags = CREATE_FLAGS[mode];
   switch (mode) {
@@ -62,7 +62,7 @@ type NewZnode = Omit<CreateOptions, keyof RequestOptions> & { readonly data?: Ui
 
 type WireCreate = MultiPart & { readonly op: 'create' | 'createContainer' | 'createTTL' };
 
-/** What the parts of a committed transaction answered. @throws ClientError naming the part that failed */
+/** Converts the results of a multi. @throws ClientError that identifies the failed operation */
 export function transactionResults(
   parts: readonly TransactionPart[],
   results: readonly MultiResult[],
@@ -73,12 +73,12 @@ export function transactionResults(
   return results.map((result) => transactionResult(result, chroot));
 }
 
-/** The position of the part that made a transaction fail; -1 when none did. */
+/** Returns the index of the operation that failed a multi, or -1. */
 export function failedPart(results: readonly MultiResult[] = []): number {
   return results.findIndex((result) => result.op === 'error' && isCause(result.err));
 }
 
-// Parts before the failed one report 0, parts behind it that they were not tried.
+// Operations before the failed one report `ok`, and those after it report `runtime_inconsistency`.
 function isCause(err: number): boolean {
   return err !== ERRORS.ok.code && err !== ERRORS.runtime_inconsistency.code;
 }
@@ -104,12 +104,12 @@ function transactionResult(result: MultiResult, chroot: Chroot): TransactionResu
   }
 }
 
-/** One read of a batch as the server takes it. Its path must be legal. */
+/** Converts one operation of a multiRead to its wire form. The path must be valid. */
 export function wireRead(part: ReadPart, chroot: Chroot): MultiReadPart {
   return { op: part.op, path: chroot.toServer(part.path), watch: false };
 }
 
-/** What one read of a batch answered. */
+/** Converts one result of a multiRead. */
 export function readResult(result: MultiResult): ReadResult {
   switch (result.op) {
     case 'getData':

@@ -1,10 +1,10 @@
 import { clientError } from './client-error.ts';
 import type { Watch, WatchedEvent, WatchListener } from './coordination.ts';
 
-/** Events kept for one iteration that does not keep up; one more ends it with `watch_overflow`. */
+/** Maximum number of buffered events per iterator. On overflow the iterator throws `watch_overflow`. */
 const EVENTS_MAX = 16_384;
 
-/** One local listener of a persistent watch, and whoever iterates over its events. */
+/** One subscription to a persistent watch: a listener and any number of async iterators. */
 export class WatchHandle implements Watch {
   readonly #listener: WatchListener;
   readonly #close: () => Promise<void>;
@@ -17,14 +17,14 @@ export class WatchHandle implements Watch {
     this.#close = close;
   }
 
-  /** Tells the listener and every iteration. */
-  readonly tell: WatchListener = (event) => {
+  /** Delivers an event to the listener and all iterators. */
+  readonly deliver: WatchListener = (event) => {
     if (this.#ended) return;
     for (const reader of this.#readers) reader.push(event);
     this.#listener(event);
   };
 
-  /** No further event will come: iterations finish with what they have. */
+  /** Stops delivery. Iterators finish after yielding their buffered events. */
   end(): void {
     this.#ended = true;
     for (const reader of this.#readers) reader.end();
@@ -46,7 +46,7 @@ export class WatchHandle implements Watch {
   }
 }
 
-/** One iteration over the events of a watch. */
+/** An async iterator over the events of a watch. */
 class EventReader implements AsyncIterator<WatchedEvent> {
   readonly #release: (reader: EventReader) => void;
   #events: WatchedEvent[] = [];

@@ -2,38 +2,38 @@ import { type AddWatchMode, parentPath, type WatchEventType, type WatcherType } 
 import type { WatchedEvent, WatchListener } from './coordination.ts';
 import type { WatchHandle } from './watch-handle.ts';
 
-/** What a one-shot watch waits for. `absent`: armed by an exists that found no znode. */
+/** The kind of a one-shot watch. `absent` is set by an `exists` call on a missing znode. */
 export type OneShotKind = 'data' | 'children' | 'absent';
 
-/** Everything this client wants of one path by persistent watches. The server knows one mode per path only. */
+/** The persistent watches on one path. The server stores only one mode per path. */
 interface Persistent {
-  /** Listeners the server has been asked for, armed or about to be, by mode. */
+  /** The number of listeners per mode, including those whose registration is in flight. */
   readonly wanted: Record<AddWatchMode, number>;
-  /** Armed listeners, each with the mode it asked for. */
+  /** The registered handles and the mode of each. */
   readonly handles: Map<WatchHandle, AddWatchMode>;
-  /** Reads under way that rely on this watch to fire their one-shot watch. */
+  /** The number of reads in flight whose one-shot watch relies on this watch. */
   reserved: number;
-  /** What was announced since a removal of all watches of this path was asked for; none under way: `undefined`. */
+  /** While a removal of all watches on the path is in flight: the listeners requested since it was sent. */
   sinceRemoval: Record<AddWatchMode, number> | undefined;
 }
 
-/** A listener, and what it must be told. */
-export interface Notice {
+/** An event and the listener to deliver it to. */
+export interface Notification {
   readonly listener: WatchListener;
   readonly event: WatchedEvent;
 }
 
-/** A read under way that will arm a one-shot watch. */
+/** A read in flight that sets a one-shot watch. */
 export interface ArmingRead {
   readonly path: string;
   readonly listener: WatchListener;
-  /** `withdrawn`: nobody wants it any more. */
+  /** `withdrawn`: the watch was cancelled. */
   watch: 'wanted' | 'withdrawn';
-  /** `abandoned`: nobody waits for it, but it may come all the same, unless the connection is lost. */
+  /** `abandoned`: the caller stopped waiting, but the response may still arrive on this connection. */
   answer: 'awaited' | 'abandoned';
 }
 
-/** The paths to arm after a reconnect, as setWatches2 names them. */
+/** The paths to watch after a reconnect, grouped as in `setWatches2`. */
 export interface ArmedPaths {
   readonly data: readonly string[];
   readonly absent: readonly string[];
@@ -43,11 +43,11 @@ export interface ArmedPaths {
 }
 
 /**
- * Who wants to hear of what, by the server's paths.
+ * Maps server paths to watch listeners.
  *
- * Servers before 3.9 keep one mode per connection and path: a one-shot watch would disarm a persistent one on the same
- * path, and a persistent one a recursive one. So a path has one persistent watch at the server, recursive as soon as
- * anyone wants that, and everything else on that path is served from its events.
+ * Servers before 3.9 keep one mode per connection and path: a one-shot watch replaces a persistent watch, and a
+ * persistent watch replaces a recursive one. The registry therefore keeps one persistent watch per path on the server,
+ * recursive if any listener needs that, and serves all other watches on the path from its events.
  */
 export class WatchRegistry {
   readonly #oneShots: Record<OneShotKind, Map<string, Set<WatchListener>>> = {
@@ -57,18 +57,18 @@ export class WatchRegistry {
   };
   readonly #persistent = new Map<string, Persistent>();
   #recursiveCount = 0;
-  /** Reads under way that will arm a one-shot watch, by path. */
+  /** Reads in flight that set a one-shot watch, by path. */
   readonly #arming = new Map<string, Set<ArmingRead>>();
-  /** Kinds of one-shot watches that the server may hold for nobody, to be disarmed when no read is under way. */
-  readonly #owed = new Map<string, Set<'data' | 'children'>>();
+  /** One-shot watches that may remain on the server without a listener. Removed once no read is in flight. */
+  readonly #orphaned = new Map<string, Set<'data' | 'children'>>();
 
   /**
-   * Lets a read rely on the persistent watch of this path, so that the server need not arm a one-shot watch, until the
-   * returned function is called. `undefined` where there is none to rely on.
+   * Lets a read use the path's persistent watch instead of setting a one-shot watch on the server. Returns a function
+   * that releases the reservation, or `undefined` if the path has no usable persistent watch.
    */
   reserve(path: string): (() => void) | undefined {
     const entry = this.#persistent.get(path);
-    if (entry === undefined || (entry.sinceRemoval !== undefined && modesIn(entry.sinceRemoval) === 0))
+    if (entry === undefined || (entry.sinceRemoval !== undefined && listenerCount(entry.sinceRemoval) === 0))
       return undefined;
     entry.reserved += 1;
     return () => {
@@ -82,7 +82,7 @@ export class WatchRegistry {
     else listeners.add(listener);
   }
 
-  /** A read that will arm a one-shot watch is sent. */
+  /** Tracks a read that sets a one-shot watch. */
   beginRead(path: string, listener: WatchListener): ArmingRead {
     const read: ArmingRead = { path, listener, watch: 'wanted', answer: 'awaited' };
     const others = this.#arming.get(path);
@@ -91,56 +91,56 @@ export class WatchRegistry {
     return read;
   }
 
-  /** The answer to a read is there, and with it the watch; none where `kind` is not given. */
+  /** Registers the watch of a read whose response has arrived. `kind` is undefined if the read set no watch. */
   readAnswered(read: ArmingRead, kind: OneShotKind | undefined): void {
     if (kind === undefined) return;
     const { path, listener } = read;
-    if (read.watch === 'withdrawn') this.#owe(path, kind);
+    if (read.watch === 'withdrawn') this.#markOrphaned(path, kind);
     else this.addOneShot({ kind, path, listener });
   }
 
-  /** A read is over. Says what the server must disarm now, if anything: what was withdrawn while it was under way. */
+  /** Stops tracking a read. Returns the type of any watches cancelled meanwhile, to remove from the server. */
   endRead(read: ArmingRead): WatcherType | undefined {
     const { path } = read;
     const reads = this.#arming.get(path);
     if (reads?.delete(read) !== true || reads.size > 0) return undefined;
     this.#arming.delete(path);
-    return this.#settle(path);
+    return this.#takeOrphaned(path);
   }
 
-  /** Nobody waits for its answer any more, and nobody will be told by its watch. */
+  /** Cancels the watch of a read that timed out or was aborted. */
   abandonRead(read: ArmingRead): void {
     read.answer = 'abandoned';
     read.watch = 'withdrawn';
   }
 
   /**
-   * Forgets a listener of one-shot watches, and of those that its reads under way are about to arm. Says what the
-   * server must disarm for it, if anything: not where others listen, nor while a read under way may have armed another
-   * watch behind our back: then the end of the read says so.
+   * Cancels a listener's one-shot watches, including those of its reads in flight. Returns the watcher type to remove
+   * from the server, if no other listener needs it. While a read is in flight it may set a new watch, so the removal is
+   * deferred to `endRead`.
    */
   withdraw(path: string, listener: WatchListener): WatcherType | undefined {
     for (const read of this.#arming.get(path) ?? []) if (read.listener === listener) read.watch = 'withdrawn';
     for (const kind of ['children', 'data', 'absent'] as const) {
-      if (this.#forget(kind, path, listener)) this.#owe(path, kind);
+      if (this.#forget(kind, path, listener)) this.#markOrphaned(path, kind);
     }
-    return this.#arming.has(path) ? undefined : this.#settle(path);
+    return this.#arming.has(path) ? undefined : this.#takeOrphaned(path);
   }
 
-  #owe(path: string, kind: OneShotKind): void {
-    const owed = this.#owed.get(path) ?? new Set();
-    this.#owed.set(path, owed.add(kind === 'children' ? kind : 'data'));
+  #markOrphaned(path: string, kind: OneShotKind): void {
+    const orphaned = this.#orphaned.get(path) ?? new Set();
+    this.#orphaned.set(path, orphaned.add(kind === 'children' ? kind : 'data'));
   }
 
-  /** What the server must disarm of what it holds for nobody. */
-  #settle(path: string): WatcherType | undefined {
-    const owed = this.#owed.get(path);
-    if (owed === undefined) return undefined;
-    this.#owed.delete(path);
+  /** Returns the type of the orphaned watches on a path that can be removed from the server now. */
+  #takeOrphaned(path: string): WatcherType | undefined {
+    const orphaned = this.#orphaned.get(path);
+    if (orphaned === undefined) return undefined;
+    this.#orphaned.delete(path);
     const entry = this.#persistent.get(path);
     if (entry !== undefined) return this.#dropIfIdle(path, entry) ? 'any' : undefined;
-    const isData = owed.has('data') && !this.#oneShots.data.has(path) && !this.#oneShots.absent.has(path);
-    const isChildren = owed.has('children') && !this.#oneShots.children.has(path);
+    const isData = orphaned.has('data') && !this.#oneShots.data.has(path) && !this.#oneShots.absent.has(path);
+    const isChildren = orphaned.has('children') && !this.#oneShots.children.has(path);
     if (isData) return isChildren ? 'any' : 'data';
     return isChildren ? 'children' : undefined;
   }
@@ -152,43 +152,41 @@ export class WatchRegistry {
     return true;
   }
 
-  /** Announces a listener; says which mode the server must be asked for. */
+  /** Counts a new persistent listener. Returns the mode to request from the server. */
   want(path: string, mode: AddWatchMode): AddWatchMode {
     const entry = this.#entry(path);
     entry.wanted[mode] += 1;
     if (mode === 'persistent_recursive') this.#recursiveCount += 1;
-    if (entry.sinceRemoval === undefined) return modeOf(entry.wanted);
+    if (entry.sinceRemoval === undefined) return requiredMode(entry.wanted);
     entry.sinceRemoval[mode] += 1;
-    return modeOf(entry.sinceRemoval);
+    return requiredMode(entry.sinceRemoval);
   }
 
-  /** The server has armed what `want` announced: from now on the handle is told. */
+  /** Starts delivering events to a handle, once the server has confirmed the watch. */
   arm(path: string, { handle, mode }: { handle: WatchHandle; mode: AddWatchMode }): void {
     this.#entry(path).handles.set(handle, mode);
   }
 
-  /**
-   * Takes back what `want` announced. Says what is left for the server to hold at this path: a mode, or nothing.
-   */
+  /** Undoes `want`. Returns the mode that the server must keep for the path, or `nothing`. */
   unwant(path: string, { handle, mode }: { handle: WatchHandle; mode: AddWatchMode }): AddWatchMode | 'nothing' {
     const entry = this.#persistent.get(path);
     if (entry === undefined) return 'nothing';
     entry.handles.delete(handle);
     entry.wanted[mode] -= 1;
     if (mode === 'persistent_recursive') this.#recursiveCount -= 1;
-    return this.#dropIfIdle(path, entry) ? 'nothing' : modeOf(entry.wanted);
+    return this.#dropIfIdle(path, entry) ? 'nothing' : requiredMode(entry.wanted);
   }
 
-  /** One-shot watches that rely on the watch of this path keep it armed. */
+  /** Drops a persistent watch, unless a listener or a one-shot watch still relies on it. */
   #dropIfIdle(path: string, entry: Persistent): boolean {
-    if (entry.reserved > 0 || modesIn(entry.wanted) > 0 || this.#hasOneShot(path)) return false;
+    if (entry.reserved > 0 || listenerCount(entry.wanted) > 0 || this.#hasOneShot(path)) return false;
     this.#persistent.delete(path);
     return true;
   }
 
   /**
-   * The server is asked to disarm all watches of this path: whatever is announced from now on is asked for behind that,
-   * and needs a watch of its own. Call the returned function when the request has ended, whatever its end.
+   * Records that a removal of all watches on the path is in flight. Listeners added after this point need a new
+   * server-side watch. Call the returned function when the request settles.
    */
   removing(path: string): () => void {
     const entry = this.#persistent.get(path);
@@ -201,8 +199,8 @@ export class WatchRegistry {
   }
 
   /**
-   * The server has disarmed watches of this path: those armed until now hear nothing any more. Call it in the turn of
-   * the answer: what is armed by a later one stays.
+   * Drops the listeners of watches that the server has removed. Call it synchronously when the response arrives, so
+   * that watches confirmed by later responses are kept.
    */
   remove(path: string, type: WatcherType): void {
     if (type !== 'data') this.#oneShots.children.delete(path);
@@ -215,28 +213,29 @@ export class WatchRegistry {
       handle.end();
     }
     entry.handles.clear();
-    if (modesIn(entry.wanted) === 0) this.#persistent.delete(path);
+    if (listenerCount(entry.wanted) === 0) this.#persistent.delete(path);
   }
 
   /**
-   * Everyone who must hear of this event, in the order of telling. One-shot watches are used up. A list rather than
-   * calls: a listener may change the registry.
+   * Returns the listeners of an event in delivery order, and consumes the one-shot watches. It returns a list instead
+   * of calling them because a listener may modify the registry.
    */
-  concerned(event: WatchedEvent): readonly Notice[] {
-    const notices: Notice[] = [];
+  match(event: WatchedEvent): readonly Notification[] {
+    const notifications: Notification[] = [];
     const { type, path } = event;
-    for (const kind of FIRED_BY[type]) this.#fire(kind, event, notices);
+    for (const kind of FIRED_BY[type]) this.#fire(kind, event, notifications);
     const entry = this.#persistent.get(path);
-    if (entry !== undefined) tellAtPath(entry, event, notices);
-    if (this.#recursiveCount > 0 && path !== '/' && type !== 'children_changed') this.#tellAbove(event, notices);
-    return notices;
+    if (entry !== undefined) notifyAtPath(entry, event, notifications);
+    if (this.#recursiveCount > 0 && path !== '/' && type !== 'children_changed')
+      this.#notifyAncestors(event, notifications);
+    return notifications;
   }
 
-  /** What must be armed at a server that does not know this connection's watches. */
+  /** Returns the watches to restore on a new connection. */
   armed(): ArmedPaths {
     this.#forgetLastConnection();
     const byMode = (mode: AddWatchMode) =>
-      [...this.#persistent].filter(([, entry]) => modeOf(entry.wanted) === mode).map(([path]) => path);
+      [...this.#persistent].filter(([, entry]) => requiredMode(entry.wanted) === mode).map(([path]) => path);
     return {
       data: [...this.#oneShots.data.keys()],
       absent: [...this.#oneShots.absent.keys()],
@@ -246,16 +245,16 @@ export class WatchRegistry {
     };
   }
 
-  /** What the server of the last connection held for nobody went with it, and so did answers nobody waits for. */
+  /** Orphaned watches and abandoned reads do not outlive their connection. */
   #forgetLastConnection(): void {
-    this.#owed.clear();
+    this.#orphaned.clear();
     for (const [path, reads] of this.#arming) {
       for (const read of reads) if (read.answer === 'abandoned') reads.delete(read);
       if (reads.size === 0) this.#arming.delete(path);
     }
   }
 
-  /** The session is over: nobody will be told anything any more. */
+  /** Drops all watches when the session ends. */
   end(): void {
     for (const kind of Object.values(this.#oneShots)) kind.clear();
     const entries = [...this.#persistent.values()];
@@ -281,63 +280,63 @@ export class WatchRegistry {
     return Object.values(this.#oneShots).some((paths) => paths.has(path));
   }
 
-  #fire(kind: OneShotKind, event: WatchedEvent, notices: Notice[]): void {
+  #fire(kind: OneShotKind, event: WatchedEvent, notifications: Notification[]): void {
     const listeners = this.#oneShots[kind].get(event.path);
     if (listeners === undefined) return;
     this.#oneShots[kind].delete(event.path);
-    for (const listener of listeners) notices.push({ listener, event });
+    for (const listener of listeners) notifications.push({ listener, event });
   }
 
-  #tellAbove(event: WatchedEvent, notices: Notice[]): void {
+  #notifyAncestors(event: WatchedEvent, notifications: Notification[]): void {
     const parent = parentPath(event.path);
     for (let path = parent; ; path = parentPath(path)) {
       const entry = this.#persistent.get(path);
       if (entry !== undefined && entry.wanted.persistent_recursive > 0) {
-        if (path === parent && event.type !== 'data_changed') this.#tellChildrenChanged(entry, event, notices);
+        if (path === parent && event.type !== 'data_changed') this.#notifyChildrenChanged(entry, event, notifications);
         for (const [handle, mode] of entry.handles) {
-          if (mode === 'persistent_recursive') notices.push({ listener: handle.tell, event });
+          if (mode === 'persistent_recursive') notifications.push({ listener: handle.deliver, event });
         }
       }
       if (path === '/') return;
     }
   }
 
-  /** A recursive watch does not tell that the children of its own path changed: whoever asked for that is told here. */
-  #tellChildrenChanged(entry: Persistent, child: WatchedEvent, notices: Notice[]): void {
+  /** Recursive watches do not report `children_changed`, so this synthesizes it from the child's event. */
+  #notifyChildrenChanged(entry: Persistent, child: WatchedEvent, notifications: Notification[]): void {
     const event: WatchedEvent = { type: 'children_changed', path: parentPath(child.path), zxid: child.zxid };
-    this.#fire('children', event, notices);
+    this.#fire('children', event, notifications);
     for (const [handle, mode] of entry.handles) {
-      if (mode === 'persistent') notices.push({ listener: handle.tell, event });
+      if (mode === 'persistent') notifications.push({ listener: handle.deliver, event });
     }
   }
 }
 
-const ANYTHING: readonly OneShotKind[] = ['data', 'absent'];
+const DATA_KINDS: readonly OneShotKind[] = ['data', 'absent'];
 
-/** Which one-shot watches an event uses up. */
+/** The kinds of one-shot watch that each event type triggers. */
 const FIRED_BY: Readonly<Record<WatchEventType, readonly OneShotKind[]>> = {
   none: [],
-  created: ANYTHING,
-  deleted: [...ANYTHING, 'children'],
-  data_changed: ANYTHING,
+  created: DATA_KINDS,
+  deleted: [...DATA_KINDS, 'children'],
+  data_changed: DATA_KINDS,
   children_changed: ['children'],
   data_watch_removed: [],
   child_watch_removed: [],
   persistent_watch_removed: [],
 };
 
-function tellAtPath(entry: Persistent, event: WatchedEvent, notices: Notice[]): void {
+function notifyAtPath(entry: Persistent, event: WatchedEvent, notifications: Notification[]): void {
   for (const [handle, mode] of entry.handles) {
     if (mode === 'persistent_recursive' && event.type === 'children_changed') continue;
-    notices.push({ listener: handle.tell, event });
+    notifications.push({ listener: handle.deliver, event });
   }
 }
 
-function modesIn(wanted: Record<AddWatchMode, number>): number {
+function listenerCount(wanted: Record<AddWatchMode, number>): number {
   return wanted.persistent + wanted.persistent_recursive;
 }
 
-/** What the server must hold: recursive when anyone wants it; persistent also where only one-shot watches are left. */
-function modeOf(wanted: Record<AddWatchMode, number>): AddWatchMode {
+/** The mode to keep on the server: recursive if any listener needs it, otherwise persistent. */
+function requiredMode(wanted: Record<AddWatchMode, number>): AddWatchMode {
   return wanted.persistent_recursive > 0 ? 'persistent_recursive' : 'persistent';
 }

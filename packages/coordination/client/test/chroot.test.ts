@@ -7,13 +7,13 @@ test.each([
   ['/app', '/', '/app'],
   ['/app', '/a', '/app/a'],
   ['/app', '/app', '/app/app'],
-])('under the chroot %j the client says %s and the server %s', (prefix, client, server) => {
+])('with chroot %j, client path %s maps to server path %s', (prefix, client, server) => {
   const chroot = new Chroot(prefix);
   expect(chroot.toServer(client)).toBe(server);
   expect(chroot.toClient(server)).toBe(client);
 });
 
-test('a path outside the chroot stays as it is', () => {
+test('toClient() leaves a path outside the chroot unchanged', () => {
   expect(new Chroot('/app').toClient('/apple')).toBe('/apple');
   expect(new Chroot('/app').toClient('/other')).toBe('/other');
 });

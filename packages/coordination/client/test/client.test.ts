@@ -35,7 +35,7 @@ async function open(script: Script, options: Partial<ClientOptions> = {}) {
 
 const count = (server: ScriptedServer, op: string) => server.received.filter((received) => received.op === op).length;
 
-test('a connect reply and answers that arrive byte by byte are understood', async () => {
+test('the client parses responses that arrive byte by byte', async () => {
   const { client } = await open({
     manner: 'byte by byte',
     request: (received, { reply }) => reply(received, { data: Buffer.from('x'), stat }),
@@ -45,7 +45,7 @@ test('a connect reply and answers that arrive byte by byte are understood', asyn
   expect(client.sessionId).toBe(aSession);
 });
 
-test('a reconnect presents the session, its password and the last zxid seen', async () => {
+test('a reconnect sends the session id, its password and the last zxid seen', async () => {
   const password = Buffer.from('0123456789abcdef');
   const { client, server, states } = await open({
     connect: () => ({ password }),
@@ -60,7 +60,7 @@ test('a reconnect presents the session, its password and the last zxid seen', as
   ]);
 });
 
-test('a server that answers with another session has let ours expire', async () => {
+test('the session expires when the server responds with a different session id', async () => {
   const another = sessionIdOf(1, 99);
   const { client, server, states } = await open({
     connect: (_, nth) => ({ sessionId: nth === 1 ? aSession : another }),
@@ -77,7 +77,7 @@ test('a server that answers with another session has let ours expire', async () 
   await eventually(() => count(server, 'closeSession') === 1, { what: 'the session nobody wants is closed' });
 });
 
-test('bytes that are not the protocol are a failed attempt, and the next server is asked', async () => {
+test('the client tries the next server after an invalid handshake', async () => {
   const garbage = await startScriptedServer({ greeting: Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n') });
   const attempt = connect({ servers: garbage.address, sessionTimeoutMs: 200 });
   await expect(attempt).rejects.toMatchObject({
@@ -90,7 +90,7 @@ test('bytes that are not the protocol are a failed attempt, and the next server 
   expect(client.state).toBe('connected');
 });
 
-test('a server that accepts and says nothing is given up', async () => {
+test('connect() times out on a server that accepts but never responds', async () => {
   const silent = await startScriptedServer({ greeting: Buffer.alloc(0) });
   const attempt = connect({ servers: silent.address, sessionTimeoutMs: 300, connectTimeoutMs: 50 });
   await expect(attempt).rejects.toMatchObject({
@@ -99,7 +99,7 @@ test('a server that accepts and says nothing is given up', async () => {
   });
 });
 
-test('an answer out of turn costs the connection, not the client', async () => {
+test('the client reconnects after an out-of-order response', async () => {
   const { client, states } = await open({
     request: (received, { reply, nth }) => reply({ ...received, xid: received.xid + (nth === 1 ? 1 : 0) }, { stat }),
   });
@@ -107,7 +107,7 @@ test('an answer out of turn costs the connection, not the client', async () => {
   expect(states).toEqual(['connected', 'suspended', 'connected']);
 });
 
-test('an operation that the engine refuses as unknown is named with what to use instead', async () => {
+test('an unimplemented operation fails with engine_unsupported and a workaround', async () => {
   const { client } = await open({ request: (received, { refuse }) => refuse(received, 'unimplemented') });
   await expect(client.multiRead([{ op: 'getData', path: '/a' }])).rejects.toMatchObject({
     code: 'engine_unsupported',
@@ -116,7 +116,7 @@ test('an operation that the engine refuses as unknown is named with what to use 
   });
 });
 
-test('an operation at which the engine closes the connection again and again is named', async () => {
+test('an operation that repeatedly closes the connection fails with engine_unsupported', async () => {
   const { client, server } = await open({ request: (_, { socket }) => socket.destroy() });
   await expect(client.watch('/a', 'persistent', () => undefined)).rejects.toMatchObject({
     code: 'engine_unsupported',
@@ -125,7 +125,7 @@ test('an operation at which the engine closes the connection again and again is 
   expect(count(server, 'addWatch')).toBe(6);
 });
 
-test('an operation is not blamed for connections that end in the midst of its answer', async () => {
+test('disconnects in the middle of a response do not mark the operation as unsupported', async () => {
   const endings = 12;
   const { client, server } = await open({
     request: (received, { socket, reply, nth }) => {
@@ -137,7 +137,7 @@ test('an operation is not blamed for connections that end in the midst of its an
   expect(count(server, 'multiRead')).toBe(endings + 1);
 });
 
-test('an operation at which the network cuts several connections is sent again until it is answered', async () => {
+test('an idempotent request is resent after repeated network failures', async () => {
   const { client, server } = await open({
     request: (received, { reply, nth, socket }) => (nth > 4 ? reply(received, {}) : socket.resetAndDestroy()),
   });
@@ -145,7 +145,7 @@ test('an operation at which the network cuts several connections is sent again u
   expect(count(server, 'addWatch')).toBe(5);
 });
 
-test('a failed transaction names its part, whether the header of the answer tells of the failure or not', async () => {
+test('a failed multi reports the failed operation, with or without an error in the header', async () => {
   const results = [-101, -2].map((err) => ({ op: 'error', err }));
   let body: unknown = results;
   const { client } = await open({ request: (received, { refuse }) => refuse(received, 'no_node', body) });
@@ -159,7 +159,7 @@ test('a failed transaction names its part, whether the header of the answer tell
   expect(refused.facts).toEqual({ code: 'no_node', outcome: 'failed', op: 'multi', path: '/a' });
 });
 
-test('watches are armed again before any request, one-shot ones in the form that every server knows', async () => {
+test('watches are restored before any request, using setWatches for one-shot watches', async () => {
   const { client, server, states } = await open({
     request: (received, { reply, nth }) => {
       if (received.op === 'exists') reply(received, { stat });
@@ -177,7 +177,7 @@ test('watches are armed again before any request, one-shot ones in the form that
   expect(server.received[2]).toMatchObject({ xid: -8, body: { relativeZxid: 1, dataWatches: ['/a'] } });
 });
 
-test('a change is asked for again unless an answer shows that all its events were told', async () => {
+test('setWatches uses the zxid of the last response, not of the last event', async () => {
   const asked: unknown[] = [];
   const { client, states } = await open({
     request: (received, { reply, tell, socket, nth }) => {
@@ -198,7 +198,7 @@ test('a change is asked for again unless an answer shows that all its events wer
   expect(asked).toEqual([{ relativeZxid: 1, dataWatches: [], existWatches: [], childWatches: ['/b'] }]);
 });
 
-test('a server that will not arm the watches again is left', async () => {
+test('the client reconnects when the server fails to restore its watches', async () => {
   const { client, server, states } = await open({
     request: (received, { reply, refuse, nth }) => {
       if (received.op === 'exists') reply(received, { stat });
@@ -212,7 +212,7 @@ test('a server that will not arm the watches again is left', async () => {
   expect(states).toEqual(['connected', 'suspended', 'connected', 'suspended', 'connected']);
 });
 
-test('events carry the zxid of the change where the server tells it', async () => {
+test('watch events carry the zxid that the server sends', async () => {
   const told: unknown[] = [];
   const { client } = await open({
     request: (received, { reply, tell }) => {
@@ -226,7 +226,7 @@ test('events carry the zxid of the change where the server tells it', async () =
   expect(told).toEqual([{ type: 'created', path: '/a/b', zxid: 77 }]);
 });
 
-test('all requests of one turn are sent together and answered in order', async () => {
+test('pipelined requests are sent and answered in order', async () => {
   const { client, server } = await open({ request: (received, { reply }) => reply(received, { path: '/' }) });
   await client.sync('/');
   const answered: number[] = [];
@@ -237,7 +237,7 @@ test('all requests of one turn are sent together and answered in order', async (
   expect(paths).toEqual(Array.from({ length: 5_000 }, (_, i) => `/n${i}`));
 });
 
-test('an answer that came while the process was held up counts, whatever its deadline', async () => {
+test('a response that arrived during an event loop stall does not time out', async () => {
   const { client, server } = await open({ request: (received, { reply }) => reply(received, { stat }) });
   await client.exists('/a');
   const reading = client.exists('/b', { timeoutMs: 100 });
@@ -246,7 +246,7 @@ test('an answer that came while the process was held up counts, whatever its dea
   expect(count(server, 'exists')).toBe(2);
 });
 
-test('no more requests are under way than allowed', async () => {
+test('inFlightMax limits the requests in flight', async () => {
   const { client, server } = await open({}, { inFlightMax: 3, requestTimeoutMs: 200 });
   const made = Array.from({ length: 10 }, () => client.sync('/'));
   const ends = await Promise.allSettled(made);
@@ -254,7 +254,7 @@ test('no more requests are under way than allowed', async () => {
   expect(count(server, 'sync')).toBe(3);
 });
 
-test('one signal calls any number of requests off, and has one listener as long as there are some', async () => {
+test('one AbortSignal aborts many requests through a single listener', async () => {
   const { client } = await open({});
   const caller = new AbortController();
   const listeners = () => getEventListeners(caller.signal, 'abort').length;
@@ -266,7 +266,7 @@ test('one signal calls any number of requests off, and has one listener as long 
   expect(listeners()).toBe(0);
 });
 
-test('the session time-out is the one that the server grants, and the next server is asked for all of it again', async () => {
+test('the client uses the negotiated session timeout but requests the configured one on reconnect', async () => {
   const { client, server, states } = await open({ connect: (_, nth) => ({ timeoutMs: nth * 1_000 }) });
   await eventually(() => client.state === 'connected', { what: 'it is connected' });
   expect(client.sessionTimeoutMs).toBe(1_000);
@@ -279,7 +279,7 @@ test('the session time-out is the one that the server grants, and the next serve
 test.each([
   ['has no leader', { protocolVersion: 42, sessionId: sessionIdOf(0xffffffff, 0xffffffff) }],
   ['is overloaded', { protocolVersion: 42, sessionId: NO_SESSION }],
-])('a node of ClickHouse Keeper that %s gives no session and ends none', async (_why, refusal) => {
+])('the session survives a ClickHouse Keeper node that %s', async (_why, refusal) => {
   const { client, server, states } = await open({ connect: (_, nth) => (nth % 3 === 0 ? {} : refusal) });
   await client.connected();
   server.cut();
@@ -288,7 +288,7 @@ test.each([
   expect(client.sessionId).toBe(aSession);
 });
 
-test('a node of ClickHouse Keeper gets no field that it does not know: it would take that for the next request', async () => {
+test('the client sends no extension fields to ClickHouse Keeper', async () => {
   const { client, server } = await open({
     connect: () => ({ readOnly: undefined }),
     request: (received, { reply }) => reply(received, { err: 0 }),
@@ -300,7 +300,7 @@ test('a node of ClickHouse Keeper gets no field that it does not know: it would 
   for (const { body } of armed()) expect(body).not.toHaveProperty('content');
 });
 
-test('a server that closes a session unasked has let it expire', async () => {
+test('the session expires when the server closes it', async () => {
   const { client, states } = await open({
     connect: (_, nth) => (nth === 1 ? {} : { timeoutMs: 0, sessionId: NO_SESSION }),
     request: (_, { socket }) => socket.destroy(),
@@ -314,11 +314,11 @@ test.each([
   [{ servers: 'a:1', sessionTimeoutMs: 0 }, 'sessionTimeoutMs must be a whole number above 0, not 0'],
   [{ servers: 'a:1', inFlightMax: 1.5 }, 'inFlightMax must be a whole number above 0, not 1.5'],
   [{ servers: 'a:x' }, 'is not host:port'],
-])('refuses the options %j', (options, why) => {
+])('createClient() rejects the options %j', (options, why) => {
   expect(() => createClient(options)).toThrow(expect.objectContaining({ message: expect.stringContaining(why) }));
 });
 
-test('an iteration that falls too far behind ends with an error instead of growing', async () => {
+test('a watch iterator that falls too far behind throws watch_overflow', async () => {
   const { client } = await open({
     request: (received, { reply, tell }) => {
       reply(received, { err: 0 });
@@ -335,7 +335,7 @@ test('an iteration that falls too far behind ends with an error instead of growi
   expect(await events.next()).toMatchObject({ done: true });
 });
 
-test('what is armed right behind removeWatches stays armed, and asks the server for watches of its own', async () => {
+test('watches added while removeWatches is in flight are registered again and survive it', async () => {
   const { client, server } = await open({
     request: (received, { reply, tell, socket }) => {
       socket.cork();
@@ -365,7 +365,7 @@ test('what is armed right behind removeWatches stays armed, and asks the server 
   ]);
 });
 
-test('a refused removeWatches leaves the watches as they are', async () => {
+test('a rejected removeWatches keeps the watches', async () => {
   const { client, server } = await open({
     request: (received, { reply, refuse, tell }) => {
       if (received.op === 'removeWatches') return refuse(received, 'no_watcher');
@@ -381,7 +381,7 @@ test('a refused removeWatches leaves the watches as they are', async () => {
   expect(server.received.at(-1)?.body).toMatchObject({ path: '/a', watch: false });
 });
 
-test('a listener that throws surfaces as an uncaught exception, and everything behind it is told in order', async () => {
+test('a listener error becomes an uncaught exception and later events are delivered in order', async () => {
   const uncaught: unknown[] = [];
   const { nextTick } = process;
   const spy = jest.spyOn(process, 'nextTick').mockImplementation((call, ...args) => {
@@ -421,7 +421,7 @@ test('a listener that throws surfaces as an uncaught exception, and everything b
   expect(client.state).toBe('connected');
 });
 
-test('a connection that is lost while the client closes ends every request', async () => {
+test('connection loss during close() fails all pending requests', async () => {
   const { client, server } = await open({});
   const reading = client.exists('/a');
   const writing = client.create('/a', null);
@@ -434,7 +434,7 @@ test('a connection that is lost while the client closes ends every request', asy
   expect(client.state).toBe('closed');
 });
 
-test('arguments of the wrong form fail alone: the connection goes on, and so do other requests', async () => {
+test('a request that cannot be encoded fails without affecting the connection', async () => {
   const { client, states } = await open({ request: (received, { reply }) => reply(received, { stat }) });
   const before = client.exists('/a');
   const wrong = client.setAcl('/a', [{ scheme: 'world', id: 'anyone' }] as never);

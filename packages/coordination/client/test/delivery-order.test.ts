@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { DeliveryOrder } from '../src/delivery-order.ts';
 
-/** Delivers as the session does: a reply at once when nothing is held back. */
+/** Delivers as the session does: a response goes out immediately unless deliveries are held. */
 function deliver(order: DeliveryOrder, kind: 'reply' | 'event', then: () => void): void {
   if (kind === 'event') return order.event(then);
   if (!order.open) return order.reply(then);
@@ -11,7 +11,7 @@ function deliver(order: DeliveryOrder, kind: 'reply' | 'event', then: () => void
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-test('a reply is seen before the event behind it, however long the chain of promises', async () => {
+test('a response is observed before a later event, however long its promise chain', async () => {
   const order = new DeliveryOrder();
   const seen: string[] = [];
   const reply = (name: string) => {
@@ -32,7 +32,7 @@ test('a reply is seen before the event behind it, however long the chain of prom
   expect(seen).toEqual(['event 0', 'reply 1', 'reply 2', 'event 3', 'event 4', 'reply 5', 'event 6']);
 });
 
-test('an event without a reply before it is told at once', () => {
+test('an event with no pending response is delivered immediately', () => {
   const order = new DeliveryOrder();
   const seen: string[] = [];
   order.beginTurn();

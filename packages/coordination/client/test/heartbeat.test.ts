@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { heartbeat, restMs, tickMs } from '../src/heartbeat.ts';
+import { heartbeat, idleTickMs, tickMs } from '../src/heartbeat.ts';
 
 const TIMEOUT_MS = 3_000;
 const quiet = { sentAt: 0, receivedAt: 0, pingSentAt: undefined, deadline: 3_000 };
@@ -14,20 +14,20 @@ test.each([
   [{ ...quiet, pingSentAt: 1_000 }, 2_000, 'cut'],
   [{ ...quiet, pingSentAt: 1_000, receivedAt: 1_500 }, 2_000, 'nothing'],
   [{ ...quiet, pingSentAt: 1_000, receivedAt: 1_500 }, 2_500, 'cut'],
-] as const)('with the pulse %j at %d the connection needs: %s', (pulse, now, need) => {
-  expect(heartbeat(pulse, TIMEOUT_MS, now)).toBe(need);
+] as const)('with the pulse %j at %d the connection needs: %s', (activity, now, need) => {
+  expect(heartbeat(activity, TIMEOUT_MS, now)).toBe(need);
 });
 
-test('a process that was held up asks before it gives the server up', () => {
+test('a stalled process pings before it disconnects', () => {
   expect(heartbeat(quiet, TIMEOUT_MS, 2_900)).toBe('ping');
 });
 
-test('a process that was held up for longer than its session may last gives the connection up at once', () => {
+test('a process that stalled past the session deadline disconnects immediately', () => {
   expect(heartbeat(quiet, TIMEOUT_MS, 3_000)).toBe('cut');
   expect(heartbeat({ ...quiet, sentAt: 2_990, receivedAt: 2_990 }, TIMEOUT_MS, 3_000)).toBe('cut');
 });
 
-test.each([100, 1_000, 4_000, 40_000])('a time-out of %d ms is looked at often enough', (timeout) => {
+test.each([100, 1_000, 4_000, 40_000])('tickMs() is at most a twentieth of a %d ms timeout', (timeout) => {
   expect(tickMs(timeout)).toBeLessThanOrEqual(timeout / 20);
   expect(tickMs(timeout)).toBeGreaterThan(0);
 });
@@ -38,6 +38,6 @@ test.each([
   [{ ...quiet, pingSentAt: 1_000 }, 1_900, 100, 'until the server is given up'],
   [{ ...quiet, sentAt: 2_800, receivedAt: 2_800 }, 2_850, 150, 'until the session may have expired'],
   [{ ...quiet }, 999, 100, 'no less than while there are requests'],
-] as const)('with the pulse %j at %d nothing is due for %d ms: %s', (pulse, now, ms, _) => {
-  expect(restMs(pulse, TIMEOUT_MS, now)).toBe(ms);
+] as const)('with the pulse %j at %d nothing is due for %d ms: %s', (activity, now, ms, _) => {
+  expect(idleTickMs(activity, TIMEOUT_MS, now)).toBe(ms);
 });

@@ -30,7 +30,7 @@ test.each([
   ],
   ['10.0.0.1:2181/', [{ host: '10.0.0.1', port: 2181 }], ''],
   ['zk-0.zk.svc:2181/a/b', [{ host: 'zk-0.zk.svc', port: 2181 }], '/a/b'],
-])('understands %s', (text, hosts, chroot) => {
+])('parseConnectString() parses %s', (text, hosts, chroot) => {
   expect(parseConnectString(text)).toEqual({ hosts, chroot });
 });
 
@@ -43,13 +43,13 @@ test.each([
   ['a:65536', 'there is no port 65536'],
   ['a:1/app/', 'must not end with /'],
   ['a:1/app//x', 'must not hold an empty name'],
-])('refuses %j and says why', (text, why) => {
+])('parseConnectString() rejects %j', (text, why) => {
   expect(() => parseConnectString(text)).toThrow(
     expect.objectContaining({ code: 'invalid_argument', message: expect.stringContaining(why) }),
   );
 });
 
-test('goes round all servers before it asks one again, in an order drawn by chance', () => {
+test('HostRing cycles through all servers in a random order', () => {
   const hosts = ['a', 'b', 'c', 'd'].map((host) => ({ host, port: 1 }));
   const orders = new Set<string>();
   for (let seed = 0; seed < 50; seed += 1) {

@@ -1,14 +1,14 @@
 import { expect, test } from '@jest/globals';
-import { clockThroughSleep } from '../src/monotonic-clock.ts';
+import { suspendAwareClock } from '../src/monotonic-clock.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** A machine whose clocks are right to a hundredth of a second. */
+/** Fake system clocks, accurate to 10 ms. */
 class Machine {
   awakeMs = 1_000_000;
   bootMs = 5_000;
   wallMs = 1_000_000;
-  readonly clock = clockThroughSleep({
+  readonly clock = suspendAwareClock({
     awake: () => this.awakeMs,
     sinceBoot: () => Math.floor(this.bootMs / 10) * 10,
     wall: () => this.wallMs,
@@ -30,7 +30,7 @@ test.each<[what: string, happens: (machine: Machine) => void, passedMs: number]>
   ['an hour of suspension', (machine) => machine.sleep(HOUR_MS), HOUR_MS],
   ['a clock that is set forward', (machine) => (machine.wallMs += HOUR_MS), 0],
   ['a clock that is set back', (machine) => (machine.wallMs -= HOUR_MS), 0],
-])('%s: the clock goes on by %3$d ms', (_what, happens, passedMs) => {
+])('%s: the clock advances by %3$d ms', (_what, happens, passedMs) => {
   const machine = new Machine();
   for (let round = 1; round <= 3; round += 1) {
     happens(machine);
@@ -38,7 +38,7 @@ test.each<[what: string, happens: (machine: Machine) => void, passedMs: number]>
   }
 });
 
-test('a suspension counts whatever was done to the clock before and after', () => {
+test('the clock counts a suspension even if the wall clock is set before and after it', () => {
   const machine = new Machine();
   machine.wallMs -= HOUR_MS;
   machine.clock.now();

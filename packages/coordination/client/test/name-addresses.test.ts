@@ -8,7 +8,7 @@ import { NameAddresses } from '../src/name-addresses.ts';
 const families = (addresses: readonly string[]): LookupAddress[] =>
   addresses.map((address) => ({ address, family: address.includes(':') ? 6 : 4 }));
 
-/** The addresses of a name whose servers answer in the order of `answers`, one for each time that it is asked for. */
+/** Creates `NameAddresses` whose successive DNS lookups return `answers`. */
 function nameWith(answers: readonly (readonly string[])[]) {
   let asked = 0;
   const ask = (_name: string, _options: unknown, done: (error: null, found: LookupAddress[]) => void) => {
@@ -46,12 +46,12 @@ test.each([
     ['a', 'b', 'c'],
   ],
   ['not those that are gone', [['a', 'b'], ['b'], ['b']], ['a', 'b', 'b']],
-])('all addresses of a name have their turn: %s', (_what, answers, turns) => {
+])('NameAddresses rotates through all addresses: %s', (_what, answers, turns) => {
   const addresses = nameWith(answers);
   expect(turns.map(() => firstOf(addresses))).toEqual(turns);
 });
 
-test('a name without an address is an error for the socket', async () => {
+test('a failed DNS lookup fails the socket', async () => {
   const error = Object.assign(new RangeError('unknown'), { code: 'ENOTFOUND' });
   const ask = (_name: string, _options: unknown, done: (error: Error, found: undefined) => void) =>
     done(error, undefined);
@@ -59,7 +59,7 @@ test('a name without an address is an error for the socket', async () => {
   await expect(once(socket, 'connect')).rejects.toMatchObject({ code: 'ENOTFOUND' });
 });
 
-test('an address that was reached because others refuse has had its turn', async () => {
+test('an address that the socket fell back to counts as tried', async () => {
   const server = createServer((socket) => socket.end()).listen(0, '127.0.0.2');
   await once(server, 'listening');
   atTestEnd(() => void server.close());
@@ -67,7 +67,7 @@ test('an address that was reached because others refuse has had its turn', async
   const { port } = server.address() as AddressInfo;
   const socket = connect({ host: 'zk.test', port, lookup: addresses.lookup });
   await once(socket, 'connect');
-  addresses.hadTurn(socket.remoteAddress as string);
+  addresses.markTried(socket.remoteAddress as string);
   socket.destroy();
   expect(addresses.count).toBe(3);
   expect(firstOf(addresses)).toBe('127.0.0.1');

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { Punctuality, waitPatiently } from '../src/patience.ts';
+import { StallDetector, waitPatiently } from '../src/patience.ts';
 
 function holdUp(ms: number): void {
   for (const until = performance.now() + ms; performance.now() < until; );
 }
 
-test('a process that was held up gets time to read what came meanwhile', async () => {
+test('waitPatiently() extends the timeout after a stall', async () => {
   const events: string[] = [];
   const givenUp = new Promise<void>((resolve) => {
     waitPatiently(10, () => {
@@ -20,7 +20,7 @@ test('a process that was held up gets time to read what came meanwhile', async (
   expect(events).toEqual(['read', 'given up']);
 });
 
-test('a wait that was ended gives nothing up, nor does one longer than timers can wait', async () => {
+test('waitPatiently() does not fire after cancellation or for delays beyond the timer range', async () => {
   const given: string[] = [];
   const ends = [waitPatiently(1, () => given.push('short')), waitPatiently(2 ** 31, () => given.push('long'))];
   ends[0]?.();
@@ -29,11 +29,11 @@ test('a wait that was ended gives nothing up, nor does one longer than timers ca
   expect(given).toEqual([]);
 });
 
-test('who is late is excused for as long again, two seconds at most, and every other time when always late', () => {
+test('StallDetector grants a grace period as long as the stall, up to 2 s, but not twice in a row', () => {
   const excusedAt = (ticks: readonly number[]) => {
-    const punctuality = new Punctuality();
+    const punctuality = new StallDetector();
     punctuality.begin(-100, 100);
-    return ticks.filter((at) => punctuality.isExcused(at, 100));
+    return ticks.filter((at) => punctuality.inGracePeriod(at, 100));
   };
   expect(excusedAt([0, 100, 205, 305])).toEqual([]);
   expect(excusedAt([0, 400, 500, 600, 700, 800])).toEqual([400, 500, 600]);

@@ -5,7 +5,7 @@ import { Request } from '../src/request.ts';
 
 type Op = 'create' | 'getData' | 'addWatch';
 
-/** A request that writes down how it ended. */
+/** Creates a request that records its outcome in `ended`. */
 function make(op: Op, name: string, ended: string[], deadline = 1_000): Request {
   const end = (error: { code: string; facts: { outcome: string } }) =>
     ended.push(`${name}: ${error.code} ${error.facts.outcome}`);
@@ -16,7 +16,7 @@ function make(op: Op, name: string, ended: string[], deadline = 1_000): Request 
 const limits = { inFlightMax: 2, waitingMax: 4 };
 const never = () => undefined;
 
-test('numbers requests, sends as many as allowed, and takes answers in their turn only', () => {
+test('Pipeline assigns xids, limits requests in flight and accepts responses only in order', () => {
   const ended: string[] = [];
   const pipeline = new Pipeline(limits);
   for (const name of ['a', 'b', 'c']) pipeline.enqueue(make('getData', name, ended));
@@ -29,7 +29,7 @@ test('numbers requests, sends as many as allowed, and takes answers in their tur
   expect([pipeline.inFlight, pipeline.waiting]).toEqual([2, 0]);
 });
 
-test('keeps no request that is answered, and so no answer', async () => {
+test('Pipeline does not retain answered requests', async () => {
   const pipeline = new Pipeline(limits);
   const answered = ['a', 'b', 'c'].map((name) => {
     pipeline.enqueue(make('getData', name, []));
@@ -40,7 +40,7 @@ test('keeps no request that is answered, and so no answer', async () => {
   expect(pipeline.isEmpty).toBe(true);
 });
 
-test('reads that were sent come back into a line that is full', () => {
+test('reads in flight are requeued even if the queue is full', () => {
   const pipeline = new Pipeline(limits);
   for (const name of 'abcdef') {
     pipeline.enqueue(make('getData', name, []));
@@ -51,13 +51,13 @@ test('reads that were sent come back into a line that is full', () => {
   expect(order.join('')).toBe('abcdef');
 });
 
-test('takes no more in line than allowed', () => {
+test('enqueue() returns false when the queue is full', () => {
   const pipeline = new Pipeline(limits);
   const offers = Array.from({ length: 5 }, (_, i) => pipeline.enqueue(make('getData', String(i), [])));
   expect(offers).toEqual([true, true, true, true, false]);
 });
 
-test('a lost connection: writes that were sent are unknown, those behind them fail, reads are sent again first', () => {
+test('connectionLost() fails sent writes as unknown, fails queued writes and resends reads first', () => {
   const ended: string[] = [];
   const pipeline = new Pipeline(limits);
   const requests = [
@@ -74,7 +74,7 @@ test('a lost connection: writes that were sent are unknown, those behind them fa
   expect([pipeline.takeToSend(1)?.call.path, pipeline.takeToSend(1)?.call.path]).toEqual(['sent read', 'waiting read']);
 });
 
-test('a lost connection leaves waiting writes in line when no write was sent', () => {
+test('connectionLost() keeps queued writes if no write was in flight', () => {
   const ended: string[] = [];
   const pipeline = new Pipeline({ ...limits, inFlightMax: 1 });
   for (const request of [make('getData', 'read', ended), make('create', 'write', ended)]) pipeline.enqueue(request);
@@ -84,7 +84,7 @@ test('a lost connection leaves waiting writes in line when no write was sent', (
   expect(pipeline.waiting).toBe(2);
 });
 
-test('only the request whose turn it was is suspected of having cost the connection', () => {
+test('connectionLost() suspects only the oldest request in flight', () => {
   const ended: string[] = [];
   const pipeline = new Pipeline(limits);
   pipeline.enqueue(make('addWatch', 'watch', ended));
@@ -103,7 +103,7 @@ test('only the request whose turn it was is suspected of having cost the connect
   expect(pipeline.waiting).toBe(1);
 });
 
-test('requests end at their deadlines, whether sent or waiting, and their answers are still taken in turn', () => {
+test('expire() fails sent and queued requests and keeps responses in order', () => {
   const ended: string[] = [];
   const pipeline = new Pipeline({ ...limits, inFlightMax: 1 });
   pipeline.enqueue(make('create', 'sent', ended, 100));
@@ -120,7 +120,7 @@ test('requests end at their deadlines, whether sent or waiting, and their answer
   expect(pipeline.takeToSend(260)?.call.path).toBe('patient');
 });
 
-test('ending the session ends every request, sent writes as unknown', () => {
+test('failAll() fails every request, and sent writes have an unknown outcome', () => {
   const ended: string[] = [];
   const pipeline = new Pipeline({ ...limits, inFlightMax: 1 });
   for (const name of ['sent', 'waiting']) pipeline.enqueue(make('create', name, ended));
@@ -129,7 +129,7 @@ test('ending the session ends every request, sent writes as unknown', () => {
   expect(ended).toEqual(['sent: session_expired unknown', 'waiting: session_expired failed']);
 });
 
-test('thousands of requests pass through in order', () => {
+test('Pipeline keeps thousands of requests in order', () => {
   const pipeline = new Pipeline({ inFlightMax: 3, waitingMax: 10_000 });
   for (let i = 1; i <= 5_000; i += 1) pipeline.enqueue(make('getData', String(i), []));
   for (let i = 1; i <= 5_000; i += 1) {

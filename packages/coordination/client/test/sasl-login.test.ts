@@ -10,8 +10,8 @@ const md5 = (bytes: Buffer): Buffer => createHash('md5').update(bytes).digest();
 const bob = { user: 'bob', password: 'pw' };
 const proof = { ...bob, realm: SASL_REALM, nonce: 'n', cnonce: 'c', uri: SASL_URI, authzid: undefined };
 
-describe('a login', () => {
-  test('answers a challenge, and wants the server to prove itself', () => {
+describe('SaslLogin', () => {
+  test('answers the challenge and verifies the server', () => {
     const login = new SaslLogin(bob, 'c');
     const step = login.take(saslChallenge('n'));
     expect(step.kind).toBe('answer');
@@ -25,17 +25,17 @@ describe('a login', () => {
     ['says nonsense', [Buffer.from('"')], /no message of DIGEST-MD5/],
     ['offers another algorithm', [Buffer.from('nonce="n",algorithm=md5')], /no DIGEST-MD5 that is known/],
     ['does not know the password', [saslChallenge('n'), Buffer.from('rspauth=00')], /did not prove/],
-  ])('fails where the server %s', (_what, tokens, reason) => {
+  ])('fails if the server %s', (_what, tokens, reason) => {
     const login = new SaslLogin(bob);
     const steps = tokens.map((token) => login.take(token));
     expect(steps.at(-1)).toMatchObject({ kind: 'failed', reason: expect.stringMatching(reason) });
   });
 });
 
-describe('a session that must log in', () => {
+describe('a session with SASL credentials', () => {
   const auth = [{ scheme: 'sasl', auth: Buffer.from('bob:pw') }];
 
-  test('begins nothing before, and tries another connection when no answer comes', async () => {
+  test('sends no requests before authenticating, and reconnects on timeout', async () => {
     const server = new ScriptedServer({
       request: ({ xid, op, body }, conversation) => {
         if (op !== 'sasl' || conversation.nth === 1) return;
@@ -51,7 +51,7 @@ describe('a session that must log in', () => {
     await client.close();
   });
 
-  test('fails where the server has no SASL', async () => {
+  test('fails if the server does not support SASL', async () => {
     const server = new ScriptedServer({
       request: (received, conversation) => {
         if (received.op === 'sasl') conversation.reply(received, { token: null });
@@ -61,7 +61,7 @@ describe('a session that must log in', () => {
     await expect(connect({ servers: server.address, auth })).rejects.toMatchObject({ code: 'auth_failed' });
   });
 
-  test('is over where the server requires what it did not prove', async () => {
+  test('fails if the server requires other credentials', async () => {
     const server = new ScriptedServer({
       request: (received, conversation) => conversation.refuse(received, 'session_closed_require_sasl_auth'),
     });
@@ -72,11 +72,11 @@ describe('a session that must log in', () => {
   });
 });
 
-describe('options', () => {
+describe('SASL options', () => {
   const servers = '127.0.0.1:1';
   const of = (scheme: string, auth: string) => ({ scheme, auth: Buffer.from(auth) });
 
-  test('an identity of scheme sasl is a user and a password, and goes its own way', () => {
+  test('sasl credentials are parsed as user:password and kept apart from other schemes', () => {
     const { auth, sasl } = completeOptions({ servers, auth: [of('digest', 'a:b'), of('sasl', 'bob:p:w')] });
     expect(auth.map(({ scheme }) => scheme)).toEqual(['digest']);
     expect(sasl).toEqual({ user: 'bob', password: 'p:w' });
@@ -86,7 +86,7 @@ describe('options', () => {
     [{ auth: [of('sasl', 'bob')] }, /must be user:password/],
     [{ auth: [of('sasl', 'a:b'), of('sasl', 'c:d')] }, /can be one identity of scheme sasl/],
     [{ tls: { ca: 'x', cert: 'no certificate', key: 'x' } }, /for TLS cannot be used/],
-  ])('%j is refused', (options, says) => {
+  ])('rejects %j', (options, says) => {
     expect(() => completeOptions({ servers, ...options })).toThrow(says);
   });
 });

@@ -20,38 +20,36 @@ import {
   watchEvent,
 } from '@reeve/wire';
 
-/** What a script sees of one connection. */
+/** One connection, as seen by a script. */
 export interface Conversation {
   readonly socket: Socket;
-  /** Which connection this is, counted from 1. */
+  /** The connection's number, starting at 1. */
   readonly nth: number;
   readonly hello: ConnectRequest;
-  /** Answers a request; the body is written by the codec of its operation. */
+  /** Responds to a request, encoding the body with the operation's codec. */
   reply(request: Received, body: unknown): void;
   refuse(request: Received, error: keyof typeof ERRORS, body?: unknown): void;
   tell(type: WatchEventType, path: string, zxid?: number): void;
 }
 
-/** A request as it arrived. */
 export interface Received {
   readonly xid: number;
   readonly op: OpName;
   readonly body: never;
 }
 
-/** What the server does where it differs from one that grants a session and answers nothing but pings and closes. */
+/** Overrides of the default behaviour, which is to grant a session and answer only pings and closes. */
 export interface Script {
   connect?(hello: ConnectRequest, nth: number): Partial<ConnectReply>;
   request?(received: Received, conversation: Conversation): void;
-  /** Bytes sent as they are instead of the handshake. */
+  /** Raw bytes to send instead of the handshake. */
   greeting?: Buffer;
-  /** Sends everything byte by byte. */
   manner?: 'at once' | 'byte by byte';
 }
 
 export const aSession: SessionId = sessionIdOf(0x01000000, 0x2a);
 
-/** A server that says what a script makes it say: only for what no real server can be made to say. */
+/** A mock server for responses that no real server can be made to send. */
 export class ScriptedServer {
   readonly received: Received[] = [];
   readonly hellos: ConnectRequest[] = [];

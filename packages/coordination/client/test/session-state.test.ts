@@ -46,11 +46,11 @@ const expected: Record<SessionState, Record<SessionEvent, SessionState>> = {
   },
 };
 
-test('every event leads from every state where the table says', () => {
+test('nextState matches the expected transition table', () => {
   expect(nextState).toEqual(expected);
 });
 
-test('a state is final when nothing leads out of it', () => {
+test('isFinal() is true for exactly the states without outgoing transitions', () => {
   for (const [state, row] of Object.entries(expected)) {
     const stays = Object.values(row).every((next) => next === state);
     expect([state, isFinal(state as SessionState)]).toEqual([state, stays]);

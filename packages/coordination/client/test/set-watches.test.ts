@@ -11,24 +11,24 @@ function bytesOf(packet: SetWatchesPacket): number {
   return writer.length + 8;
 }
 
-test('nothing watched needs no packet', () => {
+test('setWatchesPackets() returns nothing without watches', () => {
   expect(setWatchesPackets(none, 7)).toEqual([]);
 });
 
-test('one-shot watches go in the older form, which every server knows', () => {
+test('one-shot watches use setWatches', () => {
   const packets = setWatchesPackets({ ...none, data: ['/d'], absent: ['/a'], children: ['/c'] }, 7);
   const body = { relativeZxid: 7, dataWatches: ['/d'], existWatches: ['/a'], childWatches: ['/c'] };
   expect(packets).toEqual([{ op: 'setWatches', body }]);
 });
 
-test('persistent watches need the newer form', () => {
+test('persistent watches use setWatches2', () => {
   const packets = setWatchesPackets({ ...none, data: ['/d'], persistent: ['/p'], recursive: ['/r'] }, 7);
   expect(packets).toMatchObject([
     { op: 'setWatches2', body: { dataWatches: ['/d'], persistentWatches: ['/p'], persistentRecursiveWatches: ['/r'] } },
   ]);
 });
 
-test('many paths are split into packets below the limit, persistent ones last, none lost', () => {
+test('many paths are split into packets below the size limit, with persistent watches last', () => {
   const paths = (kind: string) => Array.from({ length: 900 }, (_, i) => `/${kind}/${'é'.repeat(100)}${i}`);
   const asked = {
     data: paths('d'),

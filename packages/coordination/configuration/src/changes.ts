@@ -3,19 +3,19 @@ import type { JsonValue } from './model/json.ts';
 import { checkKey } from './model/key.ts';
 import type { Entry } from './model/records.ts';
 
-/** The most keys that one change touches. */
+/** Maximum number of keys in one change. */
 const ENTRIES_MAX = 500;
 
-/** What is to become of which keys, all of it at once. */
+/** A set of key changes, applied atomically. */
 export interface Changes {
-  /** Values by key. */
+  /** The values to set, by key. */
   readonly set?: Readonly<Record<string, JsonValue>>;
-  /** Keys that are to go. */
+  /** The keys to remove. */
   readonly remove?: readonly string[];
 }
 
-/** The entries of these changes, checked. @throws ConfigError */
-export function entriesOf({ set = {}, remove = [] }: Changes): readonly Entry[] {
+/** Validates the changes and converts them to entries. @throws ConfigError */
+export function toEntries({ set = {}, remove = [] }: Changes): readonly Entry[] {
   const removed = [...new Set(remove)].filter((key) => !Object.hasOwn(set, key));
   const entries: readonly Entry[] = [
     ...Object.entries(set).map(([key, value]) => ({ key: checkKey(key), value: checkJson(key, value) })),
@@ -27,29 +27,29 @@ export function entriesOf({ set = {}, remove = [] }: Changes): readonly Entry[] 
   return entries;
 }
 
-/** What JSON would change on its way is refused: it would not be read as it was published. */
+/** Rejects values that would not survive a JSON round trip. */
 function checkJson(key: string, value: unknown): JsonValue {
-  const reason = misfit(value);
+  const reason = findJsonProblem(value);
   if (reason === undefined) return value as JsonValue;
   throw configError({ code: 'value_unfit', key, reason });
 }
 
-function misfit(value: unknown): string | undefined {
+function findJsonProblem(value: unknown): string | undefined {
   switch (typeof value) {
     case 'string':
     case 'boolean':
       return undefined;
     case 'number':
-      return Number.isFinite(value) ? undefined : `it holds ${value}`;
+      return Number.isFinite(value) ? undefined : `it contains ${value}`;
     case 'object':
       if (value === null) return undefined;
       if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype && 'constructor' in value) {
-        return `it holds a ${value.constructor.name}`;
+        return `it contains an instance of ${value.constructor.name}`;
       }
       return Object.values(value)
-        .map(misfit)
+        .map(findJsonProblem)
         .find((reason) => reason !== undefined);
     default:
-      return `it holds a ${typeof value}`;
+      return `it contains a value of type ${typeof value}`;
   }
 }

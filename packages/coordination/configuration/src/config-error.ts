@@ -1,17 +1,17 @@
 import { CodedError } from '@reeve/base';
 
-/** What is wrong with a value: where in it, as a path such as `/limits/max`, and what. */
+/** A schema violation. `path` is a JSON Pointer into the value, such as `/limits/max`. */
 export interface ValueIssue {
   readonly path: string;
   readonly message: string;
 }
 
-/** Why the configuration could not be read or changed. Nothing was changed then. */
+/** Why a configuration read or change failed. A failed change has no effect. */
 export type ConfigFacts =
   | { readonly code: 'key_invalid'; readonly key: string }
-  /** There is no such key, or no such tree of keys. */
+  /** No key matches the given key or prefix. */
   | { readonly code: 'key_unknown'; readonly key: string }
-  /** A key holds a value, or has keys below it: not both. */
+  /** A key cannot have both a value and child keys. */
   | { readonly code: 'key_conflict'; readonly key: string; readonly other: string }
   | {
       readonly code: 'value_invalid';
@@ -20,9 +20,9 @@ export type ConfigFacts =
       readonly issues: readonly ValueIssue[];
     }
   | { readonly code: 'value_unfit'; readonly key: string; readonly reason: string }
-  /** Somebody was faster: the key has another version than the one that was expected. 0: there is none. */
+  /** The key does not have the expected version. Version 0 means that the key does not exist. */
   | { readonly code: 'version_conflict'; readonly key: string; readonly expected: number; readonly found: number }
-  /** The history does not reach back so far. */
+  /** The version is older than the retained history. */
   | { readonly code: 'version_unknown'; readonly key: string; readonly version: number }
   | { readonly code: 'nothing_to_change' }
   | { readonly code: 'schema_invalid'; readonly key: string; readonly reason: string }
@@ -31,49 +31,49 @@ export type ConfigFacts =
   | { readonly code: 'stage_invalid'; readonly reason: string }
   | { readonly code: 'too_large'; readonly bytes: number; readonly bytesMax: number }
   | { readonly code: 'too_many'; readonly what: string; readonly countMax: number }
-  /** A znode of ours holds what we cannot read: another release's, or another program's. */
+  /** A znode or cache file holds an unreadable record, perhaps from another release or application. */
   | { readonly code: 'record_unreadable'; readonly path: string; readonly reason: string };
 
-/** A refusal of the configuration centre. Failures of single requests stay `ClientError`s. */
+/** The error type of configuration operations. Failed requests still throw `ClientError`. */
 export class ConfigError extends CodedError<ConfigFacts> {}
 
-/** The error of these facts. */
+/** Creates a `ConfigError` with the standard message for its code. */
 export function configError(facts: ConfigFacts): ConfigError {
-  return new ConfigError(facts, sentence(facts));
+  return new ConfigError(facts, formatMessage(facts));
 }
 
-function sentence(facts: ConfigFacts): string {
+function formatMessage(facts: ConfigFacts): string {
   switch (facts.code) {
     case 'key_invalid':
-      return `"${facts.key}" is not a key: names of letters, digits, ".", "_" and "-", with "/" between them, at most 512 characters`;
+      return `Invalid config key "${facts.key.slice(0, 200)}". Use up to 512 letters, digits, ".", "_" and "-", with "/" between segments, such as billing/limits/max.`;
     case 'key_unknown':
-      return `there is no key ${facts.key}, and none below it`;
+      return `Config key ${facts.key} does not exist.`;
     case 'key_conflict':
-      return `${facts.key} cannot hold a value beside ${facts.other}: a key has a value, or keys below it`;
+      return `Cannot set ${facts.key} because ${facts.other} exists. A config key cannot have both a value and child keys.`;
     case 'value_invalid':
-      return `${facts.key} is refused by the schema of ${facts.schema}: ${facts.issues.map(issueLine).join('; ')}`;
+      return `The value of ${facts.key} does not match the schema of ${facts.schema}: ${facts.issues.map(issueLine).join('; ')}`;
     case 'value_unfit':
-      return `the value of ${facts.key} is no JSON: ${facts.reason}`;
+      return `The value of ${facts.key} cannot be stored as JSON: ${facts.reason}.`;
     case 'version_conflict':
-      return `${facts.key} has version ${facts.found}, not ${facts.expected}: somebody has changed it, look at it again`;
+      return `Version conflict on ${facts.key}: expected ${facts.expected}, found ${facts.found}. Read the key again and retry.`;
     case 'version_unknown':
-      return `the history of ${facts.key} does not reach back to version ${facts.version}`;
+      return `Version ${facts.version} of ${facts.key} is older than the retained history.`;
     case 'nothing_to_change':
-      return 'there is nothing to change: everything is that way already';
+      return 'Nothing to change: the configuration is already in the requested state.';
     case 'schema_invalid':
-      return `not a JSON Schema for ${facts.key}: ${facts.reason}`;
+      return `Invalid JSON Schema for ${facts.key}: ${facts.reason}`;
     case 'rollout_under_way':
-      return `${facts.key} is being rolled out (${facts.rollout}): complete or abort that first`;
+      return `Rollout ${facts.rollout} is in progress for ${facts.key}. Complete or abort it first.`;
     case 'rollout_unknown':
-      return `nothing is being rolled out at ${facts.key}`;
+      return `No rollout is in progress for ${facts.key}.`;
     case 'stage_invalid':
-      return `not a stage of a roll-out: ${facts.reason}`;
+      return `Invalid rollout stage: ${facts.reason}.`;
     case 'too_large':
-      return `one publish takes ${facts.bytesMax} bytes of records at most, not ${facts.bytes}: publish less at once`;
+      return `The change is too large: ${facts.bytes} bytes, and the limit is ${facts.bytesMax}. Publish fewer keys at a time.`;
     case 'too_many':
-      return `more than ${facts.countMax} ${facts.what}: use fewer, or another part of the tree`;
+      return `Too many ${facts.what}: the limit is ${facts.countMax}.`;
     case 'record_unreadable':
-      return `${facts.path} holds no record of the configuration: ${facts.reason}`;
+      return `Cannot read the configuration record in ${facts.path}: ${facts.reason}`;
   }
 }
 

@@ -2,51 +2,51 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Coordination } from '@reeve/client';
 import type { WaitOptions } from '@reeve/recipes';
 import { configError } from './config-error.ts';
-import { type ConfigOptions, type ConfigParts, partsOf } from './config-options.ts';
+import { type ConfigContext, type ConfigOptions, createContext } from './config-options.ts';
 import type { JsonValue } from './model/json.ts';
-import { checkKey, isWithin, keyOfName, scopeOf } from './model/key.ts';
+import { checkKey, decodeKey, isWithin, scopeOf } from './model/key.ts';
 import { decode, type Entry, type PastRecord } from './model/records.ts';
 import { readScopes, readValues } from './store/change-draft.ts';
 
-/** What one publish made of one key. */
+/** One version of a config key. */
 export interface ConfigVersion extends PastRecord {
   readonly key: string;
   readonly version: number;
-  /** When it was published, milliseconds since the epoch by the coordinator's clock. */
+  /** The publish time, in milliseconds since the epoch on the coordinator's clock. */
   readonly at: number;
 }
 
-/** What keys were: the last versions of each, who published them, when and why. */
+/** Reads the recent versions of config keys, with their author, time and comment. */
 export class ConfigHistory {
-  readonly #parts: ConfigParts;
+  readonly #context: ConfigContext;
 
   constructor(client: Coordination, options: ConfigOptions) {
-    this.#parts = partsOf(client, options);
+    this.#context = createContext(client, options);
   }
 
   /**
-   * The versions of a key, or of all keys of a tree, also of those that are gone: the newest first.
+   * Lists the versions of a key or of all keys under a prefix, newest first. Includes removed keys.
    *
-   * @throws ConfigError `key_unknown` when there is no history of it
+   * @throws ConfigError `key_unknown` if there is no history
    */
   async list(tree: string, wait: WaitOptions = {}): Promise<readonly ConfigVersion[]> {
     checkKey(tree);
-    const versions = await this.#parts.store.reading(wait, async () => this.#read(await this.#keys([tree])));
+    const versions = await this.#context.store.reading(wait, async () => this.#read(await this.#keys([tree])));
     if (versions.length === 0) throw configError({ code: 'key_unknown', key: tree });
     return versions.toSorted((a, b) => b.version - a.version || (a.key < b.key ? -1 : 1));
   }
 
-  /** Which version these keys had before their last publish; 0: none. For `rollback`. */
+  /** Returns the revision just before the latest change to these keys. Used by `rollback`. */
   async before(trees: readonly string[]): Promise<number> {
     const versions = await this.#read(await this.#known(trees));
     return versions.reduce((last, { version }) => Math.max(last, version), 0) - 1;
   }
 
-  /** What must change for these keys to be as they were right after a version. For `rollback`. */
+  /** Returns the changes that restore these keys to their state at revision `to`. Used by `rollback`. */
   async changesTo(trees: readonly string[], to: number): Promise<readonly Entry[]> {
     const keys = await this.#known(trees);
     const versions = await this.#read(keys);
-    const { store } = this.#parts;
+    const { store } = this.#context;
     const present = await readScopes(store, [...new Set(keys.map(scopeOf))]);
     const now = await readValues(
       store,
@@ -73,13 +73,13 @@ export class ConfigHistory {
   }
 
   async #keys(trees: readonly string[]): Promise<readonly string[]> {
-    const { store } = this.#parts;
+    const { store } = this.#context;
     const [names = []] = await store.list([store.layout.history]);
-    return names.map(keyOfName).filter((key) => trees.some((tree) => isWithin(key, tree)));
+    return names.map(decodeKey).filter((key) => trees.some((tree) => isWithin(key, tree)));
   }
 
   async #read(keys: readonly string[]): Promise<readonly ConfigVersion[]> {
-    const { store } = this.#parts;
+    const { store } = this.#context;
     const folders = keys.map((key) => store.layout.past(key));
     const names = await store.list(folders);
     const found = keys.flatMap((key, i) =>
@@ -95,7 +95,7 @@ export class ConfigHistory {
   }
 }
 
-/** What a key held right after a version; undefined when there was none. */
+/** Returns the value of a key at revision `to`, or `undefined` if the key did not exist then. */
 function valueAt(versions: readonly ConfigVersion[], key: string, to: number): JsonValue | undefined {
   const known = versions.toSorted((a, b) => a.version - b.version);
   const then = known.findLast(({ version }) => version <= to);

@@ -7,38 +7,38 @@ import { ConfigLayout } from './store/config-layout.ts';
 import { ConfigStore } from './store/config-store.ts';
 import type { JsonSchema } from './store/schemas.ts';
 
-/** Versions of each key that are kept, unless told otherwise. */
+/** Default number of versions retained per key. */
 const HISTORY_MAX = 50;
 
-/** Where a configuration is, and who changes it. */
+/** Options shared by the configuration classes. */
 export interface ConfigOptions {
-  /** The znode under which it lives, such as `/reeve/config`; created when it is missing. */
+  /** The root znode of the configuration, such as `/reeve/config`. Created if missing. */
   readonly path: string;
-  /** Who changes it, for the history; the user and the host unless given. */
+  /** The author recorded in the history. Default: `user@host`. */
   readonly author?: string;
-  /** How many versions of each key are kept. 50. */
+  /** Number of versions retained per key. Default: 50. */
   readonly historyMax?: number;
-  /** Schemas that hold beside those that were published, by the key or tree that each is about. */
+  /** Schemas to enforce in addition to the published ones, by key or prefix. */
   readonly schemas?: Readonly<Record<string, JsonSchema>>;
 }
 
-/** How one change is made, and what the history says of it. */
+/** Options of a configuration change. */
 export interface ChangeOptions extends WaitOptions {
-  /** Why, for the history. */
+  /** A comment recorded in the history. */
   readonly comment?: string | undefined;
 }
 
-/** The parts of the classes that change a configuration. */
-export interface ConfigParts extends DraftOptions {
+/** The store and settings shared by the configuration classes. */
+export interface ConfigContext extends DraftOptions {
   readonly author: string;
 }
 
-/** Fills in the defaults. */
-export function partsOf(
+/** Applies defaults and creates the store. */
+export function createContext(
   client: Coordination,
   { path, author, historyMax = HISTORY_MAX, schemas = {} }: ConfigOptions,
-): ConfigParts {
-  invariant(Number.isSafeInteger(historyMax) && historyMax > 0, 'a history keeps one version at least');
+): ConfigContext {
+  invariant(Number.isSafeInteger(historyMax) && historyMax > 0, 'historyMax must be a positive integer');
   return {
     store: new ConfigStore(client, new ConfigLayout(path)),
     author: author ?? `${userName()}@${hostname()}`,
@@ -51,7 +51,7 @@ function userName(): string {
   try {
     return userInfo().username;
   } catch {
-    // In a container, a user may have no name.
-    return String(process.getuid?.() ?? 'somebody');
+    // In a container, the user may have no passwd entry.
+    return String(process.getuid?.() ?? 'unknown');
   }
 }

@@ -1,67 +1,68 @@
 import type { Coordination } from '@reeve/client';
-import { type Changes, entriesOf } from './changes.ts';
+import { type Changes, toEntries } from './changes.ts';
 import { ConfigHistory } from './config-history.ts';
-import { type ChangeOptions, type ConfigOptions, type ConfigParts, partsOf } from './config-options.ts';
+import { type ChangeOptions, type ConfigContext, type ConfigOptions, createContext } from './config-options.ts';
 import { checkKey } from './model/key.ts';
 import type { Entry } from './model/records.ts';
 import { ChangeDraft } from './store/change-draft.ts';
 
-/** How a publish is made. */
+/** Options of `publish` and `rollback`. */
 export interface PublishOptions extends ChangeOptions {
   /**
-   * The versions that keys must have, whether they are published or not; 0: there must be no such key. When one of them
-   * has another, nothing is published (`version_conflict`).
+   * Expected versions by key, for optimistic locking. Use 0 to require that a key does not exist. The keys need not be
+   * part of the change. On a mismatch, nothing is published and the call fails with `version_conflict`.
    */
   readonly expected?: Readonly<Record<string, number>> | undefined;
 }
 
-/** What to go back to. */
+/** The target of a rollback. */
 export interface Rollback {
-  /** Keys, and trees of keys. */
+  /** The keys and prefixes to roll back. */
   readonly keys: readonly string[];
-  /** The version that they had: all become as they were right after it. The one before the last unless given. */
+  /** The version to restore. Default: the state before the latest change to these keys. */
   readonly to?: number | undefined;
 }
 
-/** What was published. */
+/** The result of a publish. */
 export interface Published {
-  /** The version that the changed keys have now. */
+  /** The new version of the changed keys. */
   readonly revision: number;
   readonly keys: readonly string[];
 }
 
 /**
- * Publishes values to keys: several at once, checked by their schemas, kept in a history. Who follows them sees all of
- * one publish or nothing.
+ * Publishes config values. Each publish is validated against the schemas, recorded in the history and seen atomically
+ * by followers.
  *
  * @example
  * const publisher = new ConfigPublisher(client, { path: '/reeve/config' });
  * await publisher.publish({ set: { 'billing/limits/max': 5, 'billing/currency': 'EUR' } }, { comment: 'new limits' });
  */
 export class ConfigPublisher {
-  readonly #parts: ConfigParts;
+  readonly #context: ConfigContext;
   readonly #history: ConfigHistory;
 
   constructor(client: Coordination, options: ConfigOptions) {
-    this.#parts = partsOf(client, options);
+    this.#context = createContext(client, options);
     this.#history = new ConfigHistory(client, options);
   }
 
   /**
-   * Publishes all changes or none.
+   * Publishes the changes atomically.
    *
-   * @throws ConfigError where it is refused; RecipeError `aborted`, `deadline_exceeded` or `session_over`; ClientError
-   *   where the service refuses
+   * @throws ConfigError if the change is invalid
+   * @throws RecipeError `aborted`, `deadline_exceeded` or `session_over`
+   * @throws ClientError if the server rejects a request
    */
   publish(changes: Changes, options: PublishOptions = {}): Promise<Published> {
-    const entries = entriesOf(changes);
+    const entries = toEntries(changes);
     return this.#publish(async () => entries, options);
   }
 
   /**
-   * Makes keys what they were: a new publish, checked like any other.
+   * Restores earlier values by publishing them as a new version, with the usual validation.
    *
-   * @throws ConfigError `version_unknown` where the history does not reach back so far, and as `publish` does
+   * @throws ConfigError `version_unknown` if the version is older than the retained history, or any error of `publish`
    */
   rollback({ keys, to }: Rollback, options: PublishOptions = {}): Promise<Published> {
     const trees = keys.map(checkKey);
@@ -78,12 +79,12 @@ export class ConfigPublisher {
     { comment, expected = {}, ...wait }: PublishOptions,
     rollbackTo: () => number | undefined = () => undefined,
   ): Promise<Published> {
-    const { store, author } = this.#parts;
+    const { store, author } = this.#context;
     let keys: readonly string[] = [];
     const revision = await store.change(async (next) => {
       const entries = await entriesNow();
       keys = entries.map(({ key }) => key);
-      const draft = await ChangeDraft.open(this.#parts, entries);
+      const draft = await ChangeDraft.open(this.#context, entries);
       await draft.expect(expected);
       await draft.check();
       const back = rollbackTo();

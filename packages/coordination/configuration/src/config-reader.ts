@@ -1,34 +1,34 @@
 import type { Coordination } from '@reeve/client';
 import type { WaitOptions } from '@reeve/recipes';
 import { configError } from './config-error.ts';
-import { type ConfigOptions, type ConfigParts, partsOf } from './config-options.ts';
+import { type ConfigContext, type ConfigOptions, createContext } from './config-options.ts';
 import type { JsonValue } from './model/json.ts';
 import { checkKey } from './model/key.ts';
 import { readSnapshot } from './store/read-snapshot.ts';
 
-/** A key as it is published. */
+/** A published config key with its value and version. */
 export interface ConfigValue {
   readonly key: string;
   readonly value: JsonValue;
   readonly version: number;
 }
 
-/** Reads what is published, once; what is only being rolled out is not. Who wants to stay up to date follows instead. */
+/** Reads published values once, ignoring rollouts in progress. To receive updates, use `ConfigFollower`. */
 export class ConfigReader {
-  readonly #parts: ConfigParts;
+  readonly #context: ConfigContext;
 
   constructor(client: Coordination, options: ConfigOptions) {
-    this.#parts = partsOf(client, options);
+    this.#context = createContext(client, options);
   }
 
   /**
-   * A key, or all keys of a tree, or all there are; by key, as they were at one moment after the call.
+   * Reads a consistent snapshot of one key, all keys under a prefix, or all keys. The result is sorted by key.
    *
-   * @throws ConfigError `key_unknown` where there is nothing at `tree`
+   * @throws ConfigError `key_unknown` if nothing matches `tree`
    */
   async read(tree?: string, wait: WaitOptions = {}): Promise<readonly ConfigValue[]> {
     const trees = tree === undefined ? [] : [checkKey(tree)];
-    const { store } = this.#parts;
+    const { store } = this.#context;
     const { values } = await store.reading(wait, () => readSnapshot(store, trees));
     if (values.size === 0 && tree !== undefined) throw configError({ code: 'key_unknown', key: tree });
     return [...values].map(([key, record]) => ({ key, ...record })).toSorted((a, b) => (a.key < b.key ? -1 : 1));

@@ -1,48 +1,51 @@
 import { randomUUID } from 'node:crypto';
 import type { Coordination, TransactionPart } from '@reeve/client';
 import type { WaitOptions } from '@reeve/recipes';
-import { type Changes, entriesOf } from './changes.ts';
+import { type Changes, toEntries } from './changes.ts';
 import { configError } from './config-error.ts';
-import { type ChangeOptions, type ConfigOptions, type ConfigParts, partsOf } from './config-options.ts';
+import { type ChangeOptions, type ConfigContext, type ConfigOptions, createContext } from './config-options.ts';
 import type { PublishOptions } from './config-publisher.ts';
 import { checkKey, isWithin, scopeOf } from './model/key.ts';
 import { decode, type Entry, type FollowerRecord, type RolloutRecord } from './model/records.ts';
 import { checkStage, reaches, type Stage } from './model/stage.ts';
 import { ChangeDraft, readScopes } from './store/change-draft.ts';
 
-/** How far a follower is with what is being rolled out. */
+/** The progress of one follower in a rollout. */
 export interface RolloutFollower {
   readonly id: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** `applied`: it has it; `due`: it is to have it; `kept`: it keeps what was; `leaving`: it has it and is not to. */
+  /**
+   * `applied`: in the stage and using the new values. `due`: in the stage but not yet using them. `kept`: outside the
+   * stage and using the published values. `leaving`: outside the stage but still using the new values.
+   */
   readonly state: 'applied' | 'due' | 'kept' | 'leaving';
 }
 
-/** What is being rolled out, and who has it. */
+/** A rollout and the progress of its followers. */
 export interface RolloutStatus extends RolloutRecord {
   readonly followers: readonly RolloutFollower[];
 }
 
-/** A follower, as it reports. */
+/** The latest status report of a follower. */
 export interface FollowerSummary extends FollowerRecord {
-  /** Since when, milliseconds since the epoch by the coordinator's clock. */
+  /** When the follower registered, in milliseconds since the epoch on the coordinator's clock. */
   readonly since: number;
 }
 
 /**
- * Rolls changes out in stages: first to followers with certain labels, or to a share of them; then to more; then to all,
- * or to nobody. A roll-out is named by any of its keys. In each scope, the first name of a key, there is one at a time.
+ * Staged (canary) rollouts of config changes. A stage selects followers by label or percentage. A rollout is identified
+ * by any of its keys. Each scope (the first segment of a key) can have one rollout at a time.
  */
 export class ConfigRollouts {
-  readonly #parts: ConfigParts;
+  readonly #context: ConfigContext;
 
   constructor(client: Coordination, options: ConfigOptions) {
-    this.#parts = partsOf(client, options);
+    this.#context = createContext(client, options);
   }
 
-  /** Every roll-out under way. */
+  /** Lists the rollouts in progress. */
   async list(wait: WaitOptions = {}): Promise<readonly RolloutRecord[]> {
-    const { store } = this.#parts;
+    const { store } = this.#context;
     return store.reading(wait, async () => {
       const [scopes = []] = await store.list([store.layout.scopes]);
       const { heads } = await readScopes(store, scopes);
@@ -51,67 +54,72 @@ export class ConfigRollouts {
     });
   }
 
-  /** Begins one: those whom the stage reaches get the changes, and nobody else. */
+  /** Starts a rollout. Only the followers selected by `stage` receive the changes. */
   async begin(changes: Changes, stage: Stage, options: PublishOptions = {}): Promise<RolloutRecord> {
     checkStage(stage);
-    const entries = entriesOf(changes);
+    const entries = toEntries(changes);
     const { comment, expected = {}, ...wait } = options;
     const scopes = [...new Set(entries.map(({ key }) => scopeOf(key)))];
-    const said = { author: this.#parts.author, ...(comment !== undefined && { comment }) };
-    const begun = { id: randomUUID().slice(0, 8), scopes, stage, entries, ...said };
-    const revision = await this.#parts.store.change(async (next) => {
-      const draft = await ChangeDraft.open(this.#parts, entries);
+    const authorship = { author: this.#context.author, ...(comment !== undefined && { comment }) };
+    const begun = { id: randomUUID().slice(0, 8), scopes, stage, entries, ...authorship };
+    const revision = await this.#context.store.change(async (next) => {
+      const draft = await ChangeDraft.open(this.#context, entries);
       await draft.expect(expected);
       await draft.check();
       const other = draft.rollouts[0];
       if (other !== undefined)
         throw configError({ code: 'rollout_under_way', key: entries[0]?.key ?? '', rollout: other.id });
-      return draft.tell({ revision: next, ...said }, { entries: [], rollouts: [{ ...begun, begun: next }] });
+      return draft.updateHeads(
+        { revision: next, ...authorship },
+        { entries: [], rollouts: [{ ...begun, begun: next }] },
+      );
     }, wait);
     return { ...begun, begun: revision };
   }
 
-  /** Goes on, or back, to another stage. @throws ConfigError `rollout_unknown` */
+  /** Moves a rollout to a wider or narrower stage. @throws ConfigError `rollout_unknown` */
   async advance(key: string, stage: Stage, options: ChangeOptions = {}): Promise<void> {
     checkStage(stage);
     await this.#change(key, options, async ({ draft, rollout, facts }) => {
       const others = draft.rollouts.filter(({ id }) => id !== rollout.id);
-      return draft.tell(facts, { entries: [], rollouts: [...others, { ...rollout, stage }] });
+      return draft.updateHeads(facts, { entries: [], rollouts: [...others, { ...rollout, stage }] });
     });
   }
 
-  /** Ends it well: the changes are published, to everybody. Says their version. */
+  /** Completes a rollout by publishing its changes to all followers. Returns the new version. */
   async complete(key: string, options: ChangeOptions = {}): Promise<number> {
     return this.#change(key, options, async ({ draft, rollout, facts }) => {
       const others = draft.rollouts.filter(({ id }) => id !== rollout.id);
-      // A schema may have come since it began.
+      // A schema may have been added since the rollout began.
       await draft.check(rollout.id);
       const comment = facts.comment ?? rollout.comment;
       return draft.publish({ ...facts, ...(comment !== undefined && { comment }) }, others);
     });
   }
 
-  /** Calls it off: those who had the changes get back what is published. */
+  /** Aborts a rollout. Its followers revert to the published values. */
   async abort(key: string, options: ChangeOptions = {}): Promise<void> {
     await this.#change(key, options, async ({ draft, rollout, facts }) => {
       const rollouts = draft.rollouts.filter(({ id }) => id !== rollout.id);
-      return draft.tell(facts, { entries: [], rollouts });
+      return draft.updateHeads(facts, { entries: [], rollouts });
     });
   }
 
-  /** How far it is: every follower that reports and follows one of its keys. @throws ConfigError `rollout_unknown` */
+  /**
+   * Returns the progress of every reporting follower that the rollout affects. @throws ConfigError `rollout_unknown`
+   */
   async status(key: string, wait: WaitOptions = {}): Promise<RolloutStatus> {
-    const rollout = await this.#parts.store.reading(wait, () => this.#find(key));
+    const rollout = await this.#context.store.reading(wait, () => this.#find(key));
     const followers = await this.followers(wait);
     const concerned = followers.filter(
       ({ follows }) => follows.length === 0 || follows.some((tree) => touches(rollout, tree)),
     );
-    return { ...rollout, followers: concerned.map((follower) => stateOf(rollout, follower)) };
+    return { ...rollout, followers: concerned.map((follower) => toRolloutFollower(rollout, follower)) };
   }
 
-  /** Everybody who follows and reports, by id. */
+  /** Lists the followers that report their status, sorted by id. */
   async followers(wait: WaitOptions = {}): Promise<readonly FollowerSummary[]> {
-    const { store } = this.#parts;
+    const { store } = this.#context;
     const { followers } = store.layout;
     return store.reading(wait, async () => {
       const [names = []] = await store.list([followers]);
@@ -127,7 +135,7 @@ export class ConfigRollouts {
   }
 
   async #find(key: string): Promise<RolloutRecord> {
-    const { heads } = await readScopes(this.#parts.store, [scopeOf(checkKey(key))]);
+    const { heads } = await readScopes(this.#context.store, [scopeOf(checkKey(key))]);
     const rollout = heads.get(scopeOf(key))?.rollouts.find((one) => touches(one, key));
     if (rollout === undefined) throw configError({ code: 'rollout_unknown', key });
     return rollout;
@@ -139,10 +147,10 @@ export class ConfigRollouts {
     decide: (step: Step) => Promise<readonly TransactionPart[]>,
   ): Promise<number> {
     const { comment, ...wait } = options;
-    const { store, author } = this.#parts;
+    const { store, author } = this.#context;
     return store.change(async (revision) => {
       const rollout = await this.#find(key);
-      const draft = await ChangeDraft.open(this.#parts, rollout.entries);
+      const draft = await ChangeDraft.open(this.#context, rollout.entries);
       return decide({ draft, rollout, facts: { revision, author, ...(comment !== undefined && { comment }) } });
     }, wait);
   }
@@ -154,12 +162,12 @@ interface Step {
   readonly facts: { readonly revision: number; readonly author: string; readonly comment?: string };
 }
 
-/** Whether it changes a key of this tree. */
+/** Whether a rollout changes a key that overlaps `tree`. */
 function touches({ entries }: { readonly entries: readonly Entry[] }, tree: string): boolean {
   return entries.some(({ key }) => isWithin(key, tree) || isWithin(tree, key));
 }
 
-function stateOf({ id, stage }: RolloutRecord, follower: FollowerRecord): RolloutFollower {
+function toRolloutFollower({ id, stage }: RolloutRecord, follower: FollowerRecord): RolloutFollower {
   const has = follower.rollouts.includes(id);
   const isDue = reaches(stage, follower);
   const state = has ? (isDue ? 'applied' : 'leaving') : isDue ? 'due' : 'kept';

@@ -1,7 +1,7 @@
 import type { Coordination } from '@reeve/client';
 import type { WaitOptions } from '@reeve/recipes';
 import { configError } from './config-error.ts';
-import { type ConfigOptions, type ConfigParts, partsOf } from './config-options.ts';
+import { type ConfigContext, type ConfigOptions, createContext } from './config-options.ts';
 import { checkKey, isWithin, scopeOf } from './model/key.ts';
 import { encode } from './model/records.ts';
 import { readScopes, readValues } from './store/change-draft.ts';
@@ -9,49 +9,48 @@ import { readSchemas, type SchemaRecord } from './store/read-schemas.ts';
 import { checkSchema, checkValues, type JsonSchema } from './store/schemas.ts';
 
 /**
- * The JSON Schemas that values are checked by when they are published. The schema of a key is about its value; that of
- * a tree about an object of all that is below it, so it can say which keys there may be, and what they have to do with
- * one another.
+ * Manages the JSON Schemas that validate published values. A key's schema validates its value. A prefix's schema
+ * validates an object of all keys under it, so it can restrict the set of keys and relate their values.
  */
 export class ConfigSchemas {
-  readonly #parts: ConfigParts;
+  readonly #context: ConfigContext;
 
   constructor(client: Coordination, options: ConfigOptions) {
-    this.#parts = partsOf(client, options);
+    this.#context = createContext(client, options);
   }
 
-  /** Every schema, by the key or tree that it is about. */
+  /** Returns all schemas, by key or prefix. */
   async list(wait: WaitOptions = {}): Promise<Readonly<Record<string, JsonSchema>>> {
-    const { store } = this.#parts;
+    const { store } = this.#context;
     return Object.fromEntries(await store.reading(wait, () => readSchemas(store)));
   }
 
   /**
-   * Publishes the schema of a key or tree. What is there must conform.
+   * Sets the schema of a key or prefix. Existing values must match it.
    *
-   * @throws ConfigError `schema_invalid`, `value_invalid`
+   * @throws ConfigError `schema_invalid` or `value_invalid`
    */
   async set(key: string, schema: JsonSchema, wait: WaitOptions = {}): Promise<void> {
     await checkSchema(checkKey(key), schema);
-    const { store, author } = this.#parts;
+    const { store, author } = this.#context;
     const path = store.layout.schema(key);
     await store.change(async () => {
       const { keys } = await readScopes(store, [scopeOf(key)]);
       const concerned = [...keys].filter((one) => isWithin(one, key));
       await checkValues(new Map([[key, schema]]), await readValues(store, concerned), concerned);
-      const [there] = await store.read([path]);
+      const [existing] = await store.read([path]);
       const data = encode({ schema, author } satisfies SchemaRecord);
-      return [{ op: there === undefined ? 'create' : 'setData', path, data }];
+      return [{ op: existing === undefined ? 'create' : 'setData', path, data }];
     }, wait);
   }
 
-  /** Withdraws a schema. @throws ConfigError `key_unknown` */
+  /** Removes a schema. @throws ConfigError `key_unknown` */
   async remove(key: string, wait: WaitOptions = {}): Promise<void> {
-    const { store } = this.#parts;
+    const { store } = this.#context;
     const path = store.layout.schema(checkKey(key));
     await store.change(async () => {
-      const [there] = await store.read([path]);
-      if (there === undefined) throw configError({ code: 'key_unknown', key });
+      const [existing] = await store.read([path]);
+      if (existing === undefined) throw configError({ code: 'key_unknown', key });
       return [{ op: 'delete', path }];
     }, wait);
   }

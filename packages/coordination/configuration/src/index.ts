@@ -1,4 +1,4 @@
-/** Typed, versioned configuration, published to whoever follows it. */
+/** Typed, versioned configuration with live updates and staged rollouts. */
 export type { Changes } from './changes.ts';
 export { ConfigError, type ConfigFacts, type ValueIssue } from './config-error.ts';
 export { ConfigHistory, type ConfigVersion } from './config-history.ts';

@@ -14,7 +14,7 @@ function rolloutOf(parts: Partial<RolloutRecord>): RolloutRecord {
   return { id: 'r', begun: 2, scopes: ['a'], stage: {}, entries, author: 'ada', ...parts };
 }
 
-/** A state that has read everything: `a/x` of version 1. */
+/** A state loaded from a snapshot that has `a/x` at version 1. */
 function known(follows: readonly string[] = ['a'], who = self): ConfigState {
   const configState = new ConfigState(who, follows);
   const heads = new Map([['a', headOf(1, { a: 0 })]]);
@@ -22,8 +22,8 @@ function known(follows: readonly string[] = ['a'], who = self): ConfigState {
   return configState;
 }
 
-describe('the state of a follower', () => {
-  test('takes a change that comes after what it knows', () => {
+describe('ConfigState', () => {
+  test('applies the next change in sequence', () => {
     const configState = known();
     const entries = [{ key: 'a/x' }, { key: 'a/y', value: null }];
     expect(configState.take('a', headOf(2, { a: 1 }, { entries }))).toEqual([
@@ -33,7 +33,7 @@ describe('the state of a follower', () => {
     expect([...configState.values]).toEqual([['a/y', { value: null, version: 2 }]]);
   });
 
-  test('takes a change once, by whichever scope it is heard of', () => {
+  test('applies a multi-scope change only once', () => {
     const configState = known(['a', 'b']);
     expect(configState.take('b', undefined)).toBe('gap');
     configState.replace({
@@ -61,24 +61,24 @@ describe('the state of a follower', () => {
     ['a change before it was missed', headOf(3, { a: 2 })],
     ['the scope is gone', undefined],
     ['it began anew', headOf(1 + 1, { a: 0 })],
-  ])('wants to read everything anew when %s', (_what, head) => {
+  ])('reports a gap when %s', (_what, head) => {
     const configState = known();
     expect(configState.take('a', head)).toBe('gap');
     expect(configState.values.get('a/x')?.value).toBe('old');
   });
 
-  test('wants to read anew when a change was missed in another scope that it follows, and not in one that it does not', () => {
+  test('reports a gap for a missed change only in scopes that it follows', () => {
     const head = headOf(9, { a: 1, b: 7 });
     expect(known(['a', 'b']).take('a', head)).toBe('gap');
     expect(known(['a']).take('a', head)).toEqual([]);
   });
 
-  test('knows that a scope was not there of which who follows everything has not heard', () => {
+  test('accepts a new scope when following all keys', () => {
     const head = headOf(2, { a: 1, new: 0 }, { entries: [{ key: 'new/x', value: 1 }] });
     expect(known([]).take('a', head)).toEqual([{ key: 'new/x', before: undefined, after: 1 }]);
   });
 
-  test('holds what is rolled out to it over what is published, and gives it back', () => {
+  test('overlays rollout values, and reverts when the rollout no longer selects it', () => {
     const configState = known();
     expect(
       configState.take('a', headOf(2, { a: 1 }, { rollouts: [rolloutOf({ stage: { labels: { zone: 'a' } } })] })),
@@ -91,7 +91,7 @@ describe('the state of a follower', () => {
     expect(configState.reached).toEqual([]);
   });
 
-  test('belongs to a larger share when it belongs to a smaller one, and shares are about so large', () => {
+  test('selects about the requested share, and larger shares include smaller ones', () => {
     const stages = [0.1, 0.5, 1].map((share) => {
       const reached = Array.from({ length: 1_000 }, (_, i) => known(['a'], { id: `host-${i}`, labels: {} })).map(
         (configState) => {
@@ -108,7 +108,7 @@ describe('the state of a follower', () => {
     expect(all.every(Boolean)).toBe(true);
   });
 
-  test('tells no change where a value was published again', () => {
+  test('reports no change when the same value is republished', () => {
     const configState = known();
     expect(configState.take('a', headOf(2, { a: 1 }, { entries: [{ key: 'a/x', value: 'old' }] }))).toEqual([]);
     expect(configState.values.get('a/x')?.version).toBe(2);

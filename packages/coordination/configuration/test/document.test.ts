@@ -7,7 +7,7 @@ const VALUES = [
   ['ab', null],
 ] as const;
 
-describe('a document', () => {
+describe('documents', () => {
   test.each([
     ['', { a: { b: 1, c: { d: 'x' } }, ab: null }],
     ['a', { b: 1, c: { d: 'x' } }],
@@ -15,17 +15,17 @@ describe('a document', () => {
     ['a/b', 1],
     ['ab', null],
     ['b', undefined],
-  ])('at "%s" is what stands there', (path, document) => {
+  ])('documentAt() returns the document at "%s"', (path, document) => {
     expect(documentAt(VALUES, path)).toEqual(document);
   });
 
-  test('takes names that every object has for names like any other', () => {
+  test('documentAt() treats segments such as "constructor" as ordinary keys', () => {
     const document = documentAt([['a/constructor/prototype/harm', 1]], 'a');
     expect(Object.hasOwn(Object.prototype, 'harm')).toBe(false);
     expect(JSON.stringify(document)).toBe('{"constructor":{"prototype":{"harm":1}}}');
   });
 
-  test('is taken apart into the keys that make it', () => {
+  test('keysOf() flattens a document into keys', () => {
     expect(keysOf({ b: 1, c: { d: 'x' }, e: [{}] }, 'a')).toEqual([
       ['a/b', 1],
       ['a/c/d', 'x'],
@@ -34,7 +34,7 @@ describe('a document', () => {
   });
 });
 
-describe('a key', () => {
+describe('checkKey()', () => {
   test.each(['', '/a', 'a/', 'a//b', 'a b', '..', 'a/./b', '__proto__/x', 'x:y', 'ä', 'a'.repeat(513)])(
     'is not "%s"',
     (key) => {

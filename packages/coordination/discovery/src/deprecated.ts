@@ -1,4 +1,4 @@
-/** Names that earlier releases gave to what this package exports. */
+/** Deprecated aliases, kept for compatibility. */
 export {
   /** @deprecated Use `SERVICE_TYPES`. */
   SERVICE_TYPES as serviceTypes,

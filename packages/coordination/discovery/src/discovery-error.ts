@@ -1,24 +1,22 @@
 import { CodedError } from '@reeve/base';
 
-/** What went wrong with a service, or with what was said of it. */
+/** Structured details of a `DiscoveryError`. */
 export interface DiscoveryFacts {
   /**
-   * `invalid_instance`: what was to be registered is not an instance; `no_instance`: nobody is there to be called;
-   * `probe_failed`: a probe did not find the instance well.
+   * `invalid_instance`: the instance to register has an invalid field. `no_instance`: no instance is available.
+   * `probe_failed`: a health check failed.
    */
   readonly code: 'invalid_instance' | 'no_instance' | 'probe_failed';
   readonly service?: string;
 }
 
-/** A registration, a pick or a probe failed. Failures of sessions stay `RecipeError`s, of requests `ClientError`s. */
+/** A registration, pick or health check failed. Sessions throw `RecipeError`, and requests `ClientError`. */
 export class DiscoveryError extends CodedError<DiscoveryFacts> {}
 
-/** What was said of an instance cannot be so. */
 export function invalidInstance(detail: string): DiscoveryError {
   return new DiscoveryError({ code: 'invalid_instance' }, detail);
 }
 
-/** A probe did not find an instance well, and why. */
 export function probeFailed(reason: string, options?: ErrorOptions): DiscoveryError {
   return new DiscoveryError({ code: 'probe_failed' }, reason, options);
 }

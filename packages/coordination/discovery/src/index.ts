@@ -1,4 +1,4 @@
-/** Service instances: register, follow, pick one. */
+/** Service discovery: registration, health checks and client-side load balancing. Compatible with Curator. */
 
 export * from './deprecated.ts';
 export { DiscoveryError, type DiscoveryFacts } from './discovery-error.ts';

@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { CallLedger } from '../src/picker/call-ledger.ts';
+import { CallTracker } from '../src/picker/call-ledger.ts';
 
 const backoff = { baseMs: 1_000, factor: 2, ceilingMs: 8_000, jitter: 0 };
 
-describe('the ledger of calls', () => {
-  test('leaves one out that has failed, longer each time it fails right after', () => {
-    const ledger = new CallLedger({ backoff });
+describe('CallTracker', () => {
+  test('ejects a failing instance with exponential backoff', () => {
+    const ledger = new CallTracker({ backoff });
     let now = 0;
     const times: (number | undefined)[] = [];
     for (let i = 0; i < 5; i += 1) {
@@ -19,16 +19,16 @@ describe('the ledger of calls', () => {
     expect(times).toEqual([1_000, 2_000, 4_000, 8_000, 8_000]);
   });
 
-  test('counts many calls that fail together as one failure', () => {
-    const ledger = new CallLedger({ backoff });
+  test('counts concurrent failures as one', () => {
+    const ledger = new CallTracker({ backoff });
     for (let i = 0; i < 50; i += 1) ledger.called('a');
     const times = Array.from({ length: 50 }, () => ledger.answered('a', 'failed', 0));
     expect(times.filter((ms) => ms !== undefined)).toEqual([1_000]);
     expect(ledger.inFlight('a')).toBe(0);
   });
 
-  test('begins anew with the shortest time after a success', () => {
-    const ledger = new CallLedger({ backoff });
+  test('resets the backoff after a success', () => {
+    const ledger = new CallTracker({ backoff });
     const call = (outcome: 'ok' | 'failed', now: number) => {
       ledger.called('a');
       return ledger.answered('a', outcome, now);
@@ -41,8 +41,8 @@ describe('the ledger of calls', () => {
     ]);
   });
 
-  test('does not take an answer from before the failure for a recovery', () => {
-    const ledger = new CallLedger({ backoff });
+  test('does not treat a success from before the ejection as a recovery', () => {
+    const ledger = new CallTracker({ backoff });
     for (let i = 0; i < 3; i += 1) ledger.called('a');
     ledger.answered('a', 'failed', 0);
     ledger.answered('a', 'ok', 10);
@@ -50,8 +50,8 @@ describe('the ledger of calls', () => {
     expect(ledger.answered('a', 'failed', 1_000)).toBe(2_000);
   });
 
-  test('waits for as many failures in a row as it is told', () => {
-    const ledger = new CallLedger({ failures: 3, backoff });
+  test('ejects only after the configured number of consecutive failures', () => {
+    const ledger = new CallTracker({ failures: 3, backoff });
     const outcomes = ['failed', 'failed', 'ok', 'failed', 'failed', 'unknown', 'failed'] as const;
     const times = outcomes.map((outcome) => {
       ledger.called('a');
@@ -60,8 +60,8 @@ describe('the ledger of calls', () => {
     expect(times.map((ms) => ms !== undefined)).toEqual([false, false, false, false, false, false, true]);
   });
 
-  test('knows nothing any more of one that is gone, not even when a call to it ends later', () => {
-    const ledger = new CallLedger({ backoff });
+  test('ignores late results for a removed instance', () => {
+    const ledger = new CallTracker({ backoff });
     ledger.called('a');
     ledger.called('a');
     ledger.answered('a', 'failed', 0);
@@ -73,11 +73,11 @@ describe('the ledger of calls', () => {
     ]);
   });
 
-  test('never counts fewer than no calls under way', () => {
+  test('never reports a negative number of calls in flight', () => {
     const step = fc.constantFrom('call', 'ok', 'failed', 'unknown', 'forget');
     fc.assert(
       fc.property(fc.array(step), (steps) => {
-        const ledger = new CallLedger();
+        const ledger = new CallTracker();
         for (const [now, what] of steps.entries()) {
           if (what === 'call') ledger.called('a');
           else if (what === 'forget') ledger.forget('a');

@@ -7,10 +7,10 @@ import { instanceOf } from './instances.ts';
 const place = { service: 'api', id: 'i1' };
 const read = (text: string) => decodeInstance(place, Buffer.from(text));
 
-describe('the record of an instance', () => {
-  test('of a plain instance is what Curator writes, field by field', () => {
+describe('instance records', () => {
+  test('a plain instance is encoded exactly as Curator encodes it', () => {
     const instance = instanceOf('i1', { metadata: { k: 'v' }, uriSpec: '{scheme}://{address}' });
-    // Recorded from Curator 5.4's JsonInstanceSerializer, but for the "@class" of the payload.
+    // Recorded from Curator 5.4's JsonInstanceSerializer, without the payload's "@class".
     expect(encodeInstance(instance).toString()).toBe(
       '{"name":"api","id":"i1","address":"10.0.0.1","port":8080,"sslPort":null,"payload":{"k":"v"},' +
         '"registrationTimeUTC":1700000000000,"serviceType":"DYNAMIC","uriSpec":{"parts":[' +
@@ -18,7 +18,7 @@ describe('the record of an instance', () => {
     );
   });
 
-  test('says ours beside that, and that it is disabled, only where there is something to say', () => {
+  test('the reeve and enabled fields are written only when they differ from the defaults', () => {
     const instance = instanceOf('i1', { state: 'draining', weight: 3, load: 0.5, labels: { zone: 'a' } });
     expect(JSON.parse(encodeInstance(instance).toString())).toMatchObject({
       enabled: false,
@@ -26,7 +26,7 @@ describe('the record of an instance', () => {
     });
   });
 
-  test('is read as it was written', () => {
+  test('an instance survives a round trip', () => {
     const arbitrary: fc.Arbitrary<ServiceInstance> = fc.record({
       service: fc.constant('api'),
       id: fc.constant('i1'),
@@ -56,7 +56,7 @@ describe('the record of an instance', () => {
     ['enabled false', '{"address":"h","enabled":false}', { state: 'down' }],
     ['fields that nobody knows', '{"address":"h","more":1,"reeve":{"weight":2,"more":1}}', { weight: 2 }],
     ['another name and id than the znode', '{"address":"h","name":"x","id":"y"}', { service: 'api', id: 'i1' }],
-  ])('of a foreign program is understood: %s', (_what, text, expected) => {
+  ])('decodes the record of another client: %s', (_what, text, expected) => {
     expect(read(text)).toMatchObject({ ok: true, instance: expected });
   });
 
@@ -69,11 +69,11 @@ describe('the record of an instance', () => {
     ['{"address":"h","port":70000}', 'port'],
     ['{"address":"h","reeve":{"weight":0}}', 'reeve.weight'],
     ['{"address":"h","serviceType":"odd"}', 'serviceType'],
-  ])('that is none is refused with a reason: %j', (text, reason) => {
+  ])('reports why %j is invalid', (text, reason) => {
     expect(read(text)).toEqual({ ok: false, reason: expect.stringContaining(reason) });
   });
 
-  test('never fails, whatever is read', () => {
+  test('decodeInstance() never throws', () => {
     const text = fc.oneof(fc.json(), fc.string());
     fc.assert(fc.property(text, (some) => expect(typeof read(some).ok).toBe('boolean')));
   });

@@ -1,7 +1,7 @@
 import type { ServiceInstance } from '../src/instance/service-instance.ts';
 import type { Candidate } from '../src/policy/policy.ts';
 
-/** An instance that is up, with what a test cares about. */
+/** Creates an instance that is up, with optional overrides. */
 export function instanceOf(id: string, fields: Partial<ServiceInstance> = {}): ServiceInstance {
   return {
     service: 'api',
@@ -21,7 +21,7 @@ export function instanceOf(id: string, fields: Partial<ServiceInstance> = {}): S
   };
 }
 
-/** A candidate with what a test cares about. */
+/** Creates a candidate, with optional overrides. */
 export function candidateOf(id: string, fields: Partial<ServiceInstance> & { inFlight?: number } = {}): Candidate {
   const { inFlight = 0, ...said } = fields;
   return { instance: instanceOf(id, said), inFlight };

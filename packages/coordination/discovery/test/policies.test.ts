@@ -14,7 +14,7 @@ import { candidateOf } from './instances.ts';
 const chosen = (policy: Policy, candidates: readonly Candidate[], query: Query = {}) =>
   policy.choose(candidates, query)?.instance.id;
 
-/** How often each is chosen in so many rounds. */
+/** Counts how often each candidate is picked. */
 function counts(policy: Policy, candidates: readonly Candidate[], rounds: number): Readonly<Record<string, number>> {
   const chosenBy: Record<string, number> = Object.create(null);
   for (let i = 0; i < rounds; i += 1) {
@@ -32,7 +32,7 @@ const anyCandidates = fc
   .map((all) => all.map(([id, weight, inFlight]) => candidateOf(id, { weight, inFlight })));
 
 describe.each(policyNames)('the policy %s', (name) => {
-  test('chooses one of the candidates, and nobody where there are none', () => {
+  test('picks one of the candidates, or undefined if there are none', () => {
     const query = fc.record({ key: fc.option(fc.string(), { nil: undefined }) });
     fc.assert(
       fc.property(anyCandidates, query, (candidates, asked) => {
@@ -45,19 +45,19 @@ describe.each(policyNames)('the policy %s', (name) => {
 });
 
 describe('round robin', () => {
-  test('takes each in turn', () => {
+  test('picks each instance in turn', () => {
     const policy = new RoundRobin();
     const three = ['a', 'b', 'c'].map((id) => candidateOf(id));
     expect([1, 2, 3, 4, 5, 6].map(() => chosen(policy, three))).toEqual(['a', 'b', 'c', 'a', 'b', 'c']);
   });
 
-  test('spreads the turns of a heavy one out', () => {
+  test('interleaves the picks of a heavy instance', () => {
     const policy = new RoundRobin();
     const uneven = [candidateOf('a', { weight: 5 }), candidateOf('b'), candidateOf('c')];
     expect([1, 2, 3, 4, 5, 6, 7].map(() => chosen(policy, uneven)).join('')).toBe('aabacaa');
   });
 
-  test('gives each exactly its weight in a round', () => {
+  test('picks each instance as often as its weight per round', () => {
     fc.assert(
       fc.property(anyCandidates, (candidates) => {
         const total = candidates.reduce((sum, { instance }) => sum + instance.weight, 0);
@@ -67,7 +67,7 @@ describe('round robin', () => {
     );
   });
 
-  test('has one that comes later wait its turn, and one that was away make up for nothing', () => {
+  test('gives no burst to a new or returning instance', () => {
     const policy = new RoundRobin();
     const [a, b] = [candidateOf('a'), candidateOf('b')];
     for (let i = 0; i < 10; i += 1) chosen(policy, [a]);
@@ -76,7 +76,7 @@ describe('round robin', () => {
 });
 
 describe('weighted random', () => {
-  test('chooses by weight', () => {
+  test('picks in proportion to weight', () => {
     const policy = new WeightedRandom(seededRandom(1));
     const { a = 0, b = 0 } = counts(policy, [candidateOf('a', { weight: 3 }), candidateOf('b')], 4_000);
     expect(a / b).toBeGreaterThan(2.6);
@@ -88,7 +88,7 @@ describe('weighted random', () => {
     [0.74, 'a'],
     [0.76, 'b'],
     [0.999999, 'b'],
-  ])('takes at %d the one whose share is there', (drawn, id) => {
+  ])('maps the random number %d to the matching weight range', (drawn, id) => {
     expect(chosen(new WeightedRandom(() => drawn), [candidateOf('a', { weight: 3 }), candidateOf('b')])).toBe(id);
   });
 });
@@ -109,18 +109,18 @@ describe('least load', () => {
     ],
     ['an idle heavy one before an idle light one', [candidateOf('a'), candidateOf('b', { weight: 2 })], 'b'],
   ];
-  test.each(table)('takes %s', (_what, candidates, id) => {
+  test.each(table)('picks %s', (_what, candidates, id) => {
     expect(chosen(new LeastLoad(), candidates)).toBe(id);
   });
 
-  test('takes equals by chance', () => {
+  test('breaks ties randomly', () => {
     const all = counts(new LeastLoad(seededRandom(2)), [candidateOf('a'), candidateOf('b')], 200);
     expect(Math.min(all.a ?? 0, all.b ?? 0)).toBeGreaterThan(60);
   });
 });
 
 describe('two choices', () => {
-  test('never takes the busiest of several', () => {
+  test('never picks the most loaded instance', () => {
     const candidates = [candidateOf('a', { load: 9 }), candidateOf('b', { load: 1 }), candidateOf('c', { load: 5 })];
     const all = counts(new TwoChoices(seededRandom(3)), candidates, 1_000);
     expect(all.a).toBeUndefined();
@@ -128,7 +128,7 @@ describe('two choices', () => {
     expect((all.b ?? 0) / (all.c ?? 1)).toBeGreaterThan(1.6);
   });
 
-  test('keeps many callers with the same old reports from all choosing one', () => {
+  test('spreads callers that share the same stale load reports', () => {
     const candidates = Array.from({ length: 10 }, (_, i) => candidateOf(String(i), { load: i }));
     const all = counts(new TwoChoices(seededRandom(4)), candidates, 2_000);
     expect(Object.keys(all)).toHaveLength(9);
@@ -142,7 +142,7 @@ describe('consistent hash', () => {
     new Map(keys.map((key) => [key, chosen(policy, candidates, { key })]));
   const some = (count: number) => Array.from({ length: count }, (_, i) => candidateOf(`instance-${i}`));
 
-  test('sends a key to the same instance for every caller, in whatever order it knows them', () => {
+  test('routes a key to the same instance regardless of candidate order', () => {
     fc.assert(
       fc.property(anyCandidates, fc.string(), (candidates, key) => {
         const one = chosen(new ConsistentHash(), candidates, { key });
@@ -151,7 +151,7 @@ describe('consistent hash', () => {
     );
   });
 
-  test('moves no key but those of an instance that leaves', () => {
+  test('moves only the keys of a removed instance', () => {
     fc.assert(
       fc.property(anyCandidates, fc.string(), fc.nat(), (candidates, key, nth) => {
         const one = chosen(new ConsistentHash(), candidates, { key });
@@ -162,7 +162,7 @@ describe('consistent hash', () => {
     );
   });
 
-  test('moves keys only to an instance that comes, and about its share of them', () => {
+  test('moves about a fair share of keys to a new instance, and no others', () => {
     const before = placed(some(10));
     const after = placed(some(11));
     const moved = keys.filter((key) => before.get(key) !== after.get(key));
@@ -171,7 +171,7 @@ describe('consistent hash', () => {
     expect(moved.length).toBeLessThan(140);
   });
 
-  test('spreads keys evenly, and by weight', () => {
+  test('distributes keys in proportion to weight', () => {
     const [heavy, ...others] = some(5);
     const candidates = [
       { ...(heavy as Candidate), instance: { ...(heavy as Candidate).instance, weight: 4 } },
@@ -184,11 +184,11 @@ describe('consistent hash', () => {
     for (const { instance } of others) expect(shares.get(instance.id)).toBeGreaterThan(80);
   });
 
-  test('spreads calls without a key by chance', () => {
+  test('distributes calls without a key randomly', () => {
     expect(Object.keys(counts(new ConsistentHash({ random: seededRandom(5) }), some(4), 200))).toHaveLength(4);
   });
 
-  test('with a load factor lets nobody have more than that many times the mean', () => {
+  test('limits each instance to loadFactor times the mean load', () => {
     const policy = new ConsistentHash({ loadFactor: 1.25 });
     const inFlight = new Map<string, number>();
     const candidates = () => some(5).map(({ instance }) => ({ instance, inFlight: inFlight.get(instance.id) ?? 0 }));
@@ -215,11 +215,11 @@ describe('locality', () => {
       [there('f1', { load: 3 }), there('f2'), candidateOf('f3', { load: 1 })],
       'f2',
     ],
-  ])('takes %s', (_what, candidates, id) => {
+  ])('picks %s', (_what, candidates, id) => {
     expect(chosen(locality, candidates)).toBe(id);
   });
 
-  test('can be in rings: the zone, then the region, then anywhere', () => {
+  test('can be nested: zone, then region, then anywhere', () => {
     const region = new Locality({ label: 'region', value: 'eu', near });
     const rings = new Locality({ label: 'zone', value: 'a', near, elsewhere: region });
     const inRegion = candidateOf('r', { labels: { zone: 'b', region: 'eu' }, load: 5 });

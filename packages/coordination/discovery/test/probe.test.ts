@@ -11,7 +11,7 @@ import { Probe, type ProbeEvent } from '../src/probe/probe.ts';
 
 const never = new AbortController().signal;
 
-/** A server that answers with this status. */
+/** Starts an HTTP server that responds with the given status. */
 async function serve(status: () => number): Promise<number> {
   const server = createServer((_request, response) => response.writeHead(status()).end('some text')).listen(
     0,
@@ -25,18 +25,18 @@ async function serve(status: () => number): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** A zombie that nobody has buried yet runs no more. */
+/** A zombie process does not count as running. */
 function isRunning(pid: number): boolean {
   const stat = `/proc/${pid}/stat`;
   return existsSync(stat) && !/\) Z /.test(readFileSync(stat, 'utf8'));
 }
 
-describe('a check', () => {
-  test.each([200, 204, 302])('by HTTP is passed by status %d', async (status) => {
+describe('health checks', () => {
+  test.each([200, 204, 302])('httpCheck passes on status %d', async (status) => {
     await httpCheck(`http://127.0.0.1:${await serve(() => status)}/health`)(never);
   });
 
-  test.each([404, 500, 503])('by HTTP is failed by status %d', async (status) => {
+  test.each([404, 500, 503])('httpCheck fails on status %d', async (status) => {
     const checked = httpCheck(`http://127.0.0.1:${await serve(() => status)}/health`)(never);
     await expect(checked).rejects.toMatchObject({
       code: 'probe_failed',
@@ -44,17 +44,17 @@ describe('a check', () => {
     });
   });
 
-  test('by HTTP and by TCP is failed by nobody there', async () => {
+  test('httpCheck and tcpCheck fail when the connection is refused', async () => {
     const port = await freePort();
     await expect(httpCheck(`http://127.0.0.1:${port}/`)(never)).rejects.toThrow(/ECONNREFUSED/);
     await expect(tcpCheck({ host: '127.0.0.1', port })(never)).rejects.toThrow(/ECONNREFUSED/);
   });
 
-  test('by TCP is passed by one who accepts connections', async () => {
+  test('tcpCheck passes when the port accepts connections', async () => {
     await tcpCheck({ host: '127.0.0.1', port: await serve(() => 500) })(never);
   });
 
-  test('by a command is passed by exit code 0 alone', async () => {
+  test('commandCheck passes only on exit code 0', async () => {
     await commandCheck(['true'])(never);
     await expect(commandCheck(['sh', '-c', 'echo not today >&2; exit 3'])(never)).rejects.toThrow(
       'exit code 3: not today',
@@ -62,7 +62,7 @@ describe('a check', () => {
     await expect(commandCheck(['/there/is/none'])(never)).rejects.toThrow(/ENOENT/);
   });
 
-  test('by a command whose time is up is killed with all that it has started', async () => {
+  test('commandCheck kills the process group on timeout', async () => {
     const file = join(temporaryDirectory(), 'pid');
     const hurry = new AbortController();
     const checked = commandCheck(['sh', '-c', 'sleep 60 & echo $! > "$0"; wait', file])(hurry.signal);
@@ -74,7 +74,7 @@ describe('a check', () => {
   });
 });
 
-describe('what is known of health', () => {
+describe('nextHealth()', () => {
   const thresholds = { failuresToDown: 2, successesToUp: 3 };
   const table: readonly (readonly [Health, 'passed' | 'failed', Health])[] = [
     [unprobed, 'passed', { state: 'well', against: 0 }],
@@ -88,13 +88,13 @@ describe('what is known of health', () => {
     [{ state: 'unwell', against: 2 }, 'passed', { state: 'well', against: 0 }],
     [{ state: 'unwell', against: 2 }, 'failed', { state: 'unwell', against: 0 }],
   ];
-  test.each(table)('%j and one that %s is %j', (before, result, after) => {
+  test.each(table)('%j followed by a check that %s gives %j', (before, result, after) => {
     expect(nextHealth(before, result, thresholds)).toEqual(after);
   });
 });
 
-describe('a probe', () => {
-  test('tells when the instance turns unwell and well again, and not each time it looks', async () => {
+describe('Probe', () => {
+  test('emits events only on state changes', async () => {
     let isWell = true;
     let looks = 0;
     const told: ProbeEvent[] = [];
@@ -116,7 +116,7 @@ describe('a probe', () => {
     expect([probe.state, looks]).toEqual(['well', looked]);
   });
 
-  test('does not wait for a check that takes no notice of its time', async () => {
+  test('times out a check that ignores its signal', async () => {
     const told: ProbeEvent[] = [];
     const probe = new Probe({ check: () => new Promise(() => undefined), intervalMs: 1, timeoutMs: 5 });
     probe.events.subscribe((event) => told.push(event));

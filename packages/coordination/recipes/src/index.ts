@@ -1,4 +1,4 @@
-/** Coordination services: elections, locks, membership, mirrors and more, on nothing but the client's interface. */
+/** ZooKeeper recipes: leader election, locks, barriers, queues, counters, group membership and caches. */
 export * from './barriers/barrier.ts';
 export * from './barriers/double-barrier.ts';
 export * from './election/leader-election.ts';

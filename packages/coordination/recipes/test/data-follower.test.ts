@@ -8,13 +8,13 @@ const paths = ['/r', '/r/a', '/r/b', '/r/a/x', '/r/a/y', '/r/b/x'];
 const parentOf = (path: string) => path.slice(0, path.lastIndexOf('/'));
 const turn = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-/** A service and one connection to it: requests and answers stay in order, and take as long as the test wants. */
+/** A fake server and connection. Requests and responses stay in order, and the test controls their delay. */
 class Wire {
   readonly tree = new Map<string, Znode>();
-  readonly told = new Set<string>();
+  readonly events = new Set<string>();
   readonly wrong: string[] = [];
   readonly follower: DataFollower;
-  readonly #heard = new PathSet('/r');
+  readonly #onEvent = new PathSet('/r');
   readonly #requests: (() => void)[] = [];
   #arriving: { readonly kind: 'event' | 'answer'; readonly deliver: () => void }[] = [];
   #zxid = 0;
@@ -50,7 +50,7 @@ class Wire {
     });
   }
 
-  /** Somebody writes to the service: creates, sets or deletes, whichever is possible. */
+  /** Creates, updates or deletes the path, as another client would. */
   write(path: string): void {
     const znode = this.tree.get(path);
     const hasChildren = [...this.tree.keys()].some((each) => parentOf(each) === path);
@@ -77,12 +77,12 @@ class Wire {
     await turn();
   }
 
-  /** The connection is lost, with the events on their way; the next one lists the tree and reads it again. */
+  /** Drops the connection and its undelivered events. The next connection lists and reads the tree again. */
   cut(): void {
-    // The client asks again for reads that were lost; that their answers are as old as this is the worst case.
+    // The real client resends lost reads. Keeping the old responses models the worst case.
     this.#arriving = this.#arriving.filter(({ kind }) => kind === 'answer');
     this.follower.readAgain();
-    for (const path of [...this.#heard.all()].reverse()) if (!this.tree.has(path)) this.#removed(path);
+    for (const path of [...this.#onEvent.all()].reverse()) if (!this.tree.has(path)) this.#removed(path);
     for (const path of paths) if (this.tree.has(path)) this.#added(path);
     this.follower.push({ kind: 'listed', listing: 1 });
   }
@@ -101,68 +101,72 @@ class Wire {
   }
 
   #added(path: string): void {
-    if (this.#heard.add(path)) this.follower.push({ kind: 'created', path });
+    if (this.#onEvent.add(path)) this.follower.push({ kind: 'created', path });
   }
 
   #removed(path: string): void {
-    for (const gone of this.#heard.remove(path)) this.follower.push({ kind: 'deleted', path: gone });
+    for (const gone of this.#onEvent.remove(path)) this.follower.push({ kind: 'deleted', path: gone });
   }
 
   #hear(kind: string, path: string): void {
-    if (this.told.has(path) === (kind === 'created')) this.wrong.push(`${path} ${kind} out of turn`);
-    const below = [...this.told].some((each) => parentOf(each) === path);
+    if (this.events.has(path) === (kind === 'created')) this.wrong.push(`${path} ${kind} out of turn`);
+    const below = [...this.events].some((each) => parentOf(each) === path);
     if (kind === 'deleted' && below) this.wrong.push(`${path} deleted before its children`);
-    if (kind === 'created') this.told.add(path);
-    if (kind === 'deleted') this.told.delete(path);
+    if (kind === 'created') this.events.add(path);
+    if (kind === 'deleted') this.events.delete(path);
   }
 }
 
 const write = (path: string) => ({ kind: 'write' as const, path });
 
-const deed = fc.oneof(
+const action = fc.oneof(
   { weight: 5, arbitrary: fc.constantFrom(...paths).map(write) },
   { weight: 4, arbitrary: fc.constant({ kind: 'serve' as const }) },
   { weight: 4, arbitrary: fc.constant({ kind: 'arrive' as const }) },
 );
 
-test('what is told follows from itself, and equals the service when all has arrived', async () => {
+test('DataFollower emits consistent events and converges on the server state', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(deed, { maxLength: 120 }), async (deeds) => {
+    fc.asyncProperty(fc.array(action, { maxLength: 120 }), async (actions) => {
       const wire = new Wire();
-      for (const each of deeds) {
+      for (const each of actions) {
         if (each.kind === 'write') wire.write(each.path);
         else if (each.kind === 'serve') wire.serve();
         else await wire.arrive();
       }
       await wire.settle();
       expect(wire.wrong).toEqual([]);
-      expect([...wire.told].sort()).toEqual([...wire.tree.keys()].sort());
+      expect([...wire.events].sort()).toEqual([...wire.tree.keys()].sort());
       for (const [path, { data }] of wire.tree) expect(wire.follower.get(path)?.data).toEqual(data);
     }),
     { numRuns: 300 },
   );
 }, 60_000);
 
-test('so it does when events are lost with a connection in between', async () => {
+test('DataFollower converges when events are lost with a connection', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(deed, { maxLength: 60 }), fc.array(deed, { maxLength: 60 }), async (first, second) => {
-      const wire = new Wire();
-      const play = async (deeds: typeof first) => {
-        for (const each of deeds) {
-          if (each.kind === 'write') wire.write(each.path);
-          else if (each.kind === 'serve') wire.serve();
-          else await wire.arrive();
-        }
-      };
-      await play(first);
-      wire.cut();
-      await play(second);
-      await wire.settle();
-      expect(wire.wrong).toEqual([]);
-      expect(wire.listed).toBe(1);
-      expect([...wire.told].sort()).toEqual([...wire.tree.keys()].sort());
-      for (const [path, { data }] of wire.tree) expect(wire.follower.get(path)?.data).toEqual(data);
-    }),
+    fc.asyncProperty(
+      fc.array(action, { maxLength: 60 }),
+      fc.array(action, { maxLength: 60 }),
+      async (first, second) => {
+        const wire = new Wire();
+        const play = async (actions: typeof first) => {
+          for (const each of actions) {
+            if (each.kind === 'write') wire.write(each.path);
+            else if (each.kind === 'serve') wire.serve();
+            else await wire.arrive();
+          }
+        };
+        await play(first);
+        wire.cut();
+        await play(second);
+        await wire.settle();
+        expect(wire.wrong).toEqual([]);
+        expect(wire.listed).toBe(1);
+        expect([...wire.events].sort()).toEqual([...wire.tree.keys()].sort());
+        for (const [path, { data }] of wire.tree) expect(wire.follower.get(path)?.data).toEqual(data);
+      },
+    ),
     {
       numRuns: 300,
       examples: [[[write('/r'), { kind: 'arrive' }, { kind: 'serve' }, write('/r')], []]],

@@ -8,7 +8,7 @@ const members = fc.uniqueArray(fc.string({ minLength: 1 }), { minLength: 1, maxL
 const ownersIn = (split: ReadonlyMap<string, readonly string[]>) =>
   new Map([...split].flatMap(([member, owned]) => owned.map((name) => [name, member] as const)));
 
-test('every name has one owner, and no member has more than one name above another', () => {
+test('evenSplit() assigns each name once, with counts that differ by at most one', () => {
   fc.assert(
     fc.property(names, members, (given, living) => {
       const split = evenSplit(given, living);
@@ -19,7 +19,7 @@ test('every name has one owner, and no member has more than one name above anoth
   );
 });
 
-test('all who know the same names and members come to the same split, in whatever order they know them', () => {
+test('evenSplit() does not depend on input order', () => {
   fc.assert(
     fc.property(names, members, (given, living) => {
       const sorted = (split: ReadonlyMap<string, readonly string[]>) =>
@@ -33,17 +33,17 @@ test.each([
   [100, 10],
   [1_000, 10],
   [1_000, 50],
-])('few of %d names move when one of %d members goes', (count, size) => {
+])('few of %d names move when one of %d members leaves', (count, size) => {
   const given = Array.from({ length: count }, (_, i) => `feed-${i}`);
   const living = Array.from({ length: size }, (_, i) => `host-${i}.example.com`);
   const before = ownersIn(evenSplit(given, living));
   const after = ownersIn(evenSplit(given, living.slice(1)));
   const moved = given.filter((name) => before.get(name) !== after.get(name)).length;
-  // One share has to move; as many again may, to keep the rest even.
+  // The leaver's names must move. Allow some more to keep the split even.
   expect(moved).toBeLessThanOrEqual((2.5 * count) / size);
 });
 
-test('nobody owns anything where there is nobody', () => {
+test('evenSplit() handles no members and no names', () => {
   expect(evenSplit(['a'], []).size).toBe(0);
   expect([...evenSplit([], ['m'])]).toEqual([['m', []]]);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
-import { inLine, sequenceIn, sequenceOf } from '../src/line/line-order.ts';
+import { parseSequence, sequenceSuffix, sortContenders } from '../src/line/line-order.ts';
 
-test('all numbered children of a znode are one line, whatever their names begin with', () => {
+test('sortContenders() orders sequential children by number, ignoring prefixes', () => {
   const children = [
     '_c_1-lock-0000000003',
     'count',
@@ -10,7 +10,7 @@ test('all numbered children of a znode are one line, whatever their names begin 
     'latch-0000000002',
     'entry-12',
   ];
-  expect(inLine(children)).toEqual([
+  expect(sortContenders(children)).toEqual([
     '9f__lock__0000000001',
     'latch-0000000002',
     '_c_1-lock-0000000003',
@@ -18,6 +18,6 @@ test('all numbered children of a znode are one line, whatever their names begin 
   ]);
 });
 
-test('a place is a number, and stands in the name with all its digits', () => {
-  expect([sequenceOf('lock-0000000042'), sequenceIn('lock-0000000042')]).toEqual([42, '0000000042']);
+test('the sequence number is parsed from the zero-padded suffix', () => {
+  expect([parseSequence('lock-0000000042'), sequenceSuffix('lock-0000000042')]).toEqual([42, '0000000042']);
 });

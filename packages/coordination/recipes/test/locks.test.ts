@@ -10,42 +10,42 @@ import { ModelService } from './model/model-service.ts';
 const clock = { now: () => Date.now() };
 const settle = (ms = 100) => jest.advanceTimersByTimeAsync(ms);
 
-/** Somebody who wants something: what, and what others may have meanwhile. */
-interface Wish {
+/** A lock request, and the requests that it is compatible with. */
+interface LockRequest {
   readonly acquire: (client: Coordination, wait: WaitOptions) => Promise<Lease>;
   readonly share: string;
 }
 
-/** What each of several parties wants, and which of them may have it at once. */
-interface Game {
-  readonly wishes: readonly Wish[];
+/** The requests of several clients, and which of them may hold at the same time. */
+interface Scenario {
+  readonly wishes: readonly LockRequest[];
   readonly allowed: (held: readonly string[]) => boolean;
 }
 
-const mutex: Wish = {
+const mutex: LockRequest = {
   share: 'alone',
   acquire: (client, wait) => new Mutex(client, { path: '/l', clock }).acquire(wait),
 };
-const reader: Wish = {
+const reader: LockRequest = {
   share: 'reader',
   acquire: (client, wait) => new ReadWriteLock(client, { path: '/l', clock }).read.acquire(wait),
 };
-const writer: Wish = {
+const writer: LockRequest = {
   share: 'alone',
   acquire: (client, wait) => new ReadWriteLock(client, { path: '/l', clock }).write.acquire(wait),
 };
-const semaphore: Wish = {
+const semaphore: LockRequest = {
   share: 'lease',
   acquire: (client, wait) => new Semaphore(client, { path: '/l', leases: 2, clock }).acquire(wait),
 };
-/** Two of three locks, which are two letters. */
-const pair = (share: string): Wish => ({
+/** Two of three locks, each named by a letter. */
+const pair = (share: string): LockRequest => ({
   share,
   acquire: (client, wait) =>
     new MultiLock(client, { paths: [...share].map((name) => `/${name}`), clock }).acquire(wait),
 });
 
-const games: Readonly<Record<string, Game>> = {
+const scenarios: Readonly<Record<string, Scenario>> = {
   'a mutex': { wishes: [mutex, mutex, mutex], allowed: (held) => held.length <= 1 },
   'readers and writers, some of them by a mutex': {
     wishes: [reader, writer, reader, mutex],
@@ -58,17 +58,17 @@ const games: Readonly<Record<string, Game>> = {
   },
 };
 
-/** One who acquires, holds and releases, by a script. */
+/** A scripted client that acquires, holds and releases. */
 class Party {
   client: ModelClient;
-  readonly #wish: Wish;
+  readonly #wish: LockRequest;
   readonly #open: () => ModelClient;
   #off = new AbortController();
   #lease: Lease | undefined;
-  #busy: 'no' | 'yes' = 'no';
+  #busy = false;
   turns = 0;
 
-  constructor(wish: Wish, open: () => ModelClient) {
+  constructor(wish: LockRequest, open: () => ModelClient) {
     this.#wish = wish;
     this.#open = open;
     this.client = open();
@@ -80,8 +80,8 @@ class Party {
 
   want(): void {
     if (this.client.state === 'expired' || this.client.state === 'closed') this.client = this.#open();
-    if (this.#busy === 'yes') return;
-    this.#busy = 'yes';
+    if (this.#busy) return;
+    this.#busy = true;
     this.#off = new AbortController();
     this.#wish.acquire(this.client.coordination, { signal: this.#off.signal }).then(
       (lease) => {
@@ -89,7 +89,7 @@ class Party {
         this.turns += 1;
       },
       () => {
-        this.#busy = 'no';
+        this.#busy = false;
       },
     );
   }
@@ -99,12 +99,12 @@ class Party {
     const lease = this.#lease;
     this.#lease = undefined;
     if (lease === undefined) return;
-    this.#busy = 'no';
+    this.#busy = false;
     void lease.release();
   }
 }
 
-const deeds = {
+const actions = {
   want: (party: Party) => party.want(),
   giveUp: (party: Party) => party.giveUp(),
   cut: ({ client }: Party) => client.cut(),
@@ -123,7 +123,7 @@ afterEach(() => {
   jest.useRealTimers();
 });
 
-test('a lease of a semaphore that is lost on the way to who waits for it is not given as if it were held', async () => {
+test('Semaphore never returns a lease that was lost during acquisition as held', async () => {
   for (let ms = 0; ms < 120; ms += 1) {
     service = new ModelService();
     random = seededRandom(ms + 1);
@@ -148,14 +148,14 @@ test('a lease of a semaphore that is lost on the way to who waits for it is not 
 const script = fc.array(
   fc.record({
     who: fc.nat({ max: 3 }),
-    deed: fc.constantFrom(...(['want', 'want', 'giveUp', 'cut', 'reconnect', 'reconnect', 'close'] as const)),
+    action: fc.constantFrom(...(['want', 'want', 'giveUp', 'cut', 'reconnect', 'reconnect', 'close'] as const)),
     ms: fc.oneof(fc.nat({ max: 60 }), fc.nat({ max: 60 }), fc.nat({ max: 5_000 })),
   }),
   { maxLength: 50 },
 );
 
-describe.each(Object.entries(games))('%s', (_, { wishes, allowed }) => {
-  test('is right in every order of cuts, expiries and changes of mind, and leaves nothing', async () => {
+describe.each(Object.entries(scenarios))('%s', (_, { wishes, allowed }) => {
+  test('stays safe under any order of disconnects, expiries and aborts, and leaves no znodes or watches', async () => {
     const property = fc.asyncProperty(script, fc.nat(), async (steps, seed) => {
       service = new ModelService();
       random = seededRandom(seed + 1);
@@ -167,8 +167,8 @@ describe.each(Object.entries(games))('%s', (_, { wishes, allowed }) => {
           if (!allowed(held)) throw new RangeError(`at once: ${held}`);
         }
       };
-      for (const { who, deed, ms } of steps) {
-        deeds[deed](parties[who % parties.length] as Party);
+      for (const { who, action, ms } of steps) {
+        actions[action](parties[who % parties.length] as Party);
         await pass(ms);
       }
       for (const party of parties) party.client.reconnect();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { ClientError, type ClientErrorCode, type Coordination, type TransactionPart } from '@reeve/client';
-import { Gathering } from '../src/shared/gathering.ts';
+import { Batcher } from '../src/shared/gathering.ts';
 import { OnceWriter } from '../src/shared/once-writer.ts';
 
 type Answer = 'done' | { readonly code: ClientErrorCode; readonly part?: number; readonly outcome?: 'unknown' };
@@ -9,7 +9,7 @@ const lost: Answer = { code: 'connection_loss', outcome: 'unknown' };
 const over: Answer = { code: 'session_expired', outcome: 'unknown' };
 const part: TransactionPart = { op: 'delete', path: '/a' };
 
-/** A service that answers transactions by a script, and remembers how each began. */
+/** A scripted server that records the marker operation of each transaction. */
 class Service {
   readonly marks: string[] = [];
   readonly created: string[] = [];
@@ -39,15 +39,15 @@ class Service {
   }
 }
 
-describe('a writer that writes once', () => {
-  test('marks each transaction with the next version', async () => {
+describe('OnceWriter', () => {
+  test('writes the next marker version with each transaction', async () => {
     const service = new Service();
     const writer = new OnceWriter(service.client, '/p');
     for (let turn = 0; turn < 3; turn += 1) expect(await writer.write([part])).toEqual([{ path: '/a' }]);
     expect(service.marks).toEqual(['create', 'version 0', 'version 1']);
   });
 
-  test('recognises by the mark what was done before its answer was lost', async () => {
+  test('detects a commit whose response was lost', async () => {
     const service = new Service(lost, { code: 'node_exists', part: 0 }, 'done', lost, { code: 'bad_version', part: 0 });
     const writer = new OnceWriter(service.client, '/p');
     expect(await writer.write([part])).toBe('answer_lost');
@@ -57,13 +57,13 @@ describe('a writer that writes once', () => {
     expect(service.marks).toEqual(['create', 'create', 'version 0', 'version 1', 'version 1', 'version 2']);
   });
 
-  test('writes again what was lost on its way', async () => {
+  test('resends a transaction that never reached the server', async () => {
     const service = new Service(lost);
     expect(await new OnceWriter(service.client, '/p').write([part])).toHaveLength(1);
     expect(service.marks).toEqual(['create', 'create']);
   });
 
-  test('tells which of the parts failed, and that nothing was written', async () => {
+  test('reports the index of the failed operation', async () => {
     const service = new Service(lost, { code: 'no_node', part: 1 }, 'done');
     const writer = new OnceWriter(service.client, '/p');
     await expect(writer.write([part])).rejects.toMatchObject({ code: 'no_node', facts: { failedPart: 0 } });
@@ -71,7 +71,7 @@ describe('a writer that writes once', () => {
     expect(service.marks).toEqual(['create', 'create', 'create']);
   });
 
-  test('makes the place of its mark, and the mark anew when somebody has deleted it', async () => {
+  test('creates the parent of its marker, and recreates a deleted marker', async () => {
     const service = new Service({ code: 'no_node', part: 0 }, 'done', { code: 'no_node', part: 0 });
     const writer = new OnceWriter(service.client, '/p');
     await writer.write([part]);
@@ -90,40 +90,40 @@ describe('a writer that writes once', () => {
     await expect(writer.write([part])).rejects.toMatchObject({ code });
   });
 
-  test('is ended by its owner', async () => {
+  test('rejects writes after stop()', async () => {
     const writer = new OnceWriter(new Service().client, '/p');
     await writer.stop();
     await expect(writer.write([part])).rejects.toMatchObject({ code: 'stopped' });
   });
 });
 
-describe('what is asked', () => {
-  /** Gathers numbers, and notes the batches; each batch waits for `go`. */
-  function gatherer() {
+describe('Batcher', () => {
+  /** Batches numbers and records the batches. Each batch waits for `go`. */
+  function createBatcher() {
     const batches: number[][] = [];
     let go: () => void = () => undefined;
     let forgotten = 0;
-    const work = async (asked: { ask: number; resolve(answer: number): void }[]) => {
-      const batch = asked.splice(0);
-      batches.push(batch.map(({ ask }) => ask));
+    const work = async (pending: { request: number; resolve(answer: number): void }[]) => {
+      const batch = pending.splice(0);
+      batches.push(batch.map(({ request }) => request));
       await new Promise<void>((resolve) => {
         go = resolve;
       });
-      for (const { ask, resolve } of batch) resolve(ask * 10);
+      for (const { request, resolve } of batch) resolve(request * 10);
     };
-    const gathering = new Gathering<number, number>('/p', work, () => {
+    const batcher = new Batcher<number, number>('/p', work, () => {
       forgotten += 1;
     });
-    return { gathering, batches, go: () => go(), forgotten: () => forgotten };
+    return { batcher, batches, go: () => go(), forgotten: () => forgotten };
   }
 
   const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-  test('in one turn is one batch, and what is asked meanwhile is the next', async () => {
-    const { gathering, batches, go } = gatherer();
-    const first = [gathering.ask(1), gathering.ask(2)];
+  test('batches synchronous requests together, and later requests into the next batch', async () => {
+    const { batcher, batches, go } = createBatcher();
+    const first = [batcher.request(1), batcher.request(2)];
     await turn();
-    const second = [gathering.ask(3), gathering.ask(4)];
+    const second = [batcher.request(3), batcher.request(4)];
     go();
     expect(await Promise.all(first)).toEqual([10, 20]);
     await turn();
@@ -135,16 +135,16 @@ describe('what is asked', () => {
     ]);
   });
 
-  test('is taken back by who gives up before it is begun, and fulfilled otherwise', async () => {
-    const { gathering, batches, go, forgotten } = gatherer();
+  test('cancels an aborted request only if its batch has not started', async () => {
+    const { batcher, batches, go, forgotten } = createBatcher();
     const giveUp = new AbortController();
-    const begun = gathering.ask(1, { signal: giveUp.signal });
+    const begun = batcher.request(1, { signal: giveUp.signal });
     await turn();
-    const waiting = gathering.ask(2, { signal: giveUp.signal });
+    const waiting = batcher.request(2, { signal: giveUp.signal });
     giveUp.abort();
     await expect(begun).rejects.toMatchObject({ code: 'aborted' });
     await expect(waiting).rejects.toMatchObject({ code: 'aborted' });
-    await expect(gathering.ask(3, { timeoutMs: 0 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
+    await expect(batcher.request(3, { timeoutMs: 0 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
     go();
     await turn();
     expect([batches, forgotten()]).toEqual([[[1]], 2]);

@@ -5,7 +5,7 @@ import { GroupMember, LeaderElection, TreeMirror } from '../src/index.ts';
 const data = Buffer.alloc(0);
 const lost = new ClientError({ code: 'connection_loss', outcome: 'unknown' }, 'lost');
 
-/** A service that takes everything, until it says nothing more. */
+/** A fake server that accepts every request until it stops responding. */
 class Service {
   state: SessionState = 'connected';
   deletes = 0;
@@ -20,7 +20,7 @@ class Service {
     for (const listener of [...this.#listeners]) listener({ from, to });
   }
 
-  /** The part of a client that recipes need here. */
+  /** The subset of the client that these recipes use. */
   get client(): Coordination {
     const service = this;
     const part = {
@@ -80,7 +80,7 @@ const recipes = [
   ['a mirror', aMirror],
 ] as const;
 
-test.each(recipes)('%s stops although the server says nothing more', async (_, started) => {
+test.each(recipes)('%s stops even if the server is unresponsive', async (_, started) => {
   const service = new Service();
   const recipe = await started(service);
   service.onDelete = never;
@@ -89,7 +89,7 @@ test.each(recipes)('%s stops although the server says nothing more', async (_, s
   expect(recipe.state).toBe('stopped');
 });
 
-test.each(recipes)('%s stops when the connection is lost meanwhile', async (_, started) => {
+test.each(recipes)('%s stops if the connection is lost during cleanup', async (_, started) => {
   const service = new Service();
   const recipe = await started(service);
   service.onDelete = never;
@@ -100,7 +100,7 @@ test.each(recipes)('%s stops when the connection is lost meanwhile', async (_, s
   expect(recipe.state).toBe('stopped');
 });
 
-test('a candidate that could not be deleted at its stop is deleted when a server is in touch again', async () => {
+test('a candidate that stop() could not delete is deleted after reconnecting', async () => {
   const service = new Service();
   const election = await anElection(service);
   service.onDelete = () => (service.state === 'connected' ? Promise.resolve() : Promise.reject(lost));
@@ -114,7 +114,7 @@ test('a candidate that could not be deleted at its stop is deleted when a server
   expect(service.deletes).toBe(2);
 });
 
-test('nothing is tried again when the session is over', async () => {
+test('cleanup is not retried after the session ends', async () => {
   const service = new Service();
   const election = await anElection(service);
   service.onDelete = async () => {
@@ -125,7 +125,7 @@ test('nothing is tried again when the session is over', async () => {
   expect(service.deletes).toBe(1);
 });
 
-test('what the service refuses at a stop is told', async () => {
+test('stop() rejects if the server rejects the cleanup', async () => {
   const service = new Service();
   const election = await anElection(service);
   service.onDelete = () => Promise.reject(new ClientError({ code: 'no_auth', outcome: 'failed' }, 'refused'));

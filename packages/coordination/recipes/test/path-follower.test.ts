@@ -4,7 +4,7 @@ import { PathFollower } from '../src/mirrors/path-follower.ts';
 
 const turn = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-test('what is created while the tree is listed is told behind what is above it', async () => {
+test('a znode created during the listing is emitted after its ancestors', async () => {
   const lists = new Map<string, (names: readonly string[]) => void>();
   let tell: WatchListener = () => undefined;
   const client = {
@@ -16,9 +16,9 @@ test('what is created while the tree is listed is told behind what is above it',
     },
     getChildren: (path: string) => new Promise((resolve) => lists.set(path, resolve)),
   } as unknown as Coordination;
-  const told: string[] = [];
-  const reach = { root: '/r', depth: Number.POSITIVE_INFINITY };
-  const follower = new PathFollower(client, reach, (event) => told.push('path' in event ? event.path : event.kind));
+  const events: string[] = [];
+  const subtree = { root: '/r', depth: Number.POSITIVE_INFINITY };
+  const follower = new PathFollower(client, subtree, (event) => events.push('path' in event ? event.path : event.kind));
   await follower.start();
   tell({ type: 'created', path: '/r/a/b/c', zxid: -1 });
   for (const [path, names] of [
@@ -32,7 +32,7 @@ test('what is created while the tree is listed is told behind what is above it',
   }
   await turn();
   tell({ type: 'created', path: '/r/a/b/c/d', zxid: -1 });
-  expect(told).toEqual(['listing', '/r', '/r/a', '/r/a/b', '/r/a/b/c', 'listed', '/r/a/b/c/d']);
+  expect(events).toEqual(['listing', '/r', '/r/a', '/r/a/b', '/r/a/b/c', 'listed', '/r/a/b/c/d']);
   expect([...follower.paths.all()]).toEqual(['/r', '/r/a', '/r/a/b', '/r/a/b/c', '/r/a/b/c/d']);
   await follower.stop();
 });

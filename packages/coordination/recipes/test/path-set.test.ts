@@ -7,7 +7,7 @@ function pathSet(root: string, ...paths: string[]): PathSet {
   return made;
 }
 
-test('knows what was added, once, and counts what is below the root', () => {
+test('PathSet adds each path once and counts the paths below the root', () => {
   const tree = pathSet('/t', '/t', '/t/a', '/t/a/x');
   expect(tree.add('/t/a')).toBe(false);
   expect(tree.add('/t/b')).toBe(true);
@@ -31,7 +31,7 @@ test('removing a path removes everything below it, children first', () => {
   expect([tree.has('/t'), tree.size]).toEqual([false, 0]);
 });
 
-test('the root of the service can be the root of the set', () => {
+test('PathSet supports / as its root', () => {
   const tree = pathSet('/', '/', '/a', '/a/b');
   expect([tree.has('/'), tree.has('/a'), tree.has('/a/b')]).toEqual([true, true, true]);
   expect([...tree.children('/')]).toEqual(['a']);

@@ -4,7 +4,7 @@ import { PersistentEphemeral } from '../src/index.ts';
 
 const stat = { ephemeralOwner: 'own', czxid: 1 };
 
-/** A service that has everything, and does what a test says. */
+/** Creates a `PersistentEphemeral` on a fake client with the given overrides. */
 function kept(part: Partial<Record<keyof Coordination, unknown>>) {
   const client = {
     state: 'connected',
@@ -21,7 +21,7 @@ function kept(part: Partial<Record<keyof Coordination, unknown>>) {
   return new PersistentEphemeral(client, { path: '/here', data: Buffer.from('at first') });
 }
 
-test('a change that has to be tried again does not bring back what a later one has replaced', async () => {
+test('a retried update does not overwrite a later one', async () => {
   const written: string[] = [];
   const here = kept({
     setData: async (_path: string, data: Buffer) => {
@@ -35,7 +35,7 @@ test('a change that has to be tried again does not bring back what a later one h
   await here.stop();
 });
 
-test('what is kept is deleted in the end, also where the engine cannot take a watch back', async () => {
+test('stop() deletes the znode even if the server cannot remove watches', async () => {
   const deleted: string[] = [];
   const here = kept({
     unwatch: () => Promise.reject(new ClientError({ code: 'engine_unsupported', outcome: 'failed' }, 'no')),

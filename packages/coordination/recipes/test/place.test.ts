@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globa
 import type { Random } from '@reeve/base';
 import { seededRandom } from '@reeve/testkit';
 import fc from 'fast-check';
-import { Place, type PlaceEvent } from '../src/line/place.ts';
+import { Contender, type ContenderEvent } from '../src/line/place.ts';
 import { ModelClient, SESSION_MS } from './model/model-client.ts';
 import { ModelService } from './model/model-service.ts';
 
@@ -24,18 +24,18 @@ afterEach(() => {
 
 function stand(client: ModelClient, options: { follows?: 'one' | 'line'; size?: number } = {}) {
   const { follows = 'one', size = 1 } = options;
-  const ahead = (line: readonly string[], own: number) =>
-    own < size ? undefined : follows === 'one' ? line[own - 1] : line[0];
+  const ahead = (contenders: readonly string[], own: number) =>
+    own < size ? undefined : follows === 'one' ? contenders[own - 1] : contenders[0];
   const data = Buffer.from('x');
-  const place = new Place(client.coordination, { path: '/l', name: 'lock-', data, ahead, follows, clock });
-  const told: string[] = [];
-  place.events.subscribe((event: PlaceEvent) => told.push(event.kind === 'lost' ? event.reason : event.kind));
-  return { place, told };
+  const contender = new Contender(client.coordination, { path: '/l', name: 'lock-', data, ahead, follows, clock });
+  const events: string[] = [];
+  contender.events.subscribe((event: ContenderEvent) => events.push(event.kind === 'lost' ? event.reason : event.kind));
+  return { contender, events };
 }
 
 const aClient = () => new ModelClient(service, random);
 
-/** How a wait has ended, once it has. */
+/** Records the outcome of a promise. */
 function outcome(work: Promise<unknown>) {
   const end: { code?: string } = {};
   work.then(
@@ -50,45 +50,45 @@ function nothingIsLeft(...clients: readonly ModelClient[]) {
   expect(clients.map(({ listening }) => listening)).toEqual(clients.map(() => 0));
 }
 
-describe('a place in line', () => {
-  test('is granted to the first, and to the next when that one leaves; nothing is left after', async () => {
+describe('Contender', () => {
+  test('grants the first contender, then the next when it leaves, and cleans up', async () => {
     const [a, b] = [aClient(), aClient()];
     const [first, second] = [stand(a), stand(b)];
-    void first.place.enter();
+    void first.contender.enter();
     await settle();
-    void second.place.enter();
+    void second.contender.enter();
     await settle();
-    expect([first.place.state, second.place.state]).toEqual(['granted', 'waiting']);
-    void first.place.leave();
+    expect([first.contender.state, second.contender.state]).toEqual(['granted', 'waiting']);
+    void first.contender.leave();
     await settle();
-    expect([first.place.state, second.place.state, second.told]).toEqual(['left', 'granted', ['granted']]);
-    expect(second.place.czxid).toBeGreaterThan(first.place.czxid);
-    void second.place.leave();
+    expect([first.contender.state, second.contender.state, second.events]).toEqual(['left', 'granted', ['granted']]);
+    expect(second.contender.czxid).toBeGreaterThan(first.contender.czxid);
+    void second.contender.leave();
     await settle();
     nothingIsLeft(a, b);
   });
 
-  test('is lost, and nothing else, when somebody deletes the whole line', async () => {
+  test('is lost when the parent znode is deleted', async () => {
     const [a, b] = [aClient(), aClient()];
     const first = stand(a);
-    void first.place.enter();
+    void first.contender.enter();
     await settle();
     const second = stand(b);
-    const taken = outcome(second.place.take({}));
+    const taken = outcome(second.contender.take({}));
     await settle();
     for (const path of [...service.ephemerals, '/l']) service.delete(path);
     await settle(500);
-    expect([taken.code, first.told, second.told]).toEqual(['lost', ['granted', 'removed'], ['removed']]);
+    expect([taken.code, first.events, second.events]).toEqual(['lost', ['granted', 'removed'], ['removed']]);
     nothingIsLeft(a, b);
   });
 
-  test('that is left while its creation is under way is not there afterwards, whenever it is left', async () => {
+  test('leaves no znode if leave() is called during creation', async () => {
     for (let ms = 0; ms < 120; ms += 1) {
       const client = aClient();
-      const { place } = stand(client);
-      const entered = outcome(place.enter());
+      const { contender } = stand(client);
+      const entered = outcome(contender.enter());
       await settle(ms);
-      const left = outcome(place.leave());
+      const left = outcome(contender.leave());
       await settle(400);
       expect(left.code).toBe('done');
       expect(['done', 'stopped']).toContain(entered.code);
@@ -96,16 +96,16 @@ describe('a place in line', () => {
     }
   });
 
-  test('that is given up at any moment, before or after a cut, leaves nothing', async () => {
+  test('cleans up after an abort at any point, before or after a disconnect', async () => {
     const holder = stand(aClient());
-    void holder.place.enter();
+    void holder.contender.enter();
     await settle();
     const [own] = service.ephemerals;
     for (let ms = 0; ms < 90; ms += 1) {
       const client = aClient();
-      const { place } = stand(client);
+      const { contender } = stand(client);
       const off = new AbortController();
-      const ended = outcome(place.take({ signal: off.signal }));
+      const ended = outcome(contender.take({ signal: off.signal }));
       await settle(ms);
       if (ms % 2 === 0) client.cut();
       off.abort();
@@ -121,32 +121,32 @@ describe('a place in line', () => {
     expect(service.watches).toBe(1);
   });
 
-  test('stands once, whichever request or answer a cut has lost', async () => {
+  test('creates one znode, whichever request or response is lost', async () => {
     for (let ms = 0; ms < 90; ms += 1) {
       const client = aClient();
-      const { place, told } = stand(client);
-      void place.enter();
+      const { contender, events } = stand(client);
+      void contender.enter();
       await settle(ms);
       client.cut();
       await settle(1);
       client.reconnect();
       await settle(1_000);
-      expect([service.ephemerals, told]).toEqual([[place.path], ['granted']]);
-      void place.leave();
+      expect([service.ephemerals, events]).toEqual([[contender.path], ['granted']]);
+      void contender.leave();
       await settle();
       nothingIsLeft(client);
     }
   });
 
-  test('is lost before the session can have expired when no server is in touch', async () => {
+  test('is lost before the session can expire while disconnected', async () => {
     const client = aClient();
-    const { place, told } = stand(client);
-    void place.enter();
+    const { contender, events } = stand(client);
+    void contender.enter();
     await settle();
     client.cut();
     const deadline = client.sessionDeadline;
-    while (place.state === 'granted') await settle(10);
-    expect(told).toEqual(['granted', 'session_suspended']);
+    while (contender.state === 'granted') await settle(10);
+    expect(events).toEqual(['granted', 'session_suspended']);
     expect(deadline - Date.now()).toBeGreaterThanOrEqual(SESSION_MS / 6 - 10);
     expect(service.ephemerals).toHaveLength(1);
     client.reconnect();
@@ -154,59 +154,59 @@ describe('a place in line', () => {
     nothingIsLeft(client);
   });
 
-  test('whose owner slept too long is lost when it is asked', async () => {
+  test('reports lost when its state is read after a long pause', async () => {
     const client = aClient();
-    const { place, told } = stand(client);
-    void place.enter();
+    const { contender, events } = stand(client);
+    void contender.enter();
     await settle();
     client.cut();
     jest.setSystemTime(Date.now() + SESSION_MS);
-    expect([place.state, told]).toEqual(['lost', ['granted', 'session_suspended']]);
+    expect([contender.state, events]).toEqual(['lost', ['granted', 'session_suspended']]);
   });
 
-  test('is not taken by who slept since it asked: it asks again', async () => {
+  test('checks again instead of granting on a response from before a pause', async () => {
     const client = aClient();
-    const { place, told } = stand(client);
+    const { contender, events } = stand(client);
     Object.defineProperty(client, 'sessionDeadline', { configurable: true, get: () => Date.now() - 1 });
-    void place.enter();
+    void contender.enter();
     await settle(300);
-    expect(told).toEqual([]);
+    expect(events).toEqual([]);
     Reflect.deleteProperty(client, 'sessionDeadline');
     await settle();
-    expect(told).toEqual(['granted']);
-    void place.leave();
+    expect(events).toEqual(['granted']);
+    void contender.leave();
     await settle();
   });
 
-  test('ends with the session wherever it was', async () => {
+  test('is lost when the session ends at any point', async () => {
     for (let ms = 0; ms < 90; ms += 3) {
       const client = aClient();
-      const { place } = stand(client);
-      const entered = outcome(place.enter());
+      const { contender } = stand(client);
+      const entered = outcome(contender.enter());
       await settle(ms);
       client.close();
       await settle();
       expect(['done', 'session_over']).toContain(entered.code);
-      expect(place.state).toBe('lost');
-      await place.leave();
-      expect(place.state).toBe('lost');
+      expect(contender.state).toBe('lost');
+      await contender.leave();
+      expect(contender.state).toBe('lost');
     }
   });
 
-  test('whose znode is deleted is lost, and says so once', async () => {
+  test('emits lost once when its znode is deleted', async () => {
     const client = aClient();
-    const { place, told } = stand(client);
-    void place.enter();
+    const { contender, events } = stand(client);
+    void contender.enter();
     await settle();
-    service.delete(place.path as string);
+    service.delete(contender.path as string);
     await settle();
-    expect([place.state, told]).toEqual(['lost', ['granted', 'removed']]);
+    expect([contender.state, events]).toEqual(['lost', ['granted', 'removed']]);
     nothingIsLeft(client);
   });
 
-  test('a listener that throws does not keep it from leaving the line', async () => {
+  test('deletes its znode even if a listener throws', async () => {
     const client = aClient();
-    const { place } = stand(client);
+    const { contender } = stand(client);
     const surfaced: unknown[] = [];
     const nextTick = jest.spyOn(process, 'nextTick').mockImplementation((surface) => {
       try {
@@ -215,46 +215,46 @@ describe('a place in line', () => {
         surfaced.push(error);
       }
     });
-    place.events.subscribe((event) => {
+    contender.events.subscribe((event) => {
       if (event.kind === 'lost') throw new RangeError('a bug');
     });
-    void place.enter();
+    void contender.enter();
     await settle();
     client.cut();
     await settle(SESSION_MS - 500);
     client.reconnect();
     await settle();
     nextTick.mockRestore();
-    expect([place.state, surfaced]).toEqual(['lost', [expect.any(RangeError)]]);
+    expect([contender.state, surfaced]).toEqual(['lost', [expect.any(RangeError)]]);
     nothingIsLeft(client);
   });
 });
 
 interface Player {
   client: ModelClient;
-  place?: ReturnType<typeof stand>;
+  contender?: ReturnType<typeof stand>;
   turns: number;
 }
 
-/** What may happen to one of several who stand in one line, again and again. */
-const deeds = {
+/** The random actions applied to the contenders. */
+const actions = {
   stand: (player: Player, options: Parameters<typeof stand>[1]) => {
     if (player.client.state === 'expired' || player.client.state === 'closed') player.client = aClient();
-    if (player.place !== undefined && !['lost', 'left'].includes(player.place.place.state)) return;
-    player.place = stand(player.client, options);
-    player.place.place.events.subscribe(({ kind }) => {
+    if (player.contender !== undefined && !['lost', 'left'].includes(player.contender.contender.state)) return;
+    player.contender = stand(player.client, options);
+    player.contender.contender.events.subscribe(({ kind }) => {
       if (kind === 'granted') player.turns += 1;
     });
-    player.place.place.enter().catch(() => undefined);
+    player.contender.contender.enter().catch(() => undefined);
   },
-  leave: ({ place }: Player) => void place?.place.leave(),
+  leave: ({ contender }: Player) => void contender?.contender.leave(),
   cut: ({ client }: Player) => client.cut(),
   reconnect: ({ client }: Player) => client.reconnect(),
   close: ({ client }: Player) => client.close(),
-  // Whoever is cut off cannot hear that its znode was deleted: it may believe in its turn until its session could expire.
-  delete: ({ client, place }: Player) => {
-    if (client.state !== 'connected' || place?.place.path === undefined) return;
-    if (service.ephemerals.includes(place.place.path)) service.delete(place.place.path);
+  // A disconnected contender cannot see that its znode was deleted, and may stay granted until its safety deadline.
+  delete: ({ client, contender }: Player) => {
+    if (client.state !== 'connected' || contender?.contender.path === undefined) return;
+    if (service.ephemerals.includes(contender.contender.path)) service.delete(contender.contender.path);
   },
 } as const;
 
@@ -262,36 +262,37 @@ describe.each([
   ['one at a time', { follows: 'one', size: 1 }],
   ['two at a time', { follows: 'line', size: 2 }],
 ] as const)('whatever happens to those in line, %s', (_, options) => {
-  test('no more than may believe that it is their turn, everyone gets it, and nothing is left', async () => {
+  test('never grants more contenders than allowed, grants each eventually, and cleans up', async () => {
     const step = fc.record({
       who: fc.nat({ max: 3 }),
-      deed: fc.constantFrom('stand', 'stand', 'leave', 'cut', 'cut', 'reconnect', 'close', 'delete'),
+      action: fc.constantFrom('stand', 'stand', 'leave', 'cut', 'cut', 'reconnect', 'close', 'delete'),
       ms: fc.oneof(fc.nat({ max: 40 }), fc.nat({ max: 7_000 })),
     });
     const property = fc.asyncProperty(fc.array(step, { maxLength: 40 }), fc.nat(), async (steps, seed) => {
       service = new ModelService();
       random = seededRandom(seed + 1);
       const players = Array.from({ length: 4 }, (): Player => ({ client: aClient(), turns: 0 }));
-      const believers = () => players.filter(({ place }) => place?.place.state === 'granted').length;
-      for (const { who, deed, ms } of steps) {
-        deeds[deed as keyof typeof deeds](players[who] as Player, options);
-        // Who deletes the znode of another lets the next one in before the other can hear of it.
-        if (deed === 'delete') await settle();
+      const grantedCount = () => players.filter(({ contender }) => contender?.contender.state === 'granted').length;
+      for (const { who, action, ms } of steps) {
+        actions[action as keyof typeof actions](players[who] as Player, options);
+        // Deleting another contender's znode grants the next one before the first is notified.
+        if (action === 'delete') await settle();
         for (let left = ms; left > 0; left -= 200) {
           await settle(Math.min(left, 200));
-          expect(believers()).toBeLessThanOrEqual(options.size);
+          expect(grantedCount()).toBeLessThanOrEqual(options.size);
         }
       }
       for (const { client } of players) client.reconnect();
       await settle(500);
       for (const player of players) {
-        deeds.stand(player, options);
-        player.turns = player.place?.place.state === 'granted' ? 1 : 0;
+        actions.stand(player, options);
+        player.turns = player.contender?.contender.state === 'granted' ? 1 : 0;
       }
       await settle(3_000);
       for (let round = 0; round < 12; round += 1) {
-        expect(believers()).toBeLessThanOrEqual(options.size);
-        for (const { place } of players) if (place?.place.state === 'granted') void place.place.leave();
+        expect(grantedCount()).toBeLessThanOrEqual(options.size);
+        for (const { contender } of players)
+          if (contender?.contender.state === 'granted') void contender.contender.leave();
         await settle(1_000);
       }
       expect(players.map(({ turns }) => turns > 0)).toEqual([true, true, true, true]);

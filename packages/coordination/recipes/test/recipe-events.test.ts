@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { EventHub } from '../src/index.ts';
 
-test('who iterates is told everything once and in order, however far it is behind now and then', async () => {
+test('a lagging iterator receives every event once and in order', async () => {
   const hub = new EventHub<number>('/e', { waitingMax: 1_000 });
   const read = hub[Symbol.asyncIterator]();
   const heard: (number | undefined)[] = [];
-  let told = 0;
+  let events = 0;
   for (const [tells, takes] of [
     [1_000, 1],
     [1, 999],
@@ -13,13 +13,13 @@ test('who iterates is told everything once and in order, however far it is behin
     [600, 1_000],
     [5, 5],
   ] as const) {
-    for (let n = 0; n < tells; n += 1) hub.tell(told++);
+    for (let n = 0; n < tells; n += 1) hub.tell(events++);
     for (let n = 0; n < takes; n += 1) heard.push((await read.next()).value);
   }
-  expect(heard).toEqual(Array.from({ length: told }, (_, n) => n));
+  expect(heard).toEqual(Array.from({ length: events }, (_, n) => n));
 });
 
-test('who falls further behind than it may reads what it has, and is told then', async () => {
+test('an overflowing iterator yields its buffered events, then throws events_overflow', async () => {
   const hub = new EventHub<number>('/e', { waitingMax: 2 });
   const read = hub[Symbol.asyncIterator]();
   for (const event of [1, 2, 3]) hub.tell(event);

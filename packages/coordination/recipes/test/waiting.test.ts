@@ -4,7 +4,7 @@ import { reasonOf, unless, untilUnwanted } from '../src/index.ts';
 
 const never = new Promise<void>(() => undefined);
 
-test('a wait ends when its time is up, however much garbage was collected meanwhile', async () => {
+test('a timeout fires even after garbage collection', async () => {
   const { signal: others } = new AbortController();
   const waits = [
     () => ({ timeoutMs: 50 }),
@@ -19,14 +19,14 @@ test('a wait ends when its time is up, however much garbage was collected meanwh
   expect(ends.map((end) => end.status === 'rejected' && end.reason.code)).toEqual(ends.map(() => 'deadline_exceeded'));
 });
 
-test('who waits for one reason alone is given that', () => {
+test('an abort without a timeout is reported as aborted', () => {
   const caller = new AbortController();
   const wanted = untilUnwanted({ signal: caller.signal });
   caller.abort();
   expect([wanted.aborted, reasonOf(wanted, '/w').code]).toEqual([true, 'aborted']);
 });
 
-test('what came while the process was held up counts, whatever the deadline', async () => {
+test('a result that arrived during an event loop stall does not time out', async () => {
   const wanted = untilUnwanted({ timeoutMs: 50 });
   const work = new Promise<void>((resolve) => setTimeout(() => setTimeout(resolve, 10), 20));
   for (const until = Date.now() + 300; Date.now() < until; );

@@ -18,65 +18,65 @@ import type { JsonValue } from '../model/json.ts';
 import { checkKey } from '../model/key.ts';
 import type { FollowerIdentity } from '../model/stage.ts';
 import { ConfigLayout } from '../store/config-layout.ts';
-import { ConfigReading, type News } from './config-reading.ts';
-import { type ConfigSetting, KeptSetting, type SettingParts } from './config-setting.ts';
+import { type ConfigUpdate, ConfigWatcher } from './config-reading.ts';
+import { type ConfigSetting, LiveSetting, type SettingOptions } from './config-setting.ts';
 import { FollowerReport } from './follower-report.ts';
 import { LastKnownGood } from './last-known-good.ts';
 
-/** How long a start waits for a server when there is a file to begin with, milliseconds, unless told otherwise. */
-const PATIENCE_MS = 2_000;
+/** Default for `patienceMs`. */
+const CACHE_FALLBACK_MS = 2_000;
 
-/** The most keys and trees that one follower names. */
+/** Maximum number of keys and prefixes per follower. */
 const FOLLOWS_MAX = 500;
 
-/** The wait before a new session is opened when the last one is over. */
+/** Backoff before opening a new session after the previous one ends. */
 const sessionBackoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 
 /**
- * `reading`: the values are being read for the first time; `ready`: they are those of the service; `stale`: no server is
- * in touch, so they are the last known ones; `lost`: the session is over, or the service refuses; `stopped`: by its
- * owner. The last two are final; the values stay.
+ * `reading`: loading the initial values. `ready`: up to date. `stale`: disconnected, and serving the last known values.
+ * `lost`: the session ended or the server rejected a request. `stopped`: `stop` was called. The last two states are
+ * terminal, but the values remain readable.
  */
 export type FollowerState = 'idle' | 'reading' | 'ready' | 'stale' | 'lost' | 'stopped';
 
-/** What a follower tells. */
+/** Events emitted by a `ConfigFollower`. */
 export type ConfigEvent =
-  /** Keys have changed: all that one publish has changed, or all that was missed. */
+  /** Keys changed. Covers one whole publish, or all changes missed while disconnected. */
   | {
       readonly kind: 'changed';
       readonly changes: readonly KeyChange[];
-      /** Who published it, and why; none when several changes were missed, or it came by a roll-out that ended. */
+      /** Missing if the event merges several changes or results from a rollout. */
       readonly author?: string;
       readonly comment?: string;
     }
   | { readonly kind: 'moved'; readonly to: FollowerState }
-  /** The file of the last known values cannot be read or written, or the report not be made; the follower goes on. */
+  /** The cache file could not be read or written, or the status report failed. The follower keeps running. */
   | { readonly kind: 'failed'; readonly what: 'file' | 'report'; readonly cause: unknown }
   | { readonly kind: 'lost'; readonly cause: unknown };
 
-/** What is followed, by whom. */
+/** Options of `ConfigFollower`. */
 export interface FollowerOptions {
-  /** The znode under which the configuration lives, such as `/reeve/config`. It need not exist. */
+  /** The root znode of the configuration, such as `/reeve/config`. It need not exist yet. */
   readonly path: string;
-  /** Keys, and trees of keys; everything unless given. */
+  /** The keys and prefixes to follow. Default: all keys. */
   readonly follow?: readonly string[];
-  /** Who follows, for roll-outs by share, and for reports: keeps its meaning over restarts. The host unless given. */
+  /** Identifies the follower in percentage rollouts and reports. Keep it stable. Default: the host name. */
   readonly id?: string;
-  /** For roll-outs by label. */
+  /** Labels that rollout stages can select on. */
   readonly labels?: Readonly<Record<string, string>>;
-  /** Whether it reports what it has applied, for `ConfigRollouts`; `on` unless given. */
+  /** Whether to report the applied versions for `ConfigRollouts`. Default: `on`. */
   readonly report?: 'on' | 'off';
-  /** A file for the last known values: with it, a start does not need a server. */
+  /** A cache file for the last known values, which lets the follower start while no server is reachable. */
   readonly file?: string;
-  /** How long a start waits for a server when the file has values, milliseconds. 2 s. */
+  /** How long `start` waits for a server before using the cache file, in milliseconds. Default: 2 s. */
   readonly patienceMs?: number;
 }
 
-/** A session, or what opens one: then a session that is over is followed by another, and the follower is never lost. */
+/** A client, or a client factory. With a factory, the follower opens a new session when one expires. */
 export type SessionSource = Coordination | (() => Coordination);
 
 /**
- * Follows keys: has their values at hand, and tells what becomes of them.
+ * Keeps a local copy of config keys up to date and emits an event for each change.
  *
  * @example
  * const follower = new ConfigFollower(client, { path: '/reeve/config', follow: ['billing'] });
@@ -95,13 +95,13 @@ export class ConfigFollower {
   readonly #hub: EventHub<ConfigEvent>;
   readonly #file: LastKnownGood | undefined;
   readonly #stopped = new AbortController();
-  readonly #settings = new Set<KeptSetting<unknown>>();
-  readonly #known = deferred();
-  /** Whether there are values that changes can be told against. */
-  #hasValues: 'no' | 'yes' = 'no';
+  readonly #settings = new Set<LiveSetting<unknown>>();
+  readonly #loaded = deferred();
+  /** Whether initial values have been loaded, from the server or the cache file. */
+  #hasValues = false;
   #state: FollowerState = 'idle';
   #client: Coordination | undefined;
-  #reading: ConfigReading | undefined;
+  #watcher: ConfigWatcher | undefined;
   #report: FollowerReport | undefined;
   #saved: Promise<void> = Promise.resolve();
   #failures = 0;
@@ -111,7 +111,7 @@ export class ConfigFollower {
     this.#options = options;
     this.#follows = [...new Set(options.follow ?? [])].map(checkKey);
     if (this.#follows.length > FOLLOWS_MAX) {
-      throw configError({ code: 'too_many', what: 'keys and trees to follow', countMax: FOLLOWS_MAX });
+      throw configError({ code: 'too_many', what: 'keys and prefixes to follow', countMax: FOLLOWS_MAX });
     }
     this.#self = { id: options.id ?? hostname(), labels: options.labels ?? {} };
     this.#configState = new ConfigState(this.#self, this.#follows);
@@ -119,97 +119,97 @@ export class ConfigFollower {
     this.#hub = new EventHub(options.path);
     this.events = this.#hub;
     this.#file = options.file === undefined ? undefined : new LastKnownGood(options.file, options.path);
-    // Whoever does not wait for the first values learns of a failure from the events.
   }
 
   get state(): FollowerState {
     return this.#state;
   }
 
-  /** The keys that there are, and their values. */
+  /** The current values, by key. */
   get values(): ReadonlyMap<string, JsonValue> {
     return new Map([...this.#configState.values].map(([key, { value }]) => [key, value]));
   }
 
-  /** The value of a key, or an object of all below a tree of keys; undefined where there is nothing. */
+  /** Returns the value of a key, an object of all keys under a prefix, or `undefined` if nothing matches. */
   get(key: string): JsonValue | undefined {
     const values = this.#configState.values;
     return values.get(key)?.value ?? (values.has(key) ? null : documentAt(this.values, key));
   }
 
-  /** The version of a key; 0 where there is none. */
+  /** Returns the version of a key, or 0 if it does not exist. */
   version(key: string): number {
     return this.#configState.values.get(key)?.version ?? 0;
   }
 
   /**
-   * A key or tree as a program wants it: checked by a schema, with a value for when there is none. A value that does not
-   * fit is told and has no effect.
+   * Returns a typed, live view of a key or prefix. `fallback` applies while nothing is published. A value that fails
+   * the schema is ignored and reported as a `refused` event.
    */
-  follow<T>(key: string, schema: SettingParts<T>['schema'], fallback: T): ConfigSetting<T> {
-    invariant(this.#configState.follows(checkKey(key)), `the follower follows ${key}`);
-    const setting = new KeptSetting({ key, schema, fallback }, this.#options.path);
-    this.#settings.add(setting as unknown as KeptSetting<unknown>);
+  follow<T>(key: string, schema: SettingOptions<T>['schema'], fallback: T): ConfigSetting<T> {
+    invariant(this.#configState.follows(checkKey(key)), `${key} must be covered by the follow option`);
+    const setting = new LiveSetting({ key, schema, fallback }, this.#options.path);
+    this.#settings.add(setting as unknown as LiveSetting<unknown>);
     setting.take(this.get(key));
     return setting;
   }
 
   /**
-   * Begins to follow; resolves when the values are there: those of the service, or, where no server answers in time, those
-   * of the file.
+   * Starts following. Resolves once values are loaded from the server, or from the cache file if no server responds
+   * within `patienceMs`.
    *
-   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`; ClientError where the service refuses
+   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async start(options: WaitOptions = {}): Promise<void> {
-    invariant(this.#state === 'idle', 'a follower is started once');
-    const { path, patienceMs = PATIENCE_MS } = this.#options;
-    this.#move('reading');
-    const wanted = untilUnwanted(options);
+    invariant(this.#state === 'idle', 'start() can only be called once');
+    const { path, patienceMs = CACHE_FALLBACK_MS } = this.#options;
+    this.#setState('reading');
+    const signal = untilUnwanted(options);
     await this.#restore();
     if (!this.#stopped.signal.aborted) this.#open();
-    const impatient = setTimeout(() => this.#giveUpWaiting(), patienceMs);
+    const fallbackTimer = setTimeout(() => this.#fallBackToCache(), patienceMs);
     try {
-      await unless(wanted, path, this.#known.promise);
+      await unless(signal, path, this.#loaded.promise);
     } catch (error) {
       if (this.state !== 'lost') await this.stop();
       throw error;
     } finally {
-      clearTimeout(impatient);
+      clearTimeout(fallbackTimer);
     }
   }
 
-  /** Ends following: takes its watches and its report back. Takes two seconds at most. Idempotent. */
+  /** Stops following, and removes the watches and the status report. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     if (this.#state === 'stopped') return;
     const wasLost = this.#state === 'lost';
-    this.#known.reject(recipeError('stopped', this.#options.path));
+    this.#loaded.reject(recipeError('stopped', this.#options.path));
     this.#end('stopped');
     if (wasLost) return;
-    const [reading, report, client] = [this.#reading, this.#report, this.#client];
-    const gone = Promise.all([reading?.stop(), report?.stop()]).then(() => this.#saved);
+    const [watcher, report, client] = [this.#watcher, this.#report, this.#client];
+    const cleanup = Promise.all([watcher?.stop(), report?.stop()]).then(() => this.#saved);
     if (client === undefined) return;
-    await inTime(client, gone);
+    await inTime(client, cleanup);
     if (typeof this.#source === 'function') await client.close();
   }
 
-  /** Reads the file, where there is one. */
+  /** Loads the cache file, if there is one. */
   async #restore(): Promise<void> {
     try {
       const values = await this.#file?.read();
       if (values === undefined) return;
       this.#configState.restore(new Map([...values].filter(([key]) => this.#configState.follows(key))));
-      this.#hasValues = 'yes';
-      this.#settle();
+      this.#hasValues = true;
+      this.#refreshSettings();
     } catch (cause) {
       this.#hub.tell({ kind: 'failed', what: 'file', cause });
     }
   }
 
-  /** No server has answered yet: then what the file has must do. */
-  #giveUpWaiting(): void {
-    if (this.#hasValues === 'no') return;
-    this.#moveStale();
-    this.#known.resolve();
+  /** Falls back to the cached values when no server has responded in time. */
+  #fallBackToCache(): void {
+    if (!this.#hasValues) return;
+    this.#markStale();
+    this.#loaded.resolve();
   }
 
   #open(): void {
@@ -220,37 +220,37 @@ export class ConfigFollower {
       return this.#lose(cause);
     }
     this.#client = client;
-    this.#reading = new ConfigReading({
+    this.#watcher = new ConfigWatcher({
       client,
       layout: this.#layout,
       configState: this.#configState,
       follows: this.#follows,
-      onNews: (news) => this.#learn(news),
+      onUpdate: (news) => this.#onUpdate(news),
       onUpToDate: () => this.#upToDate(client),
-      onSuspended: () => this.#moveStale(),
+      onSuspended: () => this.#markStale(),
       onLost: (cause) => this.#sessionLost(client, cause),
     });
-    this.#reading.start();
+    this.#watcher.start();
   }
 
-  #learn({ changes, head }: News): void {
+  #onUpdate({ changes, head }: ConfigUpdate): void {
     if (changes.length > 0) {
-      this.#settle();
-      // What is found first is no change.
-      if (this.#hasValues === 'yes') this.#tell(changes, head);
+      this.#refreshSettings();
+      // The initial load is not a change.
+      if (this.#hasValues) this.#emitChanged(changes, head);
     }
     this.#save();
     this.#report?.renew();
   }
 
-  #tell(changes: readonly KeyChange[], head: News['head']): void {
+  #emitChanged(changes: readonly KeyChange[], head: ConfigUpdate['head']): void {
     const isPublish = changes.every(({ key }) => head?.entries.some((entry) => entry.key === key));
     if (head === undefined || !isPublish) return this.#hub.tell({ kind: 'changed', changes });
     const { author, comment } = head;
     this.#hub.tell({ kind: 'changed', changes, author, ...(comment !== undefined && { comment }) });
   }
 
-  #settle(): void {
+  #refreshSettings(): void {
     for (const setting of this.#settings) setting.take(this.get(setting.key));
   }
 
@@ -263,11 +263,11 @@ export class ConfigFollower {
 
   #upToDate(client: Coordination): void {
     this.#failures = 0;
-    if (this.#hasValues === 'no') this.#save();
-    this.#hasValues = 'yes';
+    if (!this.#hasValues) this.#save();
+    this.#hasValues = true;
     if (this.#report === undefined && this.#options.report !== 'off') this.#startReport(client);
-    this.#move('ready');
-    this.#known.resolve();
+    this.#setState('ready');
+    this.#loaded.resolve();
   }
 
   #startReport(client: Coordination): void {
@@ -287,7 +287,7 @@ export class ConfigFollower {
     const isOver = codeOf(cause) === 'session_over';
     if (typeof this.#source === 'function') client.close().catch(() => undefined);
     if (typeof this.#source !== 'function' || !isOver) return this.#lose(cause);
-    this.#moveStale();
+    this.#markStale();
     this.#failures += 1;
     const { signal } = this.#stopped;
     sleep(backoffMs(sessionBackoff, this.#failures, Math.random), { signal }).then(
@@ -298,24 +298,24 @@ export class ConfigFollower {
 
   #lose(cause: unknown): void {
     if (this.#state === 'stopped' || this.#state === 'lost') return;
-    this.#known.reject(cause);
+    this.#loaded.reject(cause);
     this.#hub.tell({ kind: 'lost', cause });
     this.#end('lost');
   }
 
   #end(state: 'lost' | 'stopped'): void {
-    this.#move(state);
+    this.#setState(state);
     this.#stopped.abort(recipeError(state === 'lost' ? 'lost' : 'stopped', this.#options.path));
     for (const setting of this.#settings) setting.end();
     this.#hub.end();
   }
 
-  /** Without values there is nothing that could be stale. */
-  #moveStale(): void {
-    if (this.#state === 'ready' || (this.#state === 'reading' && this.#hasValues === 'yes')) this.#move('stale');
+  /** A follower that has no values yet cannot be stale. */
+  #markStale(): void {
+    if (this.#state === 'ready' || (this.#state === 'reading' && this.#hasValues)) this.#setState('stale');
   }
 
-  #move(to: FollowerState): void {
+  #setState(to: FollowerState): void {
     if (to === this.#state || this.#state === 'stopped') return;
     this.#state = to;
     this.#hub.tell({ kind: 'moved', to });

@@ -8,66 +8,65 @@ import type { ConfigLayout } from '../store/config-layout.ts';
 import { ConfigStore } from '../store/config-store.ts';
 import { readSnapshot } from '../store/read-snapshot.ts';
 
-/** What came of a look. */
-export interface News {
+/** The changes found by one refresh. */
+export interface ConfigUpdate {
   readonly changes: readonly KeyChange[];
-  /** The change that brought them; none where they were read anew, several at once perhaps. */
+  /** The scope head that carried the changes. Missing after a full reload, which may merge several publishes. */
   readonly head?: Head;
 }
 
-/** What a reading is made of. */
-export interface ReadingParts {
+export interface ConfigWatcherOptions {
   readonly client: Coordination;
   readonly layout: ConfigLayout;
   readonly configState: ConfigState;
-  /** Keys and trees; none: everything. */
+  /** Keys and prefixes. Empty means all keys. */
   readonly follows: readonly string[];
-  /** Told after each change, and each time everything is up to date. */
-  readonly onNews: (news: News) => void;
+  /** Called after each change. */
+  readonly onUpdate: (update: ConfigUpdate) => void;
   readonly onUpToDate: () => void;
-  /** Told when no server is in touch. */
+  /** Called when the connection is lost. */
   readonly onSuspended: () => void;
-  /** Told once, when it can go on no more. */
+  /** Called once, on a permanent failure. */
   readonly onLost: (cause: unknown) => void;
 }
 
 /**
- * Keeps what a follower knows up to date within one session, by one watch for each scope. A change costs one read: what a scope says
- * is the change.
+ * Keeps a follower's state up to date for one session, with one watch per scope. A change costs one read, because the
+ * scope's znode contains the whole change.
  */
-export class ConfigReading {
-  readonly #parts: ReadingParts;
+export class ConfigWatcher {
+  readonly #options: ConfigWatcherOptions;
   readonly #store: ConfigStore;
   readonly #stopped = new AbortController();
-  /** What is watched, by path. */
+  /** The paths with an active watch. */
   readonly #armed = new Set<string>();
-  /** The scopes whose head is to be read. */
-  readonly #due = new Set<string>();
-  #folder: 'as known' | 'to be listed' = 'as known';
-  #looking: 'no' | 'yes' = 'no';
-  #looked: Promise<void> = Promise.resolve();
-  /** What was known before this session is a thing of the past: everything is read once. */
-  #snapshot: 'due' | 'taken' = 'due';
+  /** The scopes whose head must be read again. */
+  readonly #dirtyScopes = new Set<string>();
+  #scopeListDirty = false;
+  #refreshing = false;
+  #refreshDone: Promise<void> = Promise.resolve();
+  /** State from an earlier session cannot be trusted, so each session starts with a full snapshot. */
+  #needsSnapshot = true;
   #unsubscribe: () => void = () => undefined;
 
-  constructor(parts: ReadingParts) {
-    this.#parts = parts;
-    this.#store = new ConfigStore(parts.client, parts.layout);
+  constructor(options: ConfigWatcherOptions) {
+    this.#options = options;
+    this.#store = new ConfigStore(options.client, options.layout);
   }
 
   start(): void {
-    const { client } = this.#parts;
+    const { client } = this.#options;
     this.#unsubscribe = client.onSession((change) => this.#sessionChanged(change));
-    if (isFinal(client.state)) return this.#lose(recipeError('session_over', this.#parts.layout.root));
-    this.#lookAtAll();
+    if (isFinal(client.state)) return this.#lose(recipeError('session_over', this.#options.layout.root));
+    this.#refreshAll();
   }
 
-  /** Ends it and takes its watches back. Takes two seconds at most. Idempotent. */
+  /** Stops and removes the watches. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     if (this.#stopped.signal.aborted) return;
     this.#end();
-    const { client, layout } = this.#parts;
-    await takeBack(client, layout.root, () => this.#part()).catch((error) => {
+    const { client, layout } = this.#options;
+    await takeBack(client, layout.root, () => this.#removeWatches()).catch((error) => {
       if (codeOf(error) !== 'session_over') throw error;
     });
   }
@@ -80,94 +79,94 @@ export class ConfigReading {
   #lose(cause: unknown): void {
     if (this.#stopped.signal.aborted) return;
     this.#end();
-    this.#parts.onLost(cause);
-    // The session may live on.
-    takeBack(this.#parts.client, this.#parts.layout.root, () => this.#part()).catch(() => undefined);
+    this.#options.onLost(cause);
+    // The session may still be alive, so remove the watches.
+    takeBack(this.#options.client, this.#options.layout.root, () => this.#removeWatches()).catch(() => undefined);
   }
 
   #sessionChanged({ to }: SessionChange): void {
-    if (isFinal(to)) this.#lose(recipeError('session_over', this.#parts.layout.root));
-    else if (to === 'suspended') this.#parts.onSuspended();
-    else if (to === 'connected') this.#lookAtAll();
+    if (isFinal(to)) this.#lose(recipeError('session_over', this.#options.layout.root));
+    else if (to === 'suspended') this.#options.onSuspended();
+    else if (to === 'connected') this.#refreshAll();
   }
 
-  #lookAtAll(): void {
-    const { follows, configState } = this.#parts;
+  #refreshAll(): void {
+    const { follows, configState } = this.#options;
     const scopes = follows.length === 0 ? [...configState.revisions.keys()] : follows.map(scopeOf);
-    for (const scope of scopes) this.#due.add(scope);
-    this.#folder = follows.length === 0 ? 'to be listed' : 'as known';
-    this.#look();
+    for (const scope of scopes) this.#dirtyScopes.add(scope);
+    this.#scopeListDirty = follows.length === 0;
+    this.#refresh();
   }
 
-  /** Looks at what is due, one look at a time. */
-  #look(): void {
-    if (this.#looking === 'yes' || this.#stopped.signal.aborted) return;
-    this.#looking = 'yes';
-    this.#looked = this.#lookUntilDone().catch((error) => this.#lose(error));
+  /** Starts a refresh, unless one is already running. */
+  #refresh(): void {
+    if (this.#refreshing || this.#stopped.signal.aborted) return;
+    this.#refreshing = true;
+    this.#refreshDone = this.#refreshUntilClean().catch((error) => this.#lose(error));
   }
 
-  async #lookUntilDone(): Promise<void> {
+  async #refreshUntilClean(): Promise<void> {
     do {
-      const heads = await this.#retrying(() => this.#readDue());
+      const heads = await this.#retrying(() => this.#readDirtyHeads());
       if (this.#stopped.signal.aborted) break;
-      if (this.#take(heads) === 'gap') {
-        const snapshot = await this.#retrying(() => readSnapshot(this.#store, this.#parts.follows));
+      if (this.#applyHeads(heads) === 'gap') {
+        const snapshot = await this.#retrying(() => readSnapshot(this.#store, this.#options.follows));
         if (this.#stopped.signal.aborted) break;
-        this.#snapshot = 'taken';
-        this.#tell({ changes: this.#parts.configState.replace(snapshot) });
+        this.#needsSnapshot = false;
+        this.#notify({ changes: this.#options.configState.replace(snapshot) });
       }
-    } while (this.#due.size > 0 || this.#folder === 'to be listed');
-    this.#looking = 'no';
-    if (!this.#stopped.signal.aborted && this.#parts.client.state === 'connected') this.#parts.onUpToDate();
+    } while (this.#dirtyScopes.size > 0 || this.#scopeListDirty);
+    this.#refreshing = false;
+    if (!this.#stopped.signal.aborted && this.#options.client.state === 'connected') this.#options.onUpToDate();
   }
 
-  #take(heads: ReadonlyMap<string, Head | undefined>): 'whole' | 'gap' {
-    if (this.#snapshot === 'due') return 'gap';
+  #applyHeads(heads: ReadonlyMap<string, Head | undefined>): 'applied' | 'gap' {
+    if (this.#needsSnapshot) return 'gap';
     for (const [scope, head] of heads) {
-      const changes = this.#parts.configState.take(scope, head);
+      const changes = this.#options.configState.take(scope, head);
       if (changes === 'gap') return 'gap';
-      this.#tell({ changes, ...(head !== undefined && { head }) });
+      this.#notify({ changes, ...(head !== undefined && { head }) });
     }
-    return 'whole';
+    return 'applied';
   }
 
-  #tell(news: News): void {
-    if (news.changes.length > 0 || news.head !== undefined) this.#parts.onNews(news);
+  #notify(update: ConfigUpdate): void {
+    if (update.changes.length > 0 || update.head !== undefined) this.#options.onUpdate(update);
   }
 
-  /** What the scopes say that have changed, or may have. */
-  async #readDue(): Promise<ReadonlyMap<string, Head | undefined>> {
-    if (this.#folder === 'to be listed') await this.#listScopes();
-    const scopes = [...this.#due];
-    this.#due.clear();
+  /** Reads the heads of the dirty scopes. */
+  async #readDirtyHeads(): Promise<ReadonlyMap<string, Head | undefined>> {
+    if (this.#scopeListDirty) await this.#listScopes();
+    const scopes = [...this.#dirtyScopes];
+    this.#dirtyScopes.clear();
     try {
       const heads = await Promise.all(scopes.map((scope) => this.#readHead(scope)));
       return new Map(scopes.map((scope, i) => [scope, heads[i]] as const));
     } catch (error) {
-      for (const scope of scopes) this.#due.add(scope);
+      for (const scope of scopes) this.#dirtyScopes.add(scope);
       throw error;
     }
   }
 
   async #listScopes(): Promise<void> {
-    const { layout, configState } = this.#parts;
-    this.#folder = 'as known';
+    const { layout, configState } = this.#options;
+    this.#scopeListDirty = false;
     const found = await this.#armedRead(layout.scopes, (options) =>
-      this.#parts.client.getChildren(layout.scopes, options),
+      this.#options.client.getChildren(layout.scopes, options),
     ).catch((error) => {
-      this.#folder = 'to be listed';
+      this.#scopeListDirty = true;
       throw error;
     });
-    for (const scope of found ?? []) if (!configState.revisions.has(scope)) this.#due.add(scope);
+    for (const scope of found ?? []) if (!configState.revisions.has(scope)) this.#dirtyScopes.add(scope);
   }
 
   async #readHead(scope: string): Promise<Head | undefined> {
-    const path = this.#parts.layout.scope(scope);
-    const found = await this.#armedRead<Znode>(path, (options) => this.#parts.client.getData(path, options));
+    const path = this.#options.layout.scope(scope);
+    const found = await this.#armedRead<Znode>(path, (options) => this.#options.client.getData(path, options));
     return found && decodeHead(path, found.data);
   }
 
-  /** Reads a znode and watches it, whether it is there or not. */
+  /** Reads a znode and watches it, even if it does not exist. */
   async #armedRead<T>(path: string, read: (options: { watch?: () => void }) => Promise<T>): Promise<T | undefined> {
     for (;;) {
       const found = await this.#arming(path, read).catch((error) => {
@@ -176,40 +175,40 @@ export class ConfigReading {
       });
       if (found !== undefined) return found;
       if (this.#armed.has(path)) return undefined;
-      const stat = await this.#arming(path, (options) => this.#parts.client.exists(path, options));
+      const stat = await this.#arming(path, (options) => this.#options.client.exists(path, options));
       if (stat === undefined) return undefined;
     }
   }
 
-  /** Counts as armed from the moment it is asked for: the event may come before the answer is seen here. */
+  /** Marks the path as watched before sending the read, because the event may fire before this code resumes. */
   async #arming<T>(path: string, read: (options: { watch?: () => void }) => Promise<T>): Promise<T> {
     if (this.#armed.has(path)) return read({});
     this.#armed.add(path);
     try {
-      return await read({ watch: this.#listenerOf(path) });
+      return await read({ watch: this.#getListener(path) });
     } catch (error) {
       this.#armed.delete(path);
       throw error;
     }
   }
 
-  /** Watches whose answers are on their way are taken back too. */
-  async #part(): Promise<void> {
-    await this.#looked;
+  /** Waits for reads in flight, so that their watches are removed too. */
+  async #removeWatches(): Promise<void> {
+    await this.#refreshDone;
     await this.#disarm();
   }
 
   readonly #listeners = new Map<string, (event?: WatchedEvent) => void>();
 
-  #listenerOf(path: string): () => void {
+  #getListener(path: string): () => void {
     const known = this.#listeners.get(path);
     if (known !== undefined) return known;
     const listener = () => {
       this.#armed.delete(path);
-      const { scopes } = this.#parts.layout;
-      if (path === scopes) this.#folder = 'to be listed';
-      else this.#due.add(path.slice(scopes.length + 1));
-      this.#look();
+      const { scopes } = this.#options.layout;
+      if (path === scopes) this.#scopeListDirty = true;
+      else this.#dirtyScopes.add(path.slice(scopes.length + 1));
+      this.#refresh();
     };
     this.#listeners.set(path, listener);
     return listener;
@@ -217,13 +216,13 @@ export class ConfigReading {
 
   async #disarm(): Promise<void> {
     for (const path of [...this.#armed]) {
-      await this.#parts.client.unwatch(path, this.#listenerOf(path));
+      await this.#options.client.unwatch(path, this.#getListener(path));
       this.#armed.delete(path);
     }
   }
 
   #retrying<T>(step: () => Promise<T>): Promise<T> {
-    const { client, layout } = this.#parts;
+    const { client, layout } = this.#options;
     return retrying({ client, path: layout.root, stopped: this.#stopped.signal }, step);
   }
 }

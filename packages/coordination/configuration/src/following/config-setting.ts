@@ -4,31 +4,30 @@ import { EventHub, type RecipeEvents } from '@reeve/recipes';
 import type { JsonValue } from '../model/json.ts';
 import { type ConfigSchema, issuesLine } from './schema.ts';
 
-/** What happens to a setting. */
+/** Events emitted by a `ConfigSetting`. */
 export type SettingEvent<T> =
   | { readonly kind: 'changed'; readonly before: T; readonly after: T }
-  /** What was published does not fit: the value stays as it is. */
+  /** The published value failed validation. The setting keeps its current value. */
   | { readonly kind: 'refused'; readonly value: JsonValue; readonly problem: string };
 
-/** What a program reads of the configuration, as its schema makes it: always the last value that fitted. */
+/** A typed view of a config key or prefix. It always holds the last value that passed validation. */
 export interface ConfigSetting<T> {
-  /** The key or tree. */
+  /** The key or prefix. */
   readonly key: string;
   readonly value: T;
-  /** Why what is published now does not hold; none while it does. */
+  /** Why the published value was rejected, or `undefined` if it is valid. */
   readonly problem: string | undefined;
   readonly events: RecipeEvents<SettingEvent<T>>;
 }
 
-/** What a setting is before anything that fits was published. */
-export interface SettingParts<T> {
+export interface SettingOptions<T> {
   readonly key: string;
   readonly schema: ConfigSchema<T>;
   readonly fallback: T;
 }
 
-/** A setting, and what keeps it up to date. */
-export class KeptSetting<T> implements ConfigSetting<T> {
+/** The implementation of `ConfigSetting`, updated by its follower. */
+export class LiveSetting<T> implements ConfigSetting<T> {
   readonly key: string;
   readonly events: RecipeEvents<SettingEvent<T>>;
   readonly #schema: ConfigSchema<T>;
@@ -38,7 +37,7 @@ export class KeptSetting<T> implements ConfigSetting<T> {
   #problem: string | undefined;
   #seen: JsonValue | undefined;
 
-  constructor({ key, schema, fallback }: SettingParts<T>, path: string) {
+  constructor({ key, schema, fallback }: SettingOptions<T>, path: string) {
     this.key = key;
     this.#schema = schema;
     this.#fallback = fallback;
@@ -55,12 +54,12 @@ export class KeptSetting<T> implements ConfigSetting<T> {
     return this.#problem;
   }
 
-  /** Takes what is published now; undefined where there is nothing. */
+  /** Validates and applies the published value. `undefined` restores the fallback. */
   take(published: JsonValue | undefined): void {
     if (isDeepStrictEqual(published, this.#seen)) return;
     this.#seen = published;
     const answer = published === undefined ? { value: this.#fallback } : this.#schema['~standard'].validate(published);
-    invariant(!(answer instanceof Promise), 'the schema of a setting answers at once');
+    invariant(!(answer instanceof Promise), 'the schema of a setting must validate synchronously');
     this.#problem = answer.issues && issuesLine(answer.issues);
     if (answer.issues !== undefined) {
       return this.#hub.tell({ kind: 'refused', value: published as JsonValue, problem: this.#problem as string });
@@ -70,7 +69,7 @@ export class KeptSetting<T> implements ConfigSetting<T> {
     if (!isDeepStrictEqual(before, answer.value)) this.#hub.tell({ kind: 'changed', before, after: answer.value });
   }
 
-  /** Nothing will change any more. */
+  /** Ends the event stream. */
   end(): void {
     this.#hub.end();
   }

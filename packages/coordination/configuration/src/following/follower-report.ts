@@ -5,15 +5,15 @@ import type { Coordination } from '@reeve/client';
 import { GroupMember } from '@reeve/recipes';
 import { encode, type FollowerRecord } from '../model/records.ts';
 
-/** Followers that hear of the same change write what they have applied within this time, milliseconds, each at its own. */
+/** Maximum random delay before a report, in milliseconds, so that followers do not all write at once. */
 const SPREAD_MS = 500;
-/** Scopes that a report names. */
+/** Maximum number of scopes in a report. */
 const SCOPES_MAX = 100;
 
-/** What a report says besides what was always so. */
+/** The fields of a report that change over time. */
 export type Applied = Pick<FollowerRecord, 'applied' | 'rollouts'>;
 
-/** Tells everybody which versions a follower has applied: by an ephemeral znode, written after a change, not at once. */
+/** Reports a follower's applied versions in an ephemeral znode, shortly after each change. */
 export class FollowerReport {
   readonly #member: GroupMember;
   readonly #record: (applied: Applied) => Buffer;
@@ -21,23 +21,23 @@ export class FollowerReport {
   readonly #onFailure: (error: unknown) => void;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(client: Coordination, parts: ReportParts) {
-    const { group, self, applied, onFailure } = parts;
+  constructor(client: Coordination, options: FollowerReportOptions) {
+    const { group, self, applied, onFailure } = options;
     this.#applied = applied;
     this.#onFailure = onFailure;
     this.#record = ({ applied, rollouts }) =>
       encode({ ...self, applied: newest(applied), rollouts } satisfies FollowerRecord);
-    // Several may have one id: an earlier life of the same process, for one.
+    // Ids are not unique: a restarted process can overlap with its previous session.
     const name = `${encodeURIComponent(self.id)}~${randomUUID().slice(0, 8)}`;
     this.#member = new GroupMember(client, { group, name, data: this.#record(applied()) });
   }
 
-  /** Says it for the first time. */
+  /** Creates the report. */
   start(): void {
     this.#member.start().catch((error) => this.#fail(error));
   }
 
-  /** Something was applied. */
+  /** Schedules an update of the report. */
   renew(): void {
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
@@ -45,7 +45,7 @@ export class FollowerReport {
     }, Math.random() * SPREAD_MS);
   }
 
-  /** Says nothing any more. Takes two seconds at most. */
+  /** Deletes the report. Takes at most two seconds. */
   async stop(): Promise<void> {
     clearTimeout(this.#timer);
     await this.#member.stop();
@@ -53,17 +53,16 @@ export class FollowerReport {
 
   #fail(error: unknown): void {
     const code = codeOf(error);
-    // That the follower has ended it knows by itself.
+    // The follower already knows when it has been stopped or has lost its session.
     if (code !== 'stopped' && code !== 'session_over' && code !== 'aborted') this.#onFailure(error);
   }
 }
 
-/** What a report is made of. */
-export interface ReportParts {
+export interface FollowerReportOptions {
   readonly group: string;
   readonly self: Omit<FollowerRecord, 'applied' | 'rollouts'>;
   readonly applied: () => Applied;
-  /** Told when the service refuses it. */
+  /** Called when the server rejects the report. */
   readonly onFailure: (error: unknown) => void;
 }
 

@@ -6,12 +6,12 @@ import type { ValueRecord } from '../model/records.ts';
 
 const FORMAT = 1;
 
-/** The values that were last known, by key. */
+/** The last known values, by key. */
 export type KnownValues = ReadonlyMap<string, ValueRecord>;
 
 /**
- * A file with the values that were last known: what a process begins with that starts while no server answers. It is
- * replaced as a whole, and its checksum tells whether it is whole.
+ * A cache file of the last known values, for starting while no server is reachable. It is replaced atomically and
+ * protected by a checksum.
  */
 export class LastKnownGood {
   readonly #file: string;
@@ -19,13 +19,13 @@ export class LastKnownGood {
   #wanted: KnownValues | undefined;
   #writing: Promise<void> | undefined;
 
-  /** @param path the znode of the configuration: another one's file is not taken for it */
+  /** @param path the configuration's root znode, stored in the file to detect a cache of another configuration */
   constructor(file: string, path: string) {
     this.#file = file;
     this.#path = path;
   }
 
-  /** What the file holds; undefined where there is none. @throws ConfigError `record_unreadable` */
+  /** Returns the cached values, or `undefined` if there is no file. @throws ConfigError `record_unreadable` */
   async read(): Promise<KnownValues | undefined> {
     let text: string;
     try {
@@ -36,14 +36,13 @@ export class LastKnownGood {
     }
     const end = text.indexOf('\n');
     const body = text.slice(end + 1);
-    if (text.slice(0, end) !== `reeve-config ${FORMAT} ${checksum(body)}`)
-      throw this.#unreadable('its checksum is wrong');
+    if (text.slice(0, end) !== `reeve-config ${FORMAT} ${checksum(body)}`) throw this.#unreadable('checksum mismatch');
     const { path, values } = JSON.parse(body) as FileBody;
-    if (path !== this.#path) throw this.#unreadable(`it is of ${path}`);
+    if (path !== this.#path) throw this.#unreadable(`the file belongs to the configuration at ${path}`);
     return new Map(values.map(([key, value, version]) => [key, { value, version }]));
   }
 
-  /** Writes these values, or later ones: while one write is under way, only the last of those that come is next. */
+  /** Writes the values. Calls made during a write are coalesced, and only the latest values are written next. */
   write(values: KnownValues): Promise<void> {
     this.#wanted = values;
     this.#writing ??= this.#writeAll().finally(() => {

@@ -4,27 +4,24 @@ import { isWithin, scopeOf } from './key.ts';
 import type { Head, RolloutRecord, ValueRecord } from './records.ts';
 import { type FollowerIdentity, reaches } from './stage.ts';
 
-/** What has become of one key. Undefined: there was, or is, no such key. */
+/** A change to one key. `undefined` means that the key did not exist, or was removed. */
 export interface KeyChange {
   readonly key: string;
   readonly before: JsonValue | undefined;
   readonly after: JsonValue | undefined;
 }
 
-/** Everything that is followed, as it was at one moment. */
+/** A consistent snapshot of the followed keys. */
 export interface Snapshot {
-  /** What each scope said; undefined where there is none. */
+  /** The head of each scope, or `undefined` if the scope does not exist. */
   readonly heads: ReadonlyMap<string, Head | undefined>;
   readonly values: ReadonlyMap<string, ValueRecord>;
 }
 
-/**
- * What a follower knows. Changes come as heads of scopes, one after the other; where one is missing, everything is to
- * be read anew.
- */
+/** A follower's local state. It applies scope heads in sequence, and needs a new snapshot if it misses one. */
 export class ConfigState {
   readonly #self: FollowerIdentity;
-  /** Keys and trees; none: everything. */
+  /** Keys and prefixes. Empty means all keys. */
   readonly #follows: readonly string[];
   readonly #published = new Map<string, ValueRecord>();
   readonly #revisions = new Map<string, number>();
@@ -36,59 +33,58 @@ export class ConfigState {
     this.#follows = follows;
   }
 
-  /** The values that hold for this follower, those rolled out to it included. */
+  /** The effective values: the published ones, overlaid with the rollouts that select this follower. */
   get values(): ReadonlyMap<string, ValueRecord> {
     return this.#values;
   }
 
-  /** The revision that is known of each scope. */
+  /** The last applied revision of each scope. */
   get revisions(): ReadonlyMap<string, number> {
     return this.#revisions;
   }
 
-  /** The roll-outs that have reached this follower. */
+  /** The ids of the rollouts that select this follower. */
   get reached(): readonly string[] {
-    return [...new Set(this.#reaching().map(({ id }) => id))];
+    return [...new Set(this.#activeRollouts().map(({ id }) => id))];
   }
 
-  /** Whether a key is followed. */
   follows(key: string): boolean {
     return this.#follows.length === 0 || this.#follows.some((tree) => isWithin(key, tree));
   }
 
-  /** What was known before: kept until it is read anew, whatever heads come. */
+  /** Loads cached values. They stay in effect until the next snapshot. */
   restore(values: ReadonlyMap<string, ValueRecord>): void {
     this.#values = values;
     this.#revisions.clear();
   }
 
-  /** Takes what a scope says now. `gap`: something was missed, and nothing was changed. */
+  /** Applies a scope's head. Returns `gap`, and changes nothing, if an earlier change was missed. */
   take(scope: string, head: Head | undefined): readonly KeyChange[] | 'gap' {
     const known = this.#revisions.get(scope);
     if (known !== undefined && known === (head?.revision ?? 0)) return [];
     if (head === undefined || known === undefined) return 'gap';
     const scopes = Object.entries(head.previous).filter(([one]) => this.#isWatched(one));
     if (scopes.some(([one, revision]) => (this.#revisions.get(one) ?? this.#unknownScope()) !== revision)) return 'gap';
-    for (const [one] of scopes) this.#learn(one, head);
+    for (const [one] of scopes) this.#recordHead(one, head);
     for (const { key, value } of head.entries) {
       if (!this.follows(key)) continue;
       if (value === undefined) this.#published.delete(key);
       else this.#published.set(key, { value, version: head.revision });
     }
-    return this.#settle();
+    return this.#recompute();
   }
 
-  /** Takes everything anew. */
+  /** Replaces the state with a snapshot. */
   replace({ heads, values }: Snapshot): readonly KeyChange[] {
     this.#revisions.clear();
     this.#rollouts.clear();
     this.#published.clear();
-    for (const [scope, head] of heads) this.#learn(scope, head);
+    for (const [scope, head] of heads) this.#recordHead(scope, head);
     for (const [key, record] of values) if (this.follows(key)) this.#published.set(key, record);
-    return this.#settle();
+    return this.#recompute();
   }
 
-  #learn(scope: string, head: Head | undefined): void {
+  #recordHead(scope: string, head: Head | undefined): void {
     this.#revisions.set(scope, head?.revision ?? 0);
     this.#rollouts.set(scope, head?.rollouts.filter(({ scopes }) => scopes.includes(scope)) ?? []);
   }
@@ -97,26 +93,26 @@ export class ConfigState {
     return this.#follows.length === 0 || this.#follows.some((tree) => scopeOf(tree) === scope);
   }
 
-  /** Who follows everything knows that a scope of which it has not heard was not there. */
+  /** The assumed revision of an unseen scope. A follower of all keys knows that such a scope did not exist. */
   #unknownScope(): number {
     return this.#follows.length === 0 ? 0 : -1;
   }
 
-  #reaching(): readonly RolloutRecord[] {
+  #activeRollouts(): readonly RolloutRecord[] {
     return [...this.#rollouts.values()].flat().filter(({ stage }) => reaches(stage, this.#self));
   }
 
-  /** What holds now, and what that changes. */
-  #settle(): readonly KeyChange[] {
+  /** Recomputes the effective values and returns the differences. */
+  #recompute(): readonly KeyChange[] {
     const before = this.#values;
     const after = new Map(this.#published);
-    for (const { entries, begun } of this.#reaching()) {
+    for (const { entries, begun } of this.#activeRollouts()) {
       for (const { key, value } of entries) {
         if (value === undefined) after.delete(key);
         else if (this.follows(key)) after.set(key, { value, version: begun });
       }
     }
-    // In the order of the keys: what is made of them looks the same whichever came first.
+    // Sort by key, so that derived documents do not depend on the order of updates.
     this.#values = new Map([...after].sort(([a], [b]) => (a < b ? -1 : 1)));
     return differences(before, after);
   }

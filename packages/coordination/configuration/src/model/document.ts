@@ -2,8 +2,8 @@ import { isObject, type JsonObject, type JsonValue } from './json.ts';
 import { isWithin } from './key.ts';
 
 /**
- * What stands at `path`: the value of that key, or else an object of all that is below, level by level; undefined where
- * there is nothing. An empty path stands for everything.
+ * Returns the value of the key `path`, or a nested object of all keys under it, or `undefined` if nothing matches. An
+ * empty path matches all keys.
  */
 export function documentAt(values: Iterable<readonly [string, JsonValue]>, path: string): JsonValue | undefined {
   const root: Mutable = {};
@@ -12,12 +12,12 @@ export function documentAt(values: Iterable<readonly [string, JsonValue]>, path:
     if (key === path) return value;
     if (path !== '' && !isWithin(key, path)) continue;
     found = true;
-    place(root, path === '' ? key : key.slice(path.length + 1), value);
+    setNested(root, path === '' ? key : key.slice(path.length + 1), value);
   }
   return found ? (root as JsonObject) : undefined;
 }
 
-/** The keys and values below `path` that make this document: each object is taken apart, level by level. */
+/** Flattens a nested document into key-value pairs under `path`. */
 export function keysOf(document: JsonValue, path: string): readonly (readonly [string, JsonValue])[] {
   if (!isObject(document)) return [[path, document]];
   return Object.entries(document).flatMap(([name, value]) => keysOf(value, path === '' ? name : `${path}/${name}`));
@@ -25,12 +25,12 @@ export function keysOf(document: JsonValue, path: string): readonly (readonly [s
 
 type Mutable = { [name: string]: JsonValue | Mutable };
 
-function place(root: Mutable, key: string, value: JsonValue): void {
+function setNested(root: Mutable, key: string, value: JsonValue): void {
   const names = key.split('/');
   const last = names.pop() as string;
   let at = root;
   for (const name of names) {
-    // Only what is its own: every object has a `constructor`, and that is everybody's.
+    // Check own properties only: a key segment may be named `constructor`.
     if (!Object.hasOwn(at, name)) at[name] = {};
     at = at[name] as Mutable;
   }

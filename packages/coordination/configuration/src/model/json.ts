@@ -1,4 +1,4 @@
-/** What a key can hold: anything that JSON can carry. Text is a string. */
+/** The value of a config key: any JSON value. */
 export type JsonValue = string | number | boolean | null | readonly JsonValue[] | JsonObject;
 
 /** A JSON object. */
@@ -6,7 +6,7 @@ export interface JsonObject {
   readonly [name: string]: JsonValue;
 }
 
-/** Whether it is a JSON object: no array, not null. */
+/** Whether the value is an object other than an array or null. */
 export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

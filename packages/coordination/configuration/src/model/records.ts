@@ -3,84 +3,83 @@ import { configError } from '../config-error.ts';
 import { isObject, type JsonValue } from './json.ts';
 import type { Stage } from './stage.ts';
 
-/** What becomes of a key. Without a value it is removed. */
+/** A change to one key. A missing value removes the key. */
 export interface Entry {
   readonly key: string;
   readonly value?: JsonValue;
 }
 
-/** Who changes something, and why. */
+/** The author of a change and an optional comment. */
 export interface Authorship {
   readonly author: string;
   readonly comment?: string;
 }
 
-/** What is being rolled out. */
+/** A rollout in progress. */
 export interface RolloutRecord extends Authorship {
   readonly id: string;
-  /** The revision at which it began. */
+  /** The revision at which the rollout began. */
   readonly begun: number;
-  /** The scopes that it touches. */
+  /** The scopes that the rollout affects. */
   readonly scopes: readonly string[];
   readonly stage: Stage;
   readonly entries: readonly Entry[];
 }
 
 /**
- * What a scope's znode says: the last change that touched it, whole, so that who follows the scope needs one read. All
- * scopes that a change touches say the same.
+ * The data of a scope's znode: the whole latest change, so that a follower needs only one read. A change writes the
+ * same head to every scope that it affects.
  */
 export interface Head extends Authorship {
   readonly revision: number;
-  /** The revision that each touched scope had before: a follower that has another one must read the values anew. */
+  /** The previous revision of each affected scope. A follower at a different revision must reload. */
   readonly previous: Readonly<Record<string, number>>;
   readonly entries: readonly Entry[];
-  /** What is being rolled out in these scopes. */
+  /** The rollouts in progress in these scopes. */
   readonly rollouts: readonly RolloutRecord[];
 }
 
-/** What a key's znode holds. */
+/** The data of a key's znode. */
 export interface ValueRecord {
   readonly value: JsonValue;
-  /** The revision at which it was published. */
+  /** The revision at which the value was published. */
   readonly version: number;
 }
 
-/** What became of a key with one publish. Without a value it was removed. */
+/** A history entry for one key. A missing value means that the key was removed. */
 export interface PastRecord extends Authorship {
   readonly value?: JsonValue;
-  /** `absent`: there was no such key before. */
+  /** Whether the key existed before this change. */
   readonly before: 'present' | 'absent';
-  /** All keys of that publish. */
+  /** All keys changed by the same publish. */
   readonly keys: readonly string[];
-  /** The version that was gone back to. */
+  /** For a rollback: the version that was restored. */
   readonly rollbackTo?: number;
 }
 
-/** The number of the last change, and which changes were the last ones: so an unanswered one is recognised. */
+/** The current revision, and recent change ids for recognizing a commit whose response was lost. */
 export interface RevisionRecord {
   readonly revision: number;
   readonly recent: readonly { readonly id: string; readonly revision: number }[];
 }
 
-/** What a follower says of itself. */
+/** The status report of a follower. */
 export interface FollowerRecord {
   readonly id: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** The keys and trees that it follows; none: everything. */
+  /** The followed keys and prefixes. Empty means all keys. */
   readonly follows: readonly string[];
-  /** The revision that it has applied, by scope. */
+  /** The applied revision of each scope. */
   readonly applied: Readonly<Record<string, number>>;
-  /** What is being rolled out and has reached it. */
+  /** The ids of the rollouts that the follower has applied. */
   readonly rollouts: readonly string[];
 }
 
-/** The bytes of a record. */
 export function encode(record: object): Buffer {
   return Buffer.from(JSON.stringify(record));
 }
 
-/** Reads a record that must have these fields. @throws ConfigError `record_unreadable` */
+/** Parses a record and checks that it has the given fields. @throws ConfigError `record_unreadable` */
 export function decode<T extends object>(
   path: string,
   data: Uint8Array | null,
@@ -94,15 +93,15 @@ export function decode<T extends object>(
   }
   const missing = fields.find((field) => !isObject(record) || record[field] === undefined);
   if (missing === undefined) return record as T;
-  throw configError({ code: 'record_unreadable', path, reason: `it lacks "${missing}"` });
+  throw configError({ code: 'record_unreadable', path, reason: `missing field "${missing}"` });
 }
 
-/** Reads what a scope says. */
+/** Parses the data of a scope's znode. */
 export function decodeHead(path: string, data: Uint8Array | null): Head {
   return decode<Head>(path, data, ['revision', 'previous', 'entries', 'rollouts']);
 }
 
-/** Reads what a key holds. */
+/** Parses the data of a key's znode. */
 export function decodeValue(path: string, data: Uint8Array | null): ValueRecord {
   return decode<ValueRecord>(path, data, ['value', 'version']);
 }

@@ -1,7 +1,7 @@
 import type { TransactionPart } from '@reeve/client';
 import { configError } from '../config-error.ts';
 import type { JsonValue } from '../model/json.ts';
-import { isWithin, keyOfName, scopeOf } from '../model/key.ts';
+import { decodeKey, isWithin, scopeOf } from '../model/key.ts';
 import {
   type Authorship,
   decodeHead,
@@ -17,31 +17,30 @@ import type { ConfigStore } from './config-store.ts';
 import { readSchemas } from './read-schemas.ts';
 import { checkValues, type Schemas } from './schemas.ts';
 
-/** The most keys in one scope. */
+/** Maximum number of keys per scope. */
 const KEYS_MAX = 10_000;
 
-/** What one change is told of. */
 export interface DraftOptions {
   readonly store: ConfigStore;
-  /** Versions of a key that are kept. */
+  /** Number of versions retained per key. */
   readonly historyMax: number;
-  /** Schemas that hold beside those that were published. */
+  /** Schemas to enforce in addition to the published ones. */
   readonly schemas: Schemas;
 }
 
-/** What a publish is beside its entries. */
+/** The metadata of a publish. */
 export interface PublishFacts extends Authorship {
   readonly revision: number;
   readonly rollbackTo?: number;
 }
 
-/** The scopes that a change touches, as they are before it; and the transaction that changes them. */
+/** Validates a change against the current state of its scopes and builds its transaction. */
 export class ChangeDraft {
   readonly entries: readonly Entry[];
   readonly #options: DraftOptions;
   readonly #layout: ConfigLayout;
   readonly #heads: ReadonlyMap<string, Head | undefined>;
-  /** The keys that there are in these scopes. */
+  /** The existing keys in the affected scopes. */
   readonly #keys: ReadonlySet<string>;
 
   private constructor(options: DraftOptions, entries: readonly Entry[], found: Scopes) {
@@ -52,13 +51,13 @@ export class ChangeDraft {
     this.#keys = found.keys;
   }
 
-  /** Looks at the scopes that these entries belong to. */
+  /** Reads the scopes that the entries belong to. */
   static async open(options: DraftOptions, entries: readonly Entry[]): Promise<ChangeDraft> {
     const scopes = [...new Set(entries.map(({ key }) => scopeOf(key)))];
     return new ChangeDraft(options, entries, await readScopes(options.store, scopes));
   }
 
-  /** What is being rolled out in these scopes. */
+  /** The rollouts in progress in the affected scopes. */
   get rollouts(): readonly RolloutRecord[] {
     const all = [...this.#heads.values()].flatMap((head) => head?.rollouts ?? []);
     return [...new Map(all.map((rollout) => [rollout.id, rollout])).values()];
@@ -77,10 +76,10 @@ export class ChangeDraft {
   }
 
   /**
-   * Checks that the entries may be as they are: each removed key is there, none is above another, and what comes of
-   * them is what the schemas want.
+   * Validates the entries: removed keys must exist, no key may be a prefix of another, and the resulting values must
+   * match the schemas.
    *
-   * @param own the roll-out that the entries are of, if they are
+   * @param own the id of the rollout that the entries belong to, if any
    */
   async check(own?: string): Promise<void> {
     const after = new Set(this.#keys);
@@ -97,25 +96,25 @@ export class ChangeDraft {
     await this.#checkSchemas();
   }
 
-  /** The parts that publish the entries: the values, their history, and what followers are told. */
+  /** Builds the operations that write the values, their history and the scope heads. */
   async publish(facts: PublishFacts, rollouts = this.rollouts): Promise<readonly TransactionPart[]> {
-    const pasts = await this.#options.store.list(this.entries.map(({ key }) => this.#layout.past(key)));
-    const parts: TransactionPart[] = [...this.tell(facts, { entries: this.entries, rollouts })];
+    const histories = await this.#options.store.list(this.entries.map(({ key }) => this.#layout.past(key)));
+    const parts: TransactionPart[] = [...this.updateHeads(facts, { entries: this.entries, rollouts })];
     for (const [i, entry] of this.entries.entries()) {
       parts.push(...this.#valueParts(entry, facts.revision));
-      parts.push(...this.#pastParts(entry, facts, (pasts[i] as readonly string[]).toSorted()));
+      parts.push(...this.#historyParts(entry, facts, (histories[i] as readonly string[]).toSorted()));
     }
     return parts;
   }
 
-  /** The parts that tell the followers of these scopes. */
-  tell(
+  /** Builds the operations that update the scope heads, which notifies followers. */
+  updateHeads(
     { revision, author, comment }: PublishFacts,
-    news: Pick<Head, 'entries' | 'rollouts'>,
+    contents: Pick<Head, 'entries' | 'rollouts'>,
   ): readonly TransactionPart[] {
     const previous = Object.fromEntries([...this.#heads].map(([scope, head]) => [scope, head?.revision ?? 0]));
-    const said = comment === undefined ? { author } : { author, comment };
-    const data = encode({ revision, previous, ...said, ...news } satisfies Head);
+    const authorship = comment === undefined ? { author } : { author, comment };
+    const data = encode({ revision, previous, ...authorship, ...contents } satisfies Head);
     return [...this.#heads].map(([scope, head]) => {
       return { op: head === undefined ? 'create' : 'setData', path: this.#layout.scope(scope), data } as const;
     });
@@ -127,7 +126,7 @@ export class ChangeDraft {
     return [{ op: this.#keys.has(key) ? 'setData' : 'create', path, data: encode({ value, version }) }];
   }
 
-  #pastParts({ key, value }: Entry, facts: PublishFacts, kept: readonly string[]): readonly TransactionPart[] {
+  #historyParts({ key, value }: Entry, facts: PublishFacts, kept: readonly string[]): readonly TransactionPart[] {
     const { revision, author, comment, rollbackTo } = facts;
     const folder = this.#layout.past(key);
     const record: PastRecord = {
@@ -158,7 +157,7 @@ export class ChangeDraft {
       else values.set(key, value);
     }
     const changed = this.entries.map(({ key }) => key);
-    // Those that were published are not to hide those that always hold.
+    // Check the two sets separately, so that a published schema cannot override a built-in one.
     await checkValues(new Map(own), values, changed);
     await checkValues(schemas, values, changed);
   }
@@ -169,7 +168,7 @@ interface Scopes {
   readonly keys: ReadonlySet<string>;
 }
 
-/** What these scopes say, and the keys in them. */
+/** Reads the heads and keys of the scopes. */
 export async function readScopes(store: ConfigStore, scopes: readonly string[]): Promise<Scopes> {
   const paths = scopes.map((scope) => store.layout.scope(scope));
   const heads = await store.read(paths);
@@ -178,11 +177,10 @@ export async function readScopes(store: ConfigStore, scopes: readonly string[]):
     heads: new Map(
       scopes.map((scope, i) => [scope, heads[i] && decodeHead(paths[i] as string, heads[i].data)] as const),
     ),
-    keys: new Set(names.flat().map(keyOfName)),
+    keys: new Set(names.flat().map(decodeKey)),
   };
 }
 
-/** The values of these keys. */
 export async function readValues(store: ConfigStore, keys: readonly string[]): Promise<Map<string, JsonValue>> {
   const paths = keys.map((key) => store.layout.value(key));
   const found = await store.read(paths);
@@ -194,7 +192,7 @@ export async function readValues(store: ConfigStore, keys: readonly string[]): P
   return values;
 }
 
-/** A key holds a value, or has keys below it. */
+/** Rejects keys that would have both a value and child keys. */
 function checkLevels(keys: ReadonlySet<string>, entries: readonly Entry[]): void {
   for (const { key, value } of entries) {
     if (value === undefined) continue;

@@ -1,18 +1,18 @@
-import { nameOfKey, scopeOf } from '../model/key.ts';
+import { encodeKey, scopeOf } from '../model/key.ts';
 
 const REVISION_DIGITS = 10;
 
-/** Where everything lies below the root of a configuration. */
+/** The znode layout of a configuration. */
 export class ConfigLayout {
   readonly root: string;
-  /** The number of the last change; every change writes it, so changes come one after the other. */
+  /** Holds the current revision. Every change updates it, which serializes changes. */
   readonly revision: string;
-  /** A znode for each scope, which is what followers watch, with a child for each key. */
+  /** Has one child per scope, which followers watch. Each scope has one child per key. */
   readonly scopes: string;
-  /** A folder for each key that has ever been, with a child for each version. */
+  /** Has one child per key that ever existed, each with one child per version. */
   readonly history: string;
   readonly schemas: string;
-  /** An ephemeral for each follower that reports. */
+  /** Has one ephemeral child per reporting follower. */
   readonly followers: string;
 
   constructor(root: string) {
@@ -29,11 +29,11 @@ export class ConfigLayout {
   }
 
   value(key: string): string {
-    return `${this.scope(scopeOf(key))}/${nameOfKey(key)}`;
+    return `${this.scope(scopeOf(key))}/${encodeKey(key)}`;
   }
 
   past(key: string): string {
-    return `${this.history}/${nameOfKey(key)}`;
+    return `${this.history}/${encodeKey(key)}`;
   }
 
   version(key: string, revision: number): string {
@@ -41,6 +41,6 @@ export class ConfigLayout {
   }
 
   schema(key: string): string {
-    return `${this.schemas}/${nameOfKey(key)}`;
+    return `${this.schemas}/${encodeKey(key)}`;
   }
 }

@@ -13,19 +13,19 @@ import { configError } from '../config-error.ts';
 import { decode, encode, type RevisionRecord } from '../model/records.ts';
 import type { ConfigLayout } from './config-layout.ts';
 
-/** Znodes read by one request. */
-const READS_AT_ONCE = 100;
-/** How many changes are remembered, so that one whose answer was lost is not made twice. */
+/** Maximum number of znodes per multiRead. */
+const READ_BATCH_SIZE = 100;
+/** Number of recent change ids retained, so that a change whose response was lost is not applied twice. */
 const RECENT_MAX = 32;
-/** The most bytes of a transaction: below the megabyte that servers take. */
+/** Maximum transaction size, safely below the server's 1 MB request limit. */
 const TRANSACTION_BYTES_MAX = 960 * 1024;
-/** A transaction that is refused so often, and nobody else has changed anything, is refused for good. */
-const REFUSALS_MAX = 3;
+/** A transaction that conflicts this many times at the same revision fails permanently. */
+const CONFLICTS_MAX = 3;
 
-/** What a change consists of, given the revision that it will be. It is asked again when somebody else was faster. */
-export type Decide = (revision: number) => Promise<readonly TransactionPart[]>;
+/** Builds the operations of a change for the given revision. Called again after a conflict. */
+export type BuildChange = (revision: number) => Promise<readonly TransactionPart[]>;
 
-/** Reads and changes the znodes of a configuration: one change after the other, each of them once. */
+/** Reads and writes the znodes of a configuration. Changes are serialized and applied exactly once. */
 export class ConfigStore {
   readonly layout: ConfigLayout;
   readonly #client: Coordination;
@@ -35,71 +35,71 @@ export class ConfigStore {
     this.layout = layout;
   }
 
-  /** Reads many znodes; undefined for those that are not there. */
+  /** Reads znodes in batches. Missing znodes yield `undefined`. */
   async read(paths: readonly string[]): Promise<readonly (Znode | undefined)[]> {
     const results = await this.#readAll(paths.map((path) => ({ op: 'getData', path })));
     return results.map((result) => ('data' in result ? result : undefined));
   }
 
-  /** The names of the children of many znodes; none for those that are not there. */
+  /** Lists the children of znodes in batches. Missing znodes yield an empty list. */
   async list(paths: readonly string[]): Promise<readonly (readonly string[])[]> {
     const results = await this.#readAll(paths.map((path) => ({ op: 'getChildren', path })));
     return results.map((result) => ('children' in result ? result.children : []));
   }
 
-  /** Runs a read again until it succeeds or nobody wants it any more. */
-  async asking<T>(wait: WaitOptions, step: () => Promise<T>): Promise<T> {
+  /** Retries `step` on transient errors until it succeeds, is aborted or times out. */
+  async withRetry<T>(wait: WaitOptions, step: () => Promise<T>): Promise<T> {
     const stopped = untilUnwanted(wait);
     const { root } = this.layout;
     return unless(stopped, root, retrying({ client: this.#client, path: root, stopped }, step));
   }
 
-  /** As `asking`; what is read rests on all that was acknowledged before, also by another server. */
+  /** Like `withRetry`, but syncs first so that the read reflects all acknowledged writes. */
   reading<T>(wait: WaitOptions, step: () => Promise<T>): Promise<T> {
-    return this.asking(wait, async () => {
+    return this.withRetry(wait, async () => {
       await this.#client.sync(this.layout.root);
       return step();
     });
   }
 
   /**
-   * Makes one change, whole or not at all, and says its revision. Tried again when the connection is lost or another
-   * change came between; a change that was made and not answered is recognised and not made again.
+   * Commits a change atomically and returns its revision. Retries after connection loss or a conflict. A commit whose
+   * response was lost is recognized by its id and not repeated.
    */
-  async change(decide: Decide, wait: WaitOptions): Promise<number> {
+  async change(build: BuildChange, wait: WaitOptions): Promise<number> {
     const id = randomUUID().slice(0, 13);
     const refusals = { revision: -1, count: 0 };
-    return this.asking(wait, async () => {
+    return this.withRetry(wait, async () => {
       for (;;) {
-        // What is decided must rest on all that was acknowledged before, also by another server.
+        // Sync so that the change is based on all acknowledged writes, including those made through other servers.
         await this.#client.sync(this.layout.root);
         const found = await this.#revision();
         const made = found.record.recent.find((change) => change.id === id);
         if (made !== undefined) return made.revision;
         const revision = found.record.revision + 1;
         try {
-          const parts = await decide(revision);
+          const parts = await build(revision);
           await this.#commit(found, { id, revision }, parts);
           return revision;
         } catch (error) {
-          if (!isRefusal(error) || isLasting(refusals, revision)) throw error;
+          if (!isConflict(error) || isPermanent(refusals, revision)) throw error;
         }
       }
     });
   }
 
-  async #commit(found: Found, change: Change, parts: readonly TransactionPart[]): Promise<void> {
+  async #commit(found: StoredRevision, change: Change, parts: readonly TransactionPart[]): Promise<void> {
     const recent = [change, ...found.record.recent].slice(0, RECENT_MAX);
     const data = encode({ revision: change.revision, recent } satisfies RevisionRecord);
     const all = [{ op: 'setData', path: this.layout.revision, data, version: found.version } as const, ...parts];
-    const bytes = all.reduce((sum, part) => sum + bytesOf(part), 0);
+    const bytes = all.reduce((sum, part) => sum + estimateBytes(part), 0);
     if (bytes > TRANSACTION_BYTES_MAX) {
       throw configError({ code: 'too_large', bytes, bytesMax: TRANSACTION_BYTES_MAX });
     }
     await this.#client.multi(all);
   }
 
-  async #revision(): Promise<Found> {
+  async #revision(): Promise<StoredRevision> {
     const { revision: path } = this.layout;
     try {
       const { data, stat } = await this.#client.getData(path);
@@ -125,14 +125,14 @@ export class ConfigStore {
 
   async #readAll(parts: readonly ReadPart[]): Promise<readonly ReadResult[]> {
     const results: ReadResult[] = [];
-    for (let at = 0; at < parts.length; at += READS_AT_ONCE) {
-      results.push(...(await this.#client.multiRead(parts.slice(at, at + READS_AT_ONCE))));
+    for (let at = 0; at < parts.length; at += READ_BATCH_SIZE) {
+      results.push(...(await this.#client.multiRead(parts.slice(at, at + READ_BATCH_SIZE))));
     }
     for (const [i, result] of results.entries()) {
       if (result.ok || result.code === 'no_node') continue;
       throw configError({ code: 'record_unreadable', path: parts[i]?.path ?? '', reason: result.code });
     }
-    invariant(results.length === parts.length, 'each read has an answer');
+    invariant(results.length === parts.length, 'multiRead must return one result per operation');
     return results;
   }
 }
@@ -142,27 +142,27 @@ interface Change {
   readonly revision: number;
 }
 
-interface Found {
+interface StoredRevision {
   readonly record: RevisionRecord;
-  /** Of the znode. */
+  /** The znode version. */
   readonly version: number;
 }
 
-/** What the parts of a transaction answer that rests on something that is so no more. */
+/** Error codes that mean the transaction was based on stale state. */
 const refusals: ReadonlySet<string | undefined> = new Set(['bad_version', 'no_node', 'node_exists', 'not_empty']);
 
-function isRefusal(error: unknown): boolean {
+function isConflict(error: unknown): boolean {
   return error instanceof ClientError && refusals.has(error.code);
 }
 
-function isLasting(seen: { revision: number; count: number }, revision: number): boolean {
+function isPermanent(seen: { revision: number; count: number }, revision: number): boolean {
   seen.count = seen.revision === revision ? seen.count + 1 : 1;
   seen.revision = revision;
-  return seen.count >= REFUSALS_MAX;
+  return seen.count >= CONFLICTS_MAX;
 }
 
-/** About what a part takes in a request. */
-function bytesOf(part: TransactionPart): number {
+/** Estimates the encoded size of an operation. */
+function estimateBytes(part: TransactionPart): number {
   const data = 'data' in part ? (part.data?.length ?? 0) : 0;
   return part.path.length + data + 64;
 }

@@ -1,15 +1,15 @@
-import { keyOfName } from '../model/key.ts';
+import { decodeKey } from '../model/key.ts';
 import { decode } from '../model/records.ts';
 import type { ConfigStore } from './config-store.ts';
 import type { JsonSchema, Schemas } from './schemas.ts';
 
-/** What a schema's znode holds. */
+/** The data of a schema's znode. */
 export interface SchemaRecord {
   readonly schema: JsonSchema;
   readonly author: string;
 }
 
-/** Every schema that was published, by the key or tree that it is about. */
+/** Reads all published schemas, by key or prefix. */
 export async function readSchemas(store: ConfigStore): Promise<Schemas> {
   const { schemas } = store.layout;
   const [names = []] = await store.list([schemas]);
@@ -20,7 +20,7 @@ export async function readSchemas(store: ConfigStore): Promise<Schemas> {
     const znode = found[i];
     if (znode === undefined) continue;
     const record = decode<SchemaRecord>(paths[i] as string, znode.data, ['schema']);
-    read.set(keyOfName(name), record.schema);
+    read.set(decodeKey(name), record.schema);
   }
   return read;
 }

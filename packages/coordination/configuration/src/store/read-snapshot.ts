@@ -1,19 +1,19 @@
 import type { Snapshot } from '../model/config-state.ts';
-import { isWithin, keyOfName, scopeOf } from '../model/key.ts';
+import { decodeKey, isWithin, scopeOf } from '../model/key.ts';
 import { decodeHead, decodeValue, type Head, type ValueRecord } from '../model/records.ts';
 import type { ConfigStore } from './config-store.ts';
 
-/** Everything below these keys and trees (none: everything), as it was at one moment: read until nothing came between. */
+/** Reads a consistent snapshot of the given prefixes, or of all keys if none. Retries if a change intervenes. */
 export async function readSnapshot(store: ConfigStore, trees: readonly string[]): Promise<Snapshot> {
   for (;;) {
-    const scopes = await scopesOf(store, trees);
+    const scopes = await listScopes(store, trees);
     const heads = await readHeads(store, scopes);
     const names = await store.list(scopes.map((scope) => store.layout.scope(scope)));
-    const keys = names.flat().map(keyOfName);
+    const keys = names.flat().map(decodeKey);
     const wanted = trees.length === 0 ? keys : keys.filter((key) => trees.some((tree) => isWithin(key, tree)));
     const paths = wanted.map((key) => store.layout.value(key));
     const found = await store.read(paths);
-    if (!isSame(heads, await readHeads(store, await scopesOf(store, trees)))) continue;
+    if (!isSame(heads, await readHeads(store, await listScopes(store, trees)))) continue;
     const values = new Map<string, ValueRecord>();
     for (const [i, key] of wanted.entries()) {
       const znode = found[i];
@@ -23,13 +23,13 @@ export async function readSnapshot(store: ConfigStore, trees: readonly string[])
   }
 }
 
-async function scopesOf(store: ConfigStore, trees: readonly string[]): Promise<readonly string[]> {
+async function listScopes(store: ConfigStore, trees: readonly string[]): Promise<readonly string[]> {
   if (trees.length > 0) return [...new Set(trees.map(scopeOf))];
   const [scopes = []] = await store.list([store.layout.scopes]);
   return scopes;
 }
 
-/** Also a scope that came between is a change: what it was made with may have been read already. */
+/** A new scope counts as a change, because the same publish may have updated keys that were already read. */
 function isSame(before: Heads, after: Heads): boolean {
   return (
     after.size === before.size && [...after].every(([scope, head]) => before.get(scope)?.revision === head?.revision)

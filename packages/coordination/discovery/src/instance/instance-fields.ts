@@ -1,9 +1,9 @@
 import * as z from 'zod';
 
-/** Heavier is nobody: a share must stay a number one can reckon with. */
+/** Keeps sums of weights within a safe numeric range. */
 const WEIGHT_MAX = 1_000_000;
 
-/** What the fields of an instance may be. */
+/** Schemas of the instance fields. */
 export const instanceFields = {
   address: z.string().min(1),
   port: z.int().min(0).max(65_535),

@@ -6,29 +6,29 @@ import { encodeInstance } from './instance-record.ts';
 import type { ServiceInstance } from './service-instance.ts';
 import { checkedName } from './service-paths.ts';
 
-/** The longest record that is written, bytes: every caller reads and keeps it. */
+/** Maximum record size in bytes. Every client of the service caches the record. */
 const RECORD_BYTES_MAX = 100 * 1024;
 
-/** What may change of an instance while it is registered. */
+/** The fields that can be updated while an instance is registered. */
 export interface ChangeableFields {
-  /** What its owner says of it; none unless given. Curator's payload. */
+  /** Arbitrary application data, stored as Curator's `payload`. */
   readonly metadata?: Readonly<Record<string, unknown>> | undefined;
-  /** What callers choose by, such as `{ zone: 'a' }`; none unless given. */
+  /** Labels that clients can select on, such as `{ zone: 'a' }`. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
-  /** Its share of the calls, above 0; 1 unless given. */
+  /** The load-balancing weight, greater than 0. Default: 1. */
   readonly weight?: number | undefined;
 }
 
-/** What an owner says of an instance that is to be registered. */
+/** An instance to register. */
 export interface NewInstance extends ChangeableFields {
   readonly service: string;
-  /** Its name among the instances of the service; drawn by chance unless given. */
+  /** Unique within the service. Default: a random UUID. */
   readonly id?: string | undefined;
-  /** The host name or IP address at which callers reach it. */
+  /** The host name or IP address that clients connect to. */
   readonly address: string;
   readonly port?: number | undefined;
   readonly sslPort?: number | undefined;
-  /** How to address it, such as `{scheme}://{address}:{port}/api`; as Curator's `UriSpec`. */
+  /** A URI template in Curator's `UriSpec` syntax, such as `{scheme}://{address}:{port}/api`. */
   readonly uriSpec?: string | undefined;
 }
 
@@ -46,15 +46,15 @@ const schema = changeable.extend({
 });
 
 /**
- * An instance as it is registered now.
+ * Validates the input and creates an instance.
  *
  * @throws DiscoveryError `invalid_instance`
  */
-export function newInstance(said: NewInstance, registeredAt: number): ServiceInstance {
-  const { metadata = null, labels = {}, weight = 1, ...given } = checked(schema, said);
-  const service = checkedName('service', said.service);
-  const id = checkedName('instance', said.id ?? randomUUID());
-  return bounded({
+export function newInstance(input: NewInstance, registeredAt: number): ServiceInstance {
+  const { metadata = null, labels = {}, weight = 1, ...given } = validate(schema, input);
+  const service = checkedName('service', input.service);
+  const id = checkedName('instance', input.id ?? randomUUID());
+  return checkSize({
     ...given,
     service,
     id,
@@ -68,24 +68,26 @@ export function newInstance(said: NewInstance, registeredAt: number): ServiceIns
 }
 
 /**
- * The instance with what has changed of it; what is not given stays.
+ * Returns a copy of the instance with the given fields replaced.
  *
  * @throws DiscoveryError `invalid_instance`
  */
-export function changedInstance(instance: ServiceInstance, said: ChangeableFields): ServiceInstance {
-  const given = Object.entries(checked(changeable, said)).filter(([, value]) => value !== undefined);
-  return bounded({ ...instance, ...Object.fromEntries(given) });
+export function changedInstance(instance: ServiceInstance, input: ChangeableFields): ServiceInstance {
+  const given = Object.entries(validate(changeable, input)).filter(([, value]) => value !== undefined);
+  return checkSize({ ...instance, ...Object.fromEntries(given) });
 }
 
-function bounded(instance: ServiceInstance): ServiceInstance {
+function checkSize(instance: ServiceInstance): ServiceInstance {
   const { length } = encodeInstance(instance);
   if (length <= RECORD_BYTES_MAX) return instance;
-  throw invalidInstance(`the record is ${length} bytes long, more than ${RECORD_BYTES_MAX}: say less in the metadata`);
+  throw invalidInstance(
+    `The instance record is ${length} bytes, and the limit is ${RECORD_BYTES_MAX}. Reduce its metadata.`,
+  );
 }
 
-function checked<T>(shape: z.ZodType<T>, said: unknown): T {
-  const result = shape.safeParse(said);
+function validate<T>(shape: z.ZodType<T>, input: unknown): T {
+  const result = shape.safeParse(input);
   if (result.success) return result.data;
   const [issue] = result.error.issues;
-  throw invalidInstance(`${issue?.path.join('.') ?? 'the instance'}: ${issue?.message ?? 'is not valid'}`);
+  throw invalidInstance(`${issue?.path.join('.') ?? 'the instance'}: ${issue?.message ?? 'is invalid'}`);
 }

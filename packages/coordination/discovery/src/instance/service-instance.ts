@@ -1,32 +1,32 @@
 /**
- * Whether an instance is to be called. `up`: yes; `draining`: it is about to leave, so nothing new; `down`: its probe
- * does not find it well, or its owner has disabled it.
+ * `up`: accepts calls. `draining`: shutting down, and accepts no new calls. `down`: failing its health check, or
+ * disabled by its owner.
  */
 export type InstanceState = 'up' | 'draining' | 'down';
 
-/** One running program that offers a service, as everybody sees it. */
+/** A registered instance of a service. */
 export interface ServiceInstance {
   readonly service: string;
-  /** Its name among the instances of the service. */
+  /** Unique within the service. */
   readonly id: string;
   /** A host name or an IP address. */
   readonly address: string;
   readonly port?: number | undefined;
   readonly sslPort?: number | undefined;
-  /** What its owner says of it: an object of ours, any JSON of a program that uses Curator, `null` where there is none. */
+  /** Application data: an object from Reeve, any JSON payload from Curator, or `null`. */
   readonly metadata: unknown;
-  /** What callers choose by, such as `{ zone: 'a' }`. */
+  /** Labels that clients can select on, such as `{ zone: 'a' }`. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Its share of the calls beside that of others; 1 is usual. */
+  /** The load-balancing weight. The default is 1. */
   readonly weight: number;
-  /** How busy it says it is, in requests at work or what compares with them. */
+  /** The load that the instance reports, as active requests or a comparable measure. */
   readonly load?: number | undefined;
   readonly state: InstanceState;
-  /** When it was registered, by its own clock, milliseconds since the epoch. */
+  /** The registration time, in milliseconds since the epoch on the instance's clock. */
   readonly registeredAt: number;
-  /** How to address it, such as `{scheme}://{address}:{port}`; `uriOf` fills it in. */
+  /** A URI template, such as `{scheme}://{address}:{port}`. Expand it with `uriOf`. */
   readonly uriSpec?: string | undefined;
-  /** Curator's word for how it is kept: `DYNAMIC` goes with its session, `STATIC` and `PERMANENT` stay. */
+  /** `DYNAMIC` instances are ephemeral. `STATIC` and `PERMANENT` instances outlive their session. */
   readonly serviceType: ServiceType;
 }
 
@@ -36,7 +36,7 @@ export type ServiceType = (typeof SERVICE_TYPES)[number];
 /** All of Curator's service types. */
 export const SERVICE_TYPES = ['DYNAMIC', 'STATIC', 'PERMANENT', 'DYNAMIC_SEQUENTIAL'] as const;
 
-/** `address:port`, as one connects to it; brackets around an IPv6 address. */
+/** Formats an instance as `address:port`, with brackets around an IPv6 address. */
 export function endpointOf({ address, port, sslPort }: Pick<ServiceInstance, 'address' | 'port' | 'sslPort'>): string {
   const host = address.includes(':') ? `[${address}]` : address;
   const chosen = port ?? sslPort;

@@ -1,16 +1,16 @@
 import type { ServiceInstance } from './service-instance.ts';
 
-/** One part of a URI: a text, or the name of what stands there. Curator's `UriSpec.Part`. */
+/** A literal or a variable in a URI template. Curator's `UriSpec.Part`. */
 export interface UriPart {
   readonly value: string;
   readonly variable: boolean;
 }
 
-/** `{name}`, and `{[}` and `{]}` for the braces themselves. */
+/** Matches `{name}`. `{[}` and `{]}` stand for literal braces. */
 const VARIABLE = /\{([^{}]*)\}/g;
 
-/** The parts of a text such as `{scheme}://{address}:{port}`. */
-export function partsOf(text: string): readonly UriPart[] {
+/** Parses a template such as `{scheme}://{address}:{port}`. */
+export function parseUriSpec(text: string): readonly UriPart[] {
   const parts: UriPart[] = [];
   let end = 0;
   for (const match of text.matchAll(VARIABLE)) {
@@ -22,19 +22,21 @@ export function partsOf(text: string): readonly UriPart[] {
   return parts;
 }
 
-/** The text of these parts. */
-export function textOf(parts: readonly UriPart[]): string {
+/** Formats parts as a template. */
+export function formatUriSpec(parts: readonly UriPart[]): string {
   return parts.map(({ value, variable: isVariable }) => (isVariable ? `{${value}}` : value)).join('');
 }
 
 /**
- * The URI of an instance: its `uriSpec` with everything filled in, as Curator's `buildUriSpec` does; without one
- * `http://address:port`, or `https` where it has a TLS port.
+ * Expands an instance's `uriSpec`, like Curator's `buildUriSpec`. Without a `uriSpec`, returns `http://address:port`,
+ * or an `https` URI if the instance has an `sslPort`.
  */
 export function uriOf(instance: ServiceInstance): string {
   const { sslPort, port } = instance;
-  const usual = `{scheme}://{address}${(sslPort ?? port) === undefined ? '' : `:${sslPort ?? port}`}`;
-  return (instance.uriSpec ?? usual).replaceAll(VARIABLE, (_whole, name: string) => partValue(name.trim(), instance));
+  const defaultSpec = `{scheme}://{address}${(sslPort ?? port) === undefined ? '' : `:${sslPort ?? port}`}`;
+  return (instance.uriSpec ?? defaultSpec).replaceAll(VARIABLE, (_whole, name: string) =>
+    partValue(name.trim(), instance),
+  );
 }
 
 function partValue(name: string, instance: ServiceInstance): string {
@@ -59,7 +61,7 @@ function partValue(name: string, instance: ServiceInstance): string {
     case ']':
       return '}';
     default:
-      // As Curator has it: what nobody knows is nothing.
+      // As in Curator, unknown variables expand to an empty string.
       return '';
   }
 }

@@ -16,50 +16,49 @@ import { TwoChoices } from '../policy/two-choices.ts';
 import type { ClientSource } from '../session/sessions.ts';
 import { VIEW_EVENTS_WAITING_MAX, type ViewState } from '../view/following.ts';
 import { ServiceView, type ViewEvent, type ViewOptions } from '../view/service-view.ts';
-import { CallLedger, type EjectionOptions, type Outcome } from './call-ledger.ts';
+import { CallTracker, type EjectionOptions, type Outcome } from './call-ledger.ts';
 
-/** How a picker chooses. */
+/** Options of `Picker`. */
 export interface PickerOptions extends ViewOptions {
-  /** Two choices unless given. */
+  /** The load-balancing policy. Default: `TwoChoices`. */
   readonly policy?: Policy;
   readonly ejection?: EjectionOptions;
-  /** `monotonicClock` unless given. */
+  /** Default: `monotonicClock`. */
   readonly clock?: Clock;
   readonly random?: Random;
 }
 
-/** Which instance is wanted. */
+/** Options of `pick`. */
 export interface PickOptions extends Query {
-  /** Ids of instances that are not wanted: they have been tried, for example. */
+  /** Ids of instances to skip, such as those already tried. */
   readonly exclude?: ReadonlySet<string> | undefined;
 }
 
-/** How a call is made. */
+/** Options of `call`. */
 export interface CallOptions extends PickOptions, WaitOptions {
   /**
-   * How many instances are tried at most, each once, until one call succeeds; 1 unless given. More only where a call may
-   * be done twice: one that failed may have been done.
+   * Maximum number of instances to try. Default: 1. Increase it only for idempotent calls, because a failed call may
+   * have taken effect.
    */
   readonly attempts?: number;
-  /** Which errors say that the instance has failed; all unless given. One that does not is no reason to try another. */
+  /** Whether an error counts as an instance failure. Other errors are not retried. Default: all errors count. */
   readonly isFailure?: (error: unknown) => boolean;
 }
 
-/** What a picker tells: what its view tells, and whom it leaves out. */
+/** Events emitted by a `Picker`: the events of its `ServiceView`, plus ejections. */
 export type PickerEvent =
   | ViewEvent
-  /** An instance has failed, and is not picked for so long unless there is no other. */
+  /** An instance failed, and is skipped for `forMs` unless no other is available. */
   | { readonly kind: 'ejected'; readonly instance: ServiceInstance; readonly forMs: number };
 
 /**
- * Picks an instance for each call. One that fails is left out at once, for a time that grows while it keeps failing; of
- * instances that have all failed one is picked nevertheless. While no server is in touch it works on with the instances
- * it knew.
+ * A client-side load balancer. A failing instance is ejected immediately, for longer each time it fails. If all
+ * instances are ejected, one of them is picked anyway. While disconnected, the picker uses the last known instances.
  *
  * @example
  * const picker = new Picker(sessions, { service: 'api' });
  * await picker.start();
- * const answer = await picker.call((instance, signal) => fetch(uriOf(instance), { signal }), { timeoutMs: 2_000 });
+ * const response = await picker.call((instance, signal) => fetch(uriOf(instance), { signal }), { timeoutMs: 2_000 });
  */
 export class Picker {
   readonly events: RecipeEvents<PickerEvent>;
@@ -67,7 +66,7 @@ export class Picker {
   readonly #view: ServiceView;
   readonly #service: string;
   readonly #policy: Policy;
-  readonly #ledger: CallLedger;
+  readonly #tracker: CallTracker;
   readonly #clock: Clock;
   readonly #ended = new AbortController();
 
@@ -76,29 +75,29 @@ export class Picker {
     this.#service = options.service;
     this.#view = new ServiceView(source, options);
     this.#policy = policy ?? new TwoChoices(random);
-    this.#ledger = new CallLedger(ejection, random);
+    this.#tracker = new CallTracker(ejection, random);
     this.#clock = clock;
     this.#hub = new EventHub(this.#view.path, { waitingMax: VIEW_EVENTS_WAITING_MAX });
     this.events = this.#hub;
-    this.#view.events.subscribe((event) => this.#heard(event));
+    this.#view.events.subscribe((event) => this.#onViewEvent(event));
   }
 
-  /** `stale` while no server is in touch: it picks of the instances known last. */
+  /** `stale` while the picker is disconnected and uses the last known instances. */
   get state(): ViewState {
     return this.#view.state;
   }
 
-  /** Every instance by its id, whatever its state. */
+  /** All instances by id, in any state. */
   get instances(): ReadonlyMap<string, ServiceInstance> {
     return this.#view.instances;
   }
 
-  /** Begins; resolves when the instances are known. Throws what `ServiceView.start` throws. */
+  /** Resolves once the instances are loaded. Throws the same errors as `ServiceView.start`. */
   start(options: WaitOptions = {}): Promise<void> {
     return this.#view.start(options);
   }
 
-  /** Ends; nothing is picked any more. Takes two seconds at most. Idempotent. */
+  /** Stops the picker. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     this.#ended.abort(recipeError('stopped', this.#view.path));
     this.#hub.end();
@@ -106,29 +105,29 @@ export class Picker {
   }
 
   /**
-   * One instance that is up, or nobody. It counts as called until `report` says what came of it: report every pick, or
-   * use `call`, which does.
+   * Picks an instance that is `up`, or returns `undefined`. The call counts as in flight until `report` is called, so
+   * report every pick, or use `call`.
    */
   pick({ exclude, ...query }: PickOptions = {}): ServiceInstance | undefined {
     if (this.state === 'stopped' || this.state === 'lost') return undefined;
     const wanted = this.#candidates().filter(({ instance }) => exclude?.has(instance.id) !== true);
     const now = this.#clock.now();
-    const healthy = wanted.filter(({ instance }) => !this.#ledger.isEjected(instance.id, now));
-    // All have failed: calling one of them is better than calling nobody.
+    const healthy = wanted.filter(({ instance }) => !this.#tracker.isEjected(instance.id, now));
+    // If every instance is ejected, trying one is better than failing.
     const chosen = this.#policy.choose(healthy.length > 0 ? healthy : wanted, query);
-    if (chosen !== undefined) this.#ledger.called(chosen.instance.id);
+    if (chosen !== undefined) this.#tracker.called(chosen.instance.id);
     return chosen?.instance;
   }
 
   /**
-   * As `pick`, but waits until there is somebody.
+   * Like `pick`, but waits until an instance is available.
    *
    * @throws RecipeError `aborted`, `deadline_exceeded`, `stopped` or `session_over`
    */
   async next({ signal, timeoutMs, ...wanted }: PickOptions & WaitOptions = {}): Promise<ServiceInstance> {
     const given = untilUnwanted({ signal, timeoutMs }, this.#ended.signal);
     for (;;) {
-      // Subscribed before it is looked, and in one turn with that: no change is missed.
+      // Subscribe before checking, without awaiting in between, so that no change is missed.
       const changed = this.#nextEvent();
       const instance = given.aborted ? undefined : this.pick(wanted);
       if (instance !== undefined) {
@@ -139,33 +138,34 @@ export class Picker {
     }
   }
 
-  /** Says what came of a call to a picked instance. One that failed is left out from now on. */
+  /** Reports the outcome of a call to a picked instance. Failures count towards ejection. */
   report(instance: ServiceInstance, outcome: Outcome): void {
-    // One that has come in its place under the same name has not been called.
+    // Ignore the report if the instance has since re-registered under the same id.
     if (this.instances.get(instance.id)?.registeredAt !== instance.registeredAt) return;
-    const forMs = this.#ledger.answered(instance.id, outcome, this.#clock.now());
+    const forMs = this.#tracker.answered(instance.id, outcome, this.#clock.now());
     if (forMs !== undefined) this.#hub.tell({ kind: 'ejected', instance, forMs });
   }
 
-  /** Ids of the instances that are left out now. */
+  /** Ids of the currently ejected instances. */
   get ejected(): ReadonlySet<string> {
     const now = this.#clock.now();
-    return new Set([...this.instances.keys()].filter((id) => this.#ledger.isEjected(id, now)));
+    return new Set([...this.instances.keys()].filter((id) => this.#tracker.isEjected(id, now)));
   }
 
   /**
-   * Picks, calls and reports: what `work` throws is a failure of the instance, unless `isFailure` says otherwise or the
-   * caller has given up. Tries others where `attempts` says so, and rejects with what the last one threw.
+   * Picks an instance, runs `work` and reports the outcome. An error counts as an instance failure unless `isFailure`
+   * returns false or the caller aborted. Tries up to `attempts` instances.
    *
-   * @throws DiscoveryError `no_instance`; RecipeError `aborted`, `deadline_exceeded`, `stopped` or `session_over`; what
-   *   `work` throws
+   * @throws DiscoveryError `no_instance`
+   * @throws RecipeError `aborted`, `deadline_exceeded`, `stopped` or `session_over`
+   * @throws the error of the last attempt
    */
   async call<T>(
     work: (instance: ServiceInstance, signal: AbortSignal) => Promise<T>,
     options: CallOptions = {},
   ): Promise<T> {
     const { attempts = 1, isFailure = () => true, key } = options;
-    invariant(attempts >= 1, 'a call is tried at least once');
+    invariant(attempts >= 1, 'attempts must be at least 1');
     const wanted = untilUnwanted(options);
     const tried = new Set(options.exclude);
     for (let attempt = 1; ; attempt += 1) {
@@ -177,7 +177,7 @@ export class Picker {
         this.report(instance, 'ok');
         return answer;
       } catch (error) {
-        const outcome = outcomeOf(error, wanted, isFailure);
+        const outcome = classifyError(error, wanted, isFailure);
         this.report(instance, outcome);
         tried.add(instance.id);
         if (outcome !== 'failed' || wanted.aborted || attempt >= attempts || !this.#hasOther(tried)) throw error;
@@ -185,18 +185,18 @@ export class Picker {
     }
   }
 
-  /** Why nobody is picked. */
+  /** Returns a `no_instance` error that explains why no instance can be picked. */
   nobody(): DiscoveryError {
     const { size } = this.instances;
     const states = [...this.instances.values()].map(({ state }) => state);
-    const why = size === 0 ? 'it has no instance' : `of its instances (${states.join(', ')}) none is to be called`;
+    const why = size === 0 ? 'no instances are registered' : `no instance is available (states: ${states.join(', ')})`;
     return new DiscoveryError({ code: 'no_instance', service: this.#service }, `${this.#service}: ${why}`);
   }
 
   #candidates(): readonly Candidate[] {
     const candidates: Candidate[] = [];
     for (const instance of this.instances.values()) {
-      if (instance.state === 'up') candidates.push({ instance, inFlight: this.#ledger.inFlight(instance.id) });
+      if (instance.state === 'up') candidates.push({ instance, inFlight: this.#tracker.inFlight(instance.id) });
     }
     return candidates;
   }
@@ -213,9 +213,9 @@ export class Picker {
     return this.#candidates().some(({ instance }) => !tried.has(instance.id));
   }
 
-  #heard(event: ViewEvent): void {
-    // Another life under the same name has not failed yet.
-    if (event.kind === 'gone') this.#ledger.forget(event.instance.id);
+  #onViewEvent(event: ViewEvent): void {
+    // An instance that re-registers under the same id starts with no failures.
+    if (event.kind === 'gone') this.#tracker.forget(event.instance.id);
     this.#hub.tell(event);
     if (event.kind !== 'lost') return;
     this.#ended.abort(recipeError('session_over', this.#view.path));
@@ -223,8 +223,8 @@ export class Picker {
   }
 }
 
-/** A caller that changed its mind says nothing of the instance; one that has waited for too long does. */
-function outcomeOf(error: unknown, wanted: AbortSignal, isFailure: (error: unknown) => boolean): Outcome {
+/** A timeout counts against the instance, but an abort by the caller does not. */
+function classifyError(error: unknown, wanted: AbortSignal, isFailure: (error: unknown) => boolean): Outcome {
   if (wanted.aborted) return reasonOf(wanted, '/').code === 'deadline_exceeded' ? 'failed' : 'unknown';
   return isFailure(error) ? 'failed' : 'ok';
 }

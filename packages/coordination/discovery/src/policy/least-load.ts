@@ -1,9 +1,9 @@
 import type { Random } from '@reeve/base';
-import { busyness, type Candidate, type Policy } from './policy.ts';
+import { type Candidate, loadPerWeight, type Policy } from './policy.ts';
 
 /**
- * The least busy for its weight, by what it reports and what this caller has under way; by chance among equals. With
- * many callers and reports that are seconds old all of them choose the same one: two choices are better then.
+ * Picks the instance with the lowest load per weight, counting its reported load and this caller's calls in flight.
+ * Ties are broken randomly. With many callers, prefer `TwoChoices`: stale load reports send them all to one instance.
  */
 export class LeastLoad implements Policy {
   readonly #random: Random;
@@ -16,7 +16,7 @@ export class LeastLoad implements Policy {
     let least = Number.POSITIVE_INFINITY;
     let equals: Candidate[] = [];
     for (const candidate of candidates) {
-      const busy = busyness(candidate);
+      const busy = loadPerWeight(candidate);
       if (busy > least) continue;
       if (busy < least) equals = [];
       least = busy;

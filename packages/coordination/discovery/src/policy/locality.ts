@@ -1,17 +1,17 @@
 import type { Candidate, Policy, Query } from './policy.ts';
 
-/** What is near, and how to choose there and elsewhere. */
+/** Options of `Locality`. */
 export interface LocalityOptions {
-  /** Instances with this label of this value are near, such as `zone` and `a`. */
+  /** Instances whose `label` equals `value` are local, such as `zone` and `a`. */
   readonly label: string;
   readonly value: string;
-  /** How one of the near ones is chosen. */
+  /** The policy for local instances. */
   readonly near: Policy;
-  /** How one of the others is chosen when none is near; as the near ones unless given. Another locality, for example. */
+  /** The policy when there is no local instance, such as another `Locality`. Default: `near`. */
   readonly elsewhere?: Policy;
 }
 
-/** One that is near; one from elsewhere only when none is. */
+/** Prefers local instances, and falls back to the others when there are none. */
 export class Locality implements Policy {
   readonly #options: LocalityOptions;
 

@@ -13,13 +13,13 @@ const policies = {
   hash: () => new ConsistentHash(),
 } as const satisfies Readonly<Record<string, () => Policy>>;
 
-/** How a policy is called on a command line or in a configuration. */
+/** The name of a policy on the command line or in configuration. */
 export type PolicyName = keyof typeof policies;
 
-/** All names of policies. */
+/** All policy names. */
 export const policyNames = Object.keys(policies) as readonly PolicyName[];
 
-/** A policy by its name. */
+/** Creates the policy with the given name. */
 export function policyOf(name: PolicyName): Policy {
   return policies[name]();
 }

@@ -1,28 +1,25 @@
 import type { ServiceInstance } from '../instance/service-instance.ts';
 
-/** An instance that may be called, and what its caller knows of it. */
+/** An instance that can be picked. */
 export interface Candidate {
   readonly instance: ServiceInstance;
-  /** Calls of this caller that it has not answered yet. */
+  /** This caller's calls in flight to the instance. */
   readonly inFlight: number;
 }
 
-/** What is asked for. */
+/** Per-call input to a policy. */
 export interface Query {
-  /** Who asks, or for what: calls with the same key go to the same instance, where the policy minds it. */
+  /** The affinity key. `ConsistentHash` routes calls with the same key to the same instance. */
   readonly key?: string | undefined;
 }
 
-/** How one of several instances is chosen. */
+/** A load-balancing policy. */
 export interface Policy {
-  /** One of the candidates; nobody where there are none. */
+  /** Returns one of the candidates, or `undefined` if there are none. */
   choose(candidates: readonly Candidate[], query: Query): Candidate | undefined;
 }
 
-/**
- * How busy a candidate is for its weight: what it reports, what its caller knows to be under way, and the call that is to
- * be placed.
- */
-export function busyness({ instance, inFlight }: Candidate): number {
+/** Returns a candidate's load per weight: its reported load, the caller's calls in flight, and the new call. */
+export function loadPerWeight({ instance, inFlight }: Candidate): number {
   return ((instance.load ?? 0) + inFlight + 1) / instance.weight;
 }

@@ -1,8 +1,8 @@
 import type { Candidate, Policy } from './policy.ts';
 
 /**
- * Each in turn; one of twice the weight twice as often, and spread out (nginx's smooth weighted round robin: each gains
- * its weight at every choice, the richest is chosen and pays what all have gained).
+ * Smooth weighted round robin, as in nginx. On each pick every instance gains its weight in credit, and the one with
+ * the most credit is chosen and pays the total weight.
  */
 export class RoundRobin implements Policy {
   #credits = new Map<string, number>();
@@ -22,7 +22,7 @@ export class RoundRobin implements Policy {
       chosen = candidate;
     }
     if (chosen !== undefined) credits.set(chosen.instance.id, most - total);
-    // Who is no candidate now begins anew: it must not make up for what it has missed.
+    // Drop the credit of instances that are not candidates, so that they get no burst when they return.
     this.#credits = credits;
     return chosen;
   }

@@ -1,9 +1,9 @@
 import type { Random } from '@reeve/base';
-import { busyness, type Candidate, type Policy } from './policy.ts';
+import { type Candidate, loadPerWeight, type Policy } from './policy.ts';
 
 /**
- * Draws two by chance and takes the less busy one for its weight. Nearly as even as the least load, and many callers
- * with old reports do not all run to the same instance (Mitzenmacher, "The power of two choices", 1996).
+ * Samples two instances at random and picks the one with the lower load per weight. It balances almost as well as
+ * `LeastLoad`, without herding on stale load reports (Mitzenmacher, "The power of two choices", 1996).
  */
 export class TwoChoices implements Policy {
   readonly #random: Random;
@@ -17,6 +17,6 @@ export class TwoChoices implements Policy {
     if (candidates.length < 2) return candidates[first];
     const step = 1 + Math.floor(this.#random() * (candidates.length - 1));
     const [one, other] = [candidates[first], candidates[(first + step) % candidates.length]] as [Candidate, Candidate];
-    return busyness(other) < busyness(one) ? other : one;
+    return loadPerWeight(other) < loadPerWeight(one) ? other : one;
   }
 }

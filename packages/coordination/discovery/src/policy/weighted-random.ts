@@ -1,7 +1,7 @@
 import type { Random } from '@reeve/base';
 import type { Candidate, Policy } from './policy.ts';
 
-/** By chance: one of twice the weight twice as often. */
+/** Picks an instance at random, in proportion to its weight. */
 export class WeightedRandom implements Policy {
   readonly #random: Random;
 
@@ -16,7 +16,7 @@ export class WeightedRandom implements Policy {
       left -= candidate.instance.weight;
       if (left < 0) return candidate;
     }
-    // What is left after all have been subtracted is an error of rounding.
+    // Only reached through floating-point rounding.
     return candidates.at(-1);
   }
 }

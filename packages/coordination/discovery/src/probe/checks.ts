@@ -4,27 +4,27 @@ import { codeOf, messageOf, withoutPasswords } from '@reeve/base';
 import { probeFailed } from '../discovery-error.ts';
 import type { Check } from './probe.ts';
 
-/** How much of what a command writes is kept to say why it failed, characters. */
+/** Number of trailing stderr characters kept for the failure message. */
 const OUTPUT_CHARACTERS_MAX = 4_096;
-/** The statuses that mean "well": success, and being sent elsewhere. */
+/** Success and redirect statuses count as healthy. */
 const STATUS_MIN = 200;
 const STATUS_MAX = 399;
 
-/** Well is what answers a GET of `url` with a status from 200 to 399. */
+/** A health check that passes if a GET of `url` returns a status from 200 to 399. */
 export function httpCheck(url: string): Check {
   const shown = withoutPasswords(url);
   return async (signal) => {
     const response = await fetch(url, { signal, redirect: 'manual' }).catch((error) => {
-      throw probeFailed(`GET ${shown}: ${reasonIn((error as Error).cause ?? error)}`, { cause: error });
+      throw probeFailed(`GET ${shown}: ${describeError((error as Error).cause ?? error)}`, { cause: error });
     });
-    // Whatever the answer says is not read.
+    // The body is not needed.
     await response.body?.cancel();
     const { status } = response;
     if (status < STATUS_MIN || status > STATUS_MAX) throw probeFailed(`GET ${shown}: status ${status}`);
   };
 }
 
-/** Well is what accepts a connection. */
+/** A health check that passes if the port accepts a TCP connection. */
 export function tcpCheck({ host, port }: { readonly host: string; readonly port: number }): Check {
   return (signal) =>
     new Promise((resolve, reject) => {
@@ -35,33 +35,33 @@ export function tcpCheck({ host, port }: { readonly host: string; readonly port:
       });
       socket.once('error', (error) => {
         socket.destroy();
-        reject(probeFailed(`${host}:${port}: ${reasonIn(error)}`, { cause: error }));
+        reject(probeFailed(`${host}:${port}: ${describeError(error)}`, { cause: error }));
       });
     });
 }
 
-/** Well is when a command ends with exit code 0. It is killed with all that it has started when its time is up. */
+/** A health check that passes if the command exits with code 0. On timeout, its process group is killed. */
 export function commandCheck(line: readonly string[]): Check {
   const [file = '', ...rest] = line;
   return (signal) =>
     new Promise((resolve, reject) => {
-      // A process group of its own, so that nothing which it has started stays behind.
+      // Use a separate process group, so that the command's children can be killed too.
       const child = spawn(file, rest, { stdio: ['ignore', 'ignore', 'pipe'], detached: true });
       const kill = () => killGroup(child.pid);
       signal.addEventListener('abort', kill, { once: true });
-      let said = '';
+      let stderrTail = '';
       child.stderr.setEncoding('utf8').on('data', (text: string) => {
-        said = `${said}${text}`.slice(-OUTPUT_CHARACTERS_MAX);
+        stderrTail = `${stderrTail}${text}`.slice(-OUTPUT_CHARACTERS_MAX);
       });
-      child.once('error', (error) => reject(probeFailed(`${file}: ${reasonIn(error)}`, { cause: error })));
+      child.once('error', (error) => reject(probeFailed(`${file}: ${describeError(error)}`, { cause: error })));
       child.once('exit', (code) => {
         signal.removeEventListener('abort', kill);
         if (code === 0) resolve(undefined);
-        // What it has left behind would keep its last words from us.
+        // Leftover children would hold stderr open and delay the `close` event.
         else kill();
       });
       child.once('close', (code, killedBy) => {
-        const last = said.trim().split('\n').at(-1) ?? '';
+        const last = stderrTail.trim().split('\n').at(-1) ?? '';
         reject(probeFailed(`${file}: ${killedBy ?? `exit code ${code}`}${last === '' ? '' : `: ${last}`}`));
       });
     });
@@ -72,11 +72,11 @@ function killGroup(pid: number | undefined): void {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {
-    // All of it has ended in this moment.
+    // The process group has already exited.
   }
 }
 
-/** An error of several addresses that were tried has a code and no message. */
-function reasonIn(error: unknown): string {
-  return withoutPasswords(messageOf(error)) || (codeOf(error) ?? 'it cannot be reached');
+/** When several addresses fail, the `AggregateError` has a code but no message. */
+function describeError(error: unknown): string {
+  return withoutPasswords(messageOf(error)) || (codeOf(error) ?? 'connection failed');
 }

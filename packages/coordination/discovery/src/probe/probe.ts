@@ -4,33 +4,33 @@ import { EventHub, firstOf, type RecipeEvents } from '@reeve/recipes';
 import { probeFailed } from '../discovery-error.ts';
 import { type Health, nextHealth, unprobed } from './health.ts';
 
-/** Looks once whether an instance is well; rejects with the reason when it is not. `signal` fires when its time is up. */
+/** A health check. It rejects if the instance is unhealthy. `signal` is aborted on timeout. */
 export type Check = (signal: AbortSignal) => Promise<unknown>;
 
-/** How an instance is probed. */
+/** Options of a periodic health check. */
 export interface ProbeOptions {
-  /** `httpCheck`, `tcpCheck`, `commandCheck`, or a function of one's own. */
+  /** `httpCheck`, `tcpCheck`, `commandCheck` or a custom function. */
   readonly check: Check;
-  /** From the end of one check to the next one, milliseconds; 5,000 unless given. */
+  /** Delay between checks in milliseconds. Default: 5,000. */
   readonly intervalMs?: number;
-  /** How long a check may take, milliseconds; 2,000 unless given. */
+  /** Timeout of one check in milliseconds. Default: 2,000. */
   readonly timeoutMs?: number;
-  /** Failures in a row after which an instance that was well is held to be unwell; 2 unless given. */
+  /** Consecutive failures before a healthy instance is marked unhealthy. Default: 2. */
   readonly failuresToDown?: number;
-  /** Successes in a row after which one that was unwell is held to be well; 1 unless given. */
+  /** Consecutive successes before an unhealthy instance is marked healthy. Default: 1. */
   readonly successesToUp?: number;
 }
 
-/** What a probe tells. */
+/** Events emitted by a `Probe`. */
 export type ProbeEvent =
-  /** The instance is held to be well. */
+  /** The instance became healthy. */
   | { readonly kind: 'well' }
-  /** It is held to be unwell, and why. */
+  /** The instance became unhealthy. */
   | { readonly kind: 'unwell'; readonly cause: unknown };
 
 /**
- * Looks again and again whether an instance is well. The first result is believed at once, later ones that contradict
- * it only when they come in a row.
+ * Runs a health check periodically. The first result sets the state. After that, the state changes only after the
+ * configured number of consecutive results.
  */
 export class Probe {
   readonly events: RecipeEvents<ProbeEvent>;
@@ -49,13 +49,13 @@ export class Probe {
     return this.#health.state;
   }
 
-  /** Begins; the first check is made at once. */
+  /** Starts probing. The first check runs immediately. */
   start(): void {
-    invariant(this.#running === undefined, 'a probe is started once');
+    invariant(this.#running === undefined, 'start() can only be called once');
     this.#running = this.#run();
   }
 
-  /** Ends; a check at work is called off. Idempotent. */
+  /** Stops probing and aborts a running check. Idempotent. */
   async stop(): Promise<void> {
     this.#stopped.abort();
     this.#hub.end();
@@ -74,16 +74,16 @@ export class Probe {
     const { check, timeoutMs } = this.#options;
     const time = timeoutSignal(timeoutMs);
     try {
-      const late = () => probeFailed(`no answer within ${timeoutMs} ms`);
-      await inTime(check, firstOf(time, stopped), late);
+      const timeoutError = () => probeFailed(`health check timed out after ${timeoutMs} ms`);
+      await runCheck(check, firstOf(time, stopped), timeoutError);
     } catch (cause) {
-      if (!stopped.aborted) this.#learn('failed', cause);
+      if (!stopped.aborted) this.#recordResult('failed', cause);
       return;
     }
-    if (!stopped.aborted) this.#learn('passed');
+    if (!stopped.aborted) this.#recordResult('passed');
   }
 
-  #learn(result: 'passed' | 'failed', cause?: unknown): void {
+  #recordResult(result: 'passed' | 'failed', cause?: unknown): void {
     const before = this.#health.state;
     this.#health = nextHealth(this.#health, result, this.#options);
     const { state } = this.#health;
@@ -93,11 +93,11 @@ export class Probe {
   }
 }
 
-/** A check that does not mind its signal must not hold up the probe. */
-function inTime(check: Check, signal: AbortSignal, late: () => Error): Promise<void> {
+/** Rejects when the signal fires, even if the check ignores it. */
+function runCheck(check: Check, signal: AbortSignal, timeoutError: () => Error): Promise<void> {
   return new Promise((resolve, reject) => {
-    signal.addEventListener('abort', () => reject(late()), { once: true });
-    // Also where a check throws before it awaits anything.
+    signal.addEventListener('abort', () => reject(timeoutError()), { once: true });
+    // The async wrapper also catches synchronous throws.
     (async () => check(signal))().then(() => resolve(), reject);
   });
 }

@@ -1,28 +1,28 @@
 import { setTimeout } from '@reeve/base/timers';
-/** Has something done soon, but not more often than once in `everyMs`. */
-export class Pace {
+/** Runs an action as soon as possible, but at most once every `everyMs`. */
+export class Throttle {
   readonly #everyMs: number;
-  readonly #act: () => void;
+  readonly #action: () => void;
   #timer: NodeJS.Timeout | undefined;
   #readyAt = 0;
 
-  constructor(everyMs: number, act: () => void) {
+  constructor(everyMs: number, run: () => void) {
     this.#everyMs = everyMs;
-    this.#act = act;
+    this.#action = run;
   }
 
-  /** Now, or when the time has come; many asks are one. */
-  ask(): void {
+  /** Schedules the action. Calls made while it is pending are coalesced. */
+  schedule(): void {
     if (this.#timer !== undefined) return;
-    const act = () => {
+    const run = () => {
       this.#timer = undefined;
       this.#readyAt = performance.now() + this.#everyMs;
-      this.#act();
+      this.#action();
     };
-    this.#timer = setTimeout(act, Math.max(0, this.#readyAt - performance.now()));
+    this.#timer = setTimeout(run, Math.max(0, this.#readyAt - performance.now()));
   }
 
-  /** Forgets what was asked. */
+  /** Cancels the pending action. */
   cancel(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;

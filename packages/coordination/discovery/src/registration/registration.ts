@@ -21,41 +21,41 @@ import type { InstanceState, ServiceInstance } from '../instance/service-instanc
 import { DEFAULT_SERVICES_ROOT, servicePath } from '../instance/service-paths.ts';
 import { Probe, type ProbeEvent, type ProbeOptions } from '../probe/probe.ts';
 import { type ClientSource, visit } from '../session/sessions.ts';
-import { Pace } from './pace.ts';
+import { Throttle } from './pace.ts';
 
 /**
- * `registering`: not to be found yet, or not any more, and on its way; `registered`: others see it, as far as this client
- * knows; `lost`: the session is over and there will be no other, or the service refuses. The last two are final.
+ * `registering`: the znode is being created or recreated. `registered`: the instance is visible to clients. `lost`: the
+ * session ended and will not be renewed, or the server rejected a request. `lost` and `stopped` are terminal.
  */
 export type RegistrationState = 'idle' | 'registering' | 'registered' | 'lost' | 'stopped';
 
-/** What happens to a registration. */
+/** Events emitted by a `Registration`. */
 export type RegistrationEvent =
-  /** Others see the instance: for the first time, or again, in another session perhaps. */
+  /** The instance became visible to clients. Emitted again after each re-registration. */
   | { readonly kind: 'registered'; readonly path: string }
-  /** Others do not see it any more, and it is on its way back: its session has expired, or somebody has deleted it. */
+  /** The session expired or the znode was deleted. The instance is being registered again. */
   | { readonly kind: 'interrupted' }
-  /** It is up, down or draining now; `cause` is what its probe found. */
+  /** The instance is now up, down or draining. `cause` is the health check error. */
   | { readonly kind: 'state'; readonly state: InstanceState; readonly cause?: unknown }
   | { readonly kind: 'lost'; readonly cause: unknown };
 
-/** What is registered, and how it is kept. */
+/** Options of `Registration`. */
 export interface RegistrationOptions extends NewInstance {
-  /** The znode under which the services are; `/reeve/services` unless given. */
+  /** The root znode of all services. Default: `/reeve/services`. */
   readonly root?: string | undefined;
-  /** Looks after the instance: it is `down` until it is found well for the first time, and whenever it is not. */
+  /** A health check. The instance is `down` until the check first passes, and whenever it fails. */
   readonly probe?: ProbeOptions | undefined;
-  /** Loads are written at most so often, milliseconds; 1,000 unless given. */
+  /** Minimum interval between load updates, in milliseconds. Default: 1,000. */
   readonly loadEveryMs?: number;
-  /** Says when the instance is registered; `monotonicClock` unless given. */
+  /** The source of the registration time. Default: `monotonicClock`. */
   readonly clock?: Clock;
 }
 
-/** How an instance leaves. */
+/** Options of `drain`. */
 export interface DrainOptions {
-  /** How long callers have to notice and calls to end, milliseconds; 5,000 unless given. */
+  /** Time for clients to notice and for active calls to finish, in milliseconds. Default: 5,000. */
   readonly graceMs?: number;
-  /** Ends the wait at once. */
+  /** Ends the grace period early. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -63,8 +63,8 @@ const DRAIN_GRACE_MS = 5_000;
 const LOAD_EVERY_MS = 1_000;
 
 /**
- * Registers one instance of a service: an ephemeral znode, so that it is gone when this process is. Somebody deletes it:
- * it is created again. With `Sessions` for a source it is registered again in the next session when one has expired.
+ * Registers a service instance as an ephemeral znode, which disappears when the process dies. The znode is recreated if
+ * it is deleted. With a `Sessions` source, it is also recreated after session expiry.
  *
  * @example
  * const registration = new Registration(sessions, { service: 'api', address: '10.0.0.7', port: 8080 });
@@ -77,14 +77,14 @@ export class Registration {
   readonly #source: ClientSource;
   readonly #hub: EventHub<RegistrationEvent>;
   readonly #probe: Probe | undefined;
-  readonly #loadPace: Pace;
+  readonly #loadThrottle: Throttle;
   readonly #ended = new AbortController();
   #instance: ServiceInstance;
   #state: RegistrationState = 'idle';
   #node: PersistentEphemeral | undefined;
-  #leave: () => void = () => undefined;
-  #first: { ready: () => void; failed: (cause: unknown) => void } | undefined;
-  #unpublished: 'no' | 'yes' = 'no';
+  #detach: () => void = () => undefined;
+  #startup: { ready: () => void; failed: (cause: unknown) => void } | undefined;
+  #dirty = false;
   #publishing: Promise<void> | undefined;
 
   /** @throws DiscoveryError `invalid_instance` */
@@ -96,36 +96,36 @@ export class Registration {
     this.path = `${servicePath(root, instance.service)}/${instance.id}`;
     this.#hub = new EventHub(this.path);
     this.events = this.#hub;
-    this.#loadPace = new Pace(loadEveryMs, () => this.#publishSoon());
+    this.#loadThrottle = new Throttle(loadEveryMs, () => this.#publishSoon());
     this.#probe = probe === undefined ? undefined : new Probe(probe);
-    this.#probe?.events.subscribe((event) => this.#probed(event));
+    this.#probe?.events.subscribe((event) => this.#onProbeEvent(event));
   }
 
   get state(): RegistrationState {
     return this.#state;
   }
 
-  /** What others see of it, or will see as soon as a server is in touch. */
+  /** The current instance record, including changes that have not been written yet. */
   get instance(): ServiceInstance {
     return this.#instance;
   }
 
   /**
-   * Registers; resolves when others see the instance. When another session holds its id, perhaps that of an earlier life
-   * of this process, waits for it to end, twice the session time-out at most.
+   * Registers the instance and resolves once it is visible. If another session holds its id, as after a restart, waits
+   * up to two session timeouts for that session to end.
    *
-   * @throws RecipeError `name_taken`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`; ClientError where the
-   *   service refuses
+   * @throws RecipeError `name_taken`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async start(options: WaitOptions = {}): Promise<void> {
-    invariant(this.#state === 'idle', 'a registration is started once');
+    invariant(this.#state === 'idle', 'start() can only be called once');
     this.#state = 'registering';
     const registered = new Promise<void>((resolve, reject) => {
-      this.#first = { ready: resolve, failed: reject };
+      this.#startup = { ready: resolve, failed: reject };
     });
     registered.catch(() => undefined);
     this.#probe?.start();
-    this.#leave = visit(this.#source, {
+    this.#detach = visit(this.#source, {
       path: this.path,
       begin: (client) => this.#begin(client),
       over: (cause) => this.#lose(cause),
@@ -140,39 +140,38 @@ export class Registration {
   }
 
   /**
-   * Changes what is said of the instance; resolves when others can see it, or when it will be said anew anyway.
+   * Updates the instance. Resolves once the change is written, or deferred to the next registration.
    *
-   * @throws DiscoveryError `invalid_instance`; ClientError where the service refuses
+   * @throws DiscoveryError `invalid_instance`
+   * @throws ClientError if the server rejects a request
    */
   async update(fields: ChangeableFields): Promise<void> {
     this.#instance = changedInstance(this.#instance, fields);
     await this.#publish();
   }
 
-  /** Says how busy the instance is: requests at work, or what compares with them. Written soon, the latest one. */
+  /** Reports the instance's load, such as its active requests. The latest value is written every `loadEveryMs`. */
   reportLoad(load: number): void {
-    if (!(load >= 0 && load < Number.POSITIVE_INFINITY)) throw invalidInstance(`a load is 0 or more, not ${load}`);
+    if (!(load >= 0 && load < Number.POSITIVE_INFINITY))
+      throw invalidInstance(`The load must be a finite number of at least 0; got ${load}.`);
     if (load === this.#instance.load) return;
     this.#instance = { ...this.#instance, load };
-    this.#loadPace.ask();
+    this.#loadThrottle.schedule();
   }
 
-  /**
-   * Leaves in an orderly way: tells callers to send nothing new, gives them and the calls under way a time of grace, and
-   * stops.
-   */
+  /** Shuts down gracefully: marks the instance as `draining`, waits for the grace period and deregisters it. */
   async drain({ graceMs = DRAIN_GRACE_MS, signal }: DrainOptions = {}): Promise<void> {
     if (this.#state === 'registering' || this.#state === 'registered') {
       const ended = signal === undefined ? this.#ended.signal : firstOf(signal, this.#ended.signal);
-      this.#is('draining');
+      this.#setInstanceState('draining');
       await sleep(graceMs, { signal: ended }).catch(() => undefined);
     }
     await this.stop();
   }
 
   /**
-   * Leaves at once. Takes two seconds at most; out of touch it returns at once, and the instance is gone when a server is
-   * reached again, or with the session. Idempotent.
+   * Deregisters immediately. Takes at most two seconds. While disconnected it returns at once, and the znode is deleted
+   * on reconnect or session expiry. Idempotent.
    */
   async stop(): Promise<void> {
     if (this.#state === 'stopped') return;
@@ -182,10 +181,10 @@ export class Registration {
   }
 
   #begin(client: Coordination): void {
-    this.#enter(client).catch((error) => this.#failed(error));
+    this.#register(client).catch((error) => this.#failed(error));
   }
 
-  async #enter(client: Coordination): Promise<void> {
+  async #register(client: Coordination): Promise<void> {
     await retrying({ client, path: this.path, stopped: this.#ended.signal }, () => this.#ensureService(client));
     if (this.#ended.signal.aborted) return;
     const node = new PersistentEphemeral(client, { path: this.path, data: encodeInstance(this.#instance) });
@@ -194,7 +193,7 @@ export class Registration {
     await node.start();
   }
 
-  /** The service's znode is a container: it goes some time after its last instance has gone. */
+  /** The service's znode is a container, so the server deletes it some time after its last instance. */
   async #ensureService(client: Coordination): Promise<void> {
     const path = this.path.slice(0, this.path.lastIndexOf('/'));
     const create = () =>
@@ -214,7 +213,7 @@ export class Registration {
     switch (event.kind) {
       case 'created':
         this.#state = 'registered';
-        this.#first?.ready();
+        this.#startup?.ready();
         return this.#hub.tell({ kind: 'registered', path: this.path });
       case 'removed':
         return this.#interrupted();
@@ -223,7 +222,7 @@ export class Registration {
     }
   }
 
-  /** What ends with the session begins again in the next one, if there is one: the source tells. */
+  /** Session expiry is only an interruption. The source reports whether another session follows. */
   #failed(cause: unknown): void {
     if (codeOf(cause) === 'session_over') this.#interrupted();
     else this.#lose(cause);
@@ -235,17 +234,17 @@ export class Registration {
     this.#hub.tell({ kind: 'interrupted' });
   }
 
-  #probed(event: ProbeEvent): void {
+  #onProbeEvent(event: ProbeEvent): void {
     if (this.#instance.state === 'draining') return;
-    if (event.kind === 'well') this.#is('up');
-    else this.#is('down', event.cause);
+    if (event.kind === 'well') this.#setInstanceState('up');
+    else this.#setInstanceState('down', event.cause);
   }
 
-  #is(state: InstanceState, cause?: unknown): void {
+  #setInstanceState(state: InstanceState, cause?: unknown): void {
     const isNew = state !== this.#instance.state;
     this.#instance = { ...this.#instance, state };
     if (isNew) this.#publishSoon();
-    // That it is down is told at the first look as well: it was only thought to be.
+    // Emit even if the state is unchanged: the initial `down` was assumed, and the first failed check confirms it.
     this.#hub.tell({ kind: 'state', state, ...(cause !== undefined && { cause }) });
   }
 
@@ -253,9 +252,9 @@ export class Registration {
     this.#publish().catch((error) => this.#failed(error));
   }
 
-  /** Has the present record written; one write at a time, so that the latest one stays. */
+  /** Writes the current record. Writes are serialized, so that the latest one wins. */
   #publish(): Promise<void> {
-    this.#unpublished = 'yes';
+    this.#dirty = true;
     this.#publishing ??= this.#publishDue().finally(() => {
       this.#publishing = undefined;
     });
@@ -263,12 +262,12 @@ export class Registration {
   }
 
   async #publishDue(): Promise<void> {
-    while (this.#unpublished === 'yes') {
-      this.#unpublished = 'no';
+    while (this.#dirty) {
+      this.#dirty = false;
       try {
         await this.#node?.update(encodeInstance(this.#instance));
       } catch (error) {
-        // The next session begins with the present record; after a stop nobody is interested.
+        // Harmless: the next session registers the current record, and after a stop the record is gone.
         if (codeOf(error) !== 'session_over' && codeOf(error) !== 'stopped') throw error;
       }
     }
@@ -287,9 +286,9 @@ export class Registration {
   #end(state: 'lost' | 'stopped', cause: unknown): void {
     this.#state = state;
     this.#ended.abort(recipeError(state === 'lost' ? 'session_over' : 'stopped', this.path));
-    this.#first?.failed(cause);
-    this.#leave();
-    this.#loadPace.cancel();
+    this.#startup?.failed(cause);
+    this.#detach();
+    this.#loadThrottle.cancel();
     if (state === 'stopped') this.#hub.end();
   }
 }

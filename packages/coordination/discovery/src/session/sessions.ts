@@ -5,28 +5,28 @@ import { recipeError } from '@reeve/recipes';
 
 const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 
-/** What another try would meet again. */
-const hopeless: ReadonlySet<string | undefined> = new Set(['auth_failed', 'invalid_argument']);
+/** Error codes that a retry cannot fix. */
+const PERMANENT_CODES: ReadonlySet<string | undefined> = new Set(['auth_failed', 'invalid_argument']);
 
 /**
- * Where a registration, a view or a picker has its client from. With one client it ends with that client's session;
- * with `Sessions` it goes on in the next session.
+ * The client of a registration, view or picker. With a plain client, it ends when the session ends. With `Sessions`, it
+ * continues in the next session.
  */
 export type ClientSource = Coordination | Sessions;
 
-/** Who goes on from one session to the next. */
+/** A component that continues its work in each new session. */
 export interface Guest {
-  /** Where it works, for messages. */
+  /** The component's znode path, for error messages. */
   readonly path: string;
-  /** Here is a session: the first one, or the next. */
+  /** Called with the client of each session. */
   begin(client: Coordination): void;
-  /** There will be no other. */
+  /** Called when there will be no further session. */
   over(cause: unknown): void;
 }
 
 /**
- * One session after the other: when a session has expired, another client is opened, and whoever works with them goes
- * on there. The clients are theirs: `close` closes the last one.
+ * Opens a new session whenever the current one expires, and moves registrations, views and pickers to it. It owns the
+ * clients: `close` closes the current one.
  *
  * @example
  * const sessions = await Sessions.open(() => connect({ servers: '127.0.0.1:2181' }));
@@ -38,28 +38,28 @@ export class Sessions {
   readonly #closed = new AbortController();
   #client: Coordination;
   #unsubscribe: () => void = () => undefined;
-  /** Why there will be no other session: undefined where that needs no other words than that it is over. */
+  /** Set once there will be no further session. `cause` is undefined for an ordinary close. */
   #end: { readonly cause: unknown } | undefined;
 
   private constructor(open: () => Promise<Coordination>, client: Coordination) {
     this.#open = open;
     this.#client = client;
-    this.#watchOver(client);
+    this.#monitor(client);
   }
 
-  /** Opens the first session. Throws what `open` throws: only later sessions are tried for until they are there. */
+  /** Opens the first session and throws if that fails. Later sessions are retried with backoff. */
   static async open(open: () => Promise<Coordination>): Promise<Sessions> {
     return new Sessions(open, await open());
   }
 
-  /** The client of the present session, or of the last one while there is no other yet. */
+  /** The current client. Between sessions, the previous one. */
   get client(): Coordination {
     return this.#client;
   }
 
-  /** Has `guest` begin in the present session and in each later one, until the returned function is called. */
+  /** Calls `guest.begin` for the current session and each later one. Returns a function that unsubscribes. */
   welcome(guest: Guest): () => void {
-    if (this.#end !== undefined) tellOver(guest, this.#end.cause);
+    if (this.#end !== undefined) notifyEnded(guest, this.#end.cause);
     else {
       this.#guests.add(guest);
       if (!isFinal(this.#client.state)) guest.begin(this.#client);
@@ -67,17 +67,17 @@ export class Sessions {
     return () => this.#guests.delete(guest);
   }
 
-  /** Closes the present session and opens no other; who works with it still has lost it. Idempotent. */
+  /** Closes the current session and opens no more. Components that still use it become `lost`. Idempotent. */
   async close(): Promise<void> {
     this.#closed.abort();
     this.#unsubscribe();
-    this.#over();
+    this.#finish();
     await this.#client.close();
   }
 
-  #watchOver(client: Coordination): void {
+  #monitor(client: Coordination): void {
     this.#unsubscribe = client.onSession(({ to }) => this.#changed(to));
-    // It may be over before anybody could listen.
+    // The session may have ended before the listener was added.
     this.#changed(client.state);
   }
 
@@ -85,13 +85,13 @@ export class Sessions {
     if (!isFinal(state)) return;
     this.#unsubscribe();
     if (state === 'expired') this.#renew();
-    else this.#over();
+    else this.#finish();
   }
 
   #renew(): void {
     this.#next().then(
-      (client) => this.#welcomeIn(client),
-      (error) => this.#over(error),
+      (client) => this.#switchTo(client),
+      (error) => this.#finish(error),
     );
   }
 
@@ -101,40 +101,40 @@ export class Sessions {
       try {
         return await this.#open();
       } catch (error) {
-        if (signal.aborted || hopeless.has(codeOf(error))) throw error;
+        if (signal.aborted || PERMANENT_CODES.has(codeOf(error))) throw error;
       }
       await sleep(backoffMs(backoff, failures, Math.random), { signal });
     }
   }
 
-  #welcomeIn(client: Coordination): void {
+  #switchTo(client: Coordination): void {
     this.#client = client;
     if (this.#closed.signal.aborted) {
-      // Nobody waits for it any more; what it cannot close goes with the session time-out.
+      // Closed while connecting. If this close fails, the session times out.
       client.close().catch(() => undefined);
       return;
     }
-    this.#watchOver(client);
+    this.#monitor(client);
     for (const guest of [...this.#guests]) guest.begin(client);
   }
 
-  #over(cause?: unknown): void {
+  #finish(cause?: unknown): void {
     if (this.#end !== undefined) return;
     this.#end = { cause };
     const guests = [...this.#guests];
     this.#guests.clear();
-    for (const guest of guests) tellOver(guest, cause);
+    for (const guest of guests) notifyEnded(guest, cause);
   }
 }
 
-function tellOver(guest: Guest, cause: unknown): void {
+function notifyEnded(guest: Guest, cause: unknown): void {
   guest.over(cause ?? recipeError('session_over', guest.path));
 }
 
-/** Has `guest` begin in each session that `source` has, until the returned function is called. */
+/** Calls `guest.begin` for each session of `source`. Returns a function that unsubscribes. */
 export function visit(source: ClientSource, guest: Guest): () => void {
   if (source instanceof Sessions) return source.welcome(guest);
-  const over = () => tellOver(guest, undefined);
+  const over = () => notifyEnded(guest, undefined);
   if (isFinal(source.state)) {
     over();
     return () => undefined;

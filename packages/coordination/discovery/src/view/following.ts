@@ -12,43 +12,42 @@ import {
 import { type ClientSource, visit } from '../session/sessions.ts';
 
 /**
- * `stale`: out of touch, or between two sessions: what is known is what was known last. With one client for a source
- * `lost` comes with the end of its session.
+ * `stale`: disconnected or between sessions, and serving the last known data. With a plain client as the source, the
+ * view becomes `lost` when the session ends.
  */
 export type ViewState = MirrorState;
 
-/** How it stands with a view. */
+/** A change in a view's connection state. */
 export type ViewTurn =
-  /** The view is right, for the first time or again. */
+  /** The view is up to date. Emitted again after each reconnect. */
   | { readonly kind: 'ready' }
-  /** Out of touch: changes are missed, and told before the next `ready`. */
+  /** The view is disconnected. Missed changes are emitted before the next `ready`. */
   | { readonly kind: 'stale' }
   | { readonly kind: 'lost'; readonly cause: unknown };
 
-/** Events of a view that one iteration may have waiting: the first listing is told in one go. */
+/** Maximum number of buffered events per iterator. Large because the initial listing is emitted at once. */
 export const VIEW_EVENTS_WAITING_MAX = 65_536;
 
-/** What is followed, and who hears of it. */
-export interface FollowingOptions {
+export interface ChildrenWatcherOptions {
   readonly path: string;
-  /** Hears of each child. In another session than before, those already known are told to be added once more. */
-  readonly heard: (event: Exclude<ChildrenEvent<'kept'>, ViewTurn>) => void;
-  /** Hears how it stands. Before `ready` it has forgotten whoever is not among `names`. */
-  readonly turned: (turn: ViewTurn, names: ReadonlySet<string>) => void;
+  /** Called for each child event. A new session reports all existing children as added again. */
+  readonly onChild: (event: Exclude<ChildrenEvent<'kept'>, ViewTurn>) => void;
+  /** Called on state changes. On `ready`, the callee must drop the children that are not in `names`. */
+  readonly onState: (turn: ViewTurn, names: ReadonlySet<string>) => void;
 }
 
-const nobody: ReadonlySet<string> = new Set();
+const NO_NAMES: ReadonlySet<string> = new Set();
 
-/** Follows the children of a znode from one session to the next. */
-export class Following {
+/** Watches the children of a znode across sessions. */
+export class ChildrenWatcher {
   readonly #source: ClientSource;
-  readonly #options: FollowingOptions;
+  readonly #options: ChildrenWatcherOptions;
   #state: ViewState = 'idle';
   #mirror: ChildrenMirror<'kept'> | undefined;
-  #leave: () => void = () => undefined;
-  #first: { ready: () => void; failed: (cause: unknown) => void } | undefined;
+  #detach: () => void = () => undefined;
+  #startup: { ready: () => void; failed: (cause: unknown) => void } | undefined;
 
-  constructor(source: ClientSource, options: FollowingOptions) {
+  constructor(source: ClientSource, options: ChildrenWatcherOptions) {
     this.#source = source;
     this.#options = options;
   }
@@ -58,17 +57,17 @@ export class Following {
   }
 
   /**
-   * Begins to follow; resolves when the children are known. The znode need not be there.
+   * Starts watching and resolves once the children are loaded. The znode need not exist.
    *
-   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`; ClientError where the service
-   *   refuses
+   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async start(options: WaitOptions = {}): Promise<void> {
-    invariant(this.#state === 'idle', 'a view is started once');
+    invariant(this.#state === 'idle', 'start() can only be called once');
     this.#state = 'listing';
     const { path } = this.#options;
     const ready = new Promise<void>((resolve, reject) => {
-      this.#first = { ready: resolve, failed: reject };
+      this.#startup = { ready: resolve, failed: reject };
     });
     ready.catch(() => undefined);
     const leave = visit(this.#source, {
@@ -76,7 +75,7 @@ export class Following {
       begin: (client) => this.#begin(client),
       over: (cause) => this.#lose(cause),
     });
-    this.#leave = leave;
+    this.#detach = leave;
     try {
       await unless(untilUnwanted(options), path, ready);
     } catch (error) {
@@ -85,11 +84,11 @@ export class Following {
     }
   }
 
-  /** Ends following; nobody is told of it. Takes two seconds at most. Idempotent. */
+  /** Stops watching without emitting an event. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     if (this.#state !== 'lost') this.#state = 'stopped';
-    this.#first?.failed(recipeError('stopped', this.#options.path));
-    this.#leave();
+    this.#startup?.failed(recipeError('stopped', this.#options.path));
+    this.#detach();
     const mirror = this.#mirror;
     this.#mirror = undefined;
     await mirror?.stop();
@@ -99,26 +98,26 @@ export class Following {
     const mirror = new ChildrenMirror(client, { path: this.#options.path, data: 'kept' });
     this.#mirror = mirror;
     mirror.events.subscribe((event) => {
-      if (mirror === this.#mirror) this.#heard(event, mirror);
+      if (mirror === this.#mirror) this.#onMirrorEvent(event, mirror);
     });
-    // What it fails with, `lost` has told.
+    // A failure is reported through the `lost` event.
     mirror.start().catch(() => undefined);
   }
 
-  #heard(event: ChildrenEvent<'kept'>, mirror: ChildrenMirror<'kept'>): void {
+  #onMirrorEvent(event: ChildrenEvent<'kept'>, mirror: ChildrenMirror<'kept'>): void {
     switch (event.kind) {
       case 'added':
       case 'changed':
       case 'removed':
-        return this.#options.heard(event);
+        return this.#options.onChild(event);
       case 'ready':
         this.#state = 'ready';
-        this.#options.turned(event, mirror.names);
-        return this.#first?.ready();
+        this.#options.onState(event, mirror.names);
+        return this.#startup?.ready();
       case 'stale':
         return this.#goStale();
       case 'lost':
-        // That its session is over the source tells as well, and what comes after it.
+        // After session expiry, the source reports whether another session follows.
         return codeOf(event.cause) === 'session_over' ? this.#goStale() : this.#lose(event.cause);
     }
   }
@@ -126,14 +125,14 @@ export class Following {
   #goStale(): void {
     if (this.#state !== 'ready') return;
     this.#state = 'stale';
-    this.#options.turned({ kind: 'stale' }, nobody);
+    this.#options.onState({ kind: 'stale' }, NO_NAMES);
   }
 
   #lose(cause: unknown): void {
     if (this.#state === 'lost' || this.#state === 'stopped') return;
     this.#state = 'lost';
-    this.#first?.failed(cause);
-    this.#leave();
-    this.#options.turned({ kind: 'lost', cause }, nobody);
+    this.#startup?.failed(cause);
+    this.#detach();
+    this.#options.onState({ kind: 'lost', cause }, NO_NAMES);
   }
 }

@@ -1,17 +1,17 @@
 import { endpointOf, type ServiceInstance } from '../instance/service-instance.ts';
 
-/** How many that are gone are remembered. */
+/** Maximum number of departed instances to remember. */
 const GONE_MAX = 1_024;
 
-/** Remembers who is gone, so that a return can be told from a first appearance: by name, or by the same address. */
-export class ReturnMemory {
-  /** Names and addresses, the longest gone first. */
+/** Remembers departed instances by id and address, to distinguish a returning instance from a new one. */
+export class DepartedInstances {
+  /** Ids and addresses, oldest first. */
   readonly #gone = new Set<string>();
 
   gone(instance: ServiceInstance): void {
-    for (const mark of marksOf(instance)) {
-      this.#gone.delete(mark);
-      this.#gone.add(mark);
+    for (const key of identityKeys(instance)) {
+      this.#gone.delete(key);
+      this.#gone.add(key);
     }
     for (const oldest of this.#gone) {
       if (this.#gone.size <= GONE_MAX * 2) return;
@@ -19,13 +19,13 @@ export class ReturnMemory {
     }
   }
 
-  /** Whether one that comes now was there before; then it is no longer gone. */
+  /** Whether the instance departed earlier. If so, it is forgotten. */
   returned(instance: ServiceInstance): boolean {
-    const known = marksOf(instance).filter((mark) => this.#gone.delete(mark));
+    const known = identityKeys(instance).filter((key) => this.#gone.delete(key));
     return known.length > 0;
   }
 }
 
-function marksOf(instance: ServiceInstance): readonly string[] {
+function identityKeys(instance: ServiceInstance): readonly string[] {
   return [`id ${instance.id}`, `at ${endpointOf(instance)}`];
 }

@@ -4,38 +4,38 @@ import { decodeInstance } from '../instance/instance-record.ts';
 import type { ServiceInstance } from '../instance/service-instance.ts';
 import { DEFAULT_SERVICES_ROOT, servicePath } from '../instance/service-paths.ts';
 import type { ClientSource } from '../session/sessions.ts';
-import { Following, VIEW_EVENTS_WAITING_MAX, type ViewState, type ViewTurn } from './following.ts';
-import { ReturnMemory } from './return-memory.ts';
+import { ChildrenWatcher, VIEW_EVENTS_WAITING_MAX, type ViewState, type ViewTurn } from './following.ts';
+import { DepartedInstances } from './return-memory.ts';
 
-/** What happens to the instances of a service. */
+/** Events emitted by a `ServiceView`. */
 export type ViewEvent =
   | { readonly kind: 'appeared'; readonly instance: ServiceInstance }
-  /** One that was gone is there again: by the same name, or at the same address. */
+  /** An instance came back with the same id or address. */
   | { readonly kind: 'returned'; readonly instance: ServiceInstance }
-  /** Its state, its load, its weight or what it says of itself. */
+  /** The instance's record changed, such as its state, load, weight or metadata. */
   | { readonly kind: 'changed'; readonly instance: ServiceInstance; readonly before: ServiceInstance }
-  /** It has left, or its session has expired. */
+  /** The instance deregistered, or its session expired. */
   | { readonly kind: 'gone'; readonly instance: ServiceInstance }
-  /** A znode among the instances does not say what an instance says. It is passed over. */
+  /** A znode does not hold a valid instance, and is ignored. */
   | { readonly kind: 'broken'; readonly id: string; readonly reason: string }
   | ViewTurn;
 
-/** Which service is followed. */
+/** Options of `ServiceView`. */
 export interface ViewOptions {
   readonly service: string;
-  /** The znode under which the services are; `/reeve/services` unless given. */
+  /** The root znode of all services. Default: `/reeve/services`. */
   readonly root?: string | undefined;
 }
 
-interface Known {
+interface InstanceNode {
   readonly instance: ServiceInstance;
-  /** The zxid of the znode's creation: another one is another life. */
+  /** The creation zxid of the znode. It changes when the instance registers again. */
   readonly czxid: number;
 }
 
 /**
- * The live instances of a service, followed by watch. Out of touch it keeps those it knew; with `Sessions` for a source it
- * follows on in the next session.
+ * A live cache of the instances of a service, like Curator's `ServiceCache`. While disconnected, it keeps the last
+ * known instances. With a `Sessions` source, it survives session expiry.
  *
  * @example
  * const view = new ServiceView(sessions, { service: 'api' });
@@ -47,94 +47,95 @@ export class ServiceView {
   readonly events: RecipeEvents<ViewEvent>;
   readonly #service: string;
   readonly #hub: EventHub<ViewEvent>;
-  readonly #following: Following;
-  readonly #births = new Map<string, number>();
+  readonly #watcher: ChildrenWatcher;
+  readonly #czxids = new Map<string, number>();
   readonly #instances = new Map<string, ServiceInstance>();
   readonly #broken = new Map<string, string>();
-  readonly #memory = new ReturnMemory();
+  readonly #departed = new DepartedInstances();
 
   constructor(source: ClientSource, { service, root = DEFAULT_SERVICES_ROOT }: ViewOptions) {
     this.#service = service;
     this.path = servicePath(root, service);
     this.#hub = new EventHub(this.path, { waitingMax: VIEW_EVENTS_WAITING_MAX });
     this.events = this.#hub;
-    this.#following = new Following(source, {
+    this.#watcher = new ChildrenWatcher(source, {
       path: this.path,
-      heard: (event) => (event.kind === 'removed' ? this.#forget(event.name) : this.#learn(event.name, event.znode)),
-      turned: (turn, names) => this.#turned(turn, names),
+      onChild: (event) =>
+        event.kind === 'removed' ? this.#remove(event.name) : this.#applyZnode(event.name, event.znode),
+      onState: (turn, names) => this.#onState(turn, names),
     });
   }
 
   get state(): ViewState {
-    return this.#following.state;
+    return this.#watcher.state;
   }
 
-  /** Every instance by its id, whatever its state; live. */
+  /** A live map of all instances by id, in any state. */
   get instances(): ReadonlyMap<string, ServiceInstance> {
     return this.#instances;
   }
 
-  /** Znodes among the instances that are none, each with the reason; live. */
+  /** A live map of the znodes that do not hold a valid instance: the reason, by id. */
   get broken(): ReadonlyMap<string, string> {
     return this.#broken;
   }
 
   /**
-   * Begins to follow; resolves when the instances are known. That there is no such service is no error.
+   * Starts watching and resolves once the instances are loaded. The service need not exist.
    *
-   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`; ClientError where the service
-   *   refuses
+   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   start(options: WaitOptions = {}): Promise<void> {
-    return this.#following.start(options);
+    return this.#watcher.start(options);
   }
 
-  /** Ends following; nobody is told of it. Takes two seconds at most. Idempotent. */
+  /** Stops watching without emitting an event. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     this.#hub.end();
-    await this.#following.stop();
+    await this.#watcher.stop();
   }
 
-  #learn(id: string, { data, stat }: Znode): void {
+  #applyZnode(id: string, { data, stat }: Znode): void {
     const read = decodeInstance({ service: this.#service, id }, data ?? new Uint8Array());
-    if (!read.ok) return this.#learnBroken(id, read.reason);
+    if (!read.ok) return this.#markBroken(id, read.reason);
     this.#broken.delete(id);
-    this.#learnInstance({ instance: read.instance, czxid: stat.czxid });
+    this.#applyInstance({ instance: read.instance, czxid: stat.czxid });
   }
 
-  #learnInstance({ instance, czxid }: Known): void {
+  #applyInstance({ instance, czxid }: InstanceNode): void {
     const { id } = instance;
-    if (this.#births.get(id) !== czxid) this.#forget(id);
+    if (this.#czxids.get(id) !== czxid) this.#remove(id);
     const before = this.#instances.get(id);
-    this.#births.set(id, czxid);
+    this.#czxids.set(id, czxid);
     this.#instances.set(id, instance);
     if (before === undefined) {
-      this.#hub.tell({ kind: this.#memory.returned(instance) ? 'returned' : 'appeared', instance });
+      this.#hub.tell({ kind: this.#departed.returned(instance) ? 'returned' : 'appeared', instance });
     } else if (JSON.stringify(before) !== JSON.stringify(instance)) {
       this.#hub.tell({ kind: 'changed', instance, before });
     }
   }
 
-  #learnBroken(id: string, reason: string): void {
+  #markBroken(id: string, reason: string): void {
     const isKnown = this.#broken.get(id) === reason;
-    this.#forget(id);
+    this.#remove(id);
     this.#broken.set(id, reason);
     if (!isKnown) this.#hub.tell({ kind: 'broken', id, reason });
   }
 
-  #forget(id: string): void {
+  #remove(id: string): void {
     this.#broken.delete(id);
-    this.#births.delete(id);
+    this.#czxids.delete(id);
     const instance = this.#instances.get(id);
     if (instance === undefined) return;
     this.#instances.delete(id);
-    this.#memory.gone(instance);
+    this.#departed.gone(instance);
     this.#hub.tell({ kind: 'gone', instance });
   }
 
-  #turned(turn: ViewTurn, names: ReadonlySet<string>): void {
+  #onState(turn: ViewTurn, names: ReadonlySet<string>): void {
     if (turn.kind === 'ready') {
-      for (const id of [...this.#instances.keys(), ...this.#broken.keys()]) if (!names.has(id)) this.#forget(id);
+      for (const id of [...this.#instances.keys(), ...this.#broken.keys()]) if (!names.has(id)) this.#remove(id);
     }
     this.#hub.tell(turn);
     if (turn.kind === 'lost') this.#hub.end();

@@ -1,17 +1,17 @@
 import { EventHub, type RecipeEvents, type WaitOptions } from '@reeve/recipes';
 import { DEFAULT_SERVICES_ROOT } from '../instance/service-paths.ts';
 import type { ClientSource } from '../session/sessions.ts';
-import { Following, VIEW_EVENTS_WAITING_MAX, type ViewState, type ViewTurn } from './following.ts';
+import { ChildrenWatcher, VIEW_EVENTS_WAITING_MAX, type ViewState, type ViewTurn } from './following.ts';
 
-/** What happens to services as such. */
+/** Events emitted by a `ServicesView`. */
 export type ServicesEvent =
   | { readonly kind: 'appeared'; readonly service: string }
-  /** Some time after its last instance has left. */
+  /** The service was removed, some time after its last instance. */
   | { readonly kind: 'gone'; readonly service: string }
   | ViewTurn;
 
 /**
- * The names of all services, followed by watch.
+ * A live cache of the names of all services.
  *
  * @example
  * const services = new ServicesView(sessions);
@@ -21,52 +21,52 @@ export type ServicesEvent =
 export class ServicesView {
   readonly events: RecipeEvents<ServicesEvent>;
   readonly #hub: EventHub<ServicesEvent>;
-  readonly #following: Following;
+  readonly #watcher: ChildrenWatcher;
   readonly #names = new Set<string>();
 
-  /** @param root the znode under which the services are; `/reeve/services` unless given */
+  /** @param root the root znode of all services. Default: `/reeve/services`. */
   constructor(source: ClientSource, { root = DEFAULT_SERVICES_ROOT }: { readonly root?: string | undefined } = {}) {
     this.#hub = new EventHub(root, { waitingMax: VIEW_EVENTS_WAITING_MAX });
     this.events = this.#hub;
-    this.#following = new Following(source, {
+    this.#watcher = new ChildrenWatcher(source, {
       path: root,
-      heard: ({ kind, name }) => (kind === 'removed' ? this.#forget(name) : this.#learn(name)),
-      turned: (turn, names) => this.#turned(turn, names),
+      onChild: ({ kind, name }) => (kind === 'removed' ? this.#remove(name) : this.#add(name)),
+      onState: (turn, names) => this.#onState(turn, names),
     });
   }
 
   get state(): ViewState {
-    return this.#following.state;
+    return this.#watcher.state;
   }
 
-  /** Every service, also one without an instance now; live. */
+  /** A live set of all service names, including services without instances. */
   get names(): ReadonlySet<string> {
     return this.#names;
   }
 
-  /** Begins to follow; resolves when the names are known. Throws what `ServiceView.start` throws. */
+  /** Starts watching and resolves once the names are loaded. Throws the same errors as `ServiceView.start`. */
   start(options: WaitOptions = {}): Promise<void> {
-    return this.#following.start(options);
+    return this.#watcher.start(options);
   }
 
-  /** Ends following; nobody is told of it. Takes two seconds at most. Idempotent. */
+  /** Stops watching without emitting an event. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     this.#hub.end();
-    await this.#following.stop();
+    await this.#watcher.stop();
   }
 
-  #learn(service: string): void {
+  #add(service: string): void {
     if (this.#names.has(service)) return;
     this.#names.add(service);
     this.#hub.tell({ kind: 'appeared', service });
   }
 
-  #forget(service: string): void {
+  #remove(service: string): void {
     if (this.#names.delete(service)) this.#hub.tell({ kind: 'gone', service });
   }
 
-  #turned(turn: ViewTurn, names: ReadonlySet<string>): void {
-    if (turn.kind === 'ready') for (const name of [...this.#names]) if (!names.has(name)) this.#forget(name);
+  #onState(turn: ViewTurn, names: ReadonlySet<string>): void {
+    if (turn.kind === 'ready') for (const name of [...this.#names]) if (!names.has(name)) this.#remove(name);
     this.#hub.tell(turn);
     if (turn.kind === 'lost') this.#hub.end();
   }

@@ -3,14 +3,13 @@ import type { Coordination } from '@reeve/client';
 import { createUnder } from '../recipe/ensure-path.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
-import { deleteIfThere } from '../shared/withdraw.ts';
+import { deleteIfExists } from '../shared/withdraw.ts';
 import { untilPresence } from './until-presence.ts';
 
 /**
- * Holds everybody back while it is closed. It stays closed when whoever closed it dies: somebody must open it.
+ * A distributed barrier that blocks all waiters while it is closed. It stays closed if the client that closed it dies.
  *
- * The znode is there while the barrier is closed, as with Curator's `DistributedBarrier` and kazoo's `Barrier`: all
- * three can share a path.
+ * The barrier is closed while its znode exists. Compatible with Curator's `DistributedBarrier` and kazoo's `Barrier`.
  *
  * @example
  * const maintenance = new Barrier(client, '/maintenance');
@@ -25,12 +24,12 @@ export class Barrier {
     this.#client = client;
   }
 
-  /** Whether it is closed, as the server in touch knows it. Fails as `wait` does. */
+  /** Whether the barrier is closed, according to the connected server. Throws the same errors as `wait`. */
   isClosed(options: WaitOptions = {}): Promise<boolean> {
     return this.#retrying(options, async () => (await this.#client.exists(this.path)) !== undefined);
   }
 
-  /** Closes it; no effect on a closed one. Fails as `wait` does. */
+  /** Closes the barrier. Idempotent. Throws the same errors as `wait`. */
   async close(options: WaitOptions = {}): Promise<void> {
     await this.#retrying(options, async () => {
       try {
@@ -41,21 +40,22 @@ export class Barrier {
     });
   }
 
-  /** Opens it: all who wait go on. No effect on an open one. Fails as `wait` does. */
+  /** Opens the barrier and releases all waiters. Idempotent. Throws the same errors as `wait`. */
   open(options: WaitOptions = {}): Promise<void> {
-    return this.#retrying(options, () => deleteIfThere(this.#client, this.path));
+    return this.#retrying(options, () => deleteIfExists(this.#client, this.path));
   }
 
   /**
-   * Waits until it is open; returns at once when it is. Nothing stays behind, whatever its end.
+   * Waits until the barrier is open. Leaves no watch behind.
    *
-   * @throws RecipeError `session_over`, `aborted` or `deadline_exceeded`; ClientError where the service refuses
+   * @throws RecipeError `session_over`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async wait(options: WaitOptions = {}): Promise<void> {
-    // Without time to wait there is time to look all the same: as long as a session lives without the servers.
+    // A timeout of 0 still allows one check, bounded by the session timeout.
     const { signal, timeoutMs } = options;
-    const patienceMs = this.#client.sessionTimeoutMs;
-    if (timeoutMs === 0 && !(await this.isClosed({ signal, timeoutMs: patienceMs }))) return;
+    const checkTimeoutMs = this.#client.sessionTimeoutMs;
+    if (timeoutMs === 0 && !(await this.isClosed({ signal, timeoutMs: checkTimeoutMs }))) return;
     await untilPresence(this.#client, { path: this.path, is: 'gone' }, untilUnwanted(options));
   }
 

@@ -6,30 +6,29 @@ import { inTime } from '../recipe/parting.ts';
 import { RecipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
-import { deleteIfThere, withdraw } from '../shared/withdraw.ts';
+import { deleteIfExists, withdraw } from '../shared/withdraw.ts';
 import { untilPresence } from './until-presence.ts';
 
 const READY = 'ready';
 
-/** `outside`; `entering`: waits for enough others; `inside`; `leaving`: waits until all others have left. */
+/** `entering`: waiting for enough members to arrive. `leaving`: waiting for the other members to leave. */
 export type DoubleBarrierState = 'outside' | 'entering' | 'inside' | 'leaving';
 
-/** What a double barrier is about. */
+/** Options of `DoubleBarrier`. */
 export interface DoubleBarrierOptions {
-  /** The znode under which members stand; created when it is missing. */
+  /** The parent znode of the members. Created if missing. */
   readonly path: string;
-  /** How many must be there before any goes on. More than these may enter then. */
+  /** The number of members needed to open the barrier. More can enter once it is open. */
   readonly members: number;
-  /** What the member's znode says of its owner. */
+  /** The data of this member's znode. */
   readonly data?: Uint8Array;
 }
 
 /**
- * Lets several members begin something together, and end it together: `enter` waits until enough of them are there,
- * `leave` until all of them are done. A member that dies is not waited for any longer than its session lives.
+ * Lets a group start and finish a computation together. `enter` waits until enough members have arrived, and `leave`
+ * waits until all have left. A dead member counts as having left once its session expires.
  *
- * The layout is that of Curator's `DistributedDoubleBarrier`: an ephemeral znode a member, and `ready` once there are
- * enough. Both can share a path.
+ * Compatible with Curator's `DistributedDoubleBarrier`: one ephemeral znode per member, plus a `ready` znode.
  *
  * @example
  * const race = new DoubleBarrier(client, { path: '/race', members: 3 });
@@ -43,11 +42,11 @@ export class DoubleBarrier {
   readonly #ready: string;
   #state: DoubleBarrierState = 'outside';
   #own = '';
-  /** Which `ready` was entered by: its creation. */
+  /** Identifies the current round: the creation zxid of its `ready` znode. */
   #round: number | undefined;
 
   constructor(client: Coordination, options: DoubleBarrierOptions) {
-    invariant(Number.isInteger(options.members) && options.members > 0, 'a double barrier has one member or more');
+    invariant(Number.isInteger(options.members) && options.members > 0, 'members must be a positive integer');
     this.#client = client;
     this.#options = options;
     this.#ready = `${options.path}/${READY}`;
@@ -62,12 +61,13 @@ export class DoubleBarrier {
   }
 
   /**
-   * Enters; resolves when as many are there as must be. Who gives up waiting is outside again.
+   * Enters the barrier and waits for enough members. On failure, this member is outside again.
    *
-   * @throws RecipeError `session_over`, `aborted`, `deadline_exceeded`; ClientError where the service refuses
+   * @throws RecipeError `session_over`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async enter(options: WaitOptions = {}): Promise<void> {
-    invariant(this.#state === 'outside', 'a member enters from outside');
+    invariant(this.#state === 'outside', 'enter() requires the state outside');
     this.#state = 'entering';
     const own = `${this.path}/${randomUUID()}`;
     this.#own = own;
@@ -80,11 +80,11 @@ export class DoubleBarrier {
       this.#round = stat?.czxid;
       this.#state = 'inside';
     } catch (error) {
-      // Behind a creation that is still under way: it would outlive a deletion that overtakes it.
+      // Wait for a create in flight first: a delete that overtook it would leave the znode behind.
       const settled = created.catch(() => undefined);
       await inTime(
         this.#client,
-        settled.then(() => this.#goOut(own)),
+        settled.then(() => this.#deleteMember(own)),
       );
       this.#state = 'outside';
       throw error;
@@ -92,21 +92,22 @@ export class DoubleBarrier {
   }
 
   /**
-   * Leaves; resolves when all who were inside then have left, or are dead. Who gives up waiting has left all the same.
+   * Leaves the barrier and waits until the other members have left or died. This member leaves even if the wait fails.
    *
-   * @throws RecipeError `session_over`, `aborted`, `deadline_exceeded`; ClientError where the service refuses
+   * @throws RecipeError `session_over`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async leave(options: WaitOptions = {}): Promise<void> {
-    invariant(this.#state === 'inside', 'a member leaves from inside');
+    invariant(this.#state === 'inside', 'leave() requires the state inside');
     this.#state = 'leaving';
     const wanted = untilUnwanted(options);
     try {
       const inside = await this.#retrying(wanted, () => this.#members());
-      await this.#goOut(this.#own);
+      await this.#deleteMember(this.#own);
       await this.#untilGone(new Set(inside), wanted);
       await this.#retrying(wanted, () => this.#endRound());
     } catch (error) {
-      await this.#goOut(this.#own);
+      await this.#deleteMember(this.#own);
       await withdraw(this.#client, this.path, () => this.#endRoundIfLast());
       throw error;
     } finally {
@@ -114,7 +115,10 @@ export class DoubleBarrier {
     }
   }
 
-  /** Leaves without waiting for anybody. Takes two seconds at most; the member goes with the session otherwise. */
+  /**
+   * Leaves without waiting for other members. Takes at most two seconds, after which cleanup continues in the
+   * background.
+   */
   async stop(): Promise<void> {
     if (this.#state !== 'inside') return;
     try {
@@ -129,15 +133,15 @@ export class DoubleBarrier {
       const { data = Buffer.alloc(0) } = this.#options;
       await createUnder(this.#client, this.#own, { data, mode: 'ephemeral' });
     } catch (error) {
-      // The name is nobody else's: an earlier try was not answered.
+      // The name is unique, so `node_exists` means that an earlier attempt succeeded.
       if (codeOf(error) !== 'node_exists') throw error;
     }
   }
 
-  /** Whoever comes last sees all the others, and lets everybody in. */
+  /** Creates `ready` if enough members are present. The last member to arrive sees all the others. */
   async #countMembers(): Promise<void> {
     await this.#endDeadRound(await this.#members());
-    // Behind the end of the old round: whoever has begun the next one meanwhile, and lost its `ready` by that, is counted.
+    // List again after the cleanup, which may have deleted a `ready` that a member of the new round just created.
     const members = await this.#members();
     if (members.length < this.#options.members) return;
     try {
@@ -151,22 +155,25 @@ export class DoubleBarrier {
     return (await this.#client.getChildren(this.path)).filter((name) => name !== READY);
   }
 
-  /** A round whose members have all died leaves `ready` behind: whoever is here now came after it. */
+  /** Deletes a `ready` left by a round whose members all died: it is older than every current member. */
   async #endDeadRound(members: readonly string[]): Promise<void> {
     const ready = await this.#client.exists(this.#ready);
     if (ready === undefined) return;
     const reads = members.map((name) => ({ op: 'getData', path: `${this.path}/${name}` }) as const);
     const found = await this.#client.multiRead(reads);
     const isOlder = (read: ReadResult) => read.ok && 'stat' in read && read.stat.czxid < ready.czxid;
-    if (!found.some(isOlder)) await deleteIfThere(this.#client, this.#ready);
+    if (!found.some(isOlder)) await deleteIfExists(this.#client, this.#ready);
   }
 
-  /** May go on out of touch, when this member enters anew by another name already. */
-  #goOut(own: string): Promise<void> {
-    return withdraw(this.#client, this.path, () => deleteIfThere(this.#client, own));
+  /** Takes the path as an argument because the delete may outlive this round while the client is disconnected. */
+  #deleteMember(own: string): Promise<void> {
+    return withdraw(this.#client, this.path, () => deleteIfExists(this.#client, own));
   }
 
-  /** Watches one of them, the last by name, as Curator does; whoever enters meanwhile is of the next round. */
+  /**
+   * Waits for the given members to leave, watching the last by name as Curator does. Later arrivals belong to the next
+   * round.
+   */
   async #untilGone(inside: ReadonlySet<string>, wanted: AbortSignal): Promise<void> {
     for (;;) {
       const members = await this.#retrying(wanted, () => this.#members());
@@ -179,10 +186,10 @@ export class DoubleBarrier {
     }
   }
 
-  /** Deletes the `ready` of this round: the next one is not to be entered by it. */
+  /** Deletes this round's `ready`, so that it does not admit the next round. */
   async #endRound(): Promise<void> {
     const stat = await this.#client.exists(this.#ready);
-    if (stat !== undefined && stat.czxid === this.#round) await deleteIfThere(this.#client, this.#ready);
+    if (stat !== undefined && stat.czxid === this.#round) await deleteIfExists(this.#client, this.#ready);
   }
 
   async #endRoundIfLast(): Promise<void> {

@@ -4,32 +4,33 @@ import { firstOf, unless } from '../recipe/waiting.ts';
 import { sessionEnd } from '../shared/session-end.ts';
 import { withdraw } from '../shared/withdraw.ts';
 
-/** What is waited for: that a znode is there, or that it is gone. */
+/** The condition to wait for: that a znode exists, or that it does not. */
 export interface Presence {
   readonly path: string;
   readonly is: 'there' | 'gone';
 }
 
 /**
- * Waits until a znode is there, or gone. Says its stat where there is one. Leaves no watch behind.
+ * Waits until a znode exists or is gone, and returns its stat if it exists. Leaves no watch behind.
  *
- * @throws RecipeError `session_over`, or why `stopped` has fired; ClientError where the service refuses
+ * @throws RecipeError `session_over`, or the abort reason of `stopped`
+ * @throws ClientError if the server rejects a request
  */
 export async function untilPresence(client: Coordination, presence: Presence, stopped: AbortSignal) {
   const end = sessionEnd(client, presence.path);
   const wanted = firstOf(stopped, end.signal);
   try {
     for (;;) {
-      const looked = await look(client, presence, wanted);
-      if (looked !== 'otherwise') return looked.stat;
+      const result = await checkOnce(client, presence, wanted);
+      if (result !== 'otherwise') return result.stat;
     }
   } finally {
-    end.forget();
+    end.dispose();
   }
 }
 
-/** Looks; where it is otherwise, waits for a change. */
-async function look(client: Coordination, { path, is }: Presence, wanted: AbortSignal) {
+/** Checks the condition once. If it does not hold, waits for the next change. */
+async function checkOnce(client: Coordination, { path, is }: Presence, wanted: AbortSignal) {
   let fire: () => void = () => undefined;
   const changed = new Promise<void>((resolve) => {
     fire = resolve;

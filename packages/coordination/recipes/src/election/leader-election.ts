@@ -1,42 +1,42 @@
 import { invariant } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { type Participant, participantsOf } from '../line/participants.ts';
-import { type LossReason, Place, type PlaceEvent, type SafetyOptions } from '../line/place.ts';
+import { listParticipants, type Participant } from '../line/participants.ts';
+import { Contender, type ContenderEvent, type LossReason, type SafetyOptions } from '../line/place.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import { untilUnwanted } from '../recipe/waiting.ts';
 
 /**
- * `standing`: in line behind others; `leading`: first in line; `lost`: it may no longer claim to lead, or to stand, and
- * will not again; `stopped`: by its owner. The last two are final: to stand again, make another one.
+ * `standing`: waiting behind other candidates. `leading`: elected. `lost`: leadership or candidacy was lost. `stopped`:
+ * `stop` was called. The last two states are terminal: create a new `LeaderElection` to run again.
  */
 export type ElectionState = 'idle' | 'standing' | 'leading' | 'lost' | 'stopped';
 
-/** One who leads. */
+/** The elected candidate. */
 export interface Candidate {
   readonly path: string;
-  /** The zxid of its creation: grows from one leader to the next, so it can fence what an earlier one writes. */
+  /** The creation zxid of the candidate's znode. It increases with each leader, so it serves as a fencing token. */
   readonly czxid: number;
 }
 
-/** What an election tells. */
+/** Events emitted by a `LeaderElection`. */
 export type ElectionEvent =
   | { readonly kind: 'elected'; readonly candidate: Candidate }
   | { readonly kind: 'lost'; readonly reason: LossReason; readonly cause?: unknown };
 
-/** What an election is about. */
+/** Options of `LeaderElection`. */
 export interface ElectionOptions extends SafetyOptions {
-  /** The znode under which the candidates stand; created when it is missing. */
+  /** The parent znode of the candidates. Created if missing. */
   readonly path: string;
-  /** What the candidate's znode says of its owner. */
+  /** The data of this candidate's znode, typically its identity. */
   readonly data: Uint8Array;
-  /** What the names of candidates hold before their number; `candidate-` unless given. Curator's latches: `latch-`. */
+  /** The name prefix of candidate znodes. Default: `candidate-`. Use `latch-` with Curator's `LeaderLatch`. */
   readonly name?: string;
 }
 
 /**
- * Elects one of many: each stands with an ephemeral sequential znode, the first in line leads, and each of the others
- * watches only the one before it, so that a change wakes one of them and not all.
+ * Leader election. Each candidate creates an ephemeral sequential znode, and the lowest sequence number leads. Each
+ * candidate watches only its predecessor, which avoids the herd effect.
  *
  * @example
  * const election = new LeaderElection(client, { path: '/reeve/masters', data });
@@ -48,62 +48,62 @@ export class LeaderElection {
   readonly #hub: EventHub<ElectionEvent>;
   readonly #client: Coordination;
   readonly #path: string;
-  readonly #place: Place;
+  readonly #contender: Contender;
 
   constructor(client: Coordination, { name = 'candidate-', ...options }: ElectionOptions) {
     this.#client = client;
     this.#path = options.path;
     this.#hub = new EventHub(options.path);
     this.events = this.#hub;
-    this.#place = new Place(client, { ...options, name, ahead: (line, own) => line[own - 1] });
-    this.#place.events.subscribe((event) => this.#changed(event));
+    this.#contender = new Contender(client, { ...options, name, ahead: (contenders, own) => contenders[own - 1] });
+    this.#contender.events.subscribe((event) => this.#changed(event));
   }
 
-  /** Looks at the clock too: who slept too long leads no more. */
+  /** The current state. Checks the session deadline, so a process that was paused too long sees `lost`. */
   get state(): ElectionState {
-    return STATES[this.#place.state];
+    return STATES[this.#contender.state];
   }
 
-  /** Who leads, when that is this one. */
+  /** This candidate, while it is the leader. */
   get candidate(): Candidate | undefined {
     if (this.state !== 'leading') return undefined;
-    return { path: this.#place.path as string, czxid: this.#place.czxid };
+    return { path: this.#contender.path as string, czxid: this.#contender.czxid };
   }
 
   /**
-   * Stands; resolves when the candidate is in line.
+   * Joins the election. Resolves once the candidate is registered, without waiting to be elected.
    *
-   * @throws RecipeError `session_over`, `stopped`, `lost`, `aborted` or `deadline_exceeded`; ClientError where the
-   *   service refuses
+   * @throws RecipeError `session_over`, `stopped`, `lost`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async start(options: WaitOptions = {}): Promise<void> {
-    invariant(this.state === 'idle', 'an election is started once');
+    invariant(this.state === 'idle', 'start() can only be called once');
     try {
-      await this.#place.enter(untilUnwanted(options));
+      await this.#contender.enter(untilUnwanted(options));
     } catch (error) {
-      // Why it does not stand says more than why that could not be taken back.
-      await this.#place.leave().catch(() => undefined);
+      // Do not let a cleanup error hide the original one.
+      await this.#contender.leave().catch(() => undefined);
       throw error;
     }
   }
 
-  /** Everybody who stands, the leader first. */
+  /** Lists all candidates, leader first. */
   candidates(): Promise<readonly Participant[]> {
-    return participantsOf(this.#client, { path: this.#path, holds: (_, at) => at === 0 });
+    return listParticipants(this.#client, { path: this.#path, holds: (_, at) => at === 0 });
   }
 
   /**
-   * Withdraws: deletes the candidate, so that the next in line leads at once. Takes two seconds at most; out of touch
-   * it returns at once, and the candidate goes when a server is reached again, or with the session. Idempotent.
+   * Leaves the election, so that the next candidate takes over immediately. Takes at most two seconds. While
+   * disconnected it returns at once, and the znode is deleted on reconnect or session expiry. Idempotent.
    */
   async stop(): Promise<void> {
     this.#hub.end();
-    await this.#place.leave();
+    await this.#contender.leave();
   }
 
-  #changed(event: PlaceEvent): void {
+  #changed(event: ContenderEvent): void {
     if (event.kind === 'granted') {
-      const candidate = { path: this.#place.path as string, czxid: this.#place.czxid };
+      const candidate = { path: this.#contender.path as string, czxid: this.#contender.czxid };
       this.#hub.tell({ kind: 'elected', candidate });
     } else if (event.kind === 'lost') {
       this.#hub.tell(event);

@@ -1,16 +1,16 @@
 import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { Lease, LeaseEvent, LeaseState } from './lease.ts';
-import type { Place, PlaceEvent, PlaceLoss } from './place.ts';
+import type { Contender, ContenderEvent, ContenderLoss } from './place.ts';
 import { isRevocation } from './revocation.ts';
 
-/** A lease on a place in line whose turn it is. */
+/** A lease backed by a contender that has been granted. */
 export class HeldLease implements Lease {
   readonly path: string;
   readonly fence: number;
   readonly signal: AbortSignal;
   readonly events: RecipeEvents<LeaseEvent>;
-  readonly #place: Place;
+  readonly #contender: Contender;
   readonly #hub: EventHub<LeaseEvent>;
   readonly #lost = new AbortController();
   readonly #giveBack: () => Promise<void>;
@@ -19,24 +19,24 @@ export class HeldLease implements Lease {
   #revocation: Lease['revocation'];
   #released: Promise<void> | undefined;
 
-  /** @param giveBack gives it back; leaves the place unless given */
-  constructor(place: Place, giveBack: () => Promise<void> = () => place.leave()) {
-    this.#place = place;
-    this.path = place.path as string;
-    this.fence = place.fence;
+  /** @param giveBack releases the lease. Defaults to deleting the contender's znode. */
+  constructor(contender: Contender, giveBack: () => Promise<void> = () => contender.leave()) {
+    this.#contender = contender;
+    this.path = contender.path as string;
+    this.fence = contender.fence;
     this.#giveBack = giveBack;
     this.#hub = new EventHub(this.path);
     this.events = this.#hub;
     this.signal = this.#lost.signal;
-    this.#revocation = isRevocation(place.written) ? 'asked' : 'none';
-    this.#unsubscribe = place.events.subscribe((event) => this.#changed(event));
-    // Lost on the way from its turn to here, it tells nothing any more.
-    if (place.loss !== undefined) this.#lose(place.loss);
+    this.#revocation = isRevocation(contender.written) ? 'asked' : 'none';
+    this.#unsubscribe = contender.events.subscribe((event) => this.#changed(event));
+    // The contender may have been lost since it was granted, and will not emit that event again.
+    if (contender.loss !== undefined) this.#lose(contender.loss);
   }
 
   get state(): LeaseState {
-    // Asked for its state, the place may find out, and tell, that it is lost.
-    const { state, loss } = this.#place;
+    // Reading the contender's state checks the session deadline, which may mark it as lost.
+    const { state, loss } = this.#contender;
     if (state === 'lost' && loss !== undefined) this.#lose(loss);
     return this.#state;
   }
@@ -57,7 +57,7 @@ export class HeldLease implements Lease {
     await this.#giveBack();
   }
 
-  #changed(event: PlaceEvent): void {
+  #changed(event: ContenderEvent): void {
     if (this.#state !== 'held') return;
     if (event.kind === 'lost') return this.#lose(event);
     if (event.kind !== 'written' || !isRevocation(event.data)) return;
@@ -65,7 +65,7 @@ export class HeldLease implements Lease {
     this.#hub.tell({ kind: 'revocation_asked' });
   }
 
-  #lose(event: PlaceLoss): void {
+  #lose(event: ContenderLoss): void {
     if (this.#state !== 'held') return;
     this.#state = 'lost';
     this.#lost.abort(recipeError('lost', this.path));

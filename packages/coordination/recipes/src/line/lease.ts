@@ -1,35 +1,35 @@
 import type { RecipeEvents } from '../recipe/recipe-events.ts';
 import type { LossReason } from './place.ts';
 
-/** `held`; `lost`: somebody else may have it by now; `released`: given back. The last two are final. */
+/** `lost`: another client may hold the lock by now. `lost` and `released` are terminal. */
 export type LeaseState = 'held' | 'lost' | 'released';
 
-/** What happens to what is held. */
+/** Events emitted by a `Lease`. */
 export type LeaseEvent =
-  /** It may soon be somebody else's: told before the session can have expired at the servers. */
+  /** The lease is no longer safe to use. Emitted before the session can expire on the server. */
   | { readonly kind: 'lost'; readonly reason: LossReason; readonly cause?: unknown }
-  /** Somebody asks for it back: finish and release. */
+  /** Another client requested revocation. Finish the work and release the lease. */
   | { readonly kind: 'revocation_asked' };
 
-/** What an `acquire` gives: the right to something, until it is released or lost. */
+/** A held lock or semaphore permit, valid until it is released or lost. */
 export interface Lease {
-  /** The znode that stands for it. */
+  /** The path of the holder's znode. */
   readonly path: string;
   /**
-   * Grows from one holder to the next: pass it on with every write to what is guarded, and let that refuse a lower one
-   * than it has seen.
+   * The fencing token, which increases with each holder. Send it with every write to the protected resource, and have
+   * the resource reject tokens lower than the highest it has seen.
    */
   readonly fence: number;
-  /** Looks at the clock too: who slept too long holds nothing any more. */
+  /** The current state. Checks the session deadline, so a process that was paused too long sees `lost`. */
   readonly state: LeaseState;
-  /** Whether somebody has asked for it back already, perhaps before it was held. */
+  /** Whether revocation has been requested, possibly before the lease was granted. */
   readonly revocation: 'none' | 'asked';
-  /** Fires when the lease is lost, not when it is released. */
+  /** Aborted when the lease is lost, but not when it is released. */
   readonly signal: AbortSignal;
   readonly events: RecipeEvents<LeaseEvent>;
   /**
-   * Gives it back; takes two seconds at most. Out of touch it returns at once, and what was held is free when a server
-   * is reached again, or with the session. Idempotent.
+   * Releases the lease. Takes at most two seconds. While disconnected it returns at once, and the lock is freed on
+   * reconnect or session expiry. Idempotent.
    */
   release(): Promise<void>;
 }

@@ -1,22 +1,22 @@
 const SEQUENCE_DIGITS = 10;
 
-/** What a server appends to the name of a sequential znode (ZooKeeper, `PrepRequestProcessor`: `%010d`). */
+/** The suffix of a sequential znode (`%010d` in ZooKeeper's `PrepRequestProcessor`). */
 const SEQUENCED = /\d{10}$/;
 
 /**
- * Those in line among the children of a znode, the first one first. Whatever the names begin with, the numbers of one
- * parent are one sequence: so programs that call their znodes differently stand in one line.
+ * Returns the sequential children, sorted by sequence number. Prefixes are ignored, so clients that name their znodes
+ * differently still contend with each other.
  */
-export function inLine(children: readonly string[]): readonly string[] {
-  return children.filter((name) => SEQUENCED.test(name)).sort((a, b) => sequenceOf(a) - sequenceOf(b));
+export function sortContenders(children: readonly string[]): readonly string[] {
+  return children.filter((name) => SEQUENCED.test(name)).sort((a, b) => parseSequence(a) - parseSequence(b));
 }
 
-/** The number that the server gave one in line. */
-export function sequenceOf(name: string): number {
-  return Number(sequenceIn(name));
+/** Returns the sequence number of a znode name. */
+export function parseSequence(name: string): number {
+  return Number(sequenceSuffix(name));
 }
 
-/** The number as it stands in the name. */
-export function sequenceIn(name: string): string {
+/** Returns the zero-padded sequence suffix of a znode name. */
+export function sequenceSuffix(name: string): string {
   return name.slice(-SEQUENCE_DIGITS);
 }

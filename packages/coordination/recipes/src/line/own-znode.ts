@@ -3,48 +3,47 @@ import { codeOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { ensurePath } from '../recipe/ensure-path.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
-import { sequenceIn } from './line-order.ts';
+import { sequenceSuffix } from './line-order.ts';
 
-/** Times that a line may be found missing, because its last one has just left, before that is taken for a failure. */
+/** Maximum retries when the parent is missing. The server can delete an empty container at any time. */
 const MISSING_MAX = 5;
 
-/** What stands in line. */
-export interface OwnZnodeOptions {
-  /** The znode under which the line stands; created, as a container, when it is missing. */
+export interface ProtectedZnodeOptions {
+  /** The parent znode. Created as a container if missing. */
   readonly path: string;
-  /** What the name of the znode holds before its number, such as `lock-`. */
+  /** The name prefix before the sequence number, such as `lock-`. */
   readonly name: string;
   readonly data: Uint8Array;
-  /** The znode of somebody in line whose place, and number, this one shares; unless given, the server gives a number. */
+  /** Reuses the sequence number of this existing znode instead of getting a new one from the server. */
   readonly beside?: string | undefined;
 }
 
 /**
- * One ephemeral znode in a line, made once at most whatever becomes of the answers.
+ * An ephemeral sequential znode that is created at most once, even if responses are lost.
  *
- * Its name holds a number drawn by chance, as Curator's do (`_c_<uuid>-`): so one whose creation was not answered is
- * found again. `create` and `delete` are steps to be tried until they succeed.
+ * As in Curator's protected mode, the name contains a UUID (`_c_<uuid>-`), so the znode can be found after connection
+ * loss. `create` and `delete` are safe to retry.
  */
-export class OwnZnode {
+export class ProtectedZnode {
   readonly #client: Coordination;
-  readonly #options: OwnZnodeOptions;
+  readonly #options: ProtectedZnodeOptions;
   readonly #prefix: string;
-  /** Whether a creation was sent, so that there may be a znode. */
-  #tried: 'no' | 'yes' = 'no';
+  /** Whether a create request was sent. */
+  #tried = false;
   #name: string | undefined;
 
-  constructor(client: Coordination, options: OwnZnodeOptions) {
+  constructor(client: Coordination, options: ProtectedZnodeOptions) {
     this.#client = client;
     this.#options = options;
     this.#prefix = `_c_${randomUUID()}-${options.name}`;
   }
 
-  /** Whether it may exist. */
+  /** Whether the znode may exist. */
   get wasTried(): boolean {
-    return this.#tried === 'yes';
+    return this.#tried;
   }
 
-  /** Its name under the line, once it is known to have been created. */
+  /** The znode's name, once its creation is confirmed. */
   get name(): string | undefined {
     return this.#name;
   }
@@ -54,26 +53,26 @@ export class OwnZnode {
   }
 
   /**
-   * Creates it, unless an earlier try has. One that is called off when it was sent already is left to `delete`, which
-   * the server sees later.
+   * Creates the znode unless an earlier attempt succeeded. If the call is aborted after the request was sent, `delete`
+   * cleans up, because the server processes it afterwards.
    */
   async create(signal: AbortSignal): Promise<void> {
-    if (this.#tried === 'yes') this.#name = await this.#find();
+    if (this.#tried) this.#name = await this.#find();
     for (let missing = 0; this.#name === undefined; missing += 1) {
-      this.#tried = 'yes';
+      this.#tried = true;
       try {
         this.#name = await this.#createOnce(signal);
       } catch (error) {
         if (codeOf(error) !== 'no_node' || missing >= MISSING_MAX) throw error;
         if (this.#options.beside !== undefined) throw recipeError('lost', this.#options.beside);
-        await this.#ensureLine();
+        await this.#ensureParent();
       }
     }
   }
 
-  /** Deletes it where it exists, and finds it first where nobody knows. */
+  /** Deletes the znode if it exists, searching for it first if its name is unknown. */
   async delete(): Promise<void> {
-    if (this.#tried === 'no') return;
+    if (!this.#tried) return;
     this.#name ??= await this.#find();
     if (this.path === undefined) return;
     try {
@@ -93,20 +92,20 @@ export class OwnZnode {
     return created.slice(path.length + 1);
   }
 
-  /** In one transaction, for once the other one is gone, those behind it may have had their turn. */
+  /** Checks the other znode in the same transaction: once it is gone, later contenders may have been granted. */
   async #createBeside(beside: string, signal: AbortSignal): Promise<string> {
     const { path, data } = this.#options;
-    const name = `${this.#prefix}${sequenceIn(beside)}`;
+    const name = `${this.#prefix}${sequenceSuffix(beside)}`;
     const own = { op: 'create', path: `${path}/${name}`, data, mode: 'ephemeral' } as const;
     await this.#client.multi([{ op: 'check', path: beside }, own], { signal });
     return name;
   }
 
-  /** The znode that a creation without an answer has left, if it has. */
+  /** Finds the znode left by a create whose response was lost. */
   async #find(): Promise<string | undefined> {
     const { path } = this.#options;
     try {
-      // Without this the server asked may not know yet what another one has done for us.
+      // Sync first: the create may have gone through another server.
       await this.#client.sync(path);
       return (await this.#client.getChildren(path)).find((name) => name.startsWith(this.#prefix));
     } catch (error) {
@@ -115,8 +114,8 @@ export class OwnZnode {
     }
   }
 
-  /** A container, as Curator makes them: the servers remove it some time after the last one has left. */
-  async #ensureLine(): Promise<void> {
+  /** Creates the parent as a container, as Curator does, so that the server deletes it once it is empty. */
+  async #ensureParent(): Promise<void> {
     const { path } = this.#options;
     try {
       await this.#client.create(path, null, { mode: 'container' });
@@ -126,9 +125,9 @@ export class OwnZnode {
       const slash = path.lastIndexOf('/');
       if (code === 'node_exists') return;
       if (code !== 'no_node' || slash <= 0) throw error;
-      // Only what is missing is created: next to what is there, we may not be allowed to.
+      // Create only the missing ancestors: ACLs may forbid creating children higher up.
       await ensurePath(this.#client, path.slice(0, slash));
-      await this.#ensureLine();
+      await this.#ensureParent();
     }
   }
 }

@@ -1,46 +1,48 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, ReadPart, SessionId } from '@reeve/client';
-import { inLine } from './line-order.ts';
+import { sortContenders } from './line-order.ts';
 
-/** Znodes read in one request. */
-const READS_AT_ONCE = 256;
+/** Maximum number of znodes per multiRead. */
+const READ_BATCH_SIZE = 256;
 
-/** One who stands in a line. */
+/** A holder of, or waiter for, a lock, a semaphore permit or leadership. */
 export interface Participant {
   readonly path: string;
-  /** `holds`: it has what the line is for; `waits`: others have it, or go first. */
   readonly role: 'holds' | 'waits';
-  /** What its znode says of it. */
+  /** The data of the participant's znode. */
   readonly data: Buffer;
-  /** The fence that it has, or will have. */
+  /** The participant's current or future fencing token. */
   readonly fence: number;
-  /** Since when it is in line, by the servers' clocks: milliseconds since the epoch. */
+  /** When the participant joined, in milliseconds since the epoch on the server's clock. */
   readonly since: number;
   readonly sessionId: SessionId;
 }
 
-/** Which line to read, and who in it has what it is for. */
-export interface LineView {
+/** The parent znode to read, and a predicate that identifies the holders. */
+export interface ParticipantQuery {
   readonly path: string;
-  readonly holds: (line: readonly string[], own: number) => boolean;
+  readonly holds: (contenders: readonly string[], own: number) => boolean;
 }
 
-/** Everybody in a line, the first one first; nobody where there is no line. */
-export async function participantsOf(client: Coordination, { path, holds }: LineView): Promise<readonly Participant[]> {
-  const line = await lineAt(client, path);
+/** Lists the participants in sequence order. Returns an empty list if the parent does not exist. */
+export async function listParticipants(
+  client: Coordination,
+  { path, holds }: ParticipantQuery,
+): Promise<readonly Participant[]> {
+  const contenders = await listContenders(client, path);
   const found: Participant[] = [];
-  for (let from = 0; from < line.length; from += READS_AT_ONCE) {
-    const names = line.slice(from, from + READS_AT_ONCE);
+  for (let from = 0; from < contenders.length; from += READ_BATCH_SIZE) {
+    const names = contenders.slice(from, from + READ_BATCH_SIZE);
     const parts = names.map((name): ReadPart => ({ op: 'getData', path: `${path}/${name}` }));
     const results = await client.multiRead(parts);
     for (const [at, result] of results.entries()) {
-      // Gone since the line was read.
+      // Deleted since the listing.
       if (!result.ok || !('data' in result)) continue;
       const { czxid, ctime, ephemeralOwner } = result.stat;
       found.push({
         path: `${path}/${names[at]}`,
-        role: holds(line, from + at) ? 'holds' : 'waits',
-        // A copy: what was received is a view into a larger chunk.
+        role: holds(contenders, from + at) ? 'holds' : 'waits',
+        // Copy the data, which is a view into a larger network buffer.
         data: Buffer.from(result.data ?? ''),
         fence: czxid,
         since: ctime,
@@ -51,9 +53,9 @@ export async function participantsOf(client: Coordination, { path, holds }: Line
   return found;
 }
 
-async function lineAt(client: Coordination, path: string): Promise<readonly string[]> {
+async function listContenders(client: Coordination, path: string): Promise<readonly string[]> {
   try {
-    return inLine(await client.getChildren(path));
+    return sortContenders(await client.getChildren(path));
   } catch (error) {
     if (codeOf(error) === 'no_node') return [];
     throw error;

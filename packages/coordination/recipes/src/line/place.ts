@@ -6,135 +6,132 @@ import { RecipeError, type RecipeFacts, recipeError } from '../recipe/recipe-err
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
-import { inLine } from './line-order.ts';
-import { OwnZnode, type OwnZnodeOptions } from './own-znode.ts';
+import { sortContenders } from './line-order.ts';
+import { ProtectedZnode, type ProtectedZnodeOptions } from './own-znode.ts';
 
 /**
- * `waiting`: in line behind others; `granted`: it is this one's turn; `lost`: it may no longer claim that, or to be in
- * line, and will not again; `left`: by its owner. The last two are final.
+ * `waiting`: queued behind other contenders. `granted`: holds the lock. `lost`: the lock or the queue position was
+ * lost. `left`: `leave` was called. The last two states are terminal.
  */
-export type PlaceState = 'idle' | 'waiting' | 'granted' | 'lost' | 'left';
+export type ContenderState = 'idle' | 'waiting' | 'granted' | 'lost' | 'left';
 
-/** Why a place in line was lost. */
+/** Why a lock, a leadership or a queue item was lost. */
 export type LossReason =
-  /** The session is over, and the znode with it. */
+  /** The session ended, which deleted the znode. */
   | 'session_over'
-  /** No server has answered for so long that the session may soon be over. */
+  /** The client has been disconnected for so long that the session may be about to expire. */
   | 'session_suspended'
-  /** Somebody has deleted the znode. */
+  /** Another client deleted the znode. */
   | 'removed'
-  /** The service refuses what the recipe needs; see `cause`. */
+  /** The server rejected a request. See `cause`. */
   | 'refused';
 
-/** What happens to a place in line. */
-export type PlaceEvent =
-  /** It is this one's turn. */
+/** Events emitted by a `Contender`. */
+export type ContenderEvent =
   | { readonly kind: 'granted' }
-  /** Somebody has written to the znode. */
+  /** Another client set the znode's data. */
   | { readonly kind: 'written'; readonly data: Buffer }
-  | PlaceLoss;
+  | ContenderLoss;
 
-/** The end of a place that its owner did not want. */
-export interface PlaceLoss {
+/** The involuntary end of a contender. */
+export interface ContenderLoss {
   readonly kind: 'lost';
   readonly reason: LossReason;
-  /** What the service has refused with. */
+  /** The server's error, when the reason is `refused`. */
   readonly cause?: unknown;
 }
 
-/** When a holder that is out of touch must let go. */
+/** Controls when a disconnected holder gives up a lock. */
 export interface SafetyOptions {
   /**
-   * How long before the session may have expired whoever is out of touch stops claiming what it holds, milliseconds; a
-   * sixth of the session time-out unless given. With the whole of it, or more, nothing outlasts a lost connection.
+   * How long before the session deadline a disconnected holder considers its lock lost, in milliseconds. Default: a
+   * sixth of the session timeout. Set it to the session timeout to give up on any disconnect.
    */
   readonly safetyMs?: number | undefined;
-  /** The clock of the client; `monotonicClock` unless given. */
+  /** The client's clock. Default: `monotonicClock`. */
   readonly clock?: Clock | undefined;
 }
 
-/** What a place in line is about. */
-export interface PlaceOptions extends OwnZnodeOptions, SafetyOptions {
-  /** What fences the writes of its owner; the zxid of the znode's creation unless given. */
+export interface ContenderOptions extends ProtectedZnodeOptions, SafetyOptions {
+  /** The fencing token. Default: the creation zxid of the znode. */
   readonly fence?: number | undefined;
-  /** Whose changes bring one that waits closer to its turn: those of one before it, or of any in line. */
+  /** What to watch while waiting: the blocking contender (`one`) or the parent's child list (`line`). */
   readonly follows?: 'one' | 'line';
   /**
-   * Who must go first: the name of one among the line (the first one first), which is watched where one is followed;
-   * nobody: it is this one's turn.
+   * Given the sorted contender names and this contender's index, returns the contender that blocks it, or `undefined`
+   * if it can be granted.
    */
-  readonly ahead: (line: readonly string[], own: number) => string | undefined;
+  readonly ahead: (contenders: readonly string[], own: number) => string | undefined;
 }
 
 /**
- * One place in a line: an ephemeral sequential znode that watches only one of those before it, so that a change wakes
- * one and not all. Locks and elections are made of it.
+ * One contender for a lock or election: an ephemeral sequential znode. It watches only the contender that blocks it,
+ * which avoids the herd effect.
  */
-export class Place {
-  readonly events: RecipeEvents<PlaceEvent>;
+export class Contender {
+  readonly events: RecipeEvents<ContenderEvent>;
   readonly #client: Coordination;
-  readonly #options: PlaceOptions;
-  readonly #own: OwnZnode;
-  readonly #hub: EventHub<PlaceEvent>;
+  readonly #options: ContenderOptions;
+  readonly #own: ProtectedZnode;
+  readonly #hub: EventHub<ContenderEvent>;
   readonly #ended = new AbortController();
-  #state: PlaceState = 'idle';
+  #state: ContenderState = 'idle';
   #czxid = 0;
   #written: Buffer | undefined;
-  /** What is watched beside the own znode: one before it, or the line. */
+  /** The path watched in addition to the contender's own znode: the blocking contender or the parent. */
   #watched: string | undefined;
   #unsubscribe: () => void = () => undefined;
-  #safety: NodeJS.Timeout | undefined;
-  #looking: 'no' | 'yes' | 'yes, and again' = 'no';
+  #safetyTimer: NodeJS.Timeout | undefined;
+  #checking: 'idle' | 'running' | 'rerun' = 'idle';
   #withdrawing: Promise<void> | undefined;
-  #loss: PlaceLoss | undefined;
+  #loss: ContenderLoss | undefined;
 
-  constructor(client: Coordination, options: PlaceOptions) {
+  constructor(client: Coordination, options: ContenderOptions) {
     this.#client = client;
     this.#options = options;
-    this.#own = new OwnZnode(client, options);
+    this.#own = new ProtectedZnode(client, options);
     this.#hub = new EventHub(options.path);
     this.events = this.#hub;
   }
 
-  /** Looks at the clock too: who slept too long holds nothing any more. */
-  get state(): PlaceState {
+  /** Checks the session deadline, so a process that was paused too long sees `lost`. */
+  get state(): ContenderState {
     if (this.#state === 'granted' && this.#safetyLeftMs() <= 0) this.#lose('session_suspended');
     return this.#state;
   }
 
-  /** The path of the znode; none before it is in line. */
+  /** The znode's path, once it has been created. */
   get path(): string | undefined {
     return this.#own.path;
   }
 
-  /** The zxid of the znode's creation: it grows from one in line to the next, so it can fence what an earlier one writes. */
+  /** The creation zxid of the znode. It increases with each contender, so it serves as a fencing token. */
   get czxid(): number {
     return this.#czxid;
   }
 
-  /** That, unless the place is another's as well. */
+  /** The fencing token: `czxid`, unless this contender shares the position of another. */
   get fence(): number {
     return this.#options.fence ?? this.#czxid;
   }
 
-  /** How it was lost, if it was. */
-  get loss(): PlaceLoss | undefined {
+  get loss(): ContenderLoss | undefined {
     return this.#loss;
   }
 
-  /** What somebody has written to the znode, if anybody has. */
+  /** The data that another client wrote to the znode, if any. */
   get written(): Buffer | undefined {
     return this.#written;
   }
 
   /**
-   * Enters the line; resolves when it is known whether it is this one's turn already. Who gives up waiting must `leave`.
+   * Creates the znode and resolves after the first check of its position. On failure, the caller must call `leave`.
    *
-   * @throws RecipeError `session_over`, `stopped` when it was left meanwhile, `aborted` or `deadline_exceeded` by
-   *   `signal`, `lost`; ClientError where the service refuses
+   * @throws RecipeError `session_over`, `stopped`, `aborted`, `deadline_exceeded` or `lost`
+   * @throws ClientError if the server rejects a request
    */
   async enter(signal?: AbortSignal): Promise<void> {
-    invariant(this.#state === 'idle', 'a place in line is entered once');
+    invariant(this.#state === 'idle', 'enter() can only be called once');
     this.#state = 'waiting';
     this.#unsubscribe = this.#client.onSession((change) => this.#sessionChanged(change));
     const wanted = untilUnwanted({ signal }, this.#ended.signal);
@@ -142,57 +139,56 @@ export class Place {
   }
 
   /**
-   * Resolves when it is this one's turn. Who gives up waiting must `leave`.
+   * Resolves once the contender is granted. On failure, the caller must call `leave`.
    *
-   * @throws as `enter`
+   * @throws the same errors as `enter`
    */
   async turn(signal?: AbortSignal): Promise<void> {
     if (this.#state === 'granted') return;
     const wanted = untilUnwanted({ signal }, this.#ended.signal);
     let unsubscribe = (): void => undefined;
-    const told = new Promise<void>((resolve) => {
+    const granted = new Promise<void>((resolve) => {
       unsubscribe = this.#hub.subscribe((event) => {
         if (event.kind === 'granted') resolve();
       });
     });
     try {
-      await this.#unless(wanted, told);
+      await this.#unless(wanted, granted);
     } finally {
       unsubscribe();
     }
   }
 
   /**
-   * Stands in line until it is this one's turn; leaves when that fails, which takes two seconds at most. With
-   * `timeoutMs: 0` it is tried once: in line, a look, and out again when it is not this one's turn. For that the servers
-   * have as long as a session lives without them.
+   * Enters and waits to be granted. On failure it leaves, which takes at most two seconds. With `timeoutMs: 0` it
+   * checks its position once, bounded by the session timeout.
    *
-   * @throws as `enter`
+   * @throws the same errors as `enter`
    */
   async take({ signal, timeoutMs }: WaitOptions): Promise<void> {
-    const patienceMs = timeoutMs === 0 ? this.#client.sessionTimeoutMs : timeoutMs;
-    const wanted = untilUnwanted({ signal, timeoutMs: patienceMs });
+    const limitMs = timeoutMs === 0 ? this.#client.sessionTimeoutMs : timeoutMs;
+    const wanted = untilUnwanted({ signal, timeoutMs: limitMs });
     try {
       await this.enter(wanted);
       if (timeoutMs === 0 && this.state === 'waiting') throw recipeError('deadline_exceeded', this.#options.path);
       await this.turn(wanted);
     } catch (error) {
-      // Why it was not our turn says more than why that could not be taken back.
+      // Do not let a cleanup error hide the original one.
       await this.leave().catch(() => undefined);
       throw error;
     }
   }
 
-  /** Looks at the line again: something has changed that decides about whose turn it is. */
+  /** Checks the position again, after a change that may affect it. */
   look(): void {
     if (this.#isOver || this.#czxid === 0) return;
-    if (this.#looking === 'no') this.#lookUntilSettled(this.#ended.signal).catch((error) => this.#failed(error));
-    else this.#looking = 'yes, and again';
+    if (this.#checking === 'idle') this.#checkUntilStable(this.#ended.signal).catch((error) => this.#failed(error));
+    else this.#checking = 'rerun';
   }
 
   /**
-   * Leaves: deletes the znode, so that it is the next one's turn at once. Takes two seconds at most; out of touch it
-   * returns at once, and the znode goes when a server is reached again, or with the session. Idempotent.
+   * Deletes the znode, which unblocks the next contender. Takes at most two seconds. While disconnected it returns at
+   * once, and the znode is deleted on reconnect or session expiry. Idempotent.
    */
   async leave(): Promise<void> {
     if (!this.#isOver) this.#end('left', 'stopped');
@@ -207,7 +203,7 @@ export class Place {
     try {
       await unless(wanted, this.#options.path, work);
     } catch (error) {
-      // Why the service refuses says more than that the place is lost.
+      // The server's error is more useful than `lost`.
       throw this.#loss?.cause ?? error;
     }
   }
@@ -215,45 +211,47 @@ export class Place {
   async #enter(wanted: AbortSignal): Promise<void> {
     try {
       await this.#retrying(() => this.#own.create(wanted), wanted);
-      await this.#lookUntilSettled(wanted);
+      await this.#checkUntilStable(wanted);
     } catch (error) {
       if (!wanted.aborted) this.#failed(error);
       throw error;
     }
   }
 
-  async #lookUntilSettled(wanted: AbortSignal): Promise<void> {
+  async #checkUntilStable(wanted: AbortSignal): Promise<void> {
     try {
       do {
-        this.#looking = 'yes';
-        await this.#retrying(() => this.#lookOnce(), wanted);
-      } while (this.#looking === ('yes, and again' as string) && !this.#isOver);
+        this.#checking = 'running';
+        await this.#retrying(() => this.#checkOnce(), wanted);
+      } while (this.#checking === ('rerun' as string) && !this.#isOver);
     } finally {
-      this.#looking = 'no';
+      this.#checking = 'idle';
     }
   }
 
-  async #lookOnce(): Promise<void> {
-    // Both on their way at once: the first look is the one that a free lock waits for.
+  async #checkOnce(): Promise<void> {
+    // Pipeline both reads: the first check determines the latency of an uncontended lock.
     const isFirst = this.#czxid === 0;
-    const [line] = await Promise.all([this.#line(), isFirst ? this.#watchOwn() : undefined]);
+    const [contenders] = await Promise.all([this.#listContenders(), isFirst ? this.#watchOwn() : undefined]);
     if (this.#isOver) return;
-    const own = line.indexOf(this.#own.name as string);
+    const own = contenders.indexOf(this.#own.name as string);
     if (own === -1) return this.#lose('removed');
     if (this.#state === 'granted') return;
-    const first = this.#options.ahead(line, own);
+    const first = this.#options.ahead(contenders, own);
     if (first === undefined) return this.#grant();
-    if (this.#options.follows === 'line') await this.#followLine();
-    else await this.#followOne(`${this.#options.path}/${first}`);
+    if (this.#options.follows === 'line') await this.#watchParent();
+    else await this.#watchPredecessor(`${this.#options.path}/${first}`);
     if (this.#isOver) await this.#unwatch();
   }
 
-  async #line(watch?: () => void): Promise<readonly string[]> {
+  async #listContenders(watch?: () => void): Promise<readonly string[]> {
     try {
-      return inLine(await this.#client.getChildren(this.#options.path, { ...(watch !== undefined && { watch }) }));
+      return sortContenders(
+        await this.#client.getChildren(this.#options.path, { ...(watch !== undefined && { watch }) }),
+      );
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
-      // Somebody has deleted the line, and with it whoever stood there.
+      // The parent was deleted, along with all contenders.
       return [];
     }
   }
@@ -262,19 +260,19 @@ export class Place {
     try {
       const { stat, data } = await this.#client.getData(this.path as string, { watch: this.#ownChanged });
       this.#czxid = stat.czxid;
-      if (stat.version > 0) this.#tellWritten(Buffer.from(data ?? ''));
+      if (stat.version > 0) this.#emitWritten(Buffer.from(data ?? ''));
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
       this.#lose('removed');
     }
   }
 
-  #tellWritten(data: Buffer): void {
+  #emitWritten(data: Buffer): void {
     this.#written = data;
     if (!this.#isOver) this.#hub.tell({ kind: 'written', data });
   }
 
-  async #followOne(watched: string): Promise<void> {
+  async #watchPredecessor(watched: string): Promise<void> {
     if (watched === this.#watched) return;
     await this.#unwatch();
     try {
@@ -282,18 +280,18 @@ export class Place {
       this.#watched = watched;
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
-      // Gone since the list was made: what the line looks like now decides.
-      this.#looking = 'yes, and again';
+      // The blocking contender was deleted after the listing, so check again.
+      this.#checking = 'rerun';
     }
   }
 
-  async #followLine(): Promise<void> {
+  async #watchParent(): Promise<void> {
     const { path, ahead } = this.#options;
     if (this.#watched === path) return;
-    const line = await this.#line(this.#changed);
+    const contenders = await this.#listContenders(this.#changed);
     this.#watched = path;
-    // It may have changed since it was read without being watched.
-    if (ahead(line, line.indexOf(this.#own.name as string)) === undefined) this.#looking = 'yes, and again';
+    // The children may have changed between the unwatched read and this one.
+    if (ahead(contenders, contenders.indexOf(this.#own.name as string)) === undefined) this.#checking = 'rerun';
   }
 
   readonly #ownChanged = ({ type }: WatchedEvent): void => {
@@ -302,9 +300,9 @@ export class Place {
     this.#retrying(() => this.#watchOwn()).catch((error) => this.#failed(error));
   };
 
-  /** The end of a session deletes its znodes, and says so before it says that it ends. */
+  /** Session expiry deletes the znode, and the delete event arrives before the expiry is reported. */
   #removed(): void {
-    // Whoever holds nothing has time to ask.
+    // A waiter holds nothing, so it can afford a round trip to find the cause.
     if (this.#state === 'waiting') return this.look();
     this.#lose(this.#safetyLeftMs() <= 0 ? 'session_suspended' : 'removed');
   }
@@ -316,22 +314,22 @@ export class Place {
 
   #grant(): void {
     if (this.#client.state !== 'connected') return;
-    // Asleep since the question was sent: the session may be over, and only a fresh answer can tell.
+    // The process stalled since the request was sent. The session may have expired, so read again.
     if (this.#safetyLeftMs() <= 0) {
-      this.#looking = 'yes, and again';
+      this.#checking = 'rerun';
       return;
     }
     this.#state = 'granted';
-    this.#guard();
+    this.#scheduleSafetyCheck();
     this.#hub.tell({ kind: 'granted' });
-    // Nobody before it matters any more. What cannot be disarmed now is told once more, in vain.
+    // The watch on the predecessor is obsolete. If removing it fails, it only causes a spurious event.
     this.#unwatch().catch(() => undefined);
   }
 
   #sessionChanged({ to }: SessionChange): void {
     switch (to) {
       case 'suspended':
-        return this.#guard();
+        return this.#scheduleSafetyCheck();
       case 'connected':
         return this.look();
       case 'expired':
@@ -341,13 +339,13 @@ export class Place {
     }
   }
 
-  /** Holds on only as long as it can be no one else's turn, and looks again when that moment has come or moved. */
-  #guard(): void {
-    clearTimeout(this.#safety);
+  /** Marks the contender as lost at the safety deadline. Reschedules itself when the deadline has advanced. */
+  #scheduleSafetyCheck(): void {
+    clearTimeout(this.#safetyTimer);
     if (this.#state !== 'granted') return;
     const leftMs = this.#safetyLeftMs();
-    // Answers that came while this process was held up are there, but not read: look after reading.
-    if (leftMs > 0) this.#safety = setTimeout(() => setImmediate(() => this.#guard()), leftMs);
+    // `setImmediate` lets the client first read any responses that arrived during a stall.
+    if (leftMs > 0) this.#safetyTimer = setTimeout(() => setImmediate(() => this.#scheduleSafetyCheck()), leftMs);
     else this.#lose('session_suspended');
   }
 
@@ -369,27 +367,27 @@ export class Place {
     this.#loss = { kind: 'lost', reason, ...(cause !== undefined && { cause }) };
     this.#hub.tell(this.#loss);
     this.#end('lost', reason === 'session_over' ? reason : 'lost');
-    // The session may live on: then the znode must go, for nobody acts for it any more.
+    // The session may still be alive, so delete the abandoned znode.
     this.#withdraw().catch(() => undefined);
   }
 
   #end(state: 'lost' | 'left', why: RecipeFacts['code']): void {
     this.#state = state;
     this.#ended.abort(recipeError(why, this.#options.path));
-    clearTimeout(this.#safety);
+    clearTimeout(this.#safetyTimer);
     this.#unsubscribe();
     this.#hub.end();
   }
 
   #withdraw(): Promise<void> {
-    this.#withdrawing ??= this.#takeBack();
+    this.#withdrawing ??= this.#cleanUp();
     return this.#withdrawing;
   }
 
-  async #takeBack(): Promise<void> {
+  async #cleanUp(): Promise<void> {
     if (!this.#own.wasTried) return;
     try {
-      // The own watch goes with the own znode.
+      // Deleting the znode also consumes the watch on it.
       const step = async () => void (await Promise.all([this.#own.delete(), this.#unwatch()]));
       await takeBack(this.#client, this.#options.path, step);
     } catch (error) {

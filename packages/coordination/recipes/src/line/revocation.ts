@@ -1,17 +1,17 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 
-/** What is written to the znode of a holder to ask for what it holds (Curator, `LockInternals.REVOKE_MESSAGE`). */
+/** The data that requests revocation (Curator's `LockInternals.REVOKE_MESSAGE`). */
 const REVOKE = Buffer.from('__REVOKE__');
 
-/** Whether this data asks the owner of a znode to give back what it holds. */
+/** Whether a znode's data is a revocation request. */
 export function isRevocation(data: Uint8Array | undefined): boolean {
   return data !== undefined && REVOKE.equals(data);
 }
 
 /**
- * Asks whoever owns this znode to give back what it holds. Says whether there was anyone to ask; whether it complies is
- * up to the owner.
+ * Asks the owner of a lock znode to release it. Revocation is cooperative: the owner may ignore it. Returns `gone` if
+ * the znode does not exist.
  */
 export async function askToRevoke(client: Coordination, path: string): Promise<'asked' | 'gone'> {
   try {

@@ -1,30 +1,33 @@
-import { sequenceOf } from '../line/line-order.ts';
+import { parseSequence } from '../line/line-order.ts';
 
-/** How one in line wants a lock: together with others who read, or alone. */
+/** The lock mode: shared (`read`) or exclusive (`write`). */
 export type Access = 'read' | 'write';
 
-/** What the names of readers hold: Curator's and ours, and kazoo's (`ReadLock`). */
+/** Matches the znode names of readers: those of Curator and Reeve, and those of kazoo's `ReadLock`. */
 const READER = /__READ__\d{10}$|__rlock__\d{10}$/;
 
-/** What one in line wants, by its name or path. */
-export function accessOf(name: string): Access {
+/** Returns the lock mode of a contender, given its name or path. */
+export function parseAccess(name: string): Access {
   return READER.test(name) ? 'read' : 'write';
 }
 
-/** One that reads where its owner wrote has the number of the writer, which is not before it. */
-export function lastWriterBefore(line: readonly string[], own: number): string | undefined {
-  const number = sequenceOf(line[own] as string);
-  return line.findLast((name) => sequenceOf(name) < number && accessOf(name) === 'write');
+/**
+ * Finds the writer that blocks a reader. A downgraded reader shares its writer's sequence number, so it is not blocked
+ * by it.
+ */
+export function lastWriterBefore(contenders: readonly string[], own: number): string | undefined {
+  const number = parseSequence(contenders[own] as string);
+  return contenders.findLast((name) => parseSequence(name) < number && parseAccess(name) === 'write');
 }
 
-/** Whether one in line has the lock, whoever stands there: readers share it. */
-export function holdsLock(line: readonly string[], at: number): boolean {
-  if (accessOf(line[at] as string) === 'read') return lastWriterBefore(line, at) === undefined;
-  return at === 0 || isOwnReader(line, at);
+/** Whether the contender at an index holds the lock. Readers share it. */
+export function holdsLock(contenders: readonly string[], at: number): boolean {
+  if (parseAccess(contenders[at] as string) === 'read') return lastWriterBefore(contenders, at) === undefined;
+  return at === 0 || isOwnReader(contenders, at);
 }
 
-/** A writer holds as well where only those are before it that read in its own place. */
-function isOwnReader(line: readonly string[], at: number): boolean {
-  const number = sequenceOf(line[at] as string);
-  return line.slice(0, at).every((name) => sequenceOf(name) === number);
+/** A writer also holds the lock if only its own downgraded reader sorts before it. */
+function isOwnReader(contenders: readonly string[], at: number): boolean {
+  const number = parseSequence(contenders[at] as string);
+  return contenders.slice(0, at).every((name) => parseSequence(name) === number);
 }

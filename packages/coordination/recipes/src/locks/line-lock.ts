@@ -1,39 +1,38 @@
 import type { Coordination } from '@reeve/client';
 import type { Lease } from '../line/lease.ts';
-import { type Participant, participantsOf } from '../line/participants.ts';
-import { Place } from '../line/place.ts';
+import { listParticipants, type Participant } from '../line/participants.ts';
+import { Contender } from '../line/place.ts';
 import { askToRevoke } from '../line/revocation.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import { holdsLock } from './access.ts';
 import type { AcquireOptions, Lock, LockOptions } from './lock.ts';
-import { Owners } from './owners.ts';
+import { ReentrantHolds } from './owners.ts';
 import { runWith } from './run-with.ts';
 import { selfDescription } from './self-description.ts';
 
-/** One way to stand in a line that is a lock. */
-export interface LineLockOptions extends LockOptions {
-  /** What the names of the znodes hold before their number. */
+export interface FairLockOptions extends LockOptions {
+  /** The name prefix before the sequence number. */
   readonly name: string;
-  /** Who among the line must go before one. */
-  readonly ahead: (line: readonly string[], own: number) => string | undefined;
-  /** The place in line that this owner has by another lock, and which is good for this one as well. */
-  readonly shared?: (owner: unknown) => Place | undefined;
+  /** Returns the contender that blocks the one at index `own`. */
+  readonly ahead: (contenders: readonly string[], own: number) => string | undefined;
+  /** Returns the owner's contender in a related lock whose position this lock can share, for lock downgrading. */
+  readonly shared?: (owner: unknown) => Contender | undefined;
 }
 
-/** A lock for which one stands in line: the plain one, and both sides of one for reading and writing. */
-export class LineLock implements Lock {
+/** A fair lock built on sequential znodes. Implements `Mutex` and both sides of `ReadWriteLock`. */
+export class FairLock implements Lock {
   readonly path: string;
   readonly #client: Coordination;
-  readonly #options: LineLockOptions;
+  readonly #options: FairLockOptions;
   readonly #data: Uint8Array;
-  readonly #owners: Owners;
+  readonly #owners: ReentrantHolds;
 
-  constructor(client: Coordination, options: LineLockOptions) {
+  constructor(client: Coordination, options: FairLockOptions) {
     this.path = options.path;
     this.#client = client;
     this.#options = options;
     this.#data = options.data ?? selfDescription();
-    this.#owners = new Owners(options.path);
+    this.#owners = new ReentrantHolds(options.path);
   }
 
   acquire(options: AcquireOptions = {}): Promise<Lease> {
@@ -45,7 +44,7 @@ export class LineLock implements Lock {
   }
 
   participants(): Promise<readonly Participant[]> {
-    return participantsOf(this.#client, { path: this.path, holds: holdsLock });
+    return listParticipants(this.#client, { path: this.path, holds: holdsLock });
   }
 
   async askToRevoke(): Promise<number> {
@@ -54,17 +53,17 @@ export class LineLock implements Lock {
     return answers.filter((answer) => answer === 'asked').length;
   }
 
-  /** The place in line that this owner holds now, if any. */
-  placeOf(owner: unknown): Place | undefined {
+  /** Internal: returns the contender through which `owner` holds the lock, if any. */
+  placeOf(owner: unknown): Contender | undefined {
     return this.#owners.placeOf(owner);
   }
 
-  async #take(owner: unknown, wait: WaitOptions): Promise<Place> {
+  async #take(owner: unknown, wait: WaitOptions): Promise<Contender> {
     const { path, name, ahead, safetyMs, clock, shared } = this.#options;
     const basis = owner === undefined ? undefined : shared?.(owner);
     const standing = { path, name, data: this.#data, ahead, safetyMs, clock };
-    const place = new Place(this.#client, { ...standing, beside: basis?.path, fence: basis?.fence });
-    await place.take(wait);
-    return place;
+    const contender = new Contender(this.#client, { ...standing, beside: basis?.path, fence: basis?.fence });
+    await contender.take(wait);
+    return contender;
   }
 }

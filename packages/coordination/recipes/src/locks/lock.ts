@@ -3,46 +3,44 @@ import type { Participant } from '../line/participants.ts';
 import type { SafetyOptions } from '../line/place.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 
-/** What every kind of lock is about. */
+/** Options shared by all locks. */
 export interface LockOptions extends SafetyOptions {
-  /** The znode under which those who want the lock stand in line; created when it is missing. */
+  /** The parent znode of the lock's contenders. Created if missing. */
   readonly path: string;
-  /** What the znodes say of their owner; host and process unless given, see `selfDescription`. */
+  /** The data of each contender's znode. Default: the host and process id, from `selfDescription`. */
   readonly data?: Uint8Array | undefined;
 }
 
-/** How, and for whom, a lock is acquired. */
+/** Options of `acquire`. */
 export interface AcquireOptions extends WaitOptions {
   /**
-   * Who acquires it within this process, such as an object or a name: whoever holds it gets it again at once. It is free
-   * when every lease was released. Without an owner, everyone who acquires is somebody else.
+   * Makes the lock reentrant. An acquire with the same owner (any value, compared by identity) as the current holder
+   * succeeds immediately, and the lock is freed when all its leases are released. Default: not reentrant.
    */
   readonly owner?: unknown;
 }
 
-/** A lock as its users see it, whatever it is made of. */
+/** A distributed lock. */
 export interface Lock {
-  /** Where it is; with several locks, those are taken in the order of their paths. */
+  /** The lock's path. `MultiLock` acquires locks in path order. */
   readonly path: string;
   /**
-   * Waits until the lock is ours. `timeoutMs: 0` tries once. Who gives up leaves nothing behind; that takes two seconds
-   * at most.
+   * Waits for the lock. `timeoutMs: 0` tries once. A failed acquire cleans up its znode, which takes at most two
+   * seconds.
    *
-   * @throws RecipeError `deadline_exceeded`, `aborted`, `session_over` or `lost`; ClientError where the service refuses
+   * @throws RecipeError `deadline_exceeded`, `aborted`, `session_over` or `lost`
+   * @throws ClientError if the server rejects a request
    */
   acquire(options?: AcquireOptions): Promise<Lease>;
   /**
-   * Does some work while the lock is held, and releases it. The work must heed `lease.signal`.
+   * Acquires the lock, runs `work` and releases the lock. `work` must stop when `lease.signal` is aborted.
    *
-   * @throws what the work throws; RecipeError `lost` when the lock was lost before the work ended, and what `acquire`
-   *   throws
+   * @throws RecipeError `lost` if the lock was lost before `work` finished
+   * @throws any error of `work` or `acquire`
    */
   run<T>(work: (lease: Lease) => Promise<T> | T, options?: AcquireOptions): Promise<T>;
-  /** Who holds the lock and who waits for it, in the order of the line. */
+  /** Lists the holders and waiters in queue order. */
   participants(): Promise<readonly Participant[]>;
-  /**
-   * Asks everyone who holds the lock to give it back: they are told `revocation_asked`, and do as they think fit. Says
-   * how many were asked.
-   */
+  /** Asks all holders to release the lock. They receive `revocation_asked` and may ignore it. Returns their number. */
   askToRevoke(): Promise<number>;
 }

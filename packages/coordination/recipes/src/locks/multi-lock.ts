@@ -9,27 +9,26 @@ import type { AcquireOptions, Lock, LockOptions } from './lock.ts';
 import { Mutex } from './mutex.ts';
 import { runWith } from './run-with.ts';
 
-/** Which locks are held together. */
+/** Options of `MultiLock`. */
 export type MultiLockOptions =
   | (Omit<LockOptions, 'path'> & {
-      /** Where they are: each is a `Mutex`. */
+      /** The paths to lock, each with a `Mutex`. */
       readonly paths: readonly string[];
     })
-  /** Any locks, at different paths, such as the `read` of one and the `write` of another. */
+  /** Existing locks with distinct paths, such as the `read` side of one and the `write` side of another. */
   | { readonly locks: readonly Lock[] };
 
-/** The right to several things at once. */
+/** A lease on several locks. */
 export interface MultiLease extends Lease {
   /**
-   * The lease of each lock, in the order in which they were taken. What one lock guards is fenced by the fence of its own
-   * lease; `fence`, that of the last, only grows among those who hold the same locks.
+   * The lease of each lock, in acquisition order. Fence each resource with its own lease's token. The combined `fence`
+   * is that of the last lease, and only increases among holders of the same locks.
    */
   readonly leases: readonly Lease[];
 }
 
 /**
- * Several locks, of which one has all or none. They are taken in the order of their paths, so that two who want some of
- * the same never wait for each other.
+ * Acquires several locks, all or none. Locks are acquired in path order, which prevents deadlocks.
  *
  * @example
  * const both = new MultiLock(client, { paths: ['/reeve/locks/stock', '/reeve/locks/orders'] });
@@ -43,20 +42,20 @@ export class MultiLock implements Lock {
     const locks = 'locks' in options ? options.locks : mutexes(client, options);
     this.#locks = [...locks].sort((a, b) => (a.path < b.path ? -1 : 1));
     const paths = this.#locks.map(({ path }) => path);
-    invariant(paths.length > 0, 'there is a lock to take');
-    invariant(new Set(paths).size === paths.length, 'each lock is taken once');
+    invariant(paths.length > 0, 'a MultiLock needs at least one lock');
+    invariant(new Set(paths).size === paths.length, 'the locks of a MultiLock must have distinct paths');
     this.path = paths.join();
   }
 
   async acquire(options: AcquireOptions = {}): Promise<MultiLease> {
     const { owner, signal, timeoutMs } = options;
-    // One time for all of them, however many have been taken when it is up.
+    // One deadline covers all the locks.
     const wait = timeoutMs === 0 ? { signal, timeoutMs } : { signal: untilUnwanted(options) };
     const leases: Lease[] = [];
     try {
       for (const lock of this.#locks) leases.push(await lock.acquire({ owner, ...wait }));
       if (leases.some(({ state }) => state !== 'held')) throw recipeError('lost', this.path);
-      return new HeldTogether(leases);
+      return new CombinedLease(leases);
     } catch (error) {
       await releaseAll(leases).catch(() => undefined);
       throw error;
@@ -68,14 +67,14 @@ export class MultiLock implements Lock {
     return runWith(lease, () => work(lease));
   }
 
-  /** Those of each lock, one lock after the other. */
+  /** Lists the participants of each lock, in path order. */
   async participants(): Promise<readonly Participant[]> {
     return (await Promise.all(this.#locks.map((lock) => lock.participants()))).flat();
   }
 
   async askToRevoke(): Promise<number> {
-    const asked = await Promise.all(this.#locks.map((lock) => lock.askToRevoke()));
-    return asked.reduce((sum, count) => sum + count, 0);
+    const pending = await Promise.all(this.#locks.map((lock) => lock.askToRevoke()));
+    return pending.reduce((sum, count) => sum + count, 0);
   }
 }
 
@@ -91,8 +90,8 @@ async function releaseAll(leases: readonly Lease[]): Promise<void> {
   for (const end of ends) if (end.status === 'rejected') throw end.reason;
 }
 
-/** Several leases as one: lost with the first that is lost, asked for when any is. */
-class HeldTogether implements MultiLease {
+/** Combines leases. It is lost when any of them is lost, and revoked when any is revoked. */
+class CombinedLease implements MultiLease {
   readonly path: string;
   readonly fence: number;
   readonly signal: AbortSignal;
@@ -115,7 +114,7 @@ class HeldTogether implements MultiLease {
   }
 
   get state(): LeaseState {
-    // Asked for their state, the leases may find out, and tell, that they are lost.
+    // Reading a lease's state checks the session deadline, which may emit `lost`.
     for (const { state } of this.leases) if (state === 'lost') break;
     return this.#state;
   }

@@ -1,26 +1,26 @@
 import type { Coordination } from '@reeve/client';
-import { LineLock } from './line-lock.ts';
+import { FairLock } from './line-lock.ts';
 import type { LockOptions } from './lock.ts';
 
-/** What a mutex is about. */
+/** Options of `Mutex`. */
 export interface MutexOptions extends LockOptions {
   /**
-   * What the names of the znodes hold before their number: `lock-` unless given, as Curator has it. `__lock__` is what
-   * kazoo counts without being told.
+   * The name prefix of contender znodes. Default: `lock-`, as in Curator. Use `__lock__` to share a lock with kazoo's
+   * default settings.
    */
   readonly name?: string;
 }
 
 /**
- * A lock that one holds at a time, in the order in which they came. Those who wait stand in line, and each watches only
- * the one before it. Shared with Curator's `InterProcessMutex` and kazoo's `Lock`.
+ * A fair, exclusive distributed lock. Each waiter watches only its predecessor. Compatible with Curator's
+ * `InterProcessMutex` and kazoo's `Lock`.
  *
  * @example
  * const mutex = new Mutex(client, { path: '/reeve/locks/backup' });
  * await mutex.run(async ({ fence, signal }) => backUp(fence, signal), { timeoutMs: 5_000 });
  */
-export class Mutex extends LineLock {
+export class Mutex extends FairLock {
   constructor(client: Coordination, { name = 'lock-', ...options }: MutexOptions) {
-    super(client, { ...options, name, ahead: (line, own) => line[own - 1] });
+    super(client, { ...options, name, ahead: (contenders, own) => contenders[own - 1] });
   }
 }

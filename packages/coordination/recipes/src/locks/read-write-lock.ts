@@ -1,31 +1,31 @@
 import type { Coordination } from '@reeve/client';
-import { type Participant, participantsOf } from '../line/participants.ts';
-import { type Access, accessOf, holdsLock, lastWriterBefore } from './access.ts';
-import { LineLock } from './line-lock.ts';
+import { listParticipants, type Participant } from '../line/participants.ts';
+import { type Access, holdsLock, lastWriterBefore, parseAccess } from './access.ts';
+import { FairLock } from './line-lock.ts';
 import type { Lock, LockOptions } from './lock.ts';
 
-/** Names of Curator's `InterProcessReadWriteLock`; its readers count whatever is not one of theirs as nobody. */
+/** The znode names of Curator's `InterProcessReadWriteLock`. Its readers ignore writers with any other name. */
 const READ = '__READ__';
 const WRITE = '__WRIT__';
 
-/** Someone who reads or writes, or wants to. */
+/** A holder of, or waiter for, a read-write lock. */
 export interface ReadWriteParticipant extends Participant {
   readonly access: Access;
 }
 
 /**
- * A lock that many hold for reading, or one for writing. All stand in one line: a writer waits for everybody before it,
- * a reader only for the writers before it. So a writer that waits is not overtaken by readers that come later.
+ * A fair read-write lock. A writer waits for all earlier contenders, and a reader waits only for earlier writers, so
+ * writers do not starve.
  *
- * An `owner` that holds it for writing gets it for reading at once, and keeps that when it gives up writing. The other
- * way round would wait for itself for ever: an owner that reads must release before it writes.
+ * Downgrading is supported: an `owner` that holds the write lock gets the read lock immediately, and can keep it after
+ * releasing the write lock. Upgrading deadlocks: release the read lock before acquiring the write lock.
  *
- * Shared with Curator's `InterProcessReadWriteLock`.
+ * Compatible with Curator's `InterProcessReadWriteLock`.
  *
  * @example
  * const lock = new ReadWriteLock(client, { path: '/reeve/locks/catalogue' });
- * await lock.read.run(() => look());
- * await lock.write.run(({ fence }) => change(fence));
+ * await lock.read.run(() => readCatalogue());
+ * await lock.write.run(({ fence }) => updateCatalogue(fence));
  */
 export class ReadWriteLock {
   readonly path: string;
@@ -36,13 +36,13 @@ export class ReadWriteLock {
   constructor(client: Coordination, options: LockOptions) {
     this.path = options.path;
     this.#client = client;
-    const write = new LineLock(client, {
+    const write = new FairLock(client, {
       ...options,
       name: WRITE,
-      ahead: (line, own) => line[own - 1],
+      ahead: (contenders, own) => contenders[own - 1],
     });
     this.write = write;
-    this.read = new LineLock(client, {
+    this.read = new FairLock(client, {
       ...options,
       name: READ,
       ahead: lastWriterBefore,
@@ -50,9 +50,9 @@ export class ReadWriteLock {
     });
   }
 
-  /** Who holds the lock and who waits for it, in the order of the line. */
+  /** Lists the holders and waiters in queue order. */
   async participants(): Promise<readonly ReadWriteParticipant[]> {
-    const all = await participantsOf(this.#client, { path: this.path, holds: holdsLock });
-    return all.map((one) => ({ ...one, access: accessOf(one.path) }));
+    const all = await listParticipants(this.#client, { path: this.path, holds: holdsLock });
+    return all.map((one) => ({ ...one, access: parseAccess(one.path) }));
   }
 }

@@ -1,13 +1,13 @@
 import type { Lease } from '../line/lease.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 
-/** Does some work while a lease is held, and releases it whatever comes of the work. */
+/** Runs `work` under a lease and always releases it. Throws `lost` if the lease was lost meanwhile. */
 export async function runWith<T>(lease: Lease, work: (lease: Lease) => Promise<T> | T): Promise<T> {
   let result: T;
   try {
     result = await work(lease);
   } catch (error) {
-    // What the work failed with says more than what its end met.
+    // Do not let a release error hide the original one.
     await lease.release().catch(() => undefined);
     throw error;
   }

@@ -2,8 +2,8 @@ import { invariant } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { HeldLease } from '../line/held-lease.ts';
 import type { Lease } from '../line/lease.ts';
-import { type Participant, participantsOf } from '../line/participants.ts';
-import { Place, type PlaceOptions } from '../line/place.ts';
+import { listParticipants, type Participant } from '../line/participants.ts';
+import { Contender, type ContenderOptions } from '../line/place.ts';
 import { askToRevoke } from '../line/revocation.ts';
 import { inTime } from '../recipe/parting.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
@@ -14,20 +14,20 @@ import { runWith } from './run-with.ts';
 import { selfDescription } from './self-description.ts';
 import { SemaphoreCount } from './semaphore-count.ts';
 
-/** What a semaphore is about. */
+/** Options of `Semaphore`. */
 export interface SemaphoreOptions extends LockOptions {
-  /** How many may hold at once, as long as nobody has set another count for all by `resize`; all should say the same. */
+  /** Maximum number of concurrent holders, unless overridden by `resize`. Use the same value in all clients. */
   readonly leases: number;
   /**
-   * The znode of the count for all, four bytes as Curator's `SharedCount` has it; `<path>/count` unless given. It stays
-   * when nobody holds anything.
+   * The persistent znode that stores the size set by `resize`, in the format of Curator's `SharedCount`. Default:
+   * `<path>/count`.
    */
   readonly countPath?: string;
 }
 
 /**
- * A right that so many hold at a time, in the order in which they came. Those who wait stand in line, and only the first
- * of them looks at the leases: a release wakes one. Shared with Curator's `InterProcessSemaphoreV2`.
+ * A fair counting semaphore. Only the first waiter watches the leases, so a release wakes one client. Compatible with
+ * Curator's `InterProcessSemaphoreV2`.
  *
  * @example
  * const semaphore = new Semaphore(client, { path: '/reeve/semaphores/import', leases: 3 });
@@ -42,7 +42,7 @@ export class Semaphore {
 
   constructor(client: Coordination, options: SemaphoreOptions) {
     const { path, leases, countPath = `${path}/count`, data = selfDescription() } = options;
-    invariant(Number.isInteger(leases) && leases > 0, 'a semaphore has at least one lease');
+    invariant(Number.isInteger(leases) && leases > 0, 'leases must be a positive integer');
     this.path = path;
     this.#client = client;
     this.#options = options;
@@ -51,71 +51,75 @@ export class Semaphore {
   }
 
   /**
-   * Waits until one of the leases is ours. `timeoutMs: 0` tries once. Who gives up leaves nothing behind; that takes two
-   * seconds at most.
+   * Waits for a lease. `timeoutMs: 0` tries once. A failed acquire cleans up its znodes, which takes at most two
+   * seconds.
    *
-   * @throws RecipeError `deadline_exceeded`, `aborted`, `session_over` or `lost`; ClientError where the service refuses
+   * @throws RecipeError `deadline_exceeded`, `aborted`, `session_over` or `lost`
+   * @throws ClientError if the server rejects a request
    */
   async acquire(options: WaitOptions = {}): Promise<Lease> {
     const { signal, timeoutMs } = options;
     const wait = timeoutMs === 0 ? { signal, timeoutMs } : { signal: untilUnwanted(options) };
-    const turn = this.#place('locks', { name: 'lock-', ahead: (line, own) => line[own - 1] });
-    await turn.take(wait);
+    const internalLock = this.#createContender('locks', {
+      name: 'lock-',
+      ahead: (contenders, own) => contenders[own - 1],
+    });
+    await internalLock.take(wait);
     try {
       const lease = new HeldLease(await this.#takeLease(wait));
       if (lease.state !== 'held') throw recipeError('lost', this.path);
       return lease;
     } catch (error) {
-      // Why there is no lease says more than why that could not be taken back.
-      await turn.leave().catch(() => undefined);
+      // Do not let a cleanup error hide the original one.
+      await internalLock.leave().catch(() => undefined);
       throw error;
     } finally {
-      // Sent before anything that is asked from here on; nobody needs to wait for the answer.
-      turn.leave().catch(() => undefined);
+      // No need to await: the delete is sent before any later request of this client.
+      internalLock.leave().catch(() => undefined);
     }
   }
 
   /**
-   * Does some work while a lease is held, and releases it. The work must heed `lease.signal`.
+   * Acquires a lease, runs `work` and releases the lease. `work` must stop when `lease.signal` is aborted.
    *
-   * @throws what the work throws; RecipeError `lost` when the lease was lost before the work ended, and what `acquire`
-   *   throws
+   * @throws RecipeError `lost` if the lease was lost before `work` finished
+   * @throws any error of `work` or `acquire`
    */
   async run<T>(work: (lease: Lease) => Promise<T> | T, options: WaitOptions = {}): Promise<T> {
     return runWith(await this.acquire(options), work);
   }
 
-  /** Who holds a lease, in the order in which they got it, and who waits for one. */
+  /** Lists the holders in acquisition order, followed by the waiters. */
   async participants(): Promise<readonly Participant[]> {
     const [holders, waiting, size] = await Promise.all([
-      participantsOf(this.#client, { path: `${this.path}/leases`, holds: () => true }),
-      participantsOf(this.#client, { path: `${this.path}/locks`, holds: () => false }),
+      listParticipants(this.#client, { path: `${this.path}/leases`, holds: () => true }),
+      listParticipants(this.#client, { path: `${this.path}/locks`, holds: () => false }),
       this.size(),
     ]);
-    // The first who waits has a znode among the leases already.
+    // The first waiter already has a znode under `leases`. Do not list it as a holder.
     const early = holders.findLastIndex(({ sessionId }, at) => at >= size && sessionId === waiting[0]?.sessionId);
     return [...holders.filter((_, at) => at !== early), ...waiting];
   }
 
-  /** How many may hold at once. */
+  /** Returns the maximum number of concurrent holders. */
   async size(): Promise<number> {
     return (await this.#count.read()) ?? this.#options.leases;
   }
 
-  /** Sets, for all, how many may hold at once. Who holds already goes on, also where there are more then. */
+  /** Sets the maximum number of holders for all clients. Current holders keep their leases. */
   resize(leases: number): Promise<void> {
     return this.#count.write(leases);
   }
 
-  /** Asks everyone who holds a lease to give it back. Says how many were asked. */
+  /** Asks all holders to release their leases. Returns their number. */
   async askToRevoke(): Promise<number> {
     const holders = (await this.participants()).filter(({ role }) => role === 'holds');
     const answers = await Promise.all(holders.map(({ path }) => askToRevoke(this.#client, path)));
     return answers.filter((answer) => answer === 'asked').length;
   }
 
-  /** We are the first of those who wait: nobody else adds to the leases meanwhile. */
-  async #takeLease(wait: WaitOptions): Promise<Place> {
+  /** Called while holding the internal lock, so no other client adds a lease meanwhile. */
+  async #takeLease(wait: WaitOptions): Promise<Contender> {
     const { leases } = this.#options;
     const retry = { client: this.#client, path: this.path, stopped: untilUnwanted({ signal: wait.signal }) };
     let size = (await retrying(retry, () => this.#count.read())) ?? leases;
@@ -123,26 +127,35 @@ export class Semaphore {
     let following: Promise<void> | undefined;
     const changed = (count: number | undefined) => {
       size = count ?? leases;
-      place.look();
+      contender.look();
     };
-    const ahead = (line: readonly string[], own: number) => {
+    const ahead = (contenders: readonly string[], own: number) => {
       if (own < size) return undefined;
-      // Only who must wait for a lease asks to be told of the count.
+      // Watch the count only when it is necessary to wait.
       following ??= this.#count.follow(changed, done.signal);
-      return line[0];
+      return contenders[0];
     };
-    const place: Place = this.#place('leases', { name: 'lease-', follows: 'line', ahead });
+    const contender: Contender = this.#createContender('leases', { name: 'lease-', follows: 'line', ahead });
     try {
-      await place.take(wait);
-      return place;
+      await contender.take(wait);
+      return contender;
     } finally {
       done.abort();
       if (following !== undefined) await inTime(this.#client, following);
     }
   }
 
-  #place(under: 'locks' | 'leases', options: Pick<PlaceOptions, 'name' | 'follows' | 'ahead'>): Place {
+  #createContender(
+    under: 'locks' | 'leases',
+    options: Pick<ContenderOptions, 'name' | 'follows' | 'ahead'>,
+  ): Contender {
     const { safetyMs, clock } = this.#options;
-    return new Place(this.#client, { path: `${this.path}/${under}`, data: this.#data, safetyMs, clock, ...options });
+    return new Contender(this.#client, {
+      path: `${this.path}/${under}`,
+      data: this.#data,
+      safetyMs,
+      clock,
+      ...options,
+    });
   }
 }

@@ -1,12 +1,11 @@
 import { invariant } from '@reeve/base';
 
-/** Names times members, at the most: what one sort can bear, and a number can hold beside 29 bits of affinity. */
+/** Maximum names times members. It bounds the sort, and a pair index must fit in a double next to 29 affinity bits. */
 const PAIRS_MAX = 2 ** 24;
 
 /**
- * Splits names over members: each has as many as any other, or one more. Whoever computes it for the same names and
- * members comes to the same result, and when a member comes or goes few names move: each name has an affinity to each
- * member, and the strongest that finds room wins.
+ * Assigns names to members so that their counts differ by at most one. The result is deterministic, and few names move
+ * when a member joins or leaves: each name goes to the member with the highest hash affinity that has room.
  */
 export function evenSplit(
   names: readonly string[],
@@ -31,10 +30,10 @@ export function evenSplit(
   return split;
 }
 
-/** All pairs of name and member as `name × members + member`, the strongest first. */
+/** Yields all pairs as `name × members + member`, highest affinity first. */
 function* byAffinity(names: readonly string[], members: readonly string[]): Generator<number> {
   const pairs = names.length * members.length;
-  invariant(pairs <= PAIRS_MAX, 'names times members are no more than 16 million');
+  invariant(pairs <= PAIRS_MAX, 'the number of names times the number of members must not exceed 2^24');
   const ranked = new Float64Array(pairs);
   const seeds = members.map((member) => hash(member, FNV_BASIS));
   for (const [n, name] of names.entries()) {
@@ -50,14 +49,14 @@ function* byAffinity(names: readonly string[], members: readonly string[]): Gene
 const FNV_BASIS = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
 
-/** FNV-1a over the UTF-16 units of a text. */
+/** FNV-1a over UTF-16 code units. */
 function hash(text: string, basis: number): number {
   let sum = basis;
   for (let at = 0; at < text.length; at += 1) sum = Math.imul(sum ^ text.charCodeAt(at), FNV_PRIME);
   return sum;
 }
 
-/** The end of MurmurHash3: each bit of the sum changes half the bits of the result. */
+/** The MurmurHash3 finalizer. */
 function mixed(sum: number): number {
   let bits = sum;
   bits = Math.imul(bits ^ (bits >>> 16), 0x85ebca6b);

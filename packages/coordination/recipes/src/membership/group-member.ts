@@ -4,32 +4,32 @@ import type { WaitOptions } from '../recipe/waiting.ts';
 import { PersistentEphemeral, type PersistentEphemeralEvent } from './persistent-ephemeral.ts';
 
 /**
- * `joining`: not among the members yet, or not any more; `joined`: it is, as far as this client knows; `lost`: the
- * session is over, or the service refuses; `stopped`: by its owner. The last two are final.
+ * `joining`: the znode is being created or recreated. `joined`: the member is in the group. `lost`: the session ended,
+ * or the server rejected a request. `stopped`: `stop` was called. The last two states are terminal.
  */
 export type MemberState = 'idle' | 'joining' | 'joined' | 'lost' | 'stopped';
 
-/** What happens to a member, as itself sees it. */
+/** Events emitted by a `GroupMember`. */
 export type MemberEvent =
-  /** It is among the members, for the first time or again. */
+  /** The member joined or rejoined the group. */
   | { readonly kind: 'joined' }
-  /** Somebody has deleted its znode: it is about to join again. */
+  /** Another client deleted the member's znode. The member is rejoining. */
   | { readonly kind: 'removed' }
   | { readonly kind: 'lost'; readonly cause: unknown };
 
-/** Who joins which group. */
+/** Options of `GroupMember`. */
 export interface MemberOptions {
-  /** The znode of the group; created when it is missing. */
+  /** The group's znode. Created if missing. */
   readonly group: string;
-  /** The name of the member within the group. */
+  /** The member's name, unique within the group. */
   readonly name: string;
-  /** What the member says of itself. */
+  /** The data of the member's znode. */
   readonly data: Uint8Array;
 }
 
 /**
- * One member of a group: an ephemeral znode, created again when somebody deletes it, gone with the session. A
- * `GroupView` shows the members.
+ * Joins a group with an ephemeral znode, which is recreated if deleted and disappears with the session. Use `GroupView`
+ * to list the members.
  *
  * @example
  * const member = new GroupMember(client, { group: '/reeve/workers', name: 'worker-1', data });
@@ -46,7 +46,7 @@ export class GroupMember {
     this.#znode = new PersistentEphemeral(client, { path: this.path, data });
     this.#hub = new EventHub(this.path);
     this.events = this.#hub;
-    this.#znode.events.subscribe((event) => this.#heard(event));
+    this.#znode.events.subscribe((event) => this.#onEvent(event));
   }
 
   get state(): MemberState {
@@ -54,31 +54,31 @@ export class GroupMember {
   }
 
   /**
-   * Joins. When another session holds the name, perhaps that of an earlier life of this process, waits for it to end,
-   * twice the session time-out at most.
+   * Joins the group. If another session holds the name, as after a restart, waits up to two session timeouts for that
+   * session to end.
    *
-   * @throws RecipeError `name_taken`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`; ClientError where
-   *   the service refuses
+   * @throws RecipeError `name_taken`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   start(options: WaitOptions = {}): Promise<void> {
     return this.#znode.start(options);
   }
 
-  /** Changes what the member says of itself. Throws what `PersistentEphemeral.update` throws. */
+  /** Updates the member's data. Throws the same errors as `PersistentEphemeral.update`. */
   update(data: Uint8Array, options: WaitOptions = {}): Promise<void> {
     return this.#znode.update(data, options);
   }
 
   /**
-   * Leaves: deletes the member's znode. Takes two seconds at most; out of touch it returns at once, and the znode goes
-   * when a server is reached again, or with the session. Idempotent.
+   * Leaves the group. Takes at most two seconds. While disconnected it returns at once, and the znode is deleted on
+   * reconnect or session expiry. Idempotent.
    */
   async stop(): Promise<void> {
     this.#hub.end();
     await this.#znode.stop();
   }
 
-  #heard(event: PersistentEphemeralEvent): void {
+  #onEvent(event: PersistentEphemeralEvent): void {
     this.#hub.tell(event.kind === 'created' ? { kind: 'joined' } : event);
     if (event.kind === 'lost') this.#hub.end();
   }

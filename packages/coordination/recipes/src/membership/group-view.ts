@@ -4,23 +4,22 @@ import { MIRROR_EVENTS_WAITING_MAX, type MirrorState, type MirrorTurn } from '..
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 
-/** What happens to the members of a group. */
+/** Events emitted by a `GroupView`. */
 export type GroupEvent =
   | { readonly kind: 'joined'; readonly name: string; readonly data: Buffer }
-  /** The member says something else now. */
+  /** The member's data changed. */
   | { readonly kind: 'changed'; readonly name: string; readonly data: Buffer; readonly before: Buffer }
   | { readonly kind: 'left'; readonly name: string; readonly before: Buffer }
   | MirrorTurn;
 
-/** Which group is seen. */
+/** Options of `GroupView`. */
 export interface GroupViewOptions {
-  /** The znode of the group; it need not be there yet. */
+  /** The group's znode. It need not exist yet. */
   readonly group: string;
 }
 
 /**
- * The live members of a group, and what each says of itself. Each child of the group's znode is a member, whoever made
- * it.
+ * A live cache of a group's members and their data. Every child of the group's znode counts as a member.
  *
  * @example
  * const workers = new GroupView(client, { group: '/reeve/workers' });
@@ -37,51 +36,51 @@ export class GroupView {
     this.#mirror = new ChildrenMirror(client, { path: group, data: 'kept' });
     this.#hub = new EventHub(group, { waitingMax: MIRROR_EVENTS_WAITING_MAX });
     this.events = this.#hub;
-    this.#mirror.events.subscribe((event) => this.#heard(event));
+    this.#mirror.events.subscribe((event) => this.#onEvent(event));
   }
 
   get state(): MirrorState {
     return this.#mirror.state;
   }
 
-  /** The members by name, each with what it says; live. While the state is `stale`, those that were there last. */
+  /** A live map of member names to data. While the view is `stale`, it holds the last known members. */
   get members(): ReadonlyMap<string, Buffer> {
     return this.#members;
   }
 
-  /** Begins to follow; resolves when every member is known. Throws what `TreeMirror.start` throws. */
+  /** Starts watching and resolves once the members are loaded. Throws the same errors as `TreeMirror.start`. */
   start(options: WaitOptions = {}): Promise<void> {
     return this.#mirror.start(options);
   }
 
-  /** Ends following. Takes two seconds at most. Idempotent. */
+  /** Stops watching. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     this.#hub.end();
     await this.#mirror.stop();
   }
 
-  #heard(event: ChildrenEvent<'kept'>): void {
-    const told = this.#learn(event);
-    if (told !== undefined) this.#hub.tell(told);
+  #onEvent(event: ChildrenEvent<'kept'>): void {
+    const groupEvent = this.#apply(event);
+    if (groupEvent !== undefined) this.#hub.tell(groupEvent);
     if (event.kind === 'lost') this.#hub.end();
   }
 
-  #learn(event: ChildrenEvent<'kept'>): GroupEvent | undefined {
+  #apply(event: ChildrenEvent<'kept'>): GroupEvent | undefined {
     switch (event.kind) {
       case 'added': {
-        const data = event.znode.data ?? nothing;
+        const data = event.znode.data ?? EMPTY;
         this.#members.set(event.name, data);
         return { kind: 'joined', name: event.name, data };
       }
       case 'changed': {
-        const data = event.znode.data ?? nothing;
-        const before = this.#members.get(event.name) ?? nothing;
+        const data = event.znode.data ?? EMPTY;
+        const before = this.#members.get(event.name) ?? EMPTY;
         this.#members.set(event.name, data);
         return data.equals(before) ? undefined : { kind: 'changed', name: event.name, data, before };
       }
       case 'removed': {
         this.#members.delete(event.name);
-        return { kind: 'left', name: event.name, before: event.before.data ?? nothing };
+        return { kind: 'left', name: event.name, before: event.before.data ?? EMPTY };
       }
       default:
         return event;
@@ -89,4 +88,4 @@ export class GroupView {
   }
 }
 
-const nothing = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);

@@ -8,37 +8,36 @@ import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { firstOf, reasonOf, unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
 
-/** How many session time-outs a path is waited for that another session holds. */
-const PATIENCE_SESSIONS = 2;
+/** How many session timeouts to wait for another session to release the path. */
+const TAKEOVER_SESSION_TIMEOUTS = 2;
 
 /**
- * `creating`: the znode is not there yet, or not any more; `present`: it is there as far as this client knows; `lost`:
- * the session is over, or the service refuses; `stopped`: by its owner. The last two are final.
+ * `creating`: the znode is being created or recreated. `present`: it exists. `lost`: the session ended, or the server
+ * rejected a request. `stopped`: `stop` was called. The last two states are terminal.
  */
 export type PersistentEphemeralState = 'idle' | 'creating' | 'present' | 'lost' | 'stopped';
 
-/** What happens to a znode that is kept. */
+/** Events emitted by a `PersistentEphemeral`. */
 export type PersistentEphemeralEvent =
-  /** It is there, for the first time or again. */
+  /** The znode was created or recreated. */
   | { readonly kind: 'created'; readonly czxid: number }
-  /** Somebody has deleted it: it is on its way back. */
+  /** Another client deleted the znode. It is being recreated. */
   | { readonly kind: 'removed' }
   | { readonly kind: 'lost'; readonly cause: unknown };
 
-/** Which znode is kept. */
+/** Options of `PersistentEphemeral`. */
 export interface PersistentEphemeralOptions {
-  /** The path of the znode; its parents are created when they are missing. */
+  /** The znode's path. Missing parents are created. */
   readonly path: string;
   readonly data: Uint8Array;
 }
 
 /**
- * An ephemeral znode that is kept: created again when somebody deletes it, gone when its owner stops it, or with the
- * session.
+ * An ephemeral znode that is recreated whenever it is deleted, until `stop` is called or the session ends.
  *
  * @example
- * const here = new PersistentEphemeral(client, { path: '/shop/tills/4', data: Buffer.from('open') });
- * await here.start();
+ * const till = new PersistentEphemeral(client, { path: '/shop/tills/4', data: Buffer.from('open') });
+ * await till.start();
  */
 export class PersistentEphemeral {
   readonly path: string;
@@ -48,8 +47,8 @@ export class PersistentEphemeral {
   readonly #ended = new AbortController();
   #data: Uint8Array;
   #state: PersistentEphemeralState = 'idle';
-  #tried: 'no' | 'yes' = 'no';
-  /** That of the znode which was found to be there last; unknown while another one may have been created. */
+  #tried = false;
+  /** The creation zxid of the last confirmed znode. Undefined while a create is in doubt. */
   #czxid: number | undefined;
   #unsubscribe: () => void = () => undefined;
   #creating: Promise<void> = Promise.resolve();
@@ -67,14 +66,14 @@ export class PersistentEphemeral {
   }
 
   /**
-   * Creates the znode. When another session holds the path, perhaps that of an earlier life of this process, waits for
-   * it to end, twice the session time-out at most.
+   * Creates the znode. If another session holds the path, as after a restart, waits up to two session timeouts for that
+   * session to end.
    *
-   * @throws RecipeError `name_taken`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`; ClientError where
-   *   the service refuses
+   * @throws RecipeError `name_taken`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async start(options: WaitOptions = {}): Promise<void> {
-    invariant(this.#state === 'idle', 'what is kept is started once');
+    invariant(this.#state === 'idle', 'start() can only be called once');
     this.#unsubscribe = this.#client.onSession((change) => this.#sessionChanged(change));
     const wanted = untilUnwanted(options);
     try {
@@ -86,51 +85,51 @@ export class PersistentEphemeral {
   }
 
   /**
-   * Changes what the znode says; while it is not there, what it will say.
+   * Updates the znode's data. If the znode is being recreated, it gets the new data.
    *
-   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`; ClientError where the service
-   *   refuses
+   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async update(data: Uint8Array, options: WaitOptions = {}): Promise<void> {
     this.#data = data;
     if (this.#state === 'idle') return;
     const wanted = untilUnwanted(options, this.#ended.signal);
     try {
-      // Until it is there, what is there may be another session's.
+      // Until creation completes, the znode may belong to another session.
       await unless(wanted, this.path, this.#creating);
-      // What was said last: another try must not bring back what a later change has replaced.
+      // Always write the latest data, so that a retry cannot overwrite a later update.
       await this.#retrying(() => this.#client.setData(this.path, this.#data), wanted);
     } catch (error) {
-      // Not there: it is on its way, with the new data.
+      // The znode is being recreated with the new data.
       if (codeOf(error) !== 'no_node') throw error;
     }
   }
 
   /**
-   * Deletes the znode. Takes two seconds at most; out of touch it returns at once, and the znode goes when a server is
-   * reached again, or with the session. Idempotent.
+   * Deletes the znode. Takes at most two seconds. While disconnected it returns at once, and the znode is deleted on
+   * reconnect or session expiry. Idempotent.
    */
   async stop(): Promise<void> {
     if (this.#state === 'stopped' || this.#state === 'lost') return;
     this.#end('stopped');
     this.#hub.end();
-    await this.#retire();
+    await this.#cleanUp();
   }
 
-  async #retire(): Promise<void> {
-    if (this.#tried === 'no') return;
-    await takeBack(this.#client, this.path, () => this.#takeBack()).catch((error) => {
+  async #cleanUp(): Promise<void> {
+    if (!this.#tried) return;
+    await takeBack(this.#client, this.path, () => this.#deleteOwnZnode()).catch((error) => {
       if (codeOf(error) !== 'session_over') throw error;
     });
   }
 
-  async #takeBack(): Promise<void> {
+  async #deleteOwnZnode(): Promise<void> {
     await this.#creating.catch(() => undefined);
     await disarm(this.#client, this.path, this.#changed);
-    // Without this the server asked may not know yet what another one has created for us.
+    // Sync first: the create may have gone through another server.
     await this.#client.sync(this.path);
     try {
-      // Somebody else may be there by now, or the next one of this session.
+      // The znode may now belong to another session, or to a newer instance in this session.
       const stat = await this.#client.exists(this.path);
       const isOwn = stat?.ephemeralOwner === this.#client.sessionId && stat.czxid === (this.#czxid ?? stat.czxid);
       if (isOwn) await this.#client.delete(this.path);
@@ -147,25 +146,25 @@ export class PersistentEphemeral {
 
   async #enter(wanted: readonly AbortSignal[]): Promise<void> {
     const unwanted = firstOf(this.#ended.signal, ...wanted);
-    let giveUp: AbortSignal | undefined;
+    let takeoverTimeout: AbortSignal | undefined;
     try {
       while ((await this.#retrying(() => this.#claim(), unwanted)) === 'taken') {
-        // From the moment at which somebody else is seen there: how long no server was in touch before says nothing.
-        giveUp ??= timeoutSignal(this.#client.sessionTimeoutMs * PATIENCE_SESSIONS);
-        if (giveUp.aborted) throw recipeError('name_taken', this.path);
-        await this.#untilChanged(firstOf(giveUp, unwanted));
+        // Start the timer when the other owner is first seen, so that time spent disconnected does not count.
+        takeoverTimeout ??= timeoutSignal(this.#client.sessionTimeoutMs * TAKEOVER_SESSION_TIMEOUTS);
+        if (takeoverTimeout.aborted) throw recipeError('name_taken', this.path);
+        await this.#untilChanged(firstOf(takeoverTimeout, unwanted));
       }
-      await this.#stay(unwanted);
+      await this.#maintain(unwanted);
     } catch (error) {
       if (!unwanted.aborted) this.#lose(error);
       throw error;
     }
   }
 
-  /** Creates the znode, or finds it: ours, left by a create whose answer was lost, or another session's. */
+  /** Creates the znode. If it exists, checks whether this session owns it, as after a lost response. */
   async #claim(): Promise<'ours' | 'taken'> {
     const data = this.#data;
-    this.#tried = 'yes';
+    this.#tried = true;
     this.#czxid = undefined;
     try {
       await createUnder(this.#client, this.path, { data, mode: 'ephemeral' });
@@ -178,7 +177,7 @@ export class PersistentEphemeral {
     return 'ours';
   }
 
-  /** It may be one that this session has kept before, and that is being taken back. */
+  /** Takes over a znode of this session. A stopped instance may be deleting it concurrently. */
   async #adopt(data: Uint8Array): Promise<'ours' | 'taken'> {
     try {
       await this.#client.setData(this.path, data);
@@ -189,7 +188,7 @@ export class PersistentEphemeral {
     }
   }
 
-  /** Resolves when the znode has changed or is gone, or when `signal` fires. */
+  /** Resolves when the znode changes or is deleted, or when `signal` is aborted. */
   async #untilChanged(signal: AbortSignal): Promise<void> {
     const changed = deferred();
     const onChange = () => changed.resolve();
@@ -201,40 +200,40 @@ export class PersistentEphemeral {
       if (!signal.aborted) throw error;
     } finally {
       signal.removeEventListener('abort', onChange);
-      // Not waited for: whoever gives up while the server says nothing must not hang here.
+      // Not awaited, so that an abort does not hang on an unresponsive server.
       this.#client.unwatch(this.path, onChange).catch(() => undefined);
     }
   }
 
-  /** Looks after the znode: watches it, and creates it again when it is gone. */
-  async #stay(wanted: AbortSignal): Promise<void> {
+  /** Watches the znode, and recreates it if it is gone. */
+  async #maintain(wanted: AbortSignal): Promise<void> {
     const stat = await this.#retrying(() => this.#client.exists(this.path, { watch: this.#changed }), wanted);
     const isOwn = stat?.ephemeralOwner === this.#client.sessionId;
     if (isOwn) this.#czxid = stat.czxid;
     if (this.#ended.signal.aborted) {
-      // Ended while the answer was on its way: the watch must not stay behind.
+      // Stopped while the read was in flight, so remove the watch.
       this.#client.unwatch(this.path, this.#changed).catch(() => undefined);
       throw reasonOf(this.#ended.signal, this.path);
     }
-    if (isOwn) return this.#found(stat.czxid);
+    if (isOwn) return this.#markPresent(stat.czxid);
     if (this.#state === 'present') this.#hub.tell({ kind: 'removed' });
     await this.#create();
   }
 
-  #found(czxid: number): void {
+  #markPresent(czxid: number): void {
     if (this.#state === 'present') return;
     this.#state = 'present';
     this.#hub.tell({ kind: 'created', czxid });
   }
 
   readonly #changed = (): void => {
-    // What it meets, `lost` has told; while it is being created, that looks again.
-    if (this.#state === 'present') this.#lookAgain().catch(() => undefined);
+    // Failures are reported through `lost`. A create in progress checks the znode itself.
+    if (this.#state === 'present') this.#recheck().catch(() => undefined);
   };
 
-  async #lookAgain(): Promise<void> {
+  async #recheck(): Promise<void> {
     try {
-      await this.#stay(this.#ended.signal);
+      await this.#maintain(this.#ended.signal);
     } catch (error) {
       if (!this.#ended.signal.aborted) this.#lose(error);
     }
@@ -249,8 +248,8 @@ export class PersistentEphemeral {
     this.#end('lost');
     this.#hub.tell({ kind: 'lost', cause });
     this.#hub.end();
-    // The session may live on: then the znode must go, for nobody looks after it any more.
-    this.#retire().catch(() => undefined);
+    // The session may still be alive, so delete the abandoned znode.
+    this.#cleanUp().catch(() => undefined);
   }
 
   #end(state: 'lost' | 'stopped'): void {

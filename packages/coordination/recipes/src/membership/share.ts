@@ -3,60 +3,59 @@ import type { Lease } from '../line/lease.ts';
 import type { LossReason } from '../line/place.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 
-/** `held`; `lost`: somebody else may have it by now; `released`: given back. The last two are final. */
+/** `lost`: another member may own the partition by now. `lost` and `released` are terminal. */
 export type ShareState = 'held' | 'lost' | 'released';
 
-/** Why a share was lost: as any lease, or because it was not given back in time. */
+/** Why a share was lost. `overdue` means that it was not released within `handOverMs` of being revoked. */
 export type ShareLoss = LossReason | 'overdue';
 
-/** A name that one member of a partition owns, until it gives it back or loses it. */
+/** Ownership of one name (partition), valid until it is released or lost. */
 export interface Share {
   readonly name: string;
-  /** The znode that stands for it. */
+  /** The path of the lock znode. */
   readonly path: string;
   /**
-   * Grows from one owner of the name to the next: pass it on with every write to what is shared, and let that refuse a
-   * lower one than it has seen.
+   * The fencing token, which increases with each owner of the name. Send it with every write to the protected resource,
+   * and have the resource reject tokens lower than the highest it has seen.
    */
   readonly fence: number;
-  /** Looks at the clock too: who slept too long owns nothing any more. */
+  /** The current state. Checks the session deadline, so a process that was paused too long sees `lost`. */
   readonly state: ShareState;
-  /** Fires when another member is to have it: finish, and `release`. */
+  /** Aborted when the name is reassigned to another member. Finish the work and call `release`. */
   readonly revoked: AbortSignal;
-  /** Fires when it is lost, not when it is released. */
+  /** Aborted when the share is lost, but not when it is released. */
   readonly signal: AbortSignal;
   /**
-   * Gives it back; takes two seconds at most. Idempotent. One that was not revoked comes again: its name is still this
-   * member's.
+   * Releases the share. If it was not revoked, it is assigned to this member again. Takes at most two seconds.
+   * Idempotent.
    */
   release(): Promise<void>;
 }
 
-/** What becomes of a share, for the one who deals them out. */
-export interface ShareParts {
+export interface HeldShareOptions {
   readonly name: string;
   readonly lease: Lease;
   readonly onLost: (share: HeldShare, reason: ShareLoss) => void;
-  /** It is about to be given back. */
+  /** Called just before the lease is released. */
   readonly onReleased: (share: HeldShare) => void;
 }
 
-/** A share on a lease. */
+/** A share backed by a lease. */
 export class HeldShare implements Share {
   readonly name: string;
   readonly path: string;
   readonly fence: number;
   readonly revoked: AbortSignal;
   readonly signal: AbortSignal;
-  readonly #parts: ShareParts;
+  readonly #options: HeldShareOptions;
   readonly #revoked = new AbortController();
   readonly #lost = new AbortController();
   #state: ShareState = 'held';
   #overdue: NodeJS.Timeout | undefined;
 
-  constructor(parts: ShareParts) {
-    const { name, lease } = parts;
-    this.#parts = parts;
+  constructor(options: HeldShareOptions) {
+    const { name, lease } = options;
+    this.#options = options;
     this.name = name;
     this.path = lease.path;
     this.fence = lease.fence;
@@ -68,30 +67,30 @@ export class HeldShare implements Share {
   }
 
   get state(): ShareState {
-    // Asked for its state, the lease may find out, and tell, that it is lost.
-    if (this.#parts.lease.state === 'lost') this.#lose('session_suspended');
+    // Reading the lease's state checks the session deadline, which may emit `lost`.
+    if (this.#options.lease.state === 'lost') this.#lose('session_suspended');
     return this.#state;
   }
 
-  /** Asks the owner to give it back within `handOverMs`, after which it is lost. */
+  /** Asks the owner to release the share. It is lost if that takes longer than `handOverMs`. */
   revoke(handOverMs: number): void {
     this.#overdue = setTimeout(() => this.forfeit('overdue'), handOverMs);
     this.#revoked.abort(recipeError('stopped', this.path));
   }
 
-  /** Takes it from its owner, whatever that is doing. */
+  /** Marks the share as lost and releases its lease without waiting for the owner. */
   forfeit(reason: ShareLoss): void {
     this.#lose(reason);
-    this.#parts.lease.release().catch(() => undefined);
+    this.#options.lease.release().catch(() => undefined);
   }
 
   async release(): Promise<void> {
     clearTimeout(this.#overdue);
     if (this.state === 'held') {
       this.#state = 'released';
-      this.#parts.onReleased(this);
+      this.#options.onReleased(this);
     }
-    await this.#parts.lease.release();
+    await this.#options.lease.release();
   }
 
   #lose(reason: ShareLoss): void {
@@ -99,6 +98,6 @@ export class HeldShare implements Share {
     this.#state = 'lost';
     clearTimeout(this.#overdue);
     this.#lost.abort(recipeError('lost', this.path));
-    this.#parts.onLost(this, reason);
+    this.#options.onLost(this, reason);
   }
 }

@@ -11,56 +11,57 @@ import { GroupMember } from './group-member.ts';
 import { GroupView } from './group-view.ts';
 import { HeldShare, type Share, type ShareLoss } from './share.ts';
 
-/** Names that can be split. */
+/** Maximum number of names. */
 const NAMES_MAX = 10_000;
 const HAND_OVER_MS = 30_000;
 const SETTLE_MS = 200;
-/** How many times as long the members are waited for that do not come to rest. */
-const RESTLESS_FACTOR = 5;
-/** How long to wait before a name is asked for again that was lost on the way, milliseconds. */
-const AGAIN_MS = 500;
+/** If membership keeps changing, rebalance anyway after this multiple of the settle time. */
+const MAX_WAIT_FACTOR = 5;
+/** Delay before retrying a name whose lock was lost or released, in milliseconds. */
+const RETRY_MS = 500;
 
 /**
- * `joining`: not a member yet; `sharing`: its share of the names is being taken, or held; `lost`: the session is over,
- * or the service refuses; `stopped`: by its owner. The last two are final.
+ * `joining`: joining the group. `sharing`: acquiring or holding this member's names. `lost`: the session ended, or the
+ * server rejected a request. `stopped`: `stop` was called. The last two states are terminal.
  */
 export type PartitionerState = 'idle' | 'joining' | 'sharing' | 'lost' | 'stopped';
 
-/** What a partitioner tells. */
+/** Events emitted by a `WorkPartitioner`. */
 export type PartitionerEvent =
-  /** The name is this member's: begin. */
+  /** This member now owns the name and can start working on it. */
   | { readonly kind: 'assigned'; readonly share: Share }
-  /** Another member is to have the name: finish, and release the share. */
+  /** The name is being reassigned. Finish the work and release the share. */
   | { readonly kind: 'revoked'; readonly share: Share }
-  /** The name may be another member's by now: told before it can be, where the session is to blame. */
+  /** Another member may own the name now. After a disconnect, this is emitted before the session can expire. */
   | { readonly kind: 'share_lost'; readonly share: Share; readonly reason: ShareLoss }
   | { readonly kind: 'lost'; readonly cause: unknown };
 
-/** What is partitioned, and by whom. */
+/** Options of `WorkPartitioner`. */
 export interface PartitionerOptions extends SafetyOptions {
-  /** The znode of the partition; created when it is missing. */
+  /** The partitioner's root znode. Created if missing. */
   readonly path: string;
   /** The name of this member. */
   readonly member: string;
-  /** What is split: the same names at all members. */
+  /** The names to distribute. Use the same list in all members. */
   readonly names: readonly string[];
-  /** What the member says of itself; nothing unless given. */
+  /** The data of the member's znode. Default: empty. */
   readonly data?: Uint8Array | undefined;
-  /** How long the members must have stayed the same before shares move, milliseconds; 200 unless given. */
+  /** How long membership must be stable before rebalancing, in milliseconds. Default: 200. */
   readonly settleMs?: number | undefined;
-  /** How long the owner of a revoked share may take to release it, milliseconds; 30 s unless given. Then it is lost. */
+  /** Time to release a revoked share before it is lost, in milliseconds. Default: 30 s. */
   readonly handOverMs?: number | undefined;
 }
 
 /**
- * Splits a set of names evenly over the members that live, and again whenever one comes or goes; few names move then.
+ * Distributes a set of names (partitions) evenly among the live members, and rebalances with few moves when a member
+ * joins or leaves.
  *
- * Each member computes by itself which names are its own, and takes each of them by a lock; so while two members see
- * different lists of members, they wait for each other, and never own a name both. A member gives a name up before the
- * next one can begin with it.
+ * Each member computes its own assignment and acquires a lock on each name. A name therefore never has two owners, even
+ * while members disagree about the membership.
  *
  * @example
- * const partitioner = new WorkPartitioner(client, { path: '/shop/feeds', member: 'host-1', names: ['de', 'fr', 'it'] });
+ * const partitioner = new WorkPartitioner(client, { path: '/shop/feeds', member: 'host-1', names: ['de', 'fr', 'it']
+ * });
  * partitioner.events.subscribe((event) => {
  *   if (event.kind === 'assigned') begin(event.share);
  *   if (event.kind === 'revoked') finish(event.share).then(() => event.share.release());
@@ -75,25 +76,25 @@ export class WorkPartitioner {
   readonly #member: GroupMember;
   readonly #view: GroupView;
   readonly #held = new Map<string, HeldShare>();
-  /** Names that are asked for; the signal calls it off. */
-  readonly #asked = new Map<string, AbortController>();
+  /** Lock acquisitions in progress, by name. */
+  readonly #acquiring = new Map<string, AbortController>();
   #names: readonly string[];
   #state: PartitionerState = 'idle';
-  #settling: NodeJS.Timeout | undefined;
-  #settleBy = 0;
+  #rebalanceTimer: NodeJS.Timeout | undefined;
+  #rebalanceDeadline = 0;
 
   constructor(client: Coordination, options: PartitionerOptions) {
     const { path, member, data = Buffer.alloc(0) } = options;
     this.#client = client;
     this.#options = options;
-    this.#names = checked(options.names);
+    this.#names = validateNames(options.names);
     this.#hub = new EventHub(path);
     this.events = this.#hub;
     this.#member = new GroupMember(client, { group: `${path}/members`, name: member, data });
     this.#view = new GroupView(client, { group: `${path}/members` });
     this.#view.events.subscribe((event) => {
       if (event.kind === 'lost') this.#lose(event.cause);
-      else if (event.kind !== 'changed') this.#settle(options.settleMs ?? SETTLE_MS);
+      else if (event.kind !== 'changed') this.#scheduleRebalance(options.settleMs ?? SETTLE_MS);
     });
     this.#member.events.subscribe((event) => {
       if (event.kind === 'lost') this.#lose(event.cause);
@@ -104,24 +105,24 @@ export class WorkPartitioner {
     return this.#state;
   }
 
-  /** What this member owns now, by name; those that were revoked and not yet released among them. */
+  /** This member's shares by name, including those revoked but not yet released. */
   get shares(): ReadonlyMap<string, Share> {
     return this.#held;
   }
 
-  /** The members that live, as far as this one knows. */
+  /** The sorted names of the live members. */
   get members(): readonly string[] {
     return [...this.#view.members.keys()].sort();
   }
 
   /**
-   * Joins; resolves when it is a member. Its names are told as they are assigned.
+   * Joins the group. Names arrive later as `assigned` events. If this fails, the partitioner is stopped.
    *
-   * @throws RecipeError `name_taken`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`; ClientError where
-   *   the service refuses. A partitioner whose start has failed shares nothing.
+   * @throws RecipeError `name_taken`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async start(options: WaitOptions = {}): Promise<void> {
-    invariant(this.#state === 'idle', 'a partitioner is started once');
+    invariant(this.#state === 'idle', 'start() can only be called once');
     this.#state = 'joining';
     const wait = { signal: untilUnwanted(options) };
     try {
@@ -133,118 +134,122 @@ export class WorkPartitioner {
     }
     if ((this.#state as PartitionerState) !== 'joining') throw recipeError('stopped', this.#options.path);
     this.#state = 'sharing';
-    this.#settle(this.#options.settleMs ?? SETTLE_MS);
+    this.#scheduleRebalance(this.#options.settleMs ?? SETTLE_MS);
   }
 
-  /** Splits other names from now on. They must become the same at all members. */
+  /** Replaces the names and rebalances. Call it with the same list in all members. */
   replaceNames(names: readonly string[]): void {
-    this.#names = checked(names);
-    this.#settle(0);
+    this.#names = validateNames(names);
+    this.#scheduleRebalance(0);
   }
 
   /**
-   * Leaves, and gives back at once what it holds: end the work on it before. Takes two seconds at most; out of touch it
-   * returns at once, and others have the names when a server is reached again, or with the session. Idempotent.
+   * Leaves the group and releases all shares immediately, so finish the work on them first. Takes at most two seconds.
+   * While disconnected it returns at once, and the names are freed on reconnect or session expiry. Idempotent.
    */
   async stop(): Promise<void> {
     if (this.#state === 'stopped' || this.#state === 'lost') return;
     this.#state = 'stopped';
     this.#hub.end();
-    this.#callOff();
+    this.#cancelPending();
     const releases = [...this.#held.values()].map((share) => share.release());
     await Promise.all([...releases, this.#member.stop(), this.#view.stop()]);
   }
 
-  /** Looks at the split once nothing has happened for so long; where things do not come to rest, somewhat later. */
-  #settle(ms: number): void {
+  /** Schedules a rebalance, debounced by `ms` with a maximum wait. */
+  #scheduleRebalance(ms: number): void {
     if (this.#state !== 'sharing') return;
     const now = performance.now();
-    if (this.#settling === undefined) this.#settleBy = now + ms * RESTLESS_FACTOR;
-    clearTimeout(this.#settling);
-    this.#settling = setTimeout(() => this.#resplit(), Math.max(0, Math.min(ms, this.#settleBy - now)));
+    if (this.#rebalanceTimer === undefined) this.#rebalanceDeadline = now + ms * MAX_WAIT_FACTOR;
+    clearTimeout(this.#rebalanceTimer);
+    this.#rebalanceTimer = setTimeout(
+      () => this.#rebalance(),
+      Math.max(0, Math.min(ms, this.#rebalanceDeadline - now)),
+    );
   }
 
-  #resplit(): void {
-    this.#settling = undefined;
+  #rebalance(): void {
+    this.#rebalanceTimer = undefined;
     const { path, member, handOverMs = HAND_OVER_MS } = this.#options;
-    // An old list, or one without this member, says nothing: the next one comes.
+    // Skip a stale member list, or one that lacks this member. The next update triggers another rebalance.
     if (this.#state !== 'sharing' || this.#view.state !== 'ready' || !this.#view.members.has(member)) return;
     const own = new Set(evenSplit(this.#names, [...this.#view.members.keys()]).get(member));
-    for (const [name, calling] of this.#asked) if (!own.has(name)) calling.abort(recipeError('stopped', path));
+    for (const [name, acquisition] of this.#acquiring)
+      if (!own.has(name)) acquisition.abort(recipeError('stopped', path));
     for (const share of this.#held.values()) {
       if (own.has(share.name) || share.revoked.aborted) continue;
       share.revoke(handOverMs);
       this.#hub.tell({ kind: 'revoked', share });
     }
-    for (const name of own) if (!this.#held.has(name) && !this.#asked.has(name)) this.#ask(name);
+    for (const name of own) if (!this.#held.has(name) && !this.#acquiring.has(name)) this.#startAcquire(name);
   }
 
-  #ask(name: string): void {
-    const calling = new AbortController();
-    this.#asked.set(name, calling);
-    this.#take(name, calling.signal).catch((error) => {
-      this.#asked.delete(name);
+  #startAcquire(name: string): void {
+    const acquisition = new AbortController();
+    this.#acquiring.set(name, acquisition);
+    this.#acquire(name, acquisition.signal).catch((error) => {
+      this.#acquiring.delete(name);
       if (this.#state !== 'sharing') return;
       const code = codeOf(error);
       if (code === 'session_over') this.#lose(error);
-      // Called off, or lost out of touch: if it is still ours, it is asked for again.
-      else if (code === 'stopped' || code === 'lost') this.#settle(AGAIN_MS);
+      // Cancelled, or lost while disconnected. The next rebalance retries if the name is still assigned here.
+      else if (code === 'stopped' || code === 'lost') this.#scheduleRebalance(RETRY_MS);
       else this.#lose(error);
     });
   }
 
-  async #take(name: string, signal: AbortSignal): Promise<void> {
+  async #acquire(name: string, signal: AbortSignal): Promise<void> {
     const { path, member, safetyMs, clock } = this.#options;
     const data = Buffer.from(member);
     const mutex = new Mutex(this.#client, { path: `${path}/shares/${nodeName(name)}`, data, safetyMs, clock });
     const lease = await mutex.acquire({ signal });
-    this.#asked.delete(name);
+    this.#acquiring.delete(name);
     if (signal.aborted || this.#state !== 'sharing') return lease.release();
     const share = new HeldShare({
       name,
       lease,
       onLost: (lost, reason) => this.#lost(lost, reason),
-      onReleased: (given) => this.#gone(given),
+      onReleased: (given) => this.#removeShare(given),
     });
     this.#held.set(name, share);
     this.#hub.tell({ kind: 'assigned', share });
   }
 
   #lost(share: HeldShare, reason: ShareLoss): void {
-    this.#gone(share);
+    this.#removeShare(share);
     this.#hub.tell({ kind: 'share_lost', share, reason });
   }
 
-  #gone(share: HeldShare): void {
+  #removeShare(share: HeldShare): void {
     this.#held.delete(share.name);
-    // It may have become ours again meanwhile.
-    this.#settle(AGAIN_MS);
+    // The name may have been assigned to this member again.
+    this.#scheduleRebalance(RETRY_MS);
   }
 
-  #callOff(): void {
-    clearTimeout(this.#settling);
-    for (const calling of this.#asked.values()) calling.abort(recipeError('stopped', this.#options.path));
+  #cancelPending(): void {
+    clearTimeout(this.#rebalanceTimer);
+    for (const acquisition of this.#acquiring.values()) acquisition.abort(recipeError('stopped', this.#options.path));
   }
 
   #lose(cause: unknown): void {
     if (this.#state === 'stopped' || this.#state === 'lost') return;
     this.#state = 'lost';
-    this.#callOff();
+    this.#cancelPending();
     for (const share of [...this.#held.values()]) share.forfeit('refused');
     this.#hub.tell({ kind: 'lost', cause });
     this.#hub.end();
-    // The session may live on: then nothing of this is to stay behind.
+    // The session may still be alive, so remove the member's znode and watches.
     for (const part of [this.#member, this.#view]) part.stop().catch(() => undefined);
   }
 }
 
-function checked(names: readonly string[]): readonly string[] {
-  invariant(names.length <= NAMES_MAX, 'a partition has 10,000 names at the most');
-  invariant(!names.includes(''), 'a name is not empty');
+function validateNames(names: readonly string[]): readonly string[] {
+  invariant(names.length <= NAMES_MAX, 'a partitioner supports at most 10,000 names');
+  invariant(!names.includes(''), 'names must not be empty');
   return [...names];
 }
 
-/** A name as a znode can have it: whatever would be special in a path is written as `%XX`. */
+/** Percent-encodes a name so that it is a valid znode name. */
 function nodeName(name: string): string {
   const safe = encodeURIComponent(name);
   return safe === '.' || safe === '..' ? safe.replaceAll('.', '%2E') : safe;

@@ -10,29 +10,29 @@ import {
   type MirrorTurn,
   type Shown,
 } from './mirror-events.ts';
-import { Mirroring } from './mirroring.ts';
+import { MirrorCore } from './mirroring.ts';
 import { join } from './path-set.ts';
 
-/** What a mirror of children follows. */
+/** Options of `ChildrenMirror`. */
 export interface ChildrenMirrorOptions<D extends DataChoice = 'ignored'> {
-  /** The parent. It need not be there: then it has no children. */
+  /** The parent znode. It need not exist. */
   readonly path: string;
-  /** `kept`: reads what the children hold, and reads it again when it changes. `ignored` unless given: names alone. */
+  /** `kept` also caches each child's data. Default: `ignored`, which caches only names. */
   readonly data?: D | undefined;
 }
 
-/** What a mirror of children tells, in the order of the service. */
+/** Events emitted by a `ChildrenMirror`, in server order. */
 export type ChildrenEvent<D extends DataChoice = DataChoice> =
   | { readonly kind: 'added'; readonly name: string; readonly znode: Shown<D> }
-  /** The data of a child was set. */
+  /** A child's data was set. */
   | { readonly kind: 'changed'; readonly name: string; readonly znode: Shown<D>; readonly before: Shown<D> }
   | { readonly kind: 'removed'; readonly name: string; readonly before: Shown<D> }
   | MirrorTurn;
 
 /**
- * Follows the children of one znode: their names, and what they hold where that is asked for.
+ * A live cache of a znode's children and, optionally, their data. Comparable to Curator's `PathChildrenCache`.
  *
- * It is told of everything below its parent, and ignores what is deeper: where much happens there, that is work.
+ * It uses a recursive watch and discards events from deeper levels, so a busy subtree adds overhead.
  *
  * @example
  * const shelves = new ChildrenMirror(client, { path: '/shop/shelves' });
@@ -43,50 +43,50 @@ export class ChildrenMirror<D extends DataChoice = 'ignored'> {
   readonly path: string;
   readonly events: RecipeEvents<ChildrenEvent<D>>;
   readonly #hub: EventHub<ChildrenEvent>;
-  readonly #mirroring: Mirroring;
+  readonly #core: MirrorCore;
 
   constructor(client: Coordination, { path, data }: ChildrenMirrorOptions<D>) {
     this.path = path;
     this.#hub = new EventHub(path, { waitingMax: MIRROR_EVENTS_WAITING_MAX });
     this.events = this.#hub as RecipeEvents<ChildrenEvent<D>>;
-    this.#mirroring = new Mirroring(client, { root: path, depth: 1, data: data ?? 'ignored' });
-    this.#mirroring.hub.subscribe((event) => this.#heard(event));
+    this.#core = new MirrorCore(client, { root: path, depth: 1, data: data ?? 'ignored' });
+    this.#core.hub.subscribe((event) => this.#onEvent(event));
   }
 
   get state(): MirrorState {
-    return this.#mirroring.state;
+    return this.#core.state;
   }
 
-  /** The names of the children, live. */
+  /** A live set of the children's names. */
   get names(): ReadonlySet<string> {
-    return this.#mirroring.paths.children(this.path);
+    return this.#core.paths.children(this.path);
   }
 
-  /** What a child holds, where data is kept; nothing where there is no such child. */
+  /** Returns a child's data and stat, or `undefined` if it does not exist. Requires `data: 'kept'`. */
   get(name: string): Shown<D> | undefined {
-    return this.#mirroring.get(join(this.path, name)) as Shown<D> | undefined;
+    return this.#core.get(join(this.path, name)) as Shown<D> | undefined;
   }
 
-  /** Begins to follow; resolves when all children are known. Throws what `TreeMirror.start` throws. */
+  /** Starts watching and resolves once the children are loaded. Throws the same errors as `TreeMirror.start`. */
   start(options: WaitOptions = {}): Promise<void> {
-    return this.#mirroring.start(options);
+    return this.#core.start(options);
   }
 
-  /** Ends following. Takes two seconds at most. Idempotent. */
+  /** Stops watching. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     this.#hub.end();
-    await this.#mirroring.stop();
+    await this.#core.stop();
   }
 
-  #heard(event: MirrorEvent): void {
-    // The parent itself is nobody's child.
+  #onEvent(event: MirrorEvent): void {
+    // Events about the parent itself are dropped.
     if (!('path' in event)) this.#hub.tell(event);
-    else if (event.path !== this.path) this.#hub.tell(ofChild(event));
+    else if (event.path !== this.path) this.#hub.tell(toChildEvent(event));
     if (event.kind === 'lost') this.#hub.end();
   }
 }
 
-function ofChild(event: Exclude<MirrorEvent, MirrorTurn>): ChildrenEvent {
+function toChildEvent(event: Exclude<MirrorEvent, MirrorTurn>): ChildrenEvent {
   const name = event.path.slice(event.path.lastIndexOf('/') + 1);
   switch (event.kind) {
     case 'created':

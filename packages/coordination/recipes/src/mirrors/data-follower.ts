@@ -5,97 +5,96 @@ import type { MirrorEvent } from './mirror-events.ts';
 import type { PathEvent } from './path-follower.ts';
 import { PathSet } from './path-set.ts';
 
-/** Znodes read at the same time. */
-const READS_AT_ONCE = 64;
+/** Maximum number of concurrent reads. */
+const CONCURRENT_READS_MAX = 64;
 
-/** What a follower of data has to know of its surroundings. */
-export interface DataParts {
+export interface DataFollowerOptions {
   readonly client: Coordination;
   readonly root: string;
-  /** Fires when nobody wants the data any more. */
+  /** Aborted when the mirror ends. */
   readonly ended: AbortSignal;
   readonly tell: (event: Exclude<MirrorEvent<'kept'>, { readonly kind: 'ready' | 'stale' | 'lost' }>) => void;
-  /** Everything that a listing has found has been read and told. */
+  /** Called once all znodes of a listing have been read and emitted. */
   readonly onListed: (listing: number) => void;
-  /** The service refuses a read. */
+  /** Called when the server rejects a read. */
   readonly onFailure: (error: unknown) => void;
 }
 
 type Step = Exclude<PathEvent, { readonly kind: 'listing' | 'stale' | 'lost' }>;
 
 /**
- * Reads the data of paths that are followed, and tells what happens to paths and data in one order: that in which the
- * paths were learnt of. It is always a few reads behind, never wrong about an order.
+ * Reads the data of watched paths and emits events in the order of the path events. It lags by a few reads, but never
+ * reorders.
  */
 export class DataFollower {
-  /** What has been told to be there. */
+  /** The paths that have been emitted as existing. */
   readonly paths: PathSet;
-  readonly #parts: DataParts;
+  readonly #options: DataFollowerOptions;
   readonly #znodes = new Map<string, Znode>();
-  /** Paths that will be read behind whatever has happened to them by now. */
-  readonly #due = new Set<string>();
-  /** Paths of which a read is under way, or has not been told yet. */
+  /** Paths with a queued read, which will reflect all changes so far. */
+  readonly #queued = new Set<string>();
+  /** Paths whose read is in flight or has not been emitted yet. */
   readonly #reading = new Set<string>();
   #steps: Step[] = [];
-  #working: 'no' | 'yes' = 'no';
+  #working = false;
 
-  constructor(parts: DataParts) {
-    this.#parts = parts;
-    this.paths = new PathSet(parts.root);
+  constructor(options: DataFollowerOptions) {
+    this.#options = options;
+    this.paths = new PathSet(options.root);
   }
 
   get(path: string): Znode | undefined {
     return this.#znodes.get(path);
   }
 
-  /** Something has happened to a path, or all are listed. */
+  /** Queues a path event. */
   push(step: Step): void {
-    if (step.kind === 'changed' && this.#due.has(step.path)) return;
-    if (step.kind === 'created' || step.kind === 'changed') this.#due.add(step.path);
+    if (step.kind === 'changed' && this.#queued.has(step.path)) return;
+    if (step.kind === 'created' || step.kind === 'changed') this.#queued.add(step.path);
     this.#steps.push(step);
-    if (this.#working === 'no') this.#work();
+    if (!this.#working) this.#work();
   }
 
   /**
-   * Reads everything again that is there, parents first: it may have changed unnoticed. Call it before anything that
-   * was learnt since: what lives another life takes all below it with it, and that is found again behind it.
+   * Queues a read of every known path, parents first, because changes may have been missed. Call it before pushing
+   * newer events: a recreated znode drops its subtree, which the new listing then restores.
    */
   readAgain(): void {
-    // What was just read counts as unseen too: word of a later change may be lost already.
+    // Include the reads in flight, because an event for a later change may already have been lost.
     for (const path of new Set([...this.paths.all(), ...this.#reading])) this.push({ kind: 'changed', path });
   }
 
   #work(): void {
-    this.#working = 'yes';
-    this.#settleAll().catch((error) => {
-      if (!this.#parts.ended.aborted) this.#parts.onFailure(error);
+    this.#working = true;
+    this.#drain().catch((error) => {
+      if (!this.#options.ended.aborted) this.#options.onFailure(error);
     });
   }
 
-  async #settleAll(): Promise<void> {
+  async #drain(): Promise<void> {
     while (this.#steps.length > 0) {
       const steps = this.#steps;
       this.#steps = [];
-      for (let at = 0; at < steps.length; at += READS_AT_ONCE) {
-        const some = steps.slice(at, at + READS_AT_ONCE);
+      for (let at = 0; at < steps.length; at += CONCURRENT_READS_MAX) {
+        const some = steps.slice(at, at + CONCURRENT_READS_MAX);
         const reads = await Promise.all(some.map((step) => this.#read(step)));
-        if (this.#parts.ended.aborted) return;
+        if (this.#options.ended.aborted) return;
         this.#reading.clear();
-        for (const [i, step] of some.entries()) this.#settle(step, reads[i]);
+        for (const [i, step] of some.entries()) this.#apply(step, reads[i]);
       }
     }
-    this.#working = 'no';
+    this.#working = false;
   }
 
-  /** What a path holds now; `undefined` where it is not there, or may not be seen. */
+  /** Reads a path. Returns `undefined` if it does not exist or is not readable. */
   async #read(step: Step): Promise<Znode | undefined> {
     if (step.kind !== 'created' && step.kind !== 'changed') return undefined;
-    const { client, root, ended } = this.#parts;
-    this.#due.delete(step.path);
+    const { client, root, ended } = this.#options;
+    this.#queued.delete(step.path);
     this.#reading.add(step.path);
     try {
       const { data, stat } = await retrying({ client, path: root, stopped: ended }, () => client.getData(step.path));
-      // A copy: what was received is a view into a larger chunk.
+      // Copy the data, which is a view into a larger network buffer.
       return { data: data === null ? null : Buffer.from(data), stat };
     } catch (error) {
       const code = codeOf(error);
@@ -104,32 +103,32 @@ export class DataFollower {
     }
   }
 
-  #settle(step: Step, znode: Znode | undefined): void {
-    if (step.kind === 'listed') this.#parts.onListed(step.listing);
-    else if (step.kind === 'deleted') this.#forget(step.path);
-    // Gone since it was learnt of: that follows.
-    else if (znode !== undefined) this.#learn(step.path, znode);
+  #apply(step: Step, znode: Znode | undefined): void {
+    if (step.kind === 'listed') this.#options.onListed(step.listing);
+    else if (step.kind === 'deleted') this.#remove(step.path);
+    // A missing znode was deleted meanwhile, and its delete event follows.
+    else if (znode !== undefined) this.#store(step.path, znode);
   }
 
-  #learn(path: string, znode: Znode): void {
+  #store(path: string, znode: Znode): void {
     const before = this.#znodes.get(path);
-    const isAnother = before !== undefined && before.stat.czxid !== znode.stat.czxid;
-    // Another life under the same name: deleted and created again while nobody was looking.
-    if (isAnother) this.#forget(path);
+    const isRecreated = before !== undefined && before.stat.czxid !== znode.stat.czxid;
+    // A different czxid means that the znode was deleted and recreated unobserved.
+    if (isRecreated) this.#remove(path);
     this.#znodes.set(path, znode);
-    if (before === undefined || isAnother) {
+    if (before === undefined || isRecreated) {
       this.paths.add(path);
-      this.#parts.tell({ kind: 'created', path, znode });
+      this.#options.tell({ kind: 'created', path, znode });
     } else if (before.stat.mzxid !== znode.stat.mzxid) {
-      this.#parts.tell({ kind: 'changed', path, znode, before });
+      this.#options.tell({ kind: 'changed', path, znode, before });
     }
   }
 
-  #forget(path: string): void {
+  #remove(path: string): void {
     for (const gone of this.paths.remove(path)) {
       const before = this.#znodes.get(gone);
       this.#znodes.delete(gone);
-      if (before !== undefined) this.#parts.tell({ kind: 'deleted', path: gone, before });
+      if (before !== undefined) this.#options.tell({ kind: 'deleted', path: gone, before });
     }
   }
 }

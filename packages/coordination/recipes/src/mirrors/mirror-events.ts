@@ -1,33 +1,33 @@
 import type { Znode } from '@reeve/client';
 
 /**
- * `listing`: the tree is being listed, or listed again after a lost connection; `ready`: it follows the service; `stale`:
- * the connection is lost, so changes are missed; `lost`: the session is over, or the service refuses to show what is
- * followed; `stopped`: by its owner. The last two are final.
+ * `listing`: loading, at the start or after a reconnect. `ready`: up to date. `stale`: disconnected, and serving the
+ * last known data. `lost`: the session ended, or the server rejected a request. `stopped`: `stop` was called. The last
+ * two states are terminal.
  */
 export type MirrorState = 'idle' | 'listing' | 'ready' | 'stale' | 'lost' | 'stopped';
 
-/** How it stands with a mirror. */
+/** A change in a mirror's connection state. */
 export type MirrorTurn =
-  /** What the mirror holds is right: for the first time, or again. */
+  /** The mirror is up to date. Emitted again after each reconnect. */
   | { readonly kind: 'ready' }
-  /** The connection is lost. What is missed meanwhile is told before the next `ready`. */
+  /** The connection was lost. Missed changes are emitted before the next `ready`. */
   | { readonly kind: 'stale' }
   | { readonly kind: 'lost'; readonly cause: unknown };
 
-/** Whether a mirror keeps the data of what it follows, or names alone. */
+/** Whether a mirror caches znode data or only paths. */
 export type DataChoice = 'kept' | 'ignored';
 
-/** What a mirror shows of a znode: data and stat, as they were when the data was set last; nothing without data. */
+/** A cached znode: its data and its stat as of the last data change, or `undefined` if data is ignored. */
 export type Shown<D extends DataChoice> = D extends 'kept' ? Znode : undefined;
 
-/** What a mirror tells, in the order of the service. A parent is created before its children, and deleted after them. */
+/** Events emitted by a mirror, in server order. A parent is created before its children and deleted after them. */
 export type MirrorEvent<D extends DataChoice = DataChoice> =
   | { readonly kind: 'created'; readonly path: string; readonly znode: Shown<D> }
-  /** The data was set. */
+  /** The znode's data was set. */
   | { readonly kind: 'changed'; readonly path: string; readonly znode: Shown<D>; readonly before: Shown<D> }
   | { readonly kind: 'deleted'; readonly path: string; readonly before: Shown<D> }
   | MirrorTurn;
 
-/** Events that one iteration over a mirror's may have waiting: the first listing is told in one go. */
+/** Maximum number of buffered events per iterator. Large because the initial listing is emitted at once. */
 export const MIRROR_EVENTS_WAITING_MAX = 65_536;

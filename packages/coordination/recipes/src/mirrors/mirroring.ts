@@ -5,18 +5,17 @@ import { EventHub } from '../recipe/recipe-events.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
 import { DataFollower } from './data-follower.ts';
 import { type DataChoice, MIRROR_EVENTS_WAITING_MAX, type MirrorEvent, type MirrorState } from './mirror-events.ts';
-import { type PathEvent, PathFollower, type Reach } from './path-follower.ts';
+import { type PathEvent, PathFollower, type Subtree } from './path-follower.ts';
 import type { PathSet } from './path-set.ts';
 
-/** What is mirrored. */
-export interface MirroringOptions extends Reach {
+export interface MirrorCoreOptions extends Subtree {
   readonly data: DataChoice;
-  /** Events that one iteration may have waiting; 65,536 unless given. */
+  /** Maximum number of buffered events per iterator. Default: 65,536. */
   readonly waitingMax?: number | undefined;
 }
 
-/** The states of every mirror: begins, is right, is stale, is right again, ends. */
-export class Mirroring {
+/** The state machine shared by all mirrors. */
+export class MirrorCore {
   readonly hub: EventHub<MirrorEvent>;
   readonly #follower: PathFollower;
   readonly #data: DataFollower | undefined;
@@ -24,10 +23,10 @@ export class Mirroring {
   readonly #complete = deferred();
   #state: MirrorState = 'idle';
 
-  constructor(client: Coordination, { root, depth, data, waitingMax }: MirroringOptions) {
+  constructor(client: Coordination, { root, depth, data, waitingMax }: MirrorCoreOptions) {
     this.#root = root;
     this.hub = new EventHub(root, { waitingMax: waitingMax ?? MIRROR_EVENTS_WAITING_MAX });
-    this.#follower = new PathFollower(client, { root, depth }, (event) => this.#heard(event));
+    this.#follower = new PathFollower(client, { root, depth }, (event) => this.#onEvent(event));
     if (data === 'ignored') return;
     this.#data = new DataFollower({
       client,
@@ -43,7 +42,7 @@ export class Mirroring {
     return this.#state;
   }
 
-  /** The paths that have been told to be there. */
+  /** The paths that have been emitted as existing. */
   get paths(): PathSet {
     return (this.#data ?? this.#follower).paths;
   }
@@ -53,9 +52,9 @@ export class Mirroring {
   }
 
   async start(options: WaitOptions): Promise<void> {
-    invariant(this.#state === 'idle', 'a mirror is started once');
+    invariant(this.#state === 'idle', 'start() can only be called once');
     const wanted = untilUnwanted(options);
-    // What it meets, the follower tells.
+    // The follower reports failures as `lost` events.
     this.#follower.start().catch(() => undefined);
     try {
       await unless(wanted, this.#root, this.#complete.promise);
@@ -73,7 +72,7 @@ export class Mirroring {
     await this.#follower.stop();
   }
 
-  #heard(event: PathEvent): void {
+  #onEvent(event: PathEvent): void {
     switch (event.kind) {
       case 'created':
       case 'changed':

@@ -2,17 +2,17 @@ import type { Coordination, Znode } from '@reeve/client';
 import type { RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import type { MirrorEvent, MirrorState } from './mirror-events.ts';
-import { Mirroring } from './mirroring.ts';
+import { MirrorCore } from './mirroring.ts';
 
-/** What a node mirror follows. */
+/** Options of `NodeMirror`. */
 export interface NodeMirrorOptions {
-  /** The znode; it need not be there. */
+  /** The znode to watch. It need not exist. */
   readonly path: string;
 }
 
 /**
- * Follows one znode: what it holds, or that it is not there. Several changes that come close together may be told as
- * one; the last is always told.
+ * A live cache of one znode, comparable to Curator's `NodeCache`. Rapid changes may be coalesced, but the latest is
+ * always emitted.
  *
  * @example
  * const limits = new NodeMirror(client, { path: '/shop/limits' });
@@ -22,30 +22,30 @@ export interface NodeMirrorOptions {
 export class NodeMirror {
   readonly path: string;
   readonly events: RecipeEvents<MirrorEvent<'kept'>>;
-  readonly #mirroring: Mirroring;
+  readonly #core: MirrorCore;
 
   constructor(client: Coordination, { path }: NodeMirrorOptions) {
     this.path = path;
-    this.#mirroring = new Mirroring(client, { root: path, depth: 0, data: 'kept' });
-    this.events = this.#mirroring.hub as RecipeEvents<MirrorEvent<'kept'>>;
+    this.#core = new MirrorCore(client, { root: path, depth: 0, data: 'kept' });
+    this.events = this.#core.hub as RecipeEvents<MirrorEvent<'kept'>>;
   }
 
   get state(): MirrorState {
-    return this.#mirroring.state;
+    return this.#core.state;
   }
 
-  /** Data and stat, as they were when the data was set last; undefined where there is no znode. */
+  /** The data and stat as of the last data change, or `undefined` if the znode does not exist. */
   get znode(): Znode | undefined {
-    return this.#mirroring.get(this.path);
+    return this.#core.get(this.path);
   }
 
-  /** Begins to follow; resolves when it is known what is there. Throws what `TreeMirror.start` throws. */
+  /** Starts watching and resolves once the znode is loaded. Throws the same errors as `TreeMirror.start`. */
   start(options: WaitOptions = {}): Promise<void> {
-    return this.#mirroring.start(options);
+    return this.#core.start(options);
   }
 
-  /** Ends following. Takes two seconds at most. Idempotent. */
+  /** Stops watching. Takes at most two seconds. Idempotent. */
   stop(): Promise<void> {
-    return this.#mirroring.stop();
+    return this.#core.stop();
   }
 }

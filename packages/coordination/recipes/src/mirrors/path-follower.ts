@@ -5,93 +5,92 @@ import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { join, PathSet, parentOf } from './path-set.ts';
 
-/** Lists asked for at the same time. */
-const LISTS_AT_ONCE = 32;
+/** Maximum number of concurrent `getChildren` requests. */
+const CONCURRENT_LISTS_MAX = 32;
 
-/** What happens to the paths of a tree, in the order of the service, told in the turn in which it is learnt. */
+/** Path events, emitted synchronously in server order. */
 export type PathEvent =
   | { readonly kind: 'created' | 'changed' | 'deleted'; readonly path: string }
-  /** The watch is armed, perhaps again: what is read from now on is no longer missed. */
+  /** The watch is active and a listing is starting. No later change will be missed. */
   | { readonly kind: 'listing' }
-  /** The tree has been listed: its paths are right. */
+  /** The listing is complete, and the paths are up to date. */
   | { readonly kind: 'listed'; readonly listing: number }
   | { readonly kind: 'stale' }
   | { readonly kind: 'lost'; readonly cause: unknown };
 
-/** Which paths are followed. */
-export interface Reach {
+/** The subtree to watch. */
+export interface Subtree {
   readonly root: string;
-  /** How many levels below the root are followed; deeper ones are ignored. */
+  /** The number of levels below the root to include. */
   readonly depth: number;
 }
 
 /**
- * Follows the paths of a subtree, by one persistent watch.
+ * Tracks the paths of a subtree with one persistent watch.
  *
- * The watch is armed before anything is listed, and the client delivers events and replies in the order of the
- * server; so a list is the truth at the moment it arrives, and every event after it changes that truth. Nothing is
- * missed in between. A server does not tell a reconnected client what a persistent watch has missed, so after each
- * reconnect the tree is listed again and the differences are told.
+ * The watch is set before the tree is listed, and the client delivers events and responses in server order. Each
+ * listing is therefore accurate when it arrives, and later events update it. Persistent watches do not replay missed
+ * events, so the tree is listed again after each reconnect and the differences are emitted.
  */
 export class PathFollower {
   readonly paths: PathSet;
   readonly #client: Coordination;
-  readonly #reach: Reach;
-  readonly #tell: (event: PathEvent) => void;
+  readonly #subtree: Subtree;
+  readonly #emit: (event: PathEvent) => void;
   readonly #rootLevels: number;
   readonly #ended = new AbortController();
   #watch: Watch | undefined;
   #unsubscribe: () => void = () => undefined;
   #listing = 0;
 
-  constructor(client: Coordination, reach: Reach, tell: (event: PathEvent) => void) {
-    invariant(reach.depth >= 0, 'a depth is not below zero');
+  constructor(client: Coordination, subtree: Subtree, listener: (event: PathEvent) => void) {
+    invariant(subtree.depth >= 0, 'depth must not be negative');
     this.#client = client;
-    this.#reach = reach;
-    this.#tell = tell;
-    this.paths = new PathSet(reach.root);
-    this.#rootLevels = levels(reach.root);
+    this.#subtree = subtree;
+    this.#emit = listener;
+    this.paths = new PathSet(subtree.root);
+    this.#rootLevels = levels(subtree.root);
   }
 
-  /** Counts the listings: what an earlier one has found is not the whole truth. */
+  /** The generation of the current listing. Results of earlier generations are obsolete. */
   get listing(): number {
     return this.#listing;
   }
 
-  /** Fires when nothing is followed any more. */
+  /** Aborted when the follower stops or fails. */
   get ended(): AbortSignal {
     return this.#ended.signal;
   }
 
-  /** Begins. Resolves when the watch is armed, or nothing is followed any more; what fails is told as `lost`. */
+  /** Resolves once the watch is set or the follower has ended. Failures are emitted as `lost`. */
   async start(): Promise<void> {
-    const { root, depth } = this.#reach;
+    const { root, depth } = this.#subtree;
     this.#unsubscribe = this.#client.onSession((change) => this.#sessionChanged(change));
-    const tell = (event: WatchedEvent) => this.#apply(event);
+    const listener = (event: WatchedEvent) => this.#apply(event);
     const mode = depth === 0 ? 'persistent' : 'persistent_recursive';
     try {
-      this.#watch = await this.#retrying(() => this.#client.watch(root, mode, tell));
+      this.#watch = await this.#retrying(() => this.#client.watch(root, mode, listener));
     } catch (error) {
       return this.fail(error);
     }
     if (!this.ended.aborted) this.#list();
-    // Stopped while the answer was on its way: the watch must not stay behind.
+    // Stopped while the request was in flight, so remove the watch.
     else await this.#disarm();
   }
 
-  /** Ends; nothing is told any more. Takes two seconds at most. Idempotent. */
+  /** Stops emitting events. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     if (this.ended.aborted) return;
     this.#end('stopped');
     await this.#disarm();
   }
 
-  /** Ends because the paths can no longer be followed. */
+  /** Ends the follower with a `lost` event. */
   fail(cause: unknown): void {
     if (this.ended.aborted) return;
     this.#end('session_over');
-    this.#tell({ kind: 'lost', cause });
-    // The session may live on: then its server is not to tell what nobody hears.
+    this.#emit({ kind: 'lost', cause });
+    // The session may still be alive, so remove the watch.
     this.#disarm().catch(() => undefined);
   }
 
@@ -101,7 +100,7 @@ export class PathFollower {
 
   #end(why: 'session_over' | 'stopped'): void {
     this.#listing += 1;
-    this.#ended.abort(recipeError(why, this.#reach.root));
+    this.#ended.abort(recipeError(why, this.#subtree.root));
     this.#unsubscribe();
   }
 
@@ -109,25 +108,25 @@ export class PathFollower {
     switch (to) {
       case 'suspended':
         this.#listing += 1;
-        return this.#tell({ kind: 'stale' });
+        return this.#emit({ kind: 'stale' });
       case 'connected':
-        // Without the watch there is nothing to correct: `start` lists when it is armed.
+        // If the watch is not set yet, `start` lists the tree once it is.
         if (this.#watch !== undefined) this.#list();
         return;
       case 'expired':
       case 'closed':
       case 'auth_failed':
-        return this.fail(recipeError('session_over', this.#reach.root));
+        return this.fail(recipeError('session_over', this.#subtree.root));
     }
   }
 
   #list(): void {
     this.#listing += 1;
     const listing = this.#listing;
-    this.#tell({ kind: 'listing' });
+    this.#emit({ kind: 'listing' });
     this.#walk(listing).then(
       () => {
-        if (listing === this.#listing) this.#tell({ kind: 'listed', listing });
+        if (listing === this.#listing) this.#emit({ kind: 'listed', listing });
       },
       (error) => {
         if (listing === this.#listing) this.fail(error);
@@ -135,78 +134,78 @@ export class PathFollower {
     );
   }
 
-  /** Lists the whole tree, a bounded number of requests at a time. */
+  /** Lists the whole tree with bounded concurrency. */
   async #walk(listing: number): Promise<void> {
-    const due = [{ path: this.#reach.root, level: 0 }];
+    const pending = [{ path: this.#subtree.root, level: 0 }];
     const running = new Set<Promise<void>>();
-    while (due.length > 0 || running.size > 0) {
+    while (pending.length > 0 || running.size > 0) {
       if (listing !== this.#listing) return;
-      const next = running.size < LISTS_AT_ONCE ? due.pop() : undefined;
+      const next = running.size < CONCURRENT_LISTS_MAX ? pending.pop() : undefined;
       if (next === undefined) {
         await Promise.race(running);
         continue;
       }
-      const one = this.#listOne(next, due).finally(() => running.delete(one));
-      // Of several that fail together one is awaited.
+      const one = this.#listOne(next, pending).finally(() => running.delete(one));
+      // `Promise.race` observes only the first failure. Avoid unhandled rejections from the others.
       one.catch(() => undefined);
       running.add(one);
     }
   }
 
-  async #listOne({ path, level }: Level, due: Level[]): Promise<void> {
-    const names = await this.#childrenOf(path);
+  async #listOne({ path, level }: Level, pending: Level[]): Promise<void> {
+    const names = await this.#listChildren(path);
     if (this.ended.aborted) return;
     if (names === undefined) return this.#removed(path);
-    this.#correct(path, names);
+    this.#reconcile(path, names);
     const below = level + 1;
-    if (below < this.#reach.depth) for (const name of names) due.push({ path: join(path, name), level: below });
+    if (below < this.#subtree.depth) for (const name of names) pending.push({ path: join(path, name), level: below });
   }
 
-  /** The names below a path; `undefined` where it is not there. */
-  async #childrenOf(path: string): Promise<readonly string[] | undefined> {
+  /** Returns the children of a path, or `undefined` if it does not exist. */
+  async #listChildren(path: string): Promise<readonly string[] | undefined> {
     try {
-      if (this.#reach.depth > 0) return await this.#retrying(() => this.#client.getChildren(path));
+      if (this.#subtree.depth > 0) return await this.#retrying(() => this.#client.getChildren(path));
       const stat = await this.#retrying(() => this.#client.exists(path));
       return stat === undefined ? undefined : [];
     } catch (error) {
       const code = codeOf(error);
       if (code === 'no_node') return undefined;
-      // What may not be seen has no children here; but a root that may not be seen is no tree.
-      if (code === 'no_auth' && path !== this.#reach.root) return [];
+      // Treat an unreadable znode as a leaf, but fail if the root is unreadable.
+      if (code === 'no_auth' && path !== this.#subtree.root) return [];
       throw error;
     }
   }
 
-  /** The list is the truth of this moment: whatever differs from it has been missed. */
-  #correct(path: string, names: readonly string[]): void {
+  /** Reconciles the known children with a fresh listing, and emits the missed changes. */
+  #reconcile(path: string, names: readonly string[]): void {
     this.#added(path);
-    const there = new Set(names);
-    for (const name of [...this.paths.children(path)]) if (!there.has(name)) this.#removed(join(path, name));
+    const present = new Set(names);
+    for (const name of [...this.paths.children(path)]) if (!present.has(name)) this.#removed(join(path, name));
     for (const name of names) this.#added(join(path, name));
   }
 
   #apply({ type, path }: WatchedEvent): void {
-    if (this.ended.aborted || levels(path) - this.#rootLevels > this.#reach.depth) return;
-    if (type === 'created') this.#born(path);
+    if (this.ended.aborted || levels(path) - this.#rootLevels > this.#subtree.depth) return;
+    if (type === 'created') this.#onCreated(path);
     else if (type === 'deleted') this.#removed(path);
-    else if (type === 'data_changed' && this.paths.has(path)) this.#tell({ kind: 'changed', path });
+    else if (type === 'data_changed' && this.paths.has(path)) this.#emit({ kind: 'changed', path });
   }
 
-  /** One whose parent has not been listed yet will be found with it, behind it. */
-  #born(path: string): void {
-    if (path === this.#reach.root || this.paths.has(parentOf(path))) this.#added(path);
+  /** Ignores a znode whose parent is not known yet, because the parent's listing will find it. */
+  #onCreated(path: string): void {
+    if (path === this.#subtree.root || this.paths.has(parentOf(path))) this.#added(path);
   }
 
   #added(path: string): void {
-    if (this.paths.add(path)) this.#tell({ kind: 'created', path });
+    if (this.paths.add(path)) this.#emit({ kind: 'created', path });
   }
 
   #removed(path: string): void {
-    for (const gone of this.paths.remove(path)) this.#tell({ kind: 'deleted', path: gone });
+    for (const gone of this.paths.remove(path)) this.#emit({ kind: 'deleted', path: gone });
   }
 
   #retrying<T>(step: () => Promise<T>): Promise<T> {
-    return retrying({ client: this.#client, path: this.#reach.root, stopped: this.ended }, step);
+    return retrying({ client: this.#client, path: this.#subtree.root, stopped: this.ended }, step);
   }
 }
 
@@ -215,7 +214,7 @@ interface Level {
   readonly level: number;
 }
 
-/** How many names a path has: none for the root. */
+/** The number of segments in a path: 0 for the root. */
 function levels(path: string): number {
   if (path.length === 1) return 0;
   let count = 1;

@@ -1,4 +1,4 @@
-/** The paths of a subtree, light enough for millions: one set of names for each path that has children. */
+/** The paths of a subtree, stored as one set of child names per parent so that millions fit in memory. */
 export class PathSet {
   readonly root: string;
   readonly #children = new Map<string, Set<string>>();
@@ -9,7 +9,7 @@ export class PathSet {
     this.root = root;
   }
 
-  /** How many paths there are below the root. */
+  /** The number of paths below the root. */
   get size(): number {
     return this.#size;
   }
@@ -20,9 +20,9 @@ export class PathSet {
     return this.#children.get(parentOf(path, slash))?.has(path.slice(slash + 1)) ?? false;
   }
 
-  /** The names of the children of a path; empty where it has none, or is not there. */
+  /** Returns the child names of a path. Empty for a leaf or an unknown path. */
   children(path: string): ReadonlySet<string> {
-    return this.#children.get(path) ?? nobody;
+    return this.#children.get(path) ?? NO_CHILDREN;
   }
 
   /** All paths, parents before their children. */
@@ -31,7 +31,7 @@ export class PathSet {
     for (const [parent, names] of this.#children) for (const name of names) yield join(parent, name);
   }
 
-  /** Adds a path and says whether it was new. */
+  /** Adds a path. Returns `false` if it was already present. */
   add(path: string): boolean {
     if (path === this.root) {
       const isNew = !this.#hasRoot;
@@ -49,7 +49,7 @@ export class PathSet {
     return true;
   }
 
-  /** Removes a path with everything below it, and says what was removed, children before their parents. */
+  /** Removes a path and its descendants. Returns the removed paths, children first. */
   remove(path: string): readonly string[] {
     if (!this.has(path)) return [];
     const removed: string[] = [];
@@ -73,14 +73,13 @@ export class PathSet {
   }
 }
 
-/** The path of child `name`, under the root as well. */
 export function join(parent: string, name: string): string {
   return parent === '/' ? `/${name}` : `${parent}/${name}`;
 }
 
-const nobody: ReadonlySet<string> = new Set();
+const NO_CHILDREN: ReadonlySet<string> = new Set();
 
-/** The path of the parent of what is not the root of all. */
+/** Returns the parent of a path other than `/`. */
 export function parentOf(path: string, slash = path.lastIndexOf('/')): string {
   return slash === 0 ? '/' : path.slice(0, slash);
 }

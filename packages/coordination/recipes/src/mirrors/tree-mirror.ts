@@ -2,29 +2,29 @@ import type { Coordination } from '@reeve/client';
 import type { RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import type { DataChoice, MirrorEvent, MirrorState, Shown } from './mirror-events.ts';
-import { Mirroring } from './mirroring.ts';
+import { MirrorCore } from './mirroring.ts';
 
-/** What a tree mirror follows. */
+/** Options of `TreeMirror`. */
 export interface TreeMirrorOptions<D extends DataChoice = 'ignored'> {
-  /** The znode at the top of the tree. It need not be there. */
+  /** The root of the subtree. It need not exist. */
   readonly root: string;
-  /** How many levels below the root are followed; deeper ones are ignored. All unless given. */
+  /** The number of levels below the root to include. Default: all. */
   readonly depth?: number | undefined;
-  /** `kept`: reads what the znodes hold, and reads it again when it changes. `ignored` unless given: paths alone. */
+  /** `kept` also caches each znode's data. Default: `ignored`, which caches only paths. */
   readonly data?: D | undefined;
   /**
-   * Events that one iteration may have waiting; 65,536 unless given. Who iterates over a larger tree without data needs
-   * as many as there are paths: the first listing is told in one go.
+   * Maximum number of buffered events per iterator. Default: 65,536. Without data, the initial listing is emitted at
+   * once, so set this to at least the number of paths if you iterate over a larger tree.
    */
   readonly waitingMax?: number | undefined;
 }
 
 /**
- * Follows a subtree, by one persistent recursive watch: which paths there are, and what they hold where that is asked
- * for. After a lost connection it reads the tree again, tells what was missed, and is `ready` again.
+ * A live cache of a subtree, comparable to `CuratorCache`. It uses one persistent recursive watch. After a reconnect it
+ * reloads the tree, emits the missed changes and becomes `ready` again.
  *
- * Without data it is light enough for millions of paths. But then it cannot tell, after a lost connection, whose data
- * has changed meanwhile, or what was deleted and created again: read again what you have read before.
+ * Without data it scales to millions of paths, but cannot detect znodes that were updated or recreated while it was
+ * disconnected. In that mode, read any data you depend on again after each reconnect.
  *
  * @example
  * const tree = new TreeMirror(client, { root: '/shop', data: 'kept' });
@@ -33,54 +33,54 @@ export interface TreeMirrorOptions<D extends DataChoice = 'ignored'> {
  */
 export class TreeMirror<D extends DataChoice = 'ignored'> {
   readonly events: RecipeEvents<MirrorEvent<D>>;
-  readonly #mirroring: Mirroring;
+  readonly #core: MirrorCore;
 
   constructor(client: Coordination, options: TreeMirrorOptions<D>) {
     const { root, depth = Number.POSITIVE_INFINITY, data = 'ignored', waitingMax } = options;
-    this.#mirroring = new Mirroring(client, { root, depth, data, waitingMax });
-    this.events = this.#mirroring.hub as RecipeEvents<MirrorEvent<D>>;
+    this.#core = new MirrorCore(client, { root, depth, data, waitingMax });
+    this.events = this.#core.hub as RecipeEvents<MirrorEvent<D>>;
   }
 
   get state(): MirrorState {
-    return this.#mirroring.state;
+    return this.#core.state;
   }
 
-  /** How many paths there are below the root. */
+  /** The number of paths below the root. */
   get size(): number {
-    return this.#mirroring.paths.size;
+    return this.#core.paths.size;
   }
 
   has(path: string): boolean {
-    return this.#mirroring.paths.has(path);
+    return this.#core.paths.has(path);
   }
 
-  /** What a znode holds, where data is kept; nothing where there is none. */
+  /** Returns a znode's data and stat, or `undefined` if it does not exist. Requires `data: 'kept'`. */
   get(path: string): Shown<D> | undefined {
-    return this.#mirroring.get(path) as Shown<D> | undefined;
+    return this.#core.get(path) as Shown<D> | undefined;
   }
 
-  /** The names of the children of a path, live; empty where it has none, or is not there. */
+  /** Returns a live set of a path's child names. Empty for a leaf or an unknown path. */
   children(path: string): ReadonlySet<string> {
-    return this.#mirroring.paths.children(path);
+    return this.#core.paths.children(path);
   }
 
-  /** All paths, the root among them when it is there, parents before their children. */
+  /** Iterates over all paths, including the root if it exists. Parents come before their children. */
   paths(): Iterable<string> {
-    return this.#mirroring.paths.all();
+    return this.#core.paths.all();
   }
 
   /**
-   * Begins to follow; resolves when everything has been listed.
+   * Starts watching and resolves once the tree is loaded. If this fails, the mirror has ended.
    *
-   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`; ClientError where the service
-   *   refuses. A mirror whose start has failed follows nothing.
+   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   start(options: WaitOptions = {}): Promise<void> {
-    return this.#mirroring.start(options);
+    return this.#core.start(options);
   }
 
-  /** Ends following. Takes two seconds at most. Idempotent. */
+  /** Stops watching. Takes at most two seconds. Idempotent. */
   stop(): Promise<void> {
-    return this.#mirroring.stop();
+    return this.#core.stop();
   }
 }

@@ -2,50 +2,49 @@ import { randomUUID } from 'node:crypto';
 import { codeOf } from '@reeve/base';
 import { ClientError, type Coordination, type TransactionPart, type TransactionResult } from '@reeve/client';
 import { retrying } from '../recipe/retrying.ts';
-import { deleteIfThere, withdraw } from '../shared/withdraw.ts';
-import { foundIn } from './found-in.ts';
+import { deleteIfExists, withdraw } from '../shared/withdraw.ts';
+import { unwrapData } from './found-in.ts';
 import type { TakenItem } from './queue-item.ts';
-import { priorityOf, type QueueLayout } from './queue-layout.ts';
+import { parsePriority, type QueueLayout } from './queue-layout.ts';
 
-/** Items read by one request: with the longest ones, their data still fits into one answer. */
+/** Maximum items per multiRead, so that items of the maximum size fit in one response. */
 const READ_MAX = 15;
-/** What is kept of items that are known and not taken yet, bytes. */
-const KNOWN_BYTES_MAX = 4 * 1024 * 1024;
-/** Data claimed by one write, bytes: a request may have 1 MiB less a byte. */
+/** Maximum size of the cache of prefetched items, in bytes. */
+const CACHE_BYTES_MAX = 4 * 1024 * 1024;
+/** Maximum item data per claim transaction, safely below the 1 MiB request limit. */
 const CLAIM_BYTES_MAX = 800_000;
-/** Above this, an item's data is not written again when it is taken, so the attempt is not counted, bytes. */
+/** Larger items cannot be rewritten within the request limit, so their attempts are not counted. */
 const COUNTED_BYTES_MAX = 1_040_000;
 
-/** An item as it was read. */
+/** A prefetched item. */
 interface Entry {
   readonly name: string;
   readonly data: Buffer;
   readonly version: number;
 }
 
-/** What to read. */
-interface ReadAsk {
+interface ReadRequest {
   readonly wanted: readonly string[];
   readonly ahead: readonly string[];
-  /** How much of what was listed and read before is believed: little, when others were faster lately. */
+  /** Whether to trust the listing and the cache. `little` under contention. */
   readonly trust: 'much' | 'little';
 }
 
-/** What came of an attempt to take some items: them, or the names of those that somebody else has by now. */
+/** The result of a claim: the items, or the names of those that another consumer got first. */
 export type Claimed =
   | { readonly kind: 'taken'; readonly items: readonly TakenItem[] }
-  | { readonly kind: 'forestalled'; readonly gone: readonly string[] };
+  | { readonly kind: 'conflict'; readonly gone: readonly string[] };
 
-/** Takes items by their names: reads them, and marks them as taken, in one transaction or not at all. */
-export class Claiming {
+/** Reads items and claims them atomically, by creating an ephemeral marker for each. */
+export class Claimer {
   readonly #client: Coordination;
   readonly #layout: QueueLayout;
   readonly #consumer: string;
   readonly #stopped: AbortSignal;
-  readonly #known = new Map<string, Entry>();
-  #life: number | undefined;
+  readonly #cache = new Map<string, Entry>();
+  #queueCzxid: number | undefined;
 
-  /** @param consumer who takes, for people */
+  /** @param consumer the consumer's display name */
   constructor(
     client: Coordination,
     { layout, consumer }: { readonly layout: QueueLayout; readonly consumer: string },
@@ -58,64 +57,64 @@ export class Claiming {
   }
 
   /**
-   * Which life of the queue is worked in: the zxid of its making. In another one names come again, and what was known by
-   * them must not be written over what is there now.
+   * Records the creation zxid of the queue. A recreated queue reuses item names, so the cache is cleared to avoid
+   * overwriting new items with old data.
    */
-  begin(life: number | undefined): void {
-    if (life !== this.#life) this.#known.clear();
-    this.#life = life;
+  begin(queueCzxid: number | undefined): void {
+    if (queueCzxid !== this.#queueCzxid) this.#cache.clear();
+    this.#queueCzxid = queueCzxid;
   }
 
   /**
-   * Reads `wanted`, so that they can be claimed, unless they are known already; when some must be read, `ahead` is read
-   * with them. Says which of all these somebody else has by now.
+   * Loads the `wanted` items unless they are cached, and prefetches `ahead` in the same round trip. Returns the names
+   * that are no longer available.
    */
-  async read({ wanted, ahead, trust }: ReadAsk): Promise<readonly string[]> {
-    if (trust === 'little') this.#known.clear();
-    else if (wanted.every((name) => this.#known.has(name))) return [];
-    const unknown = [...new Set([...wanted, ...ahead])].filter((name) => !this.#known.has(name));
+  async read({ wanted, ahead, trust }: ReadRequest): Promise<readonly string[]> {
+    if (trust === 'little') this.#cache.clear();
+    else if (wanted.every((name) => this.#cache.has(name))) return [];
+    const unknown = [...new Set([...wanted, ...ahead])].filter((name) => !this.#cache.has(name));
     const batches: string[][] = [];
     for (let at = 0; at < unknown.length; at += READ_MAX) batches.push(unknown.slice(at, at + READ_MAX));
     const gone = await Promise.all(batches.map((batch) => this.#retrying(() => this.#readBatch(batch, trust))));
     return gone.flat();
   }
 
-  /** Takes as many of these as fit into one write, from the first on. They must have been read just now. */
+  /** Claims as many of the items as fit in one transaction, in order. `read` must have loaded them. */
   async claim(names: readonly string[]): Promise<Claimed> {
-    const entries = this.#fitting(names);
+    const entries = this.#selectBatch(names);
     const mark = Buffer.from(`${this.#consumer} ${randomUUID()}`);
     const claimed = await this.#write(entries, mark);
-    for (const { name } of entries) this.#known.delete(name);
-    this.#forgetMost();
+    for (const { name } of entries) this.#cache.delete(name);
+    this.#evict();
     return claimed;
   }
 
-  async #readBatch(names: readonly string[], trust: ReadAsk['trust']): Promise<readonly string[]> {
+  async #readBatch(names: readonly string[], trust: ReadRequest['trust']): Promise<readonly string[]> {
     const entries = names.map((name) => ({ op: 'getData', path: this.#entry(name) }) as const);
     const marks = trust === 'little' ? names.map((name) => ({ op: 'getData', path: this.#mark(name) }) as const) : [];
     const found = await this.#client.multiRead([...entries, ...marks]);
     return names.filter((name, at) => {
-      const znode = foundIn(found[at], this.#entry(name));
-      if (znode === undefined || foundIn(found[names.length + at], this.#mark(name)) !== undefined) return true;
-      this.#known.set(name, { name, ...znode });
+      const znode = unwrapData(found[at], this.#entry(name));
+      if (znode === undefined || unwrapData(found[names.length + at], this.#mark(name)) !== undefined) return true;
+      this.#cache.set(name, { name, ...znode });
       return false;
     });
   }
 
-  /** The newest are kept: those before them are most likely somebody else's by now. */
-  #forgetMost(): void {
+  /** Evicts the oldest cached items, which other consumers have most likely claimed. */
+  #evict(): void {
     let bytes = 0;
-    for (const [name, { data }] of [...this.#known].reverse()) {
+    for (const [name, { data }] of [...this.#cache].reverse()) {
       bytes += data.length;
-      if (bytes > KNOWN_BYTES_MAX) this.#known.delete(name);
+      if (bytes > CACHE_BYTES_MAX) this.#cache.delete(name);
     }
   }
 
-  #fitting(names: readonly string[]): readonly Entry[] {
+  #selectBatch(names: readonly string[]): readonly Entry[] {
     const entries: Entry[] = [];
     let bytes = 0;
     for (const name of names) {
-      const entry = this.#known.get(name) as Entry;
+      const entry = this.#cache.get(name) as Entry;
       bytes += entry.data.length;
       if (entries.length > 0 && bytes > CLAIM_BYTES_MAX) break;
       entries.push(entry);
@@ -125,29 +124,29 @@ export class Claiming {
 
   async #write(entries: readonly Entry[], mark: Buffer): Promise<Claimed> {
     const parts = entries.flatMap((entry) => this.#parts(entry, mark));
-    const doubt: { unanswered: 'no' | 'yes' } = { unanswered: 'no' };
+    const doubt: { unanswered: boolean } = { unanswered: false };
     try {
       return await this.#retrying(async () => {
         try {
           return this.#taken(entries, mark, await this.#client.multi(parts));
         } catch (error) {
           if (!(error instanceof ClientError)) throw error;
-          if (error.facts.outcome === 'unknown') doubt.unanswered = 'yes';
+          if (error.facts.outcome === 'unknown') doubt.unanswered = true;
           const { failedPart } = error.facts;
-          if (failedPart === undefined || !changed.has(error.code) || isWithoutRoom(error)) throw error;
-          if (doubt.unanswered === 'yes' && (await this.#isOurs(entries[0] as Entry, mark)))
-            return await this.#found(entries, mark);
-          return { kind: 'forestalled', gone: [entries[Math.floor(failedPart / PARTS)]?.name ?? ''] };
+          if (failedPart === undefined || !CONFLICT_CODES.has(error.code) || isParentMissing(error)) throw error;
+          if (doubt.unanswered && (await this.#isOurs(entries[0] as Entry, mark)))
+            return await this.#recoverClaim(entries, mark);
+          return { kind: 'conflict', gone: [entries[Math.floor(failedPart / OPS_PER_ITEM)]?.name ?? ''] };
         }
       });
     } catch (error) {
-      // Nobody knows whether it was done, and nobody will hold the items.
-      if (doubt.unanswered === 'yes') this.#abandon(entries, mark).catch(() => undefined);
+      // The claim may have succeeded, but no caller will hold the items, so release them.
+      if (doubt.unanswered) this.#abandon(entries, mark).catch(() => undefined);
       throw error;
     }
   }
 
-  /** Its data is written again as it is: so the version of the item counts how often it was taken. */
+  /** Rewrites the item's data unchanged, so that its znode version counts the attempts. */
   #parts({ name, data, version }: Entry, mark: Buffer): readonly TransactionPart[] {
     const path = this.#entry(name);
     const isCounted = data.length <= COUNTED_BYTES_MAX;
@@ -159,19 +158,19 @@ export class Claiming {
 
   async #taken(entries: readonly Entry[], mark: Buffer, results: readonly TransactionResult[]): Promise<Claimed> {
     const items = entries.map((entry, at) => {
-      const stat = results[at * PARTS + 1]?.stat;
+      const stat = results[at * OPS_PER_ITEM + 1]?.stat;
       return stat === undefined ? undefined : this.#item(entry, mark, { version: stat.version, fence: stat.mzxid });
     });
-    if (items.includes(undefined)) return this.#found(entries, mark);
+    if (items.includes(undefined)) return this.#recoverClaim(entries, mark);
     return { kind: 'taken', items: items as TakenItem[] };
   }
 
-  /** The items of a claim that is known to be done, but not what it answered. */
-  async #found(entries: readonly Entry[], mark: Buffer): Promise<Claimed> {
+  /** Reconstructs the result of a committed claim whose stats are not available. */
+  async #recoverClaim(entries: readonly Entry[], mark: Buffer): Promise<Claimed> {
     const paths = entries.flatMap(({ name }) => [this.#entry(name), this.#mark(name)]);
     const reads = await Promise.all(paths.map((path) => this.#client.exists(path)));
     const items = entries.flatMap((entry, at) => {
-      const [stat, marked] = [reads[at * PARTS], reads[at * PARTS + 1]];
+      const [stat, marked] = [reads[at * OPS_PER_ITEM], reads[at * OPS_PER_ITEM + 1]];
       if (stat === undefined || marked === undefined) return [];
       return [this.#item(entry, mark, { version: stat.version, fence: marked.czxid })];
     });
@@ -180,14 +179,14 @@ export class Claiming {
 
   #item(entry: Entry, mark: Buffer, { version, fence }: { version: number; fence: number }): TakenItem {
     const { name, data } = entry;
-    const priority = priorityOf(name) ?? 0;
+    const priority = parsePriority(name) ?? 0;
     const attempts = Math.max(1, version);
     return { path: this.#entry(name), taken: this.#mark(name), mark, data, priority, attempts, version, fence };
   }
 
   async #isOurs({ name }: Entry, mark: Buffer): Promise<boolean> {
     const path = this.#mark(name);
-    // Without this the server asked may not know yet what another one has done for us.
+    // Sync first: the claim may have gone through another server.
     await this.#client.sync(path);
     try {
       const { data } = await this.#client.getData(path);
@@ -202,7 +201,7 @@ export class Claiming {
     await withdraw(this.#client, this.#layout.path, async () => {
       for (const entry of entries) {
         if (!(await this.#isOurs(entry, mark))) continue;
-        await deleteIfThere(this.#client, this.#mark(entry.name));
+        await deleteIfExists(this.#client, this.#mark(entry.name));
       }
     });
   }
@@ -220,12 +219,12 @@ export class Claiming {
   }
 }
 
-const PARTS = 2;
+const OPS_PER_ITEM = 2;
 
-/** Whether the mark could not be made because somebody has deleted what it stands under. */
-function isWithoutRoom({ code, facts }: ClientError): boolean {
-  return code === 'no_node' && (facts.failedPart ?? 0) % PARTS === 0;
+/** Whether creating a marker failed because its parent was deleted. */
+function isParentMissing({ code, facts }: ClientError): boolean {
+  return code === 'no_node' && (facts.failedPart ?? 0) % OPS_PER_ITEM === 0;
 }
 
-/** What says that somebody else has taken an item, or finished it. */
-const changed: ReadonlySet<string> = new Set(['node_exists', 'no_node', 'bad_version']);
+/** Error codes that mean another consumer claimed or completed the item. */
+const CONFLICT_CODES: ReadonlySet<string> = new Set(['node_exists', 'no_node', 'bad_version']);

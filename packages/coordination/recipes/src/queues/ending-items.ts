@@ -2,105 +2,104 @@ import { codeOf } from '@reeve/base';
 import { ClientError, type Coordination, type TransactionPart } from '@reeve/client';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
-import { type Asked, Gathering } from '../shared/gathering.ts';
-import { foundIn } from './found-in.ts';
+import { Batcher, type Pending } from '../shared/gathering.ts';
+import { unwrapData } from './found-in.ts';
 import type { Ending, QueueItem } from './queue-item.ts';
 
-/** Items ended by one write. */
+/** Maximum items per transaction. */
 const ENDED_MAX = 128;
 
-/** What is held is ended whatever else stops: nobody can stop that, but the end of the session. */
-const unstoppable = new AbortController().signal;
+/** Acknowledgements are retried until the session ends, even after the queue is stopped. */
+const NEVER_ABORTED = new AbortController().signal;
 
-interface EndAsk {
+interface AckRequest {
   readonly item: QueueItem;
   readonly how: Ending;
-  /** Whether a try went without an answer. */
-  unanswered: 'no' | 'yes';
+  /** Whether an earlier attempt has an unknown outcome. */
+  unanswered: boolean;
 }
 
-/** What came of the wish to end an item. */
 type Ended = 'ended' | 'lost';
 
-/** Items that are done or given back leave `taken`, many with one write. */
-export class EndingItems {
+/** Acknowledges or returns claimed items, batching them into transactions. */
+export class Acknowledger {
   readonly #client: Coordination;
   readonly #path: string;
-  readonly #asked: Gathering<EndAsk, Ended>;
+  readonly #pending: Batcher<AckRequest, Ended>;
 
   constructor(client: Coordination, path: string) {
     this.#client = client;
     this.#path = path;
-    this.#asked = new Gathering(path, (asked) => this.#work(asked));
+    this.#pending = new Batcher(path, (pending) => this.#work(pending));
   }
 
-  /** Ends an item at the servers, unless it is not this one's any more. */
+  /** Acknowledges or returns an item. Resolves to `lost` if this consumer no longer holds it. */
   end(item: QueueItem, how: Ending): Promise<Ended> {
-    return this.#asked.ask({ item, how, unanswered: 'no' });
+    return this.#pending.request({ item, how, unanswered: false });
   }
 
-  async #work(asked: Asked<EndAsk, Ended>[]): Promise<void> {
-    const batch = asked.splice(0, ENDED_MAX);
+  async #work(pending: Pending<AckRequest, Ended>[]): Promise<void> {
+    const batch = pending.splice(0, ENDED_MAX);
     try {
-      await retrying({ client: this.#client, path: this.#path, stopped: unstoppable }, () => this.#try(batch));
+      await retrying({ client: this.#client, path: this.#path, stopped: NEVER_ABORTED }, () => this.#try(batch));
     } catch (error) {
-      for (const { ask, reject } of batch) reject(ask.unanswered === 'yes' ? this.#inDoubt(ask, error) : error);
+      for (const { request, reject } of batch) reject(request.unanswered ? this.#inDoubt(request, error) : error);
     }
   }
 
-  /** Settles those it can, and takes them off the batch; throws as long as some are left that want another try. */
-  async #try(batch: Asked<EndAsk, Ended>[]): Promise<void> {
+  /** Settles requests and removes them from the batch. Throws if the rest must be retried. */
+  async #try(batch: Pending<AckRequest, Ended>[]): Promise<void> {
     for (const one of [...batch]) {
-      if (one.ask.unanswered === 'no') continue;
-      const is = await this.#isOurs(one.ask);
-      one.ask.unanswered = 'no';
-      if (is !== 'ours') settle(batch, one, is);
+      if (!one.request.unanswered) continue;
+      const status = await this.#isOurs(one.request);
+      one.request.unanswered = false;
+      if (status !== 'ours') settle(batch, one, status);
     }
     while (batch.length > 0) {
-      const parts = batch.map(({ ask }) => partsOf(ask));
+      const parts = batch.map(({ request }) => buildOps(request));
       try {
         await this.#client.multi(parts.flat());
         for (const { resolve } of batch.splice(0)) resolve('ended');
       } catch (error) {
         const failed = error instanceof ClientError ? error.facts.failedPart : undefined;
-        if (failed === undefined || !changed.has(codeOf(error) ?? '')) {
+        if (failed === undefined || !CONFLICT_CODES.has(codeOf(error) ?? '')) {
           if (error instanceof ClientError && error.facts.outcome === 'unknown')
-            for (const { ask } of batch) ask.unanswered = 'yes';
+            for (const { request } of batch) request.unanswered = true;
           throw error;
         }
-        const one = batch[Math.floor(failed / PARTS)];
+        const one = batch[Math.floor(failed / OPS_PER_ITEM)];
         if (one === undefined) throw error;
         settle(batch, one, 'lost');
       }
     }
   }
 
-  /** Whether the item is still this one's, after a write that was not answered; and if not, what came of the write. */
-  async #isOurs({ item, how }: EndAsk): Promise<'ours' | Ended> {
+  /** After a lost response, returns `ours` if the item is still claimed, or else the outcome of the write. */
+  async #isOurs({ item, how }: AckRequest): Promise<'ours' | Ended> {
     const { taken, path, mark } = item.identity;
-    // Without this the server asked may not know yet what another one has done for us.
+    // Sync first: the write may have gone through another server.
     await this.#client.sync(path);
     const [marked, entry] = await this.#client.multiRead([
       { op: 'getData', path: taken },
       { op: 'getData', path },
     ]);
-    if (foundIn(marked, taken)?.data.equals(mark) === true) return 'ours';
-    return how === 'given_back' || foundIn(entry, path) === undefined ? 'ended' : 'lost';
+    if (unwrapData(marked, taken)?.data.equals(mark) === true) return 'ours';
+    return how === 'given_back' || unwrapData(entry, path) === undefined ? 'ended' : 'lost';
   }
 
-  /** The session is over: what is done may be so at the servers or not; what is given back is free in any case. */
-  #inDoubt({ how }: EndAsk, error: unknown): unknown {
+  /** After the session ends, an acknowledgement is in doubt, but a returned item is released either way. */
+  #inDoubt({ how }: AckRequest, error: unknown): unknown {
     return how === 'done' && codeOf(error) === 'session_over' ? recipeError('in_doubt', this.#path) : error;
   }
 }
 
-const PARTS = 2;
+const OPS_PER_ITEM = 2;
 
-/** What says that the item is not this one's any more. */
-const changed: ReadonlySet<string> = new Set(['no_node', 'bad_version']);
+/** Error codes that mean this consumer no longer holds the item. */
+const CONFLICT_CODES: ReadonlySet<string> = new Set(['no_node', 'bad_version']);
 
-/** Nobody else's mark is deleted: who has taken the item since has raised its version. */
-function partsOf({ item, how }: EndAsk): readonly TransactionPart[] {
+/** The version check protects another consumer's marker, because every claim increments the item's version. */
+function buildOps({ item, how }: AckRequest): readonly TransactionPart[] {
   const { path, taken, version } = item.identity;
   return [
     { op: how === 'done' ? 'delete' : 'check', path, version },
@@ -108,7 +107,7 @@ function partsOf({ item, how }: EndAsk): readonly TransactionPart[] {
   ];
 }
 
-function settle(batch: Asked<EndAsk, Ended>[], one: Asked<EndAsk, Ended>, ended: Ended): void {
+function settle(batch: Pending<AckRequest, Ended>[], one: Pending<AckRequest, Ended>, ended: Ended): void {
   batch.splice(batch.indexOf(one), 1);
   one.resolve(ended);
 }

@@ -4,7 +4,7 @@ import { type Coordination, isFinal, type SessionChange } from '@reeve/client';
 import type { LossReason, SafetyOptions } from '../line/place.ts';
 import type { QueueItem } from './queue-item.ts';
 
-/** The items that one consumer holds, and whether it may still say so. */
+/** Tracks a consumer's claimed items, and marks them as lost before its session can expire. */
 export class HeldItems {
   readonly #client: Coordination;
   readonly #clock: Clock;
@@ -14,7 +14,7 @@ export class HeldItems {
   readonly #unsubscribe: () => void;
   #safety: NodeJS.Timeout | undefined;
 
-  /** @param abandoned called with each item that was lost while the session may live on: it must be given back */
+  /** @param abandoned called to release each item that was lost while the session may still be alive */
   constructor(
     client: Coordination,
     { clock, safetyMs }: SafetyOptions & { readonly clock: Clock },
@@ -44,7 +44,7 @@ export class HeldItems {
     this.#items.delete(item);
   }
 
-  /** Lets go of everything when the clock says so: for who slept through the moment. */
+  /** Marks all items as lost if the deadline has passed. The timer fires too late in a paused process. */
   check(): void {
     if (this.#items.size > 0 && this.#leftMs() <= 0) this.#loseAll('session_suspended');
   }
@@ -60,7 +60,7 @@ export class HeldItems {
     else if (to !== 'connected' && this.#items.size > 0) this.#guard();
   }
 
-  /** Out of touch: holds on, but only as long as nobody else can have the items. */
+  /** While disconnected, keeps the items only until the safety deadline. */
   #guard(): void {
     clearTimeout(this.#safety);
     this.#safety = setTimeout(() => this.#loseAll('session_suspended'), Math.max(0, this.#leftMs()));

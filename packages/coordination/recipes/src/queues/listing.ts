@@ -1,19 +1,19 @@
-import { priorityOf } from './queue-layout.ts';
+import { parsePriority } from './queue-layout.ts';
 
-/** With a longer list, items put since it was made are met with only after a share of it, or a time. */
-const SHORT = 64;
-const SHARE = 8;
-/** How long a long list is used at most, milliseconds. */
+/** Listings longer than this are reused for a fraction of their items, so newer items are seen with a delay. */
+const SHORT_LISTING_MAX = 64;
+const REUSE_DIVISOR = 8;
+/** Maximum age of a reused listing, in milliseconds. */
 const AGE_MS_MAX = 1_000;
-/** Among how many items of the same priority one who was forestalled chooses at most, for each one he wants. */
+/** Maximum number of same-priority candidates per requested item under contention. */
 const SPREAD_MAX = 64;
 
 /**
- * What can be taken, as a list once said, the first one first. A short list is made anew for each turn, so that what
- * is urgent goes first; a long one serves for many turns.
+ * A snapshot of the available items, in queue order. A short listing is refreshed for every claim, so that priorities
+ * are respected. A long one is reused for many claims.
  *
- * Who finds that others were faster looks further down the list, within one priority, and further the more often it
- * happens: so many who take at once do not run after the same item.
+ * A consumer that loses races picks from a growing window within one priority, so that concurrent consumers do not all
+ * compete for the same item.
  */
 export class Listing {
   readonly #names: readonly string[];
@@ -23,22 +23,22 @@ export class Listing {
   #at = 0;
   #uses = 0;
 
-  /** @param now milliseconds of any clock */
+  /** @param now milliseconds on any monotonic clock */
   constructor(entries: readonly string[], taken: readonly string[], now: number) {
     const isTaken = new Set(taken);
-    this.#names = entries.filter((name) => !isTaken.has(name) && priorityOf(name) !== undefined).sort();
-    this.#usesMax = this.#names.length <= SHORT ? 0 : this.#names.length / SHARE;
+    this.#names = entries.filter((name) => !isTaken.has(name) && parsePriority(name) !== undefined).sort();
+    this.#usesMax = this.#names.length <= SHORT_LISTING_MAX ? 0 : this.#names.length / REUSE_DIVISOR;
     this.#until = now + AGE_MS_MAX;
   }
 
-  /** Whether another turn may be taken by this list. */
+  /** Whether the listing can be used for another claim. */
   serves(now: number): boolean {
     return this.#uses <= this.#usesMax && now < this.#until && this.#first() < this.#names.length;
   }
 
   /**
-   * The next `count` that can be taken; fewer where there are no more. With a `spread` above 1 chance chooses them among
-   * so many times as many, of one priority.
+   * Returns up to `count` items to claim. With a `spread` above 1, picks them at a random offset among the first `count
+   * * spread` items of the same priority.
    */
   next(
     count: number,
@@ -46,14 +46,14 @@ export class Listing {
   ): readonly string[] {
     this.#uses += count;
     const candidates = this.ahead(count * spread);
-    const priority = priorityOf(candidates[0] ?? '');
-    const next = candidates.findIndex((name, at) => at >= count && priorityOf(name) !== priority);
+    const priority = parsePriority(candidates[0] ?? '');
+    const next = candidates.findIndex((name, at) => at >= count && parsePriority(name) !== priority);
     const room = (next === -1 ? candidates.length : next) - count;
     const from = room <= 0 ? 0 : Math.floor(random() * (room + 1));
     return candidates.slice(from, from + count);
   }
 
-  /** The first `count` that can be taken. */
+  /** Returns the first `count` available items. */
   ahead(count: number): readonly string[] {
     const found: string[] = [];
     for (let at = this.#first(); at < this.#names.length && found.length < count; at += 1) {
@@ -63,7 +63,7 @@ export class Listing {
     return found;
   }
 
-  /** These are taken, or gone. */
+  /** Marks items as unavailable. */
   drop(names: readonly string[]): void {
     for (const name of names) this.#gone.add(name);
   }
@@ -74,7 +74,7 @@ export class Listing {
   }
 }
 
-/** How far one looks down the list, after having been forestalled or not. */
-export function nextSpread(spread: number, turn: 'forestalled' | 'taken'): number {
-  return turn === 'forestalled' ? Math.min(SPREAD_MAX, spread * 2) : Math.max(1, spread - 1);
+/** Widens the selection window after a conflict, and narrows it after a success. */
+export function nextSpread(spread: number, turn: 'conflict' | 'taken'): number {
+  return turn === 'conflict' ? Math.min(SPREAD_MAX, spread * 2) : Math.max(1, spread - 1);
 }

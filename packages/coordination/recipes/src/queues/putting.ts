@@ -3,111 +3,110 @@ import type { Coordination, TransactionPart } from '@reeve/client';
 import { type RecipeError, recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
-import { type Asked, Gathering } from '../shared/gathering.ts';
+import { Batcher, type Pending } from '../shared/gathering.ts';
 import { failedAt, OnceWriter } from '../shared/once-writer.ts';
 import { type SessionEnd, sessionEnd } from '../shared/session-end.ts';
-import { foundIn } from './found-in.ts';
+import { unwrapData } from './found-in.ts';
 import { delayedPrefix, entryPrefix, type QueueLayout } from './queue-layout.ts';
-import { TurnWatcher } from './turn-watcher.ts';
+import { WaiterQueue } from './turn-watcher.ts';
 
-/** Items put by one write. */
+/** Maximum items per transaction. */
 const PUT_MAX = 256;
-/** Data put by one write, bytes: a request may have 1 MiB less a byte. */
+/** Maximum item data per transaction, safely below the 1 MiB request limit. */
 const PUT_BYTES_MAX = 800_000;
 
-/** An item to put. */
-export interface PutAsk {
+/** An item to enqueue. */
+export interface PutRequest {
   readonly data: Uint8Array;
   readonly priority: number;
-  /** When it can be taken, milliseconds since the epoch; at once unless given. */
+  /** When the item becomes available, in milliseconds since the epoch. Undefined means immediately. */
   readonly dueMs: number | undefined;
 }
 
-/** What putters work with. */
-export interface PuttingOptions {
+export interface ProducerOptions {
   readonly layout: QueueLayout;
   readonly producer: string;
-  /** How many items there may be, those taken and those not due yet included; any number unless given. */
+  /** Maximum number of items, including claimed and delayed ones. Undefined means unbounded. */
   readonly limit: number | undefined;
   readonly whenFull: 'refuse' | 'wait';
   readonly clock: Clock;
 }
 
-/** Puts items for whoever of this client asks, many with one write, each exactly once. */
-export class Putting {
+/** Enqueues items exactly once, batching concurrent puts into transactions. */
+export class Producer {
   readonly #client: Coordination;
-  readonly #options: PuttingOptions;
+  readonly #options: ProducerOptions;
   readonly #stopped: AbortSignal;
   readonly #writer: OnceWriter;
-  readonly #asked: Gathering<PutAsk, void>;
-  readonly #turnWatcher: TurnWatcher;
+  readonly #pending: Batcher<PutRequest, void>;
+  readonly #waiters: WaiterQueue;
   #end: SessionEnd | undefined;
-  #poked: 'no' | 'yes' = 'no';
+  #notified = false;
   #wake: () => void = () => undefined;
 
-  constructor(client: Coordination, options: PuttingOptions, stopped: AbortSignal) {
+  constructor(client: Coordination, options: ProducerOptions, stopped: AbortSignal) {
     const { layout, producer } = options;
     this.#client = client;
     this.#options = options;
     this.#stopped = stopped;
     this.#writer = new OnceWriter(client, layout.marks);
-    const poke = () => this.#poke();
-    this.#asked = new Gathering(layout.path, (asked) => this.#work(asked), poke);
-    this.#turnWatcher = new TurnWatcher(client, {
-      line: layout.putters,
+    const notify = () => this.#notify();
+    this.#pending = new Batcher(layout.path, (pending) => this.#work(pending), notify);
+    this.#waiters = new WaiterQueue(client, {
+      parent: layout.putters,
       data: Buffer.from(producer),
       lists: [layout.delayed, layout.entries],
-      poke,
+      notify,
     });
   }
 
-  put(ask: PutAsk, options: WaitOptions): Promise<void> {
-    return this.#asked.ask(ask, options);
+  put(request: PutRequest, options: WaitOptions): Promise<void> {
+    return this.#pending.request(request, options);
   }
 
-  /** Ends what is under way; `stopped` has fired. Resolves when nothing of it is left. */
+  /** Fails pending puts and cleans up. Call it after `stopped` has been aborted. */
   async stop(): Promise<void> {
     const reason = this.#stopped.reason as RecipeError;
-    this.#asked.end(reason);
-    this.#end?.endBy(reason);
+    this.#pending.end(reason);
+    this.#end?.abort(reason);
     await this.#writer.stop();
-    await this.#turnWatcher.leave();
+    await this.#waiters.leave();
   }
 
-  /** Puts as many off the front as fit into one write, and as there is room for. */
-  async #work(asked: Asked<PutAsk, void>[]): Promise<void> {
+  /** Writes as many pending puts as fit in one transaction and within the queue's limit. */
+  async #work(pending: Pending<PutRequest, void>[]): Promise<void> {
     try {
       for (;;) {
-        const gate = await this.#gate(asked);
-        if (asked.length === 0) return;
-        if (gate === 'full') {
-          for (const { reject } of asked.splice(0)) reject(recipeError('full', this.#options.layout.path));
+        const capacity = await this.#awaitCapacity(pending);
+        if (pending.length === 0) return;
+        if (capacity === 'full') {
+          for (const { reject } of pending.splice(0)) reject(recipeError('full', this.#options.layout.path));
           return;
         }
-        if ((await this.#write(asked, gate)) === 'written') return;
+        if ((await this.#write(pending, capacity)) === 'written') return;
       }
     } catch (error) {
-      // None of them has been begun: what was is told by itself.
-      for (const { reject } of asked.splice(0, PUT_MAX)) reject(error);
+      // These puts were never sent. `#write` settles those that were.
+      for (const { reject } of pending.splice(0, PUT_MAX)) reject(error);
     }
   }
 
-  async #write(asked: Asked<PutAsk, void>[], { room, parts }: Gate): Promise<'written' | 'forestalled'> {
-    const batch = asked.splice(0, fitting(asked, room));
+  async #write(pending: Pending<PutRequest, void>[], { room, parts }: Capacity): Promise<'written' | 'conflict'> {
+    const batch = pending.splice(0, batchSize(pending, room));
     try {
-      await this.#writer.write([...parts, ...batch.map(({ ask }) => this.#part(ask))]);
+      await this.#writer.write([...parts, ...batch.map(({ request }) => this.#part(request))]);
       for (const { resolve } of batch) resolve();
     } catch (error) {
       if (parts.length > 0 && failedAt(error, 'bad_version') === 0) {
-        asked.unshift(...batch);
-        return 'forestalled';
+        pending.unshift(...batch);
+        return 'conflict';
       }
       for (const { reject } of batch) reject(error);
     }
     return 'written';
   }
 
-  #part({ data, priority, dueMs }: PutAsk): TransactionPart {
+  #part({ data, priority, dueMs }: PutRequest): TransactionPart {
     const { layout, clock } = this.#options;
     const isDue = dueMs === undefined || dueMs <= clock.now();
     const name = isDue
@@ -116,58 +115,58 @@ export class Putting {
     return { op: 'create', path: name, data, mode: 'persistent_sequential' };
   }
 
-  /** Waits for room, where there is a limit, until there is some or nobody asks any more. */
-  async #gate(asked: readonly unknown[]): Promise<Gate | 'full'> {
+  /** For a bounded queue, waits until there is capacity or no put is pending. */
+  async #awaitCapacity(pending: readonly unknown[]): Promise<Capacity | 'full'> {
     if (this.#options.limit === undefined) return { room: PUT_MAX, parts: [] };
-    const gate = await this.#count(this.#options.limit);
-    if (gate.room > 0) return gate;
+    const capacity = await this.#count(this.#options.limit);
+    if (capacity.room > 0) return capacity;
     if (this.#options.whenFull === 'refuse') return 'full';
-    return this.#untilRoom(asked, this.#options.limit);
+    return this.#untilRoom(pending, this.#options.limit);
   }
 
-  async #untilRoom(asked: readonly unknown[], limit: number): Promise<Gate> {
+  async #untilRoom(pending: readonly unknown[], limit: number): Promise<Capacity> {
     const end = sessionEnd(this.#client, this.#options.layout.path);
     this.#end = end;
-    if (this.#stopped.aborted) end.endBy(this.#stopped.reason as RecipeError);
-    end.signal.addEventListener('abort', () => this.#poke(), { once: true });
+    if (this.#stopped.aborted) end.abort(this.#stopped.reason as RecipeError);
+    end.signal.addEventListener('abort', () => this.#notify(), { once: true });
     try {
       for (;;) {
         if (end.signal.aborted) throw end.signal.reason;
-        this.#poked = 'no';
-        if (this.#turnWatcher.phase === 'first') await this.#retrying(() => this.#turnWatcher.look());
-        const gate = this.#turnWatcher.phase === 'first' ? await this.#count(limit) : FULL;
-        if (gate.room > 0 || asked.length === 0) return gate;
-        if (this.#turnWatcher.phase === 'away') await this.#turnWatcher.enter(end.signal);
-        else await this.#untilPoked();
+        this.#notified = false;
+        if (this.#waiters.phase === 'first') await this.#retrying(() => this.#waiters.readLists());
+        const capacity = this.#waiters.phase === 'first' ? await this.#count(limit) : FULL;
+        if (capacity.room > 0 || pending.length === 0) return capacity;
+        if (this.#waiters.phase === 'away') await this.#waiters.enter(end.signal);
+        else await this.#untilNotified();
       }
     } finally {
-      end.forget();
-      await this.#turnWatcher.leave();
+      end.dispose();
+      await this.#waiters.leave();
     }
   }
 
   /**
-   * How many more there may be. The version of `entries` is raised by everybody who puts within a limit: so what was
-   * counted is still true when it is written, or the write fails. What others take meanwhile makes only more room.
+   * Computes the remaining capacity. Every bounded put increments the version of `entries`, so a write based on a stale
+   * count fails. Concurrent consumers can only increase the capacity.
    */
-  async #count(limit: number): Promise<Gate> {
+  async #count(limit: number): Promise<Capacity> {
     const { delayed, entries } = this.#options.layout;
     const paths = [delayed, entries];
     const reads = await this.#retrying(() =>
       this.#client.multiRead(paths.map((path) => ({ op: 'getData', path }) as const)),
     );
-    const [later, now] = paths.map((path, at) => foundIn(reads[at], path)?.stat);
+    const [later, now] = paths.map((path, at) => unwrapData(reads[at], path)?.stat);
     const room = limit - (later?.numChildren ?? 0) - (now?.numChildren ?? 0);
     return { room, parts: [{ op: 'setData', path: entries, data: null, version: now?.version ?? 0 }] };
   }
 
-  #poke(): void {
-    this.#poked = 'yes';
+  #notify(): void {
+    this.#notified = true;
     this.#wake();
   }
 
-  async #untilPoked(): Promise<void> {
-    while (this.#poked === 'no') {
+  async #untilNotified(): Promise<void> {
+    while (!this.#notified) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
@@ -179,20 +178,20 @@ export class Putting {
   }
 }
 
-/** Room for some items, and what the write must contain so that nobody else uses it up meanwhile. */
-interface Gate {
+/** The remaining capacity, and the operations that fail a write if another producer has used it. */
+interface Capacity {
   readonly room: number;
   readonly parts: readonly TransactionPart[];
 }
 
-const FULL: Gate = { room: 0, parts: [] };
+const FULL: Capacity = { room: 0, parts: [] };
 
-/** How many off the front fit into one write: one at least. */
-function fitting(asked: readonly Asked<PutAsk, void>[], room: number): number {
+/** Returns how many pending puts fit in one transaction: at least one. */
+function batchSize(pending: readonly Pending<PutRequest, void>[], room: number): number {
   let bytes = 0;
   let count = 0;
-  for (const { ask } of asked.slice(0, Math.min(PUT_MAX, room))) {
-    bytes += ask.data.length;
+  for (const { request } of pending.slice(0, Math.min(PUT_MAX, room))) {
+    bytes += request.data.length;
     if (count > 0 && bytes > PUT_BYTES_MAX) break;
     count += 1;
   }

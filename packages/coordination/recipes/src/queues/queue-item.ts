@@ -3,113 +3,114 @@ import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
 
-/** `held`; `lost`: somebody else may have it by now; `done`; `given_back`. All but the first are final. */
+/** `lost`: another consumer may have the item by now. All states except `held` are terminal. */
 export type QueueItemState = 'held' | 'lost' | 'done' | 'given_back';
 
-/** What happens to an item that was taken. */
+/** Events emitted by a `QueueItem`. */
 export type QueueItemEvent =
-  /** It may soon be somebody else's: told before the session can have expired at the servers. */
+  /** The claim is no longer safe. Emitted before the session can expire on the server. */
   { readonly kind: 'lost'; readonly reason: LossReason; readonly cause?: unknown };
 
-/** How an item ends, by its owner's wish. */
+/** How a consumer finishes with an item: by acknowledging or returning it. */
 export type Ending = 'done' | 'given_back';
 
-/** What is known of an item when it is taken. */
+/** The details of a claim. */
 export interface TakenItem {
-  /** The znode of the item, which is there until it is done. */
+  /** The item's znode, which exists until the item is acknowledged. */
   readonly path: string;
-  /** The znode that says that it is taken, and by whom. */
+  /** The ephemeral marker znode of the claim. */
   readonly taken: string;
-  /** What `taken` holds: nobody else writes the same. */
+  /** The marker's data, unique to this claim. */
   readonly mark: Buffer;
   readonly data: Buffer;
-  /** 0 is the most urgent, 999 the least. */
+  /** From 0 (highest) to 999 (lowest). */
   readonly priority: number;
-  /** How often it was taken, this time included; by Reeve's clients, for kazoo's do not count. */
+  /** The number of deliveries, including this one. Claims by kazoo clients are not counted. */
   readonly attempts: number;
-  /** The version of the item's znode since; nobody else's. */
+  /** The version of the item's znode after this claim. */
   readonly version: number;
-  /** The zxid at which it was taken: grows from one who takes it to the next. */
+  /** The zxid of the claim, which increases with each delivery. */
   readonly fence: number;
 }
 
-/** What an item needs of the queue it was taken from. */
-export interface ItemKeeper {
-  /** Whether nothing can have been lost meanwhile; looks at the clock. */
+/** The queue operations that an item needs. */
+export interface ItemOwner {
+  /** Marks held items as lost if the session deadline has passed. */
   check(): void;
-  /** Ends the item at the servers. */
+  /** Acknowledges or returns the item on the server. */
   end(item: QueueItem, ending: Ending): Promise<void>;
 }
 
 /**
- * An item of a queue that was taken and must be ended: with `done` when what it asks for has been done, or with
- * `giveBack` for somebody else to take it. It comes back by itself when its consumer dies.
+ * An item taken from a queue. Call `done` to acknowledge it, or `giveBack` to requeue it. It is requeued automatically
+ * if the consumer's session ends.
  */
 export class QueueItem {
   readonly events: RecipeEvents<QueueItemEvent>;
   readonly #item: TakenItem;
-  readonly #keeper: ItemKeeper;
+  readonly #itemOwner: ItemOwner;
   readonly #hub: EventHub<QueueItemEvent>;
   readonly #lost = new AbortController();
   #state: QueueItemState = 'held';
   #ending: { readonly how: Ending; readonly work: Promise<void> } | undefined;
 
-  /** Items come from `Queue.take`. */
-  constructor(item: TakenItem, keeper: ItemKeeper) {
+  /** Internal: get items from `Queue.take`. */
+  constructor(item: TakenItem, itemOwner: ItemOwner) {
     this.#item = item;
-    this.#keeper = keeper;
+    this.#itemOwner = itemOwner;
     this.#hub = new EventHub(item.path);
     this.events = this.#hub;
   }
 
-  /** What was put. */
+  /** The item's payload. */
   get data(): Buffer {
     return this.#item.data;
   }
 
-  /** The znode of the item. */
+  /** The path of the item's znode. */
   get path(): string {
     return this.#item.path;
   }
 
-  /** 0 is the most urgent, 999 the least. */
+  /** From 0 (highest) to 999 (lowest). */
   get priority(): number {
     return this.#item.priority;
   }
 
   /**
-   * How often it was taken, this time included. An item that comes back again and again has a high number: put it
-   * aside. Takes by kazoo's clients are not counted.
+   * The number of deliveries, including this one. Use it to detect poison messages. Deliveries to kazoo clients are not
+   * counted.
    */
   get attempts(): number {
     return this.#item.attempts;
   }
 
   /**
-   * Grows from one who takes the item to the next: pass it on with what is written for it, and let that refuse a lower
-   * one than it has seen.
+   * The fencing token, which increases with each delivery of the item. Send it with every write made for the item, and
+   * have the target reject tokens lower than the highest it has seen.
    */
   get fence(): number {
     return this.#item.fence;
   }
 
-  /** Looks at the clock too: who slept too long holds nothing any more. */
+  /** The current state. Checks the session deadline, so a process that was paused too long sees `lost`. */
   get state(): QueueItemState {
-    if (this.#state === 'held') this.#keeper.check();
+    if (this.#state === 'held') this.#itemOwner.check();
     return this.#state;
   }
 
-  /** Fires when the item is lost, not when it is ended. */
+  /** Aborted when the item is lost, but not when it is acknowledged or returned. */
   get signal(): AbortSignal {
     return this.#lost.signal;
   }
 
   /**
-   * What it asks for has been done: it leaves the queue for good. Tries until it is answered, or the item is lost; who
-   * gives up waiting for that does not know which of the two.
+   * Acknowledges the item, which removes it from the queue. Retries until it succeeds or the item is lost. After an
+   * abort or timeout, the outcome is unknown.
    *
-   * @throws RecipeError `lost` when it was not held any more: somebody else may do it again; `in_doubt` when the session
-   *   ended before the answer came; `aborted`, `deadline_exceeded`; ClientError where the service refuses
+   * @throws RecipeError `lost` if the claim had ended, so the item may be redelivered
+   * @throws RecipeError `in_doubt` if the session ended before the response, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   done(options: WaitOptions = {}): Promise<void> {
     const ended = this.#end('done');
@@ -118,16 +119,16 @@ export class QueueItem {
   }
 
   /**
-   * It was not done: whoever takes next may have it at once. Nothing to do where it is lost.
+   * Requeues the item for immediate redelivery. Does nothing if the item is lost.
    *
-   * @throws ClientError where the service refuses
+   * @throws ClientError if the server rejects a request
    */
   async giveBack(): Promise<void> {
     if (this.state === 'lost') return;
     await this.#end('given_back');
   }
 
-  /** For the queue only: it is not held any more. */
+  /** Internal: marks the item as lost. */
   lose(reason: LossReason, cause?: unknown): void {
     if (this.#state !== 'held') return;
     this.#state = 'lost';
@@ -136,7 +137,7 @@ export class QueueItem {
     this.#hub.end();
   }
 
-  /** For the queue only: what identifies the item at the servers. */
+  /** Internal: the details of the claim. */
   get identity(): TakenItem {
     return this.#item;
   }
@@ -154,14 +155,14 @@ export class QueueItem {
     }
   }
 
-  /** The first wish counts; but nobody is told that an item is done which somebody else will do again. */
+  /** The first call wins, but `done` after `giveBack` must fail, because the item will be redelivered. */
   async #endAgain(how: Ending, first: { readonly how: Ending; readonly work: Promise<void> }): Promise<void> {
     await first.work;
     if (how === 'done' && first.how === 'given_back') throw recipeError('lost', this.path);
   }
 
   async #endOnce(how: Ending): Promise<void> {
-    await this.#keeper.end(this, how);
+    await this.#itemOwner.end(this, how);
     if (this.#state !== 'held') return;
     this.#state = how;
     this.#hub.end();

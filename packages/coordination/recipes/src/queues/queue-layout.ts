@@ -1,23 +1,19 @@
-/**
- * Where a queue keeps what. `entries` and `taken` are those of kazoo's `LockingQueue`, so that programs with kazoo put
- * and take in the same queue; the others are ours.
- */
+/** The znode layout of a queue. `entries` and `taken` match kazoo's `LockingQueue`, so kazoo clients can share it. */
 export interface QueueLayout {
   readonly path: string;
-  /** An item each, named `entry-PPP-SSSSSSSSSS`: priority and number, so that names sort as items are taken. */
+  /** One child per item, named `entry-<priority>-<sequence>` so that names sort in queue order. */
   readonly entries: string;
-  /** An ephemeral znode for each item that somebody has taken, of the same name; its data says who. */
+  /** One ephemeral marker per claimed item, with the item's name. Its data identifies the consumer. */
   readonly taken: string;
-  /** Items that are not due yet: `due-TTTTTTTTTTTTTTT-PPP-SSSSSSSSSS`, the time in milliseconds since the epoch. */
+  /** One child per delayed item, named `due-<epoch milliseconds>-<priority>-<sequence>`. */
   readonly delayed: string;
-  /** The line of those who wait for an item. */
+  /** The consumers waiting for an item. */
   readonly takers: string;
-  /** The line of those who wait for room, and the marks of those who put. */
+  /** The producers waiting for capacity. `marks` holds the producers' exactly-once markers. */
   readonly putters: string;
   readonly marks: string;
 }
 
-/** The layout of the queue at `path`. */
 export function queueLayout(path: string): QueueLayout {
   return {
     path,
@@ -30,7 +26,7 @@ export function queueLayout(path: string): QueueLayout {
   };
 }
 
-/** The priority of items that say nothing else, as in kazoo. */
+/** The default priority, as in kazoo. */
 export const PRIORITY_DEFAULT = 100;
 /** The lowest priority; 0 is the highest. */
 export const PRIORITY_MAX = 999;
@@ -41,24 +37,24 @@ const DUE_DIGITS = 15;
 const ENTRY_NAME = /^entry-(\d{3})-\d{10}$/;
 const DELAYED_NAME = /^due-(\d{15})-(\d{3})-\d{10}$/;
 
-/** What the name of an item begins with; the server appends its number. */
+/** The name prefix of an item. The server appends the sequence number. */
 export function entryPrefix(priority: number): string {
   return `entry-${padded(priority, PRIORITY_DIGITS)}-`;
 }
 
-/** The priority of an entry; none where the name is not that of an entry. */
-export function priorityOf(name: string): number | undefined {
+/** Parses the priority from an item's name. Returns `undefined` for other names. */
+export function parsePriority(name: string): number | undefined {
   const digits = ENTRY_NAME.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
 
-/** What the name of an item that is not due yet begins with. */
+/** The name prefix of a delayed item. */
 export function delayedPrefix(dueMs: number, priority: number): string {
   return `due-${padded(Math.ceil(dueMs), DUE_DIGITS)}-${padded(priority, PRIORITY_DIGITS)}-`;
 }
 
-/** When an item is due, and how urgent it is then; none where the name is not that of a delayed item. */
-export function delayOf(name: string): { readonly dueMs: number; readonly priority: number } | undefined {
+/** Parses the name of a delayed item. Returns `undefined` for other names. */
+export function parseDelay(name: string): { readonly dueMs: number; readonly priority: number } | undefined {
   const [, due, priority] = DELAYED_NAME.exec(name) ?? [];
   return due === undefined ? undefined : { dueMs: Number(due), priority: Number(priority) };
 }

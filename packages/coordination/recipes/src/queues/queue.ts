@@ -6,48 +6,46 @@ import { inTime } from '../recipe/parting.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
-import { EndingItems } from './ending-items.ts';
+import { Acknowledger } from './ending-items.ts';
 import { HeldItems } from './held-items.ts';
-import { Putting } from './putting.ts';
-import { type Ending, type ItemKeeper, QueueItem, type TakenItem } from './queue-item.ts';
+import { Producer } from './putting.ts';
+import { type Ending, type ItemOwner, QueueItem, type TakenItem } from './queue-item.ts';
 import { PRIORITY_DEFAULT, PRIORITY_MAX, type QueueLayout, queueLayout } from './queue-layout.ts';
-import { itemsOf, type QueueItemView, type QueueStats, statsOf } from './queue-report.ts';
-import { consumerOfProcess, Taking } from './taking.ts';
+import { listItems, type QueueItemView, type QueueStats, readStats } from './queue-report.ts';
+import { Consumer, defaultConsumerName } from './taking.ts';
 
-/** The longest data of one item, bytes: a request may have 1 MiB less a byte, with paths and all. */
+/** Maximum item size in bytes. It leaves room for paths within the 1 MiB request limit. */
 export const ITEM_BYTES_MAX = 1_000_000;
 const LIST_DEFAULT = 1_000;
 
-/** What a queue is about. */
+/** Options of `Queue`. */
 export interface QueueOptions extends SafetyOptions {
-  /** The znode of the queue; created, with what is under it, when it is missing. */
+  /** The queue's root znode. Created if missing. */
   readonly path: string;
   /**
-   * How many items there may be, those taken and those not due yet included; any number unless given. Kept exactly by
-   * all who put with a limit; others do not know of it.
+   * Maximum number of items, including claimed and delayed ones. Enforced exactly, but only by producers that set it.
+   * Default: unbounded.
    */
   readonly limit?: number | undefined;
-  /** What a put does when there is no room: wait for it, which it does unless told otherwise, or fail with `full`. */
+  /** Whether a put on a full queue waits or fails with `full`. Default: `wait`. */
   readonly whenFull?: 'refuse' | 'wait';
-  /** Who takes and puts, for people who look at the queue; host and process unless given. Without blanks. */
+  /** This client's display name in queue listings, without whitespace. Default: `host:pid`. */
   readonly consumer?: string;
 }
 
-/** How an item is put. */
+/** Options of `put`. */
 export interface PutOptions extends WaitOptions {
-  /** 0 is the most urgent, 999 the least; 100 unless given. Items of one priority are taken in the order they came. */
+  /** From 0 (highest) to 999 (lowest). Items of equal priority are delivered in FIFO order. Default: 100. */
   readonly priority?: number | undefined;
-  /** Cannot be taken before so many milliseconds have passed, by the clocks of those who put and take. */
+  /** Delays delivery by this many milliseconds. Relies on the clocks of the producer and the consumers. */
   readonly delayMs?: number | undefined;
 }
 
 /**
- * A queue that many put into and many take from. What is taken must be ended: it comes back when its consumer gives it
- * back, dies, or loses its session; so nothing is lost, and an item may be done more than once only if a consumer dies
- * between doing it and saying so.
+ * A distributed priority queue with at-least-once delivery. An item stays in the queue until it is acknowledged, and is
+ * redelivered if its consumer returns it, dies or loses its session.
  *
- * Of those who wait for an item one is woken by a put, not all. `entries` and `taken` are laid out as kazoo's
- * `LockingQueue` has them: both can put and take in one queue.
+ * A put wakes only one waiting consumer. Compatible with kazoo's `LockingQueue`.
  *
  * @example
  * const mails = new Queue(client, { path: '/mails' });
@@ -62,28 +60,28 @@ export class Queue {
   readonly #layout: QueueLayout;
   readonly #clock: Clock;
   readonly #stopped = new AbortController();
-  readonly #putting: Putting;
-  readonly #taking: Taking;
-  readonly #ending: EndingItems;
+  readonly #producer: Producer;
+  readonly #consumer: Consumer;
+  readonly #ending: Acknowledger;
   readonly #held: HeldItems;
-  readonly #keeper: ItemKeeper;
+  readonly #itemOwner: ItemOwner;
   #ready: Promise<void> | undefined;
 
   constructor(client: Coordination, options: QueueOptions) {
-    const { path, limit, whenFull = 'wait', consumer = consumerOfProcess(), clock = monotonicClock } = options;
-    invariant(limit === undefined || (Number.isInteger(limit) && limit > 0), 'a queue has room for one item or more');
-    invariant(!/\s/.test(consumer), 'the name of a consumer has no blanks');
+    const { path, limit, whenFull = 'wait', consumer = defaultConsumerName(), clock = monotonicClock } = options;
+    invariant(limit === undefined || (Number.isInteger(limit) && limit > 0), 'limit must be a positive integer');
+    invariant(!/\s/.test(consumer), 'consumer must not contain whitespace');
     const layout = queueLayout(path);
     const stopped = this.#stopped.signal;
     this.#client = client;
     this.#layout = layout;
     this.#clock = clock;
-    this.#putting = new Putting(client, { layout, producer: consumer, limit, whenFull, clock }, stopped);
+    this.#producer = new Producer(client, { layout, producer: consumer, limit, whenFull, clock }, stopped);
     const unwanted = (item: TakenItem) => this.#giveBack(this.#hold(item));
-    this.#taking = new Taking(client, { layout, consumer, clock, unwanted }, stopped);
-    this.#ending = new EndingItems(client, path);
+    this.#consumer = new Consumer(client, { layout, consumer, clock, unwanted }, stopped);
+    this.#ending = new Acknowledger(client, path);
     this.#held = new HeldItems(client, { safetyMs: options.safetyMs, clock }, (item) => this.#abandon(item));
-    this.#keeper = { check: () => this.#held.check(), end: (item, ending) => this.#end(item, ending) };
+    this.#itemOwner = { check: () => this.#held.check(), end: (item, ending) => this.#end(item, ending) };
   }
 
   get path(): string {
@@ -91,25 +89,26 @@ export class Queue {
   }
 
   /**
-   * Puts an item, exactly once, also when an answer is lost.
+   * Enqueues an item exactly once, even across connection loss.
    *
-   * @throws RecipeError `too_large` above 1,000,000 bytes, `full`, `in_doubt` when the session ended before the answer
-   *   came, `session_over`, `stopped`, `aborted`, `deadline_exceeded`; ClientError where the service refuses
+   * @throws RecipeError `too_large` above 1,000,000 bytes, or `in_doubt` if the session ended before the response
+   * @throws RecipeError `full`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async put(data: Uint8Array, options: PutOptions = {}): Promise<void> {
     const { priority = PRIORITY_DEFAULT, delayMs, ...wait } = options;
     const isPriority = Number.isInteger(priority) && priority >= 0 && priority <= PRIORITY_MAX;
-    invariant(isPriority, `a priority is a whole number from 0 to ${PRIORITY_MAX}`);
-    invariant(delayMs === undefined || delayMs >= 0, 'a delay is not below zero');
+    invariant(isPriority, `priority must be an integer from 0 to ${PRIORITY_MAX}`);
+    invariant(delayMs === undefined || delayMs >= 0, 'delayMs must not be negative');
     if (data.length > ITEM_BYTES_MAX) throw recipeError('too_large', this.path);
     const dueMs = delayMs === undefined ? undefined : this.#clock.now() + delayMs;
-    await this.#inQueue(wait, () => this.#putting.put({ data, priority, dueMs }, wait));
+    await this.#inQueue(wait, () => this.#producer.put({ data, priority, dueMs }, wait));
   }
 
   /**
-   * Puts many items, in their order, with few writes. Not all or nothing: when it fails, some may be in the queue.
+   * Enqueues items in order, in batches. It is not atomic: after a failure, some items may have been enqueued.
    *
-   * @throws as `put`
+   * @throws the same errors as `put`
    */
   async putMany(items: readonly Uint8Array[], options: PutOptions = {}): Promise<void> {
     const put = await Promise.allSettled(items.map((data) => this.put(data, options)));
@@ -118,39 +117,40 @@ export class Queue {
   }
 
   /**
-   * Takes the next item, and waits for one where there is none: the most urgent one, and of these the one that came
-   * first. Nobody else has it until it is ended or lost. With `timeoutMs: 0` it only looks.
+   * Claims the oldest item of the highest priority, and waits if the queue is empty. `timeoutMs: 0` tries once. No
+   * other consumer receives the item until it is returned or lost.
    *
-   * @throws RecipeError `session_over`, `stopped`, `aborted`, `deadline_exceeded`; ClientError where the service refuses
+   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async take(options: WaitOptions = {}): Promise<QueueItem> {
-    return this.#hold(await this.#inQueue(options, () => this.#taking.take(options)));
+    return this.#hold(await this.#inQueue(options, () => this.#consumer.take(options)));
   }
 
-  /** Counts what there is. Fails as `take` does. */
+  /** Counts the items and waiting clients. Throws the same errors as `take`. */
   stats(options: WaitOptions = {}): Promise<QueueStats> {
-    return this.#reading(options, () => statsOf(this.#client, this.#layout));
+    return this.#reading(options, () => readStats(this.#client, this.#layout));
   }
 
-  /** Describes the first items, 1,000 unless told otherwise, without taking them. Fails as `take` does. */
+  /** Describes the first `count` items (default 1,000) without claiming them. Throws the same errors as `take`. */
   list({ count = LIST_DEFAULT, ...options }: WaitOptions & { readonly count?: number } = {}) {
-    return this.#reading<readonly QueueItemView[]>(options, () => itemsOf(this.#client, this.#layout, count));
+    return this.#reading<readonly QueueItemView[]>(options, () => listItems(this.#client, this.#layout, count));
   }
 
   /**
-   * Ends what waits, and gives back what is held: nothing stays behind but items. Takes two seconds at most; what could
-   * not be taken back goes when a server is reached again, or with the session. Idempotent.
+   * Fails pending calls and requeues held items. Takes at most two seconds. Any remaining cleanup happens on reconnect
+   * or session expiry. Idempotent.
    */
   async stop(): Promise<void> {
     if (this.#stopped.signal.aborted) return;
     this.#stopped.abort(recipeError('stopped', this.path));
     const given = [...this.#held].map((item) => this.#giveBack(item));
-    await Promise.all([this.#putting.stop(), this.#taking.stop(), inTime(this.#client, settled(given))]);
+    await Promise.all([this.#producer.stop(), this.#consumer.stop(), inTime(this.#client, settled(given))]);
     this.#held.stop();
   }
 
   #hold(taken: TakenItem): QueueItem {
-    const item = new QueueItem(taken, this.#keeper);
+    const item = new QueueItem(taken, this.#itemOwner);
     this.#held.add(item);
     return item;
   }
@@ -163,7 +163,7 @@ export class Queue {
     if (ending === 'done') throw recipeError('lost', item.path);
   }
 
-  /** Lost, but the session may live on: somebody else must have it. */
+  /** Releases a lost item, because the session may still be alive and holding its claim. */
   #abandon(item: QueueItem): void {
     this.#ending.end(item, 'given_back').catch(() => undefined);
   }
@@ -172,21 +172,21 @@ export class Queue {
     await item.giveBack().catch(() => undefined);
   }
 
-  /** Does something in the queue; again, when somebody has deleted the queue since it was made. */
+  /** Runs a queue operation. If the queue's znodes were deleted, recreates them and retries once. */
   async #inQueue<T>(options: WaitOptions, work: () => Promise<T>): Promise<T> {
-    await this.#prepared(options);
+    await this.#ensureCreated(options);
     try {
       return await work();
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
     }
     this.#ready = undefined;
-    await this.#prepared(options);
+    await this.#ensureCreated(options);
     return work();
   }
 
-  /** Everything a queue consists of is there, once it was looked for. */
-  #prepared(options: WaitOptions): Promise<void> {
+  /** Creates the queue's znodes on first use. */
+  #ensureCreated(options: WaitOptions): Promise<void> {
     const { path, entries, taken, delayed } = this.#layout;
     const stopped = this.#stopped.signal;
     this.#ready ??= retrying({ client: this.#client, path, stopped }, async () => {
@@ -196,7 +196,7 @@ export class Queue {
       this.#ready = undefined;
       throw error;
     });
-    // Who does not wait for an item waits for this all the same.
+    // A timeout of 0 applies to waiting for an item, not to this setup.
     const wait = { signal: options.signal, timeoutMs: options.timeoutMs === 0 ? undefined : options.timeoutMs };
     if (wait.signal === undefined && wait.timeoutMs === undefined) return this.#ready;
     return unless(untilUnwanted(wait), path, this.#ready);

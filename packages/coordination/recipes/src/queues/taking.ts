@@ -6,65 +6,64 @@ import { type RecipeError, recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
 import { type SessionEnd, sessionEnd } from '../shared/session-end.ts';
-import { Claiming } from './claiming.ts';
+import { Claimer } from './claiming.ts';
 import { moveDue } from './delayed-items.ts';
 import { Listing, nextSpread } from './listing.ts';
 import type { TakenItem } from './queue-item.ts';
 import type { QueueLayout } from './queue-layout.ts';
-import { TurnWatcher } from './turn-watcher.ts';
+import { WaiterQueue } from './turn-watcher.ts';
 
-/** Items claimed by one write. */
+/** Maximum items per claim transaction. */
 const CLAIM_MAX = 64;
-/** Items read ahead for those who take one by one. */
-const AHEAD = 15;
+/** Number of items to prefetch for consumers that take one at a time. */
+const PREFETCH_COUNT = 15;
 
 interface Taker {
-  /** Who does not wait is told after one look. */
+  /** `once`: fail if the first attempt finds no item. */
   readonly mode: 'once' | 'waits';
   take(item: TakenItem): void;
   reject(error: unknown): void;
 }
 
-/** What takers work with. */
-export interface TakingOptions {
+export interface ConsumerOptions {
   readonly layout: QueueLayout;
-  /** Who takes, for people. */
+  /** The consumer's display name. */
   readonly consumer: string;
   readonly clock: Clock;
-  /** An item that was taken for somebody who does not want it any more. */
+  /** Called with an item that was claimed for a call that has since been cancelled. */
   readonly unwanted: (item: TakenItem) => void;
 }
 
 /**
- * Takes items for whoever of this client asks, as many at once as ask. When there are none, one place in line is for all
- * of them.
+ * Claims items for this client's pending `take` calls, in batches. While the queue is empty, all the calls share one
+ * position among the waiting consumers.
  */
-export class Taking {
+export class Consumer {
   readonly #client: Coordination;
-  readonly #options: TakingOptions;
+  readonly #options: ConsumerOptions;
   readonly #stopped: AbortSignal;
-  readonly #claiming: Claiming;
-  readonly #turnWatcher: TurnWatcher;
+  readonly #claimer: Claimer;
+  readonly #waiters: WaiterQueue;
   readonly #takers: Taker[] = [];
   #listing: Listing | undefined;
   #spread = 1;
-  #due: NodeJS.Timeout | undefined;
+  #dueTimer: NodeJS.Timeout | undefined;
   #working: Promise<void> | undefined;
   #end: SessionEnd | undefined;
-  #poked: 'no' | 'yes' = 'no';
+  #notified = false;
   #wake: () => void = () => undefined;
 
-  constructor(client: Coordination, options: TakingOptions, stopped: AbortSignal) {
+  constructor(client: Coordination, options: ConsumerOptions, stopped: AbortSignal) {
     const { layout, consumer } = options;
     this.#client = client;
     this.#options = options;
     this.#stopped = stopped;
-    this.#claiming = new Claiming(client, { layout, consumer }, stopped);
-    this.#turnWatcher = new TurnWatcher(client, {
-      line: layout.takers,
+    this.#claimer = new Claimer(client, { layout, consumer }, stopped);
+    this.#waiters = new WaiterQueue(client, {
+      parent: layout.takers,
       data: Buffer.from(consumer),
       lists: [layout.entries, layout.taken, layout.delayed],
-      poke: () => this.#poke(),
+      notify: () => this.#notify(),
     });
   }
 
@@ -72,7 +71,7 @@ export class Taking {
   take({ signal, timeoutMs }: WaitOptions): Promise<TakenItem> {
     if (this.#stopped.aborted) return Promise.reject(this.#stopped.reason);
     const mode = timeoutMs === 0 ? 'once' : 'waits';
-    if (mode === 'once' && this.#client.state !== 'connected') return Promise.reject(this.#notInTime());
+    if (mode === 'once' && this.#client.state !== 'connected') return Promise.reject(this.#timeoutError());
     let taker: Taker | undefined;
     const taken = new Promise<TakenItem>((resolve, reject) => {
       taker = { mode, take: resolve, reject };
@@ -89,21 +88,21 @@ export class Taking {
     );
   }
 
-  /** Ends all waits; `stopped` has fired. Resolves when nothing of them is left. */
+  /** Fails pending calls and cleans up. Call it after `stopped` has been aborted. */
   async stop(): Promise<void> {
     this.#rejectAll(this.#stopped.reason);
-    this.#end?.endBy(this.#stopped.reason as RecipeError);
+    this.#end?.abort(this.#stopped.reason as RecipeError);
     await this.#working;
   }
 
   #forget(taker: Taker): void {
     const at = this.#takers.indexOf(taker);
     if (at !== -1) this.#takers.splice(at, 1);
-    this.#poke();
+    this.#notify();
   }
 
   #begin(): void {
-    this.#poke();
+    this.#notify();
     this.#working ??= this.#work().finally(() => {
       this.#working = undefined;
       if (this.#takers.length > 0) this.#begin();
@@ -114,38 +113,38 @@ export class Taking {
     const end = sessionEnd(this.#client, this.#options.layout.path);
     const wanted = end.signal;
     this.#end = end;
-    if (this.#stopped.aborted) end.endBy(this.#stopped.reason as RecipeError);
-    wanted.addEventListener('abort', () => this.#poke(), { once: true });
+    if (this.#stopped.aborted) end.abort(this.#stopped.reason as RecipeError);
+    wanted.addEventListener('abort', () => this.#notify(), { once: true });
     const unsubscribe = this.#client.onSession(({ to }) => {
-      if (to === 'suspended') this.#rejectImpatient();
+      if (to === 'suspended') this.#rejectNonBlocking();
     });
     try {
       await Promise.resolve();
       while (this.#takers.length > 0) {
         if (wanted.aborted) throw wanted.reason;
-        await this.#turn(wanted);
+        await this.#step(wanted);
       }
     } catch (error) {
       this.#rejectAll(error);
     } finally {
-      end.forget();
+      end.dispose();
       unsubscribe();
-      clearTimeout(this.#due);
-      // What cannot be taken back goes with the session; nobody waits for it here.
-      await this.#turnWatcher.leave().catch(() => undefined);
+      clearTimeout(this.#dueTimer);
+      // If cleanup fails, the znode disappears with the session.
+      await this.#waiters.leave().catch(() => undefined);
     }
   }
 
-  async #turn(wanted: AbortSignal): Promise<void> {
-    const isLook = this.#turnWatcher.phase !== 'behind' || this.#takers.some(({ mode }) => mode === 'once');
-    if (isLook) {
-      this.#poked = 'no';
+  async #step(wanted: AbortSignal): Promise<void> {
+    const shouldTry = this.#waiters.phase !== 'behind' || this.#takers.some(({ mode }) => mode === 'once');
+    if (shouldTry) {
+      this.#notified = false;
       if ((await this.#takeSome()) === 'some') return;
     }
-    this.#rejectImpatient();
+    this.#rejectNonBlocking();
     if (this.#takers.length === 0) return;
-    if (this.#turnWatcher.phase === 'away') await this.#turnWatcher.enter(wanted);
-    else await this.#untilPoked();
+    if (this.#waiters.phase === 'away') await this.#waiters.enter(wanted);
+    else await this.#untilNotified();
   }
 
   async #takeSome(): Promise<'some' | 'none'> {
@@ -161,23 +160,27 @@ export class Taking {
         this.#spread = 1;
         return 'none';
       }
-      const gone = await this.#claiming.read({ wanted: names, ahead: listing.ahead(AHEAD), trust: this.#trust });
+      const gone = await this.#claimer.read({
+        wanted: names,
+        ahead: listing.ahead(PREFETCH_COUNT),
+        trust: this.#trust,
+      });
       listing.drop(gone);
       const left = names.filter((name) => !gone.includes(name));
       if (left.length > 0 && (await this.#claim(listing, left)) === 'taken') return 'some';
     }
   }
 
-  /** Who was forestalled looks further down the list next time, and more closely. */
-  async #claim(listing: Listing, names: readonly string[]): Promise<'taken' | 'forestalled'> {
-    const claimed = await this.#claiming.claim(names);
+  /** Claims items, and adjusts the selection window to the observed contention. */
+  async #claim(listing: Listing, names: readonly string[]): Promise<'taken' | 'conflict'> {
+    const claimed = await this.#claimer.claim(names);
     this.#spread = nextSpread(this.#spread, claimed.kind);
-    if (claimed.kind === 'forestalled') {
+    if (claimed.kind === 'conflict') {
       listing.drop(claimed.gone);
       return claimed.kind;
     }
     listing.drop(claimed.items.map(({ path }) => path.slice(path.lastIndexOf('/') + 1)));
-    for (const item of claimed.items) this.#hand(item);
+    for (const item of claimed.items) this.#deliver(item);
     return claimed.kind;
   }
 
@@ -185,21 +188,21 @@ export class Taking {
     return this.#spread > 1 ? 'little' : 'much';
   }
 
-  #hand(item: TakenItem): void {
+  #deliver(item: TakenItem): void {
     const taker = this.#takers.shift();
     if (taker === undefined) this.#options.unwanted(item);
     else taker.take(item);
   }
 
-  /** Lists what there is; what is due by now is moved first. */
+  /** Lists the available items, after moving the delayed items that are due. */
   async #list(): Promise<Listing> {
     const { layout, clock } = this.#options;
     const retry = { client: this.#client, path: layout.path, stopped: this.#stopped };
     return retrying(retry, async () => {
       for (;;) {
-        // Both on their way at once. What is listed is at least as old as the life that is seen behind it.
-        const [lists, queue] = await Promise.all([this.#turnWatcher.look(), this.#client.exists(layout.entries)]);
-        this.#claiming.begin(queue?.czxid);
+        // Pipelined. The stat is read after the listing, so it reveals a queue that was recreated in between.
+        const [lists, queue] = await Promise.all([this.#waiters.readLists(), this.#client.exists(layout.entries)]);
+        this.#claimer.begin(queue?.czxid);
         const [entries = [], taken = [], delayed = []] = lists;
         const moved = await moveDue(this.#client, layout, { names: delayed, now: clock.now() });
         if (moved === 'some') continue;
@@ -211,35 +214,35 @@ export class Taking {
   }
 
   #wakeAt(dueMs: number | undefined): void {
-    clearTimeout(this.#due);
+    clearTimeout(this.#dueTimer);
     if (dueMs === undefined) return;
     const leftMs = Math.max(1, dueMs - this.#options.clock.now());
-    this.#due = setTimeout(() => this.#poke(), leftMs);
+    this.#dueTimer = setTimeout(() => this.#notify(), leftMs);
   }
 
-  #poke(): void {
-    this.#poked = 'yes';
+  #notify(): void {
+    this.#notified = true;
     this.#wake();
   }
 
-  async #untilPoked(): Promise<void> {
-    while (this.#poked === 'no') {
+  async #untilNotified(): Promise<void> {
+    while (!this.#notified) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
     }
-    this.#poked = 'no';
+    this.#notified = false;
   }
 
-  /** Who does not wait has looked by now; or there is nothing to look at. */
-  #rejectImpatient(): void {
+  /** Fails the `timeoutMs: 0` calls, after an empty listing or a disconnect. */
+  #rejectNonBlocking(): void {
     for (const taker of this.#takers.filter(({ mode }) => mode === 'once')) {
       this.#takers.splice(this.#takers.indexOf(taker), 1);
-      taker.reject(this.#notInTime());
+      taker.reject(this.#timeoutError());
     }
   }
 
-  #notInTime(): RecipeError {
+  #timeoutError(): RecipeError {
     return recipeError('deadline_exceeded', this.#options.layout.path);
   }
 
@@ -248,7 +251,7 @@ export class Taking {
   }
 }
 
-/** Who takes, unless it is said: this process. */
-export function consumerOfProcess(): string {
+/** The default consumer name: `host:pid`. */
+export function defaultConsumerName(): string {
   return `${hostname()}:${process.pid}`;
 }

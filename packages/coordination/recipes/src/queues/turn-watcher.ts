@@ -1,68 +1,72 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { Place, type PlaceEvent } from '../line/place.ts';
+import { Contender, type ContenderEvent } from '../line/place.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { withdraw } from '../shared/withdraw.ts';
-import { childrenIn } from './found-in.ts';
+import { unwrapChildren } from './found-in.ts';
 
-/** What is waited for, and where. */
-export interface TurnWatcherOptions {
-  /** The znode under which those who wait stand in line. */
-  readonly line: string;
-  /** What the znode in line says of who waits. */
+export interface WaiterQueueOptions {
+  /** The parent znode of the waiters. */
+  readonly parent: string;
+  /** The data of this waiter's znode. */
   readonly data: Uint8Array;
-  /** The znodes whose children the first in line watches. */
+  /** The znodes whose children the first waiter watches. */
   readonly lists: readonly string[];
-  /** Called when it may be worth to look: it is the first in line now, or a list has changed, or the place is lost. */
-  readonly poke: () => void;
+  /** Called when this waiter becomes first, when a list changes, or when the position is lost. */
+  readonly notify: () => void;
 }
 
 /**
- * Waiting in company for something to be put on a list: all stand in line, and only the first one watches. So a change
- * wakes one of them and not all.
+ * Queues the clients that wait for a change to some child lists. Only the first watches the lists, which avoids the
+ * herd effect.
  */
-export class TurnWatcher {
+export class WaiterQueue {
   readonly #client: Coordination;
-  readonly #options: TurnWatcherOptions;
+  readonly #options: WaiterQueueOptions;
   readonly #watched = new Set<string>();
-  #place: Place | undefined;
+  #contender: Contender | undefined;
   #refused: unknown;
 
-  constructor(client: Coordination, options: TurnWatcherOptions) {
+  constructor(client: Coordination, options: WaiterQueueOptions) {
     this.#client = client;
     this.#options = options;
   }
 
-  /** `away`: not in line; `behind` others; `first`: it is this one's turn to watch and to take. */
+  /** `away`: not waiting. `behind`: queued behind other waiters. `first`: watching the lists. */
   get phase(): 'away' | 'behind' | 'first' {
-    if (this.#place === undefined) return 'away';
-    return this.#place.state === 'granted' ? 'first' : 'behind';
+    if (this.#contender === undefined) return 'away';
+    return this.#contender.state === 'granted' ? 'first' : 'behind';
   }
 
-  /** Enters the line. @throws what `Place.enter` throws */
+  /** Joins the waiters. @throws the same errors as `Contender.enter` */
   async enter(signal: AbortSignal): Promise<void> {
-    const { line, data, poke } = this.#options;
-    const place = new Place(this.#client, { path: line, name: 'wait-', data, ahead: (names, own) => names[own - 1] });
-    this.#place = place;
-    place.events.subscribe((event) => {
-      if (this.#place === place) this.#happened(event);
-      poke();
+    const { parent, data, notify } = this.#options;
+    const contender = new Contender(this.#client, {
+      path: parent,
+      name: 'wait-',
+      data,
+      ahead: (names, own) => names[own - 1],
+    });
+    this.#contender = contender;
+    contender.events.subscribe((event) => {
+      if (this.#contender === contender) this.#onContenderEvent(event);
+      notify();
     });
     try {
-      await place.enter(signal);
+      await contender.enter(signal);
     } catch (error) {
-      if (this.#place === place) await this.leave();
-      // Lost for a moment out of touch, perhaps: whoever waits tries again.
+      if (this.#contender === contender) await this.leave();
+      // The position may have been lost to a brief disconnect. The caller retries.
       if (codeOf(error) !== 'lost') throw error;
     }
   }
 
   /**
-   * The children of all lists, in their order; watched, when it is this one's turn.
+   * Reads the children of each list, and watches them if this waiter is first.
    *
-   * @throws what made the service refuse the place in line
+   * @throws the error with which the server rejected this waiter
    */
-  async look(): Promise<readonly (readonly string[])[]> {
+  async readLists(): Promise<readonly (readonly string[])[]> {
     if (this.#refused !== undefined) throw this.#refused;
     const { lists } = this.#options;
     if (this.phase !== 'first') return this.#read(lists);
@@ -75,16 +79,16 @@ export class TurnWatcher {
     return found;
   }
 
-  /** Leaves the line and watches nothing more. Takes two seconds at most. */
+  /** Leaves the waiters and removes the watches. Takes at most two seconds. */
   async leave(): Promise<void> {
-    const place = this.#place;
-    this.#place = undefined;
-    await Promise.all([this.#unwatch(), place?.leave()]);
+    const contender = this.#contender;
+    this.#contender = undefined;
+    await Promise.all([this.#unwatch(), contender?.leave()]);
   }
 
   async #read(lists: readonly string[]): Promise<readonly (readonly string[])[]> {
     const found = await this.#client.multiRead(lists.map((path) => ({ op: 'getChildren', path }) as const));
-    return lists.map((path, at) => childrenIn(found[at], path));
+    return lists.map((path, at) => unwrapChildren(found[at], path));
   }
 
   async #unwatch(): Promise<void> {
@@ -95,11 +99,11 @@ export class TurnWatcher {
     );
   }
 
-  readonly #changed = (): void => this.#options.poke();
+  readonly #changed = (): void => this.#options.notify();
 
-  #happened(event: PlaceEvent): void {
+  #onContenderEvent(event: ContenderEvent): void {
     if (event.kind !== 'lost') return;
-    this.#place = undefined;
-    if (event.reason === 'refused') this.#refused = event.cause ?? recipeError('lost', this.#options.line);
+    this.#contender = undefined;
+    if (event.reason === 'refused') this.#refused = event.cause ?? recipeError('lost', this.#options.parent);
   }
 }

@@ -1,14 +1,14 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, CreateMode } from '@reeve/client';
 
-/** Creates the persistent znodes that are missing on the way to `path`, and `path` itself. */
+/** Creates `path` and any missing ancestors as persistent znodes, like `mkdir -p`. */
 export async function ensurePath(client: Coordination, path: string): Promise<void> {
   try {
     await client.create(path, null);
   } catch (error) {
     const code = codeOf(error);
     if (code === 'node_exists') return;
-    // Who may make nothing beside it is refused, whether or not it is there.
+    // Without create permission on the parent, the server returns `no_auth` even if the znode exists.
     if (code === 'no_auth' && (await client.exists(path)) !== undefined) return;
     const slash = path.lastIndexOf('/');
     if (code !== 'no_node' || slash <= 0) throw error;
@@ -17,7 +17,7 @@ export async function ensurePath(client: Coordination, path: string): Promise<vo
   }
 }
 
-/** Creates `path`, and its parents where they are missing. Says the path that was really created. */
+/** Creates a znode and any missing ancestors. Returns the created path, including any sequence suffix. */
 export async function createUnder(
   client: Coordination,
   path: string,

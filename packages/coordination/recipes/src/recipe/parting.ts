@@ -3,38 +3,38 @@ import { setTimeout } from '@reeve/base/timers';
 import type { Coordination, WatchListener } from '@reeve/client';
 import { retrying } from './retrying.ts';
 
-/** How long a recipe that stops waits for a server to take back what it has done, milliseconds. */
-const PARTING_MS_MAX = 2_000;
+/** How long `stop` waits for cleanup, in milliseconds. */
+const CLEANUP_MS_MAX = 2_000;
 
-/** Nobody can stop what takes things back, but the end of the session. */
-const unstoppable = new AbortController().signal;
+/** Cleanup is retried until the session ends. */
+const NEVER_ABORTED = new AbortController().signal;
 
-/** Takes back what a recipe has done: tries until it succeeds or the session is over. Waits for it as `inTime` does. */
+/** Retries a cleanup step until it succeeds or the session ends. Waits for it only as long as `inTime` does. */
 export function takeBack(client: Coordination, path: string, step: () => Promise<void>): Promise<void> {
-  return inTime(client, retrying({ client, path, stopped: unstoppable }, step));
+  return inTime(client, retrying({ client, path, stopped: NEVER_ABORTED }, step));
 }
 
 /**
- * Waits for a last piece of work: while a server is in touch, and no longer than a stop may take. After that the work
- * goes on by itself, and what it meets concerns nobody: the session ends it at last.
+ * Waits for cleanup work for at most two seconds, and only while the client is connected. After that, the work
+ * continues in the background and its errors are ignored.
  *
- * @throws what the work throws meanwhile
+ * @throws any error that the work throws during the wait
  */
 export function inTime(client: Coordination, work: Promise<void>): Promise<void> {
   return new Promise((resolve, reject) => {
-    const leave = () => {
+    const finish = () => {
       clearTimeout(timer);
       unsubscribe();
       resolve();
     };
-    const timer = setTimeout(leave, PARTING_MS_MAX);
-    const unsubscribe = client.onSession(leave);
-    work.catch(reject).finally(leave);
-    if (client.state !== 'connected') leave();
+    const timer = setTimeout(finish, CLEANUP_MS_MAX);
+    const unsubscribe = client.onSession(finish);
+    work.catch(reject).finally(finish);
+    if (client.state !== 'connected') finish();
   });
 }
 
-/** Takes a one-shot watch back, where the engine can: another keeps it until its first event, which nobody will hear. */
+/** Removes a one-shot watch. On servers without `removeWatches`, the watch stays until it fires. */
 export async function disarm(client: Coordination, path: string, listener: WatchListener): Promise<void> {
   try {
     await client.unwatch(path, listener);

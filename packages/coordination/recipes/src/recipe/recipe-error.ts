@@ -1,38 +1,44 @@
 import { CodedError } from '@reeve/base';
 
-const SENTENCES = {
-  session_over: 'the session is over: open another client and begin anew',
-  stopped: 'stopped by its owner',
-  name_taken: 'another session holds this name and keeps it alive: choose another name, or end its owner',
-  aborted: 'the caller gave up waiting',
-  deadline_exceeded: 'not in time',
-  lost: 'lost before it was given back: somebody else may have it by now',
-  in_doubt: 'the session ended before the answer came: it may have been written, once, or not at all',
-  unreadable: 'the znode holds something else than this recipe writes: choose another path, or mend the data',
-  out_of_range: 'the result would be beyond what a number holds exactly: choose smaller ones',
-  full: 'there is no room: wait until something was taken out, or raise the limit',
-  too_large: 'the data is longer than one znode may hold: put it elsewhere and pass on where it is',
-  events_overflow: 'the reader of the events fell too far behind: look at the state and begin to read anew',
+const MESSAGES = {
+  session_over: 'the session has ended; create a new client and start again',
+  stopped: 'stop() was called',
+  name_taken: 'the name is in use by another live session; choose another name or stop its owner',
+  aborted: 'the wait was aborted',
+  deadline_exceeded: 'timed out',
+  lost: 'ownership was lost; another client may hold it now',
+  in_doubt: 'the session ended before the server responded; the write was applied either once or not at all',
+  unreadable: "the znode's data is not in the format of this recipe; use another path or fix the data",
+  out_of_range: 'the result would exceed the safe integer range (±2^53)',
+  full: 'the queue is full; retry later or increase its limit',
+  too_large: 'the data is too large for a znode; store it elsewhere and pass a reference',
+  events_overflow: 'events were dropped because the consumer is too slow; read the current state and iterate again',
 } as const;
 
-/** Why a recipe could not do what it is for. */
+/** Structured details of a `RecipeError`. */
 export interface RecipeFacts {
   /**
-   * `session_over`: the client's session has expired or was closed, and with it all the recipe held; `stopped`: its
-   * owner stopped it; `name_taken`: another session holds the name, and keeps it alive; `aborted`: the signal of a
-   * wait fired; `deadline_exceeded`: its time was up; `lost`: what was held is not held any more; `in_doubt`: the
-   * session ended while a write had no answer; `unreadable`: a znode holds what the recipe does not understand;
-   * `out_of_range`: a number too large to be exact; `full`: no room; `too_large`: more data than a znode may hold;
-   * `events_overflow`: who iterates over events is too slow.
+   * - `session_over`: the session expired or was closed.
+   * - `stopped`: the recipe was stopped.
+   * - `name_taken`: another live session holds the name.
+   * - `aborted`: the caller's signal was aborted.
+   * - `deadline_exceeded`: the wait timed out.
+   * - `lost`: the lock or item is no longer held.
+   * - `in_doubt`: the session ended while a write was in flight.
+   * - `unreadable`: a znode's data has the wrong format.
+   * - `out_of_range`: the result is not a safe integer.
+   * - `full`: the queue is at its limit.
+   * - `too_large`: the data does not fit in a znode.
+   * - `events_overflow`: an event iterator fell too far behind.
    */
-  readonly code: keyof typeof SENTENCES;
+  readonly code: keyof typeof MESSAGES;
   readonly path: string;
 }
 
-/** A recipe ended, or could not begin. Failures of single requests stay `ClientError`s. */
+/** The error type of recipes. Failed requests still throw `ClientError`. */
 export class RecipeError extends CodedError<RecipeFacts> {}
 
-/** The error of a recipe at work at `path`. */
+/** Creates a `RecipeError` for the recipe at `path`. */
 export function recipeError(code: RecipeFacts['code'], path: string): RecipeError {
-  return new RecipeError({ code, path }, `${path}: ${SENTENCES[code]}`);
+  return new RecipeError({ code, path }, `${path}: ${MESSAGES[code]}`);
 }

@@ -1,51 +1,51 @@
 import { recipeError } from './recipe-error.ts';
 
-/** Events that one iteration may have waiting, unless a recipe says more. */
+/** Default for `waitingMax`. */
 const WAITING_MAX = 1_024;
 
-/** How patient a hub is with who iterates. */
+/** Options of `EventHub`. */
 export interface HubOptions {
-  /** Events that one iteration may have waiting; 1,024 unless given. */
+  /** Maximum number of buffered events per iterator. Default: 1,024. */
   readonly waitingMax?: number;
 }
 
 /**
- * What a recipe tells, for who listens and for who iterates. An event is told once, to those who were there already:
- * subscribe, or begin to iterate, before `start`.
+ * The event stream of a recipe, consumed with `subscribe` or `for await`. Events are not replayed, so subscribe or
+ * start iterating before calling `start`.
  *
- * An iteration ends with the recipe. One that falls too far behind throws `events_overflow`: 1,024 events, unless the
- * recipe allows for more.
+ * Iteration ends when the recipe ends. An iterator that falls too far behind (1,024 events for most recipes) throws
+ * `events_overflow`.
  *
  * @example
  * for await (const event of election.events) console.log(event.kind);
  */
 export interface RecipeEvents<E> extends AsyncIterable<E> {
-  /** Calls `listener` with each event, in the turn in which it is learnt, until the returned function is called. */
+  /** Calls `listener` synchronously with each event. Returns a function that unsubscribes. */
   subscribe(listener: (event: E) => void): () => void;
 }
 
-/** The events of one recipe: it tells, others listen. */
+/** The emitting side of `RecipeEvents`. */
 export class EventHub<E> implements RecipeEvents<E> {
   readonly #path: string;
   readonly #waitingMax: number;
   readonly #listeners = new Set<(event: E) => void>();
   readonly #onEnd = new Set<() => void>();
-  #ended: 'no' | 'yes' = 'no';
+  #ended = false;
 
-  /** @param path where the recipe works, for messages */
+  /** @param path the recipe's path, for error messages */
   constructor(path: string, { waitingMax = WAITING_MAX }: HubOptions = {}) {
     this.#path = path;
     this.#waitingMax = waitingMax;
   }
 
   subscribe(listener: (event: E) => void): () => void {
-    // Another function for each subscription: who subscribes twice is told twice.
+    // Wrap the listener, so that subscribing twice creates two subscriptions.
     const own = (event: E) => listener(event);
     this.#listeners.add(own);
     return () => this.#listeners.delete(own);
   }
 
-  /** Tells everybody. A listener that throws is a bug of its owner: it surfaces as an uncaught exception, and harms no one else. */
+  /** Emits an event. A listener's error becomes an uncaught exception and does not affect other listeners. */
   tell(event: E): void {
     for (const listener of [...this.#listeners]) {
       try {
@@ -58,20 +58,20 @@ export class EventHub<E> implements RecipeEvents<E> {
     }
   }
 
-  /** Nothing will be told any more: iterations end. Idempotent. */
+  /** Ends the stream and all iterations. Idempotent. */
   end(): void {
-    this.#ended = 'yes';
+    this.#ended = true;
     this.#listeners.clear();
     for (const end of [...this.#onEnd]) end();
   }
 
   [Symbol.asyncIterator](): AsyncIterator<E, undefined> {
-    const waiting = new Waiting<E>();
-    let over = this.#ended === 'yes';
+    const buffer = new EventBuffer<E>();
+    let over = this.#ended;
     let overflowed = false;
     let wake = () => {};
     const unsubscribe = this.subscribe((event) => {
-      if (waiting.count < this.#waitingMax) waiting.add(event);
+      if (buffer.count < this.#waitingMax) buffer.add(event);
       else overflowed = true;
       wake();
     });
@@ -83,12 +83,12 @@ export class EventHub<E> implements RecipeEvents<E> {
     };
     this.#onEnd.add(end);
     const next = async (): Promise<IteratorResult<E, undefined>> => {
-      while (waiting.count === 0 && !over && !overflowed) {
+      while (buffer.count === 0 && !over && !overflowed) {
         await new Promise<void>((resolve) => {
           wake = resolve;
         });
       }
-      if (waiting.count > 0) return { value: waiting.take(), done: false };
+      if (buffer.count > 0) return { value: buffer.take(), done: false };
       end();
       if (overflowed) throw recipeError('events_overflow', this.#path);
       return { value: undefined, done: true };
@@ -96,7 +96,7 @@ export class EventHub<E> implements RecipeEvents<E> {
     return {
       next,
       return: async () => {
-        waiting.clear();
+        buffer.clear();
         end();
         return { value: undefined, done: true };
       },
@@ -104,8 +104,8 @@ export class EventHub<E> implements RecipeEvents<E> {
   }
 }
 
-/** Events in the order in which they came. To take one costs the same however many there are, as `shift` does not. */
-class Waiting<E> {
+/** A FIFO buffer with amortized constant-time removal, unlike `Array.shift`. */
+class EventBuffer<E> {
   #events: E[] = [];
   #taken = 0;
 

@@ -6,17 +6,17 @@ import { reasonOf } from './waiting.ts';
 
 const backoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
-/** What a recipe needs to try a step again until it succeeds or nobody wants it any more. */
+/** The context of `retrying`. */
 export interface Retrying {
   readonly client: Coordination;
-  /** For messages: where the recipe works. */
+  /** The recipe's path, for error messages. */
   readonly path: string;
-  /** Fires when nobody wants it any more. */
+  /** Stops the retries when aborted. */
   readonly stopped: AbortSignal;
 }
 
-/** Failures that another try, over another connection perhaps, may not meet. */
-const passing: ReadonlySet<string> = new Set([
+/** Transient error codes. */
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'connection_loss',
   'deadline_exceeded',
   'operation_timeout',
@@ -27,13 +27,18 @@ const passing: ReadonlySet<string> = new Set([
   'new_config_no_quorum',
 ]);
 
-/** What a request says when its session is over or about to be: while it is being closed, its state is not final yet. */
-const over: ReadonlySet<string | undefined> = new Set(['client_closed', 'session_expired', 'auth_failed']);
+/** Error codes that mean the session has ended. They can precede the state change while the client is closing. */
+const SESSION_ENDED_CODES: ReadonlySet<string | undefined> = new Set([
+  'client_closed',
+  'session_expired',
+  'auth_failed',
+]);
 
 /**
- * Runs an idempotent step until it succeeds, waiting longer after each failure of the connection or the service.
+ * Retries an idempotent step on transient errors, with exponential backoff.
  *
- * @throws RecipeError `session_over`, or why `stopped` has fired; any refusal of the service as it is
+ * @throws RecipeError `session_over`, or the abort reason of `stopped`
+ * @throws any non-transient error of `step`
  */
 export async function retrying<T>({ client, path, stopped }: Retrying, step: () => Promise<T>): Promise<T> {
   for (let failures = 1; ; failures += 1) {
@@ -42,14 +47,14 @@ export async function retrying<T>({ client, path, stopped }: Retrying, step: () 
     try {
       return await step();
     } catch (error) {
-      if (isFinal(client.state) || over.has(codeOf(error))) throw recipeError('session_over', path);
-      if (!(error instanceof ClientError) || !passing.has(error.code)) throw error;
+      if (isFinal(client.state) || SESSION_ENDED_CODES.has(codeOf(error))) throw recipeError('session_over', path);
+      if (!(error instanceof ClientError) || !TRANSIENT_CODES.has(error.code)) throw error;
     }
     await pause(backoffMs(backoff, failures, Math.random), client, stopped);
   }
 }
 
-/** Waits, but no longer than the recipe runs and its session lives. */
+/** Sleeps, but wakes early on abort or when the session ends. */
 function pause(ms: number, client: Coordination, stopped: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {

@@ -5,29 +5,28 @@ import { createUnder } from '../recipe/ensure-path.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
-import { type Asked, Gathering } from './gathering.ts';
+import { Batcher, type Pending } from './gathering.ts';
 import { failedAt, OnceWriter, type Written } from './once-writer.ts';
 import { Turns } from './turns.ts';
 
-/** How long a write waits that another client's write has forestalled. */
+/** Backoff after a version conflict. */
 const contention: Backoff = { baseMs: 2, factor: 2, ceilingMs: 8, jitter: 1 };
-/** Who was forestalled so often waits for its turn. */
-const FORESTALLED_MAX = 2;
+/** After this many conflicts, the writer queues for a turn. */
+const CONFLICTS_MAX = 2;
 
-/** The number that a counter held at some version of its znode. */
-interface Reading {
+/** The counter's value at a znode version. */
+interface VersionedCount {
   readonly value: number;
   readonly version: number;
 }
 
-/** A change that was asked for. */
 type Change = (value: number) => number;
 
 /**
- * A number that many clients add to, exactly: no addition is lost, and none is done twice, although connections break
- * and answers are lost. What is added while a write is under way goes into the next write together.
+ * A distributed counter. Each addition is applied exactly once, even across connection loss. Concurrent additions from
+ * one client are batched into one write.
  *
- * The znode holds decimal text, as kazoo's `Counter` does: both can count on the same path.
+ * The value is stored as decimal text. Compatible with kazoo's `Counter`.
  *
  * @example
  * const visits = new Counter(client, '/visits');
@@ -39,22 +38,22 @@ export class Counter {
   readonly #client: Coordination;
   readonly #writer: OnceWriter;
   readonly #turns: Turns;
-  readonly #changes: Gathering<Change, number>;
+  readonly #changes: Batcher<Change, number>;
   readonly #stopped = new AbortController();
-  /** What the counter held at our last write: the next one need not read, unless others write too. */
-  #known: Reading | undefined;
+  /** The result of this client's last write, which saves a read when there is no contention. */
+  #cached: VersionedCount | undefined;
 
-  /** @param path the znode of the counter; created when it is missing, and 0 while it is empty */
+  /** @param path the counter's znode. Created if missing. Empty data counts as 0. */
   constructor(client: Coordination, path: string) {
     this.path = path;
     this.#client = client;
     this.#writer = new OnceWriter(client, path);
     this.#turns = new Turns(client, path);
-    this.#changes = new Gathering(path, (asked) => this.#write(asked));
+    this.#changes = new Batcher(path, (pending) => this.#write(pending));
   }
 
   /**
-   * What it holds, as the server in touch knows it: never less than this client's own writes.
+   * Reads the value from the connected server. It reflects all of this client's completed writes.
    *
    * @throws RecipeError `unreadable`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`
    */
@@ -65,24 +64,25 @@ export class Counter {
   }
 
   /**
-   * Adds a whole number, which may be negative. Says what the counter held right after that: of those who add 1, each
-   * is told another number. Who gives up waiting does not know whether it was added.
+   * Atomically adds an integer, which may be negative, and returns the new value. After an abort or timeout, the
+   * outcome is unknown.
    *
-   * @throws RecipeError `out_of_range` beyond 2^53, `in_doubt` when the session ended before the answer came,
-   *   `unreadable`, `session_over`, `stopped`, `aborted`, `deadline_exceeded`; ClientError where the service refuses
+   * @throws RecipeError `out_of_range` beyond ±2^53, or `in_doubt` if the session ended before the response
+   * @throws RecipeError `unreadable`, `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   add(amount: number, options: WaitOptions = {}): Promise<number> {
-    invariant(Number.isSafeInteger(amount), 'what is added is a whole number');
-    return this.#changes.ask((value) => value + amount, options);
+    invariant(Number.isSafeInteger(amount), 'amount must be a safe integer');
+    return this.#changes.request((value) => value + amount, options);
   }
 
-  /** Puts a number in the place of whatever it holds. Fails as `add` does. */
+  /** Sets the value. Throws the same errors as `add`. */
   async set(value: number, options: WaitOptions = {}): Promise<void> {
-    invariant(Number.isSafeInteger(value), 'what is set is a whole number');
-    await this.#changes.ask(() => value, options);
+    invariant(Number.isSafeInteger(value), 'value must be a safe integer');
+    await this.#changes.request(() => value, options);
   }
 
-  /** Ends what is under way and leaves nothing behind but the number. Takes two seconds at most. Idempotent. */
+  /** Fails pending calls and removes helper znodes. The value remains. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     const stopped = recipeError('stopped', this.path);
     this.#stopped.abort(stopped);
@@ -90,25 +90,25 @@ export class Counter {
     await Promise.all([this.#writer.stop(), this.#turns.stop()]);
   }
 
-  async #write(asked: Asked<Change, number>[]): Promise<void> {
-    const batch = asked.splice(0);
+  async #write(pending: Pending<Change, number>[]): Promise<void> {
+    const batch = pending.splice(0);
     try {
-      for (let failures = 1; (await this.#writeOnce(batch)) === 'forestalled'; failures += 1) {
-        this.#known = undefined;
+      for (let failures = 1; (await this.#writeOnce(batch)) === 'conflict'; failures += 1) {
+        this.#cached = undefined;
         if (this.#turns.isOurs) continue;
-        if (failures >= FORESTALLED_MAX) this.#turns.want();
+        if (failures >= CONFLICTS_MAX) this.#turns.want();
         await sleep(backoffMs(contention, failures, Math.random));
       }
     } catch (error) {
-      this.#known = undefined;
+      this.#cached = undefined;
       for (const { reject } of batch) reject(error);
     }
   }
 
-  async #writeOnce(batch: Asked<Change, number>[]): Promise<'written' | 'forestalled'> {
+  async #writeOnce(batch: Pending<Change, number>[]): Promise<'written' | 'conflict'> {
     await this.#turns.begin(this.#stopped.signal);
-    const { value, version } = this.#known ?? (await this.#read(this.#stopped.signal));
-    const { last, answers } = this.#applied(batch, value);
+    const { value, version } = this.#cached ?? (await this.#read(this.#stopped.signal));
+    const { last, answers } = this.#applyChanges(batch, value);
     if (answers.length === 0) return 'written';
     let written: Written;
     try {
@@ -117,20 +117,20 @@ export class Counter {
       ]);
     } catch (error) {
       if (failedAt(error, 'bad_version') === undefined && failedAt(error, 'no_node') === undefined) throw error;
-      return 'forestalled';
+      return 'conflict';
     }
-    this.#known = { value: last, version: version + 1 };
+    this.#cached = { value: last, version: version + 1 };
     for (const answer of answers) answer();
     await this.#turns.wrote(written === 'answer_lost' ? undefined : written[0]?.stat, this.#stopped.signal);
     return 'written';
   }
 
-  /** All changes, one after the other; those that lead too far are refused by themselves. */
-  #applied(batch: Asked<Change, number>[], value: number) {
+  /** Applies the changes in order. A change that overflows is rejected without affecting the others. */
+  #applyChanges(batch: Pending<Change, number>[], value: number) {
     let last = value;
     const answers: (() => void)[] = [];
-    for (const { ask, resolve, reject } of batch) {
-      const next = ask(last);
+    for (const { request, resolve, reject } of batch) {
+      const next = request(last);
       if (!Number.isSafeInteger(next)) {
         reject(recipeError('out_of_range', this.path));
         continue;
@@ -141,19 +141,19 @@ export class Counter {
     return { last, answers };
   }
 
-  #read(stopped: AbortSignal): Promise<Reading> {
+  #read(stopped: AbortSignal): Promise<VersionedCount> {
     return retrying({ client: this.#client, path: this.path, stopped }, async () => {
       try {
-        return this.#parsed(await this.#client.getData(this.path));
+        return this.#parse(await this.#client.getData(this.path));
       } catch (error) {
         if (codeOf(error) !== 'no_node') throw error;
       }
       await this.#create();
-      return this.#parsed(await this.#client.getData(this.path));
+      return this.#parse(await this.#client.getData(this.path));
     });
   }
 
-  /** Empty, not null: kazoo's counters cannot read what is null. */
+  /** Creates the znode with empty data, because kazoo's counters cannot read null. */
   async #create(): Promise<void> {
     try {
       await createUnder(this.#client, this.path, { data: Buffer.alloc(0), mode: 'persistent' });
@@ -162,7 +162,7 @@ export class Counter {
     }
   }
 
-  #parsed({ data, stat }: Znode): Reading {
+  #parse({ data, stat }: Znode): VersionedCount {
     const text = String(data ?? '');
     const value = Number(text);
     if (/^(-?\d+)?$/.test(text) && Number.isSafeInteger(value)) return { value, version: stat.version };

@@ -1,82 +1,79 @@
 import type { RecipeError } from '../recipe/recipe-error.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
 
-/** Something asked for, and who waits for the answer. */
-export interface Asked<Ask, Answer> {
-  readonly ask: Ask;
-  resolve(answer: Answer): void;
+/** A queued request and the callbacks that settle it. */
+export interface Pending<Request, Result> {
+  readonly request: Request;
+  resolve(result: Result): void;
   reject(error: unknown): void;
 }
 
 /**
- * Does what is asked for in batches, one batch at a time: what is asked while one is under way is gathered for the
- * next. So many callers cost one write, and no caller waits for company.
+ * Processes requests in batches, one batch at a time. Requests made during a batch form the next one, so batching adds
+ * no delay.
  */
-export class Gathering<Ask, Answer> {
+export class Batcher<Request, Result> {
   readonly #path: string;
-  readonly #work: (asked: Asked<Ask, Answer>[]) => Promise<void>;
-  readonly #forgotten: () => void;
-  readonly #asked: Asked<Ask, Answer>[] = [];
-  #working: 'no' | 'yes' = 'no';
+  readonly #work: (pending: Pending<Request, Result>[]) => Promise<void>;
+  readonly #onCancel: () => void;
+  readonly #pending: Pending<Request, Result>[] = [];
+  #working = false;
   #ended: RecipeError | undefined;
 
   /**
-   * @param path where the recipe works, for messages
-   * @param work takes some off the front of what is asked, if any is left, and settles them; must not throw
-   * @param forgotten called when somebody who waits for the next batch gives up
+   * @param path the recipe's path, for error messages
+   * @param work removes requests from the front of the queue and settles them. Must not throw.
+   * @param forgotten called when a queued request is cancelled
    */
   constructor(
     path: string,
-    work: (asked: Asked<Ask, Answer>[]) => Promise<void>,
-    forgotten: () => void = () => undefined,
+    work: (pending: Pending<Request, Result>[]) => Promise<void>,
+    onCancel: () => void = () => undefined,
   ) {
     this.#path = path;
     this.#work = work;
-    this.#forgotten = forgotten;
+    this.#onCancel = onCancel;
   }
 
-  /**
-   * Asks, and waits for the answer. Who gives up before the batch begins takes the wish back; afterwards it may be
-   * fulfilled all the same.
-   */
-  ask(ask: Ask, options: WaitOptions = {}): Promise<Answer> {
+  /** Queues a request and waits for its result. An abort cancels it only if its batch has not started. */
+  request(request: Request, options: WaitOptions = {}): Promise<Result> {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
-    let asked: Asked<Ask, Answer> | undefined;
-    const answer = new Promise<Answer>((resolve, reject) => {
-      asked = { ask, resolve, reject };
-      this.#asked.push(asked);
+    let pending: Pending<Request, Result> | undefined;
+    const result = new Promise<Result>((resolve, reject) => {
+      pending = { request, resolve, reject };
+      this.#pending.push(pending);
     });
     this.#begin();
-    if (options.signal === undefined && options.timeoutMs === undefined) return answer;
+    if (options.signal === undefined && options.timeoutMs === undefined) return result;
     const unwanted = untilUnwanted(options);
-    const forget = () => this.#forget(asked as Asked<Ask, Answer>);
-    unwanted.addEventListener('abort', forget, { once: true });
-    if (unwanted.aborted) forget();
-    return unless(unwanted, this.#path, answer).finally(() => unwanted.removeEventListener('abort', forget));
+    const cancel = () => this.#cancel(pending as Pending<Request, Result>);
+    unwanted.addEventListener('abort', cancel, { once: true });
+    if (unwanted.aborted) cancel();
+    return unless(unwanted, this.#path, result).finally(() => unwanted.removeEventListener('abort', cancel));
   }
 
-  /** Nothing is begun any more: whoever waits for the next batch is told why. */
+  /** Rejects all queued and future requests. */
   end(why: RecipeError): void {
     this.#ended = why;
-    for (const { reject } of this.#asked.splice(0)) reject(why);
+    for (const { reject } of this.#pending.splice(0)) reject(why);
   }
 
-  #forget(asked: Asked<Ask, Answer>): void {
-    const at = this.#asked.indexOf(asked);
+  #cancel(pending: Pending<Request, Result>): void {
+    const at = this.#pending.indexOf(pending);
     if (at === -1) return;
-    this.#asked.splice(at, 1);
-    this.#forgotten();
+    this.#pending.splice(at, 1);
+    this.#onCancel();
   }
 
   #begin(): void {
-    if (this.#working === 'yes') return;
-    this.#working = 'yes';
-    // Behind the turn in which it was asked: what is asked in one turn is one batch.
+    if (this.#working) return;
+    this.#working = true;
+    // Defer to a microtask, so that requests made synchronously form one batch.
     queueMicrotask(() => this.#run());
   }
 
   async #run(): Promise<void> {
-    while (this.#asked.length > 0) await this.#work(this.#asked);
-    this.#working = 'no';
+    while (this.#pending.length > 0) await this.#work(this.#pending);
+    this.#working = false;
   }
 }

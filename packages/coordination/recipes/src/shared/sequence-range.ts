@@ -4,23 +4,22 @@ import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
 import { Counter } from './counter.ts';
 
 const BLOCK_DEFAULT = 100;
-/** The longest block that is reserved with one write. */
+/** Maximum block size. */
 const BLOCK_MAX = 1_000_000;
 
-/** What a range of numbers is about. */
+/** Options of `SequenceRange`. */
 export interface SequenceRangeOptions {
-  /** The znode that holds the highest number reserved so far; created when it is missing. */
+  /** The znode that stores the highest reserved number. Created if missing. */
   readonly path: string;
-  /** How many numbers one write reserves; 100 unless given. What is not handed out is left out. */
+  /** How many numbers each write reserves. Default: 100. */
   readonly block?: number;
 }
 
 /**
- * Hands out whole numbers from 1 on, each to one caller of one client only; those of one client grow. One write
- * reserves a block of them, the next one before the last is handed out: so a number costs next to nothing, and clients
- * do not contend.
+ * Generates unique integer ids, starting at 1 and increasing within each client. Ids are reserved in blocks, and the
+ * next block is prefetched, so most calls need no request.
  *
- * The znode is a `Counter`. Numbers reserved and not handed out before `stop` are left out.
+ * The znode is a `Counter`. Reserved ids that are unused at `stop` leave gaps.
  *
  * @example
  * const orders = new SequenceRange(client, { path: '/orders/last', block: 1_000 });
@@ -35,7 +34,10 @@ export class SequenceRange {
   #reserving: Promise<void> | undefined;
 
   constructor(client: Coordination, { path, block = BLOCK_DEFAULT }: SequenceRangeOptions) {
-    invariant(Number.isInteger(block) && block > 0 && block <= BLOCK_MAX, `a block is 1 to ${BLOCK_MAX} numbers`);
+    invariant(
+      Number.isInteger(block) && block > 0 && block <= BLOCK_MAX,
+      `block must be an integer from 1 to ${BLOCK_MAX}`,
+    );
     this.#counter = new Counter(client, path);
     this.#block = block;
   }
@@ -44,26 +46,26 @@ export class SequenceRange {
     return this.#counter.path;
   }
 
-  /** The next number. Fails as `Counter.add` does; a failure leaves out numbers at most. */
+  /** Returns the next id. Throws the same errors as `Counter.add`. A failure can cause gaps, but not duplicates. */
   async next(options: WaitOptions = {}): Promise<number> {
     const unwanted = untilUnwanted(options);
     while (this.#next > this.#last) {
       if (this.#reserved === undefined) await unless(unwanted, this.path, this.#reserve());
-      else this.#turnTo(this.#reserved);
+      else this.#useBlock(this.#reserved);
     }
     const number = this.#next;
     this.#next += 1;
-    // Ahead of time: who asks for the last one of this block need not wait for the next. A failure is told to whoever does.
+    // Prefetch the next block. If that fails, the call that needs the block retries and reports the error.
     if (this.#last - this.#next < this.#block / 4) this.#reserve().catch(() => undefined);
     return number;
   }
 
-  /** Ends what is under way; the numbers in reserve are left out. Takes two seconds at most. Idempotent. */
+  /** Fails pending calls and discards the reserved ids. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     await this.#counter.stop();
   }
 
-  #turnTo({ first, last }: { readonly first: number; readonly last: number }): void {
+  #useBlock({ first, last }: { readonly first: number; readonly last: number }): void {
     this.#reserved = undefined;
     this.#next = first;
     this.#last = last;

@@ -1,22 +1,22 @@
 import { type Coordination, isFinal } from '@reeve/client';
 import { type RecipeError, recipeError } from '../recipe/recipe-error.ts';
 
-/** Fires when a session is over, for waits that no answer ends. */
+/** An abort signal for the end of a session, for waits that have no request in flight to fail. */
 export interface SessionEnd {
   readonly signal: AbortSignal;
-  /** Fires the signal before that, for another reason. */
-  endBy(reason: RecipeError): void;
-  /** Stops listening to the session. */
-  forget(): void;
+  /** Aborts the signal early, with another reason. */
+  abort(reason: RecipeError): void;
+  /** Unsubscribes from the session. */
+  dispose(): void;
 }
 
-/** Follows the session of `client` to its end; the reason of the signal is `session_over` at `path`. */
+/** Returns a signal that is aborted with `session_over` when the client's session ends. */
 export function sessionEnd(client: Coordination, path: string): SessionEnd {
   const over = new AbortController();
   const end = () => over.abort(recipeError('session_over', path));
-  const forget = client.onSession(({ to }) => {
+  const dispose = client.onSession(({ to }) => {
     if (isFinal(to)) end();
   });
   if (isFinal(client.state)) end();
-  return { signal: over.signal, endBy: (reason) => over.abort(reason), forget };
+  return { signal: over.signal, abort: (reason) => over.abort(reason), dispose };
 }

@@ -7,52 +7,49 @@ import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
-import { type Asked, Gathering } from './gathering.ts';
+import { Batcher, type Pending } from './gathering.ts';
 import { failedAt, OnceWriter } from './once-writer.ts';
 import { withdraw } from './withdraw.ts';
 
 /**
- * `following`: what it shows is what the server in touch holds; `stale`: no server is in touch; `lost`: the session is
- * over, or the service refuses; `stopped`: by its owner. The last two are final.
+ * `following`: up to date. `stale`: disconnected, and serving the last known value. `lost`: the session ended, or the
+ * server rejected a request. `stopped`: `stop` was called. The last two states are terminal.
  */
 export type SharedValueState = 'idle' | 'following' | 'stale' | 'lost' | 'stopped';
 
-/** What a shared value was at one version. */
+/** A value and its version. */
 export interface Versioned {
   readonly data: Buffer;
-  /** Grows by one with each write; begins at 0 again when the znode was deleted and made anew. */
+  /** Increments with each write. Restarts at 0 if the znode is deleted and recreated. */
   readonly version: number;
 }
 
-/** What a shared value tells. */
+/** Events emitted by a `SharedValue`. */
 export type SharedValueEvent =
-  /** Another value is there, written by whomever; `previous` is the one that was told before it. */
+  /** This client or another changed the value. `previous` is the last value that this client saw. */
   | { readonly kind: 'changed'; readonly value: Versioned; readonly previous: Versioned }
   | { readonly kind: 'lost'; readonly reason: 'session_over' | 'refused'; readonly cause?: unknown };
 
-/** What a shared value is about. */
+/** Options of `SharedValue`. */
 export interface SharedValueOptions {
   readonly path: string;
-  /** What it holds when nobody has written yet; nothing unless given. The znode is created with it. */
+  /** The value to create the znode with if it is missing. Default: empty. */
   readonly initial?: Uint8Array;
 }
 
-/** A wish to write. */
+/** A queued write. */
 interface Write {
-  /** What is to be written, by what is there. */
+  /** Computes the new data from the current data. */
   readonly change: (data: Buffer) => Uint8Array;
-  /** The version that must be there until then; `newest`: another try on the newer value, should there be one. */
-  readonly over: number | 'any' | 'newest';
+  /** The expected version. `newest` uses the latest known version and retries on conflict. */
+  readonly ifVersion: number | 'any' | 'newest';
 }
 
-/** How long one waits whose change another client has forestalled: longer, the more often. */
+/** Backoff after a version conflict. */
 const contention: Backoff = { baseMs: 4, factor: 2, ceilingMs: 250, jitter: 1 };
 
 /**
- * A value that many clients see and change, each change based on what it was before where that matters. Follows the
- * changes of others.
- *
- * The znode holds the bytes as they are, as Curator's `SharedValue` does: both can share a path.
+ * A watched value with compare-and-set updates. Compatible with Curator's `SharedValue`.
  *
  * @example
  * const motto = new SharedValue(client, { path: '/motto', initial: Buffer.from('festina lente') });
@@ -67,13 +64,13 @@ export class SharedValue {
   readonly #initial: Uint8Array;
   readonly #hub: EventHub<SharedValueEvent>;
   readonly #writer: OnceWriter;
-  readonly #writes: Gathering<Write, Versioned | 'other_version'>;
+  readonly #writes: Batcher<Write, Versioned | 'other_version'>;
   readonly #stopped = new AbortController();
   #state: SharedValueState = 'idle';
   #value: Versioned | undefined;
-  /** The zxid of the newest value seen: an answer that was under way for longer does not replace it. */
+  /** The zxid of the newest value seen, so that a late response cannot replace it with an older one. */
   #mzxid = -1;
-  #looking: 'no' | 'yes' | 'yes, and again' = 'no';
+  #refreshing: 'idle' | 'running' | 'rerun' = 'idle';
   #unsubscribe: () => void = () => undefined;
 
   constructor(client: Coordination, { path, initial = Buffer.alloc(0) }: SharedValueOptions) {
@@ -83,31 +80,31 @@ export class SharedValue {
     this.#hub = new EventHub(path);
     this.events = this.#hub;
     this.#writer = new OnceWriter(client, path);
-    this.#writes = new Gathering(path, (asked) => this.#write(asked));
+    this.#writes = new Batcher(path, (pending) => this.#write(pending));
   }
 
   get state(): SharedValueState {
     return this.#state;
   }
 
-  /** What it holds, as far as is known here. Not before `start`. */
+  /** The latest known value. Throws if `start` has not completed. */
   get value(): Versioned {
-    invariant(this.#value !== undefined, 'a shared value is read after its start');
+    invariant(this.#value !== undefined, 'await start() before reading the value');
     return this.#value;
   }
 
   /**
-   * Begins to follow; resolves when the value is known.
+   * Starts watching and resolves once the value is loaded.
    *
-   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`; ClientError where the service
-   *   refuses
+   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
    */
   async start(options: WaitOptions = {}): Promise<void> {
-    invariant(this.#state === 'idle', 'a shared value is started once');
+    invariant(this.#state === 'idle', 'start() can only be called once');
     this.#unsubscribe = this.#client.onSession((change) => this.#sessionChanged(change));
     const unwanted = untilUnwanted(options, this.#stopped.signal);
     try {
-      await unless(unwanted, this.#path, this.#lookUntilSettled(unwanted));
+      await unless(unwanted, this.#path, this.#refreshUntilStable(unwanted));
     } catch (error) {
       await this.stop();
       throw error;
@@ -115,27 +112,30 @@ export class SharedValue {
     if (this.#state === 'idle') this.#state = 'following';
   }
 
-  /** Writes whatever was there before. Fails as `update` does. */
+  /** Writes the value unconditionally. Throws the same errors as `update`. */
   async set(data: Uint8Array, options: WaitOptions = {}): Promise<void> {
-    await this.#writes.ask({ change: () => data, over: 'any' }, options);
+    await this.#writes.request({ change: () => data, ifVersion: 'any' }, options);
   }
 
-  /** Writes unless somebody has written since `version`. Says whether it was written. Fails as `update` does. */
+  /** Writes the value if it is still at `version`, and returns whether it was. Throws the same errors as `update`. */
   async compareAndSet(data: Uint8Array, { version, ...options }: WaitOptions & { version: number }): Promise<boolean> {
-    return (await this.#writes.ask({ change: () => data, over: version }, options)) !== 'other_version';
+    return (await this.#writes.request({ change: () => data, ifVersion: version }, options)) !== 'other_version';
   }
 
   /**
-   * Writes what `change` makes of the value; again, on the newer value, when somebody was faster. Says what was written.
+   * Atomically replaces the value with the result of `change`, which is called again after a conflict. Returns the
+   * value written.
    *
-   * @throws RecipeError `in_doubt` when the session ended before the answer came, `session_over`, `stopped`, `aborted`,
-   *   `deadline_exceeded`; ClientError where the service refuses; whatever `change` throws
+   * @throws RecipeError `in_doubt` if the session ended before the response
+   * @throws RecipeError `session_over`, `stopped`, `aborted` or `deadline_exceeded`
+   * @throws ClientError if the server rejects a request
+   * @throws any error of `change`
    */
   async update(change: (data: Buffer) => Uint8Array, options: WaitOptions = {}): Promise<Versioned> {
-    return (await this.#writes.ask({ change, over: 'newest' }, options)) as Versioned;
+    return (await this.#writes.request({ change, ifVersion: 'newest' }, options)) as Versioned;
   }
 
-  /** Ends: no watch stays behind, and no znode but the value's. Takes two seconds at most. Idempotent. */
+  /** Removes the watch and helper znodes. The value remains. Takes at most two seconds. Idempotent. */
   async stop(): Promise<void> {
     if (this.#state === 'stopped') return;
     this.#end('stopped');
@@ -147,14 +147,14 @@ export class SharedValue {
     return this.#state === 'lost' || this.#state === 'stopped';
   }
 
-  /** One after the other: what one caller changes, the next one finds. */
-  async #write(asked: Asked<Write, Versioned | 'other_version'>[]): Promise<void> {
-    for (const { ask, resolve, reject } of asked.splice(0, 1)) {
+  /** Processes one write at a time, so that each sees the result of the previous one. */
+  async #write(pending: Pending<Write, Versioned | 'other_version'>[]): Promise<void> {
+    for (const { request, resolve, reject } of pending.splice(0, 1)) {
       try {
         for (let failures = 1; ; failures += 1) {
-          const written = await this.#writeOnce(ask);
-          if (written !== 'other_version' || ask.over !== 'newest') return resolve(written);
-          await this.#lookOnce(this.#stopped.signal);
+          const written = await this.#writeOnce(request);
+          if (written !== 'other_version' || request.ifVersion !== 'newest') return resolve(written);
+          await this.#refreshOnce(this.#stopped.signal);
           await sleep(backoffMs(contention, failures, Math.random));
         }
       } catch (error) {
@@ -163,16 +163,16 @@ export class SharedValue {
     }
   }
 
-  async #writeOnce({ change, over }: Write): Promise<Versioned | 'other_version'> {
+  async #writeOnce({ change, ifVersion }: Write): Promise<Versioned | 'other_version'> {
     const { version } = this.value;
     const data = Buffer.from(change(this.value.data));
-    const expected = over === 'any' ? {} : { version: over === 'newest' ? version : over };
+    const expected = ifVersion === 'any' ? {} : { version: ifVersion === 'newest' ? version : ifVersion };
     try {
       const written = await this.#writer.write([{ op: 'setData', path: this.#path, data, ...expected }]);
       const stat = written === 'answer_lost' ? undefined : written[0]?.stat;
-      if (stat !== undefined) this.#learn(data, stat);
-      // Who has written sees it, although the answer that says its version is lost.
-      else await this.#lookOnce(this.#stopped.signal).catch(() => undefined);
+      if (stat !== undefined) this.#accept(data, stat);
+      // The response was lost. Read the znode so that the caller sees its own write.
+      else await this.#refreshOnce(this.#stopped.signal).catch(() => undefined);
       return { data, version: stat?.version ?? (expected.version ?? version) + 1 };
     } catch (error) {
       if (failedAt(error, 'bad_version') === undefined) throw error;
@@ -182,27 +182,27 @@ export class SharedValue {
 
   readonly #changed = (): void => {
     if (this.#isOver) return;
-    if (this.#looking !== 'no') this.#looking = 'yes, and again';
-    else this.#lookUntilSettled(this.#stopped.signal).catch((error) => this.#fail(error));
+    if (this.#refreshing !== 'idle') this.#refreshing = 'rerun';
+    else this.#refreshUntilStable(this.#stopped.signal).catch((error) => this.#fail(error));
   };
 
-  async #lookUntilSettled(wanted: AbortSignal): Promise<void> {
+  async #refreshUntilStable(wanted: AbortSignal): Promise<void> {
     try {
       do {
-        this.#looking = 'yes';
-        await this.#lookOnce(wanted);
-      } while (this.#looking === ('yes, and again' as string));
+        this.#refreshing = 'running';
+        await this.#refreshOnce(wanted);
+      } while (this.#refreshing === ('rerun' as string));
     } finally {
-      this.#looking = 'no';
+      this.#refreshing = 'idle';
     }
   }
 
-  async #lookOnce(stopped: AbortSignal): Promise<void> {
+  async #refreshOnce(stopped: AbortSignal): Promise<void> {
     await retrying({ client: this.#client, path: this.#path, stopped }, async () => {
       const { data, stat } = await this.#read();
-      this.#learn(data ?? Buffer.alloc(0), stat);
+      this.#accept(data ?? Buffer.alloc(0), stat);
     });
-    // Stopped while the answer was on its way: the watch must not stay behind.
+    // Stopped while the read was in flight, so remove the watch.
     if (this.#isOver) await this.#client.unwatch(this.#path, this.#changed);
   }
 
@@ -221,7 +221,7 @@ export class SharedValue {
     }
   }
 
-  #learn(data: Buffer, { version, mzxid }: { readonly version: number; readonly mzxid: number }): void {
+  #accept(data: Buffer, { version, mzxid }: { readonly version: number; readonly mzxid: number }): void {
     if (mzxid <= this.#mzxid || this.#isOver) return;
     const previous = this.#value;
     this.#mzxid = mzxid;

@@ -1,33 +1,33 @@
 import { setTimeout } from '@reeve/base/timers';
 import type { Coordination, Stat } from '@reeve/client';
-import { Place } from '../line/place.ts';
+import { Contender } from '../line/place.ts';
 import { RecipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 
-/** How long one who has its turn may write while others wait for theirs, milliseconds. */
+/** Maximum length of a turn, in milliseconds. */
 const TURN_MS_MAX = 50;
-/** A turn that is not used for so long is over, milliseconds. */
+/** A turn ends after this many milliseconds without a write. */
 const IDLE_MS = 5;
-/** So long somebody waits for a turn: one that has it may be asleep. */
+/** Maximum wait for a turn, in milliseconds. Its holder may be paused. */
 const WAIT_MS_MAX = 2_000;
 const NAME = 'turn-';
 
 /**
- * Has those who write one znode against each other take turns. Without that, whoever has written last knows best what
- * is there now, and goes on writing while others look again and again.
+ * Makes contending writers of one znode take turns. Otherwise the last writer, which already knows the current version,
+ * would starve the others.
  *
- * Those who were forestalled stand in line under the znode. Whoever writes without a turn sees by the next stat that the
- * children have changed, looks for such a line, and joins it. Where nobody is forestalled, it costs nothing.
+ * Writers that hit conflicts queue under the znode. A writer without a turn notices the changed `cversion` in its next
+ * stat and joins the queue. Without contention there is no overhead.
  */
 export class Turns {
   readonly #client: Coordination;
   readonly #path: string;
-  #wanted: 'no' | 'yes' = 'no';
-  #place: Place | undefined;
+  #wanted = false;
+  #contender: Contender | undefined;
   #endMs = 0;
-  /** Runs as long as there is a turn. */
+  /** The timer that ends the current turn. */
   #end: NodeJS.Timeout | undefined;
-  /** The `cversion` of the znode at which its children were looked at. */
+  /** The znode's `cversion` when its children were last listed. */
   #seen = -1;
 
   constructor(client: Coordination, path: string) {
@@ -35,56 +35,56 @@ export class Turns {
     this.#path = path;
   }
 
-  /** Whether it is our turn, so that only who knows nothing of turns can be faster. */
+  /** Whether this writer has the turn. Only clients that ignore turns can then cause conflicts. */
   get isOurs(): boolean {
-    return this.#place?.state === 'granted';
+    return this.#contender?.state === 'granted';
   }
 
-  /** Other writes were faster: from now on a turn is waited for. */
+  /** Makes the next write wait for a turn. */
   want(): void {
-    this.#wanted = 'yes';
+    this.#wanted = true;
   }
 
   /**
-   * Before a write: waits for a turn where one is wanted. Where none is to be had in time it is tried without: that is
-   * no worse than if there were no turns.
+   * Call before a write. Waits for a turn if one is needed, and proceeds without it on timeout.
    *
-   * @throws RecipeError `session_over`, or why `stopped` has fired; ClientError where the service refuses
+   * @throws RecipeError `session_over`, or the abort reason of `stopped`
+   * @throws ClientError if the server rejects a request
    */
   async begin(stopped: AbortSignal): Promise<void> {
-    if (this.#place !== undefined && (!this.isOurs || performance.now() >= this.#endMs)) await this.#leave();
-    if (this.#place === undefined && this.#wanted === 'yes') await this.#take(stopped);
-    if (this.#place !== undefined) this.#endIn(this.#endMs - performance.now());
+    if (this.#contender !== undefined && (!this.isOurs || performance.now() >= this.#endMs)) await this.#leave();
+    if (this.#contender === undefined && this.#wanted) await this.#take(stopped);
+    if (this.#contender !== undefined) this.#endIn(this.#endMs - performance.now());
   }
 
-  /** After a write: others have their turn soon. Looks for them, where the children are not those that were seen last. */
+  /** Call after a write. Starts the idle timer of a turn, or checks for waiting writers if the children changed. */
   async wrote(stat: Stat | undefined, stopped: AbortSignal): Promise<void> {
-    if (this.#place !== undefined) return this.#endIn(Math.min(IDLE_MS, this.#endMs - performance.now()));
-    this.#wanted = 'no';
+    if (this.#contender !== undefined) return this.#endIn(Math.min(IDLE_MS, this.#endMs - performance.now()));
+    this.#wanted = false;
     if (stat === undefined || stat.cversion === this.#seen) return;
     this.#seen = stat.cversion;
     const retry = { client: this.#client, path: this.#path, stopped };
     const children = await retrying(retry, () => this.#client.getChildren(this.#path));
-    if (children.some(isTurn)) this.#wanted = 'yes';
+    if (children.some(isTurn)) this.#wanted = true;
   }
 
-  /** Gives up the turn, if there is one. Takes two seconds at most. */
+  /** Releases the turn, if any. Takes at most two seconds. */
   async stop(): Promise<void> {
     await this.#leave().catch(() => undefined);
   }
 
   async #take(stopped: AbortSignal): Promise<void> {
-    const ahead = (line: readonly string[], own: number) => line.slice(0, own).findLast(isTurn);
-    const place = new Place(this.#client, { path: this.#path, name: NAME, data: Buffer.alloc(0), ahead });
+    const ahead = (contenders: readonly string[], own: number) => contenders.slice(0, own).findLast(isTurn);
+    const contender = new Contender(this.#client, { path: this.#path, name: NAME, data: Buffer.alloc(0), ahead });
     try {
-      await place.take({ signal: stopped, timeoutMs: WAIT_MS_MAX });
+      await contender.take({ signal: stopped, timeoutMs: WAIT_MS_MAX });
     } catch (error) {
       if (error instanceof RecipeError && (error.code === 'lost' || error.code === 'deadline_exceeded')) return;
       throw error;
     }
-    this.#place = place;
+    this.#contender = contender;
     this.#endMs = performance.now() + TURN_MS_MAX;
-    // Stopped in this very moment: who stopped it has found no turn to give up.
+    // A concurrent `stop` found no turn to release.
     if (stopped.aborted) await this.#leave();
   }
 
@@ -95,10 +95,10 @@ export class Turns {
 
   async #leave(): Promise<void> {
     clearTimeout(this.#end);
-    const place = this.#place;
-    this.#place = undefined;
-    this.#wanted = 'no';
-    await place?.leave();
+    const contender = this.#contender;
+    this.#contender = undefined;
+    this.#wanted = false;
+    await contender?.leave();
   }
 }
 

@@ -2,7 +2,7 @@ import { codeOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { takeBack } from '../recipe/parting.ts';
 
-/** Takes something back as `takeBack` does; what is over with the session needs nothing more. */
+/** Like `takeBack`, but treats the end of the session as success. */
 export async function withdraw(client: Coordination, path: string, step: () => Promise<void>): Promise<void> {
   try {
     await takeBack(client, path, step);
@@ -11,8 +11,8 @@ export async function withdraw(client: Coordination, path: string, step: () => P
   }
 }
 
-/** Deletes a znode; one that is gone already is no failure. */
-export async function deleteIfThere(client: Coordination, path: string): Promise<void> {
+/** Deletes a znode if it exists. */
+export async function deleteIfExists(client: Coordination, path: string): Promise<void> {
   try {
     await client.delete(path);
   } catch (error) {

@@ -17,19 +17,19 @@ export const SESSION_MS = 6_000;
 interface Sent {
   readonly kind: 'read' | 'write';
   readonly perform: () => unknown;
-  /** When the answer is there, before anybody sees it. */
+  /** Called when the response arrives, before the caller sees it. */
   readonly answered: (error: unknown) => void;
   readonly resolve: (value: never) => void;
   readonly reject: (error: unknown) => void;
-  settled: 'no' | 'yes';
+  settled: boolean;
 }
 
 type Listeners = Map<WatchListener, number>;
 let sessions = 0;
 
 /**
- * A client of the model: requests and answers travel in order, for times drawn by chance; a cut loses those under way.
- * What a cut does to reads and writes is what the real client makes of it. Time is that of jest's fake timers.
+ * A client of `ModelService`, on Jest's fake timers. Requests and responses travel in order with random delays. A
+ * disconnect loses those in flight, and affects reads and writes as it does in the real client.
  */
 export class ModelClient {
   readonly id: number;
@@ -43,9 +43,9 @@ export class ModelClient {
     absent: new Map(),
   };
   state: SessionState = 'connected';
-  /** Requests under way, or that wait for a connection. */
+  /** Requests in flight or waiting for a connection. */
   #sent: Sent[] = [];
-  /** Of which connection something is: what belongs to an earlier one is lost. */
+  /** The connection generation. Messages of earlier generations are dropped. */
   #connection = 1;
   #toServerAt = 0;
   #toClientAt = 0;
@@ -64,13 +64,13 @@ export class ModelClient {
     return String(this.id);
   }
 
-  /** Pings keep it a third of the time-out behind at most. */
+  /** Pings keep the last contact within a third of the timeout. */
   get sessionDeadline(): number {
     if (this.state === 'connected') this.#touchedAt = Math.max(this.#touchedAt, Date.now() - SESSION_MS / 3);
     return this.#touchedAt + SESSION_MS;
   }
 
-  /** Listeners that still wait for something. */
+  /** The number of registered listeners. */
   get listening(): number {
     return Object.values(this.#listeners).reduce((sum, paths) => sum + paths.size, 0);
   }
@@ -79,13 +79,13 @@ export class ModelClient {
     return this as unknown as Coordination;
   }
 
-  /** Loses the connection. The servers end the session when it is not back in time. */
+  /** Drops the connection. The session expires unless the client reconnects in time. */
   cut(): void {
     if (this.state !== 'connected') return;
     this.sessionDeadline;
     this.#connection += 1;
     this.#service.forget(this);
-    const lost = this.#sent.filter(({ settled }) => settled === 'no');
+    const lost = this.#sent.filter(({ settled }) => !settled);
     this.#sent = lost.filter(({ kind }) => kind === 'read');
     this.#move('suspended');
     for (const { kind, reject } of lost) if (kind === 'write') reject(loss());
@@ -95,7 +95,6 @@ export class ModelClient {
     }, SESSION_MS);
   }
 
-  /** Reaches a server again. */
   reconnect(): void {
     if (this.state !== 'suspended') return;
     clearTimeout(this.#expiry);
@@ -121,7 +120,7 @@ export class ModelClient {
     return () => this.#changes.delete(listener);
   }
 
-  /** The service tells of an event. */
+  /** Receives a watch event from the service. */
   notify(event: WatchedEvent, kinds: readonly WatchKind[]): void {
     this.#deliver(() => {
       for (const kind of kinds) {
@@ -218,9 +217,9 @@ export class ModelClient {
   ): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       if (isFinal(this.state)) return reject(over());
-      const sent: Sent = { kind, perform, answered, resolve, reject, settled: 'no' };
+      const sent: Sent = { kind, perform, answered, resolve, reject, settled: false };
       const abort = () => {
-        sent.settled = 'yes';
+        sent.settled = true;
         reject(new ClientError({ code: 'aborted', outcome: 'unknown' }, 'aborted'));
       };
       if (signal?.aborted === true) return abort();
@@ -231,7 +230,7 @@ export class ModelClient {
   }
 
   #transmit(sent: Sent): void {
-    if (sent.settled === 'yes') return;
+    if (sent.settled) return;
     const connection = this.#connection;
     const sentAt = Date.now();
     this.#sent.push(sent);
@@ -246,8 +245,8 @@ export class ModelClient {
   #answer(sent: Sent, { value, error, sentAt }: { value: unknown; error: unknown; sentAt: number }): void {
     this.#sent.splice(this.#sent.indexOf(sent), 1);
     this.#touchedAt = Math.max(this.#touchedAt, sentAt);
-    if (sent.settled === 'yes') return;
-    sent.settled = 'yes';
+    if (sent.settled) return;
+    sent.settled = true;
     sent.answered(error);
     if (error === undefined) sent.resolve(value as never);
     else sent.reject(error);
@@ -261,12 +260,12 @@ export class ModelClient {
     }, this.#toClientAt - Date.now());
   }
 
-  /** Some time from now, and not before what was sent earlier. A millisecond apart: events wait for microtasks. */
+  /** A random future time that keeps messages in order, at least 1 ms apart so that microtasks run in between. */
   #later(earlier: number): number {
     return Math.max(earlier + 1, Date.now() + 1 + Math.floor(this.#random() * LATENCY_MS_MAX));
   }
 
-  /** Arms again what is waited for, and is told at once what has happened meanwhile. */
+  /** Restores the watches, and fires those that missed a change. */
   #rearm(): void {
     for (const kind of ['data', 'children', 'absent'] as const) {
       for (const [path, listeners] of this.#listeners[kind]) {
@@ -286,7 +285,7 @@ export class ModelClient {
   }
 
   #end(state: 'expired' | 'closed'): void {
-    const lost = this.#sent.filter(({ settled }) => settled === 'no');
+    const lost = this.#sent.filter(({ settled }) => !settled);
     this.#sent = [];
     this.#connection += 1;
     for (const paths of Object.values(this.#listeners)) paths.clear();

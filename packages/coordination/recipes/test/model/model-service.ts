@@ -2,7 +2,6 @@ import { ClientError, type Coordination, type Stat, type WatchedEvent } from '@r
 
 type ErrorCode = 'no_node' | 'node_exists';
 
-/** A refusal of the service. */
 export function refusal(code: ErrorCode): ClientError {
   return new ClientError({ code, outcome: 'failed' }, code);
 }
@@ -25,7 +24,7 @@ export interface Watcher {
   notify(event: WatchedEvent, fired: readonly WatchKind[]): void;
 }
 
-/** What of a coordination service recipes in line need: znodes, sessions and one-shot watches, all in memory. */
+/** An in-memory server with the features that lock recipes need: znodes, sessions and one-shot watches. */
 export class ModelService {
   readonly #znodes = new Map<string, ModelZnode>();
   readonly #watches = new Map<Watcher, Set<Watch>>();
@@ -39,12 +38,12 @@ export class ModelService {
     return this.#zxid;
   }
 
-  /** Watches that the service holds for all clients. */
+  /** The total number of watches. */
   get watches(): number {
     return [...this.#watches.values()].reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** Every ephemeral there is. */
+  /** The paths of all ephemeral znodes. */
   get ephemerals(): readonly string[] {
     return [...this.#znodes].flatMap(([path, { owner }]) => (owner === 0 ? [] : [path]));
   }
@@ -106,12 +105,12 @@ export class ModelService {
     for (const kind of ['data', 'children', 'absent'] as const) this.#watches.get(client)?.delete(`${kind} ${path}`);
   }
 
-  /** The connection of a client is gone, and the watches with it. */
+  /** Drops the watches of a disconnected client. */
   forget(client: Watcher): void {
     this.#watches.delete(client);
   }
 
-  /** Ends a session: its ephemerals go. */
+  /** Expires a session and deletes its ephemeral znodes. */
   expire(owner: number): void {
     for (const [path, znode] of [...this.#znodes]) if (znode.owner === owner) this.delete(path);
   }

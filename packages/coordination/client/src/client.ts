@@ -31,10 +31,10 @@ import type {
   WatchOptions,
   Znode,
 } from './coordination.ts';
-import { waitPatiently } from './patience.ts';
 import { type Call, Request } from './request.ts';
 import { Session } from './session.ts';
 import { isFinal, type SessionState } from './session-state.ts';
+import { waitPatiently } from './stall-timers.ts';
 import { readResult, transactionResults, type WriteContext, wireCreate, wirePart, wireRead } from './transaction.ts';
 import { WatchHandle } from './watch-handle.ts';
 import type { ArmingRead, OneShotKind } from './watch-registry.ts';

@@ -5,5 +5,5 @@ export type { AuthInfo, ClientOptions, ClientTls, SessionKey } from './client-op
 export * from './coordination.ts';
 export { endSession } from './end-session.ts';
 export { monotonicClock } from './monotonic-clock.ts';
-export { waitPatiently } from './patience.ts';
 export { isFinal, nextState, type SessionEvent, type SessionState } from './session-state.ts';
+export { waitPatiently } from './stall-timers.ts';

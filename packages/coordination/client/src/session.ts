@@ -23,17 +23,17 @@ import { type ClientSettings, defaultConnectTimeoutMs, type SessionKey } from '.
 import { Connection, type ConnectionHandler, type DisconnectKind, ProtocolViolation } from './connection.ts';
 import type { SessionChange, WatchedEvent } from './coordination.ts';
 import { DeliveryOrder } from './delivery-order.ts';
-import { lossMessage, unsupportedMessage } from './engine-gaps.ts';
 import { type ConnectionActivity, heartbeat, idleTickMs, tickMs } from './heartbeat.ts';
 import { HostRing } from './hosts.ts';
-import { StallDetector, waitPatiently } from './patience.ts';
 import { Pipeline } from './pipeline.ts';
 import type { Request } from './request.ts';
 import { SaslLogin } from './sasl-login.ts';
 import { sendRequest } from './send-request.ts';
 import { isFinal, nextState, type SessionEvent, type SessionState, toErrorCode } from './session-state.ts';
 import { setWatchesPackets } from './set-watches.ts';
+import { StallDetector, waitPatiently } from './stall-timers.ts';
 import { failedPart } from './transaction.ts';
+import { lossMessage, unsupportedMessage } from './unsupported-operations.ts';
 import { WatchRegistry } from './watch-registry.ts';
 
 const PASSWORD_BYTES = 16;

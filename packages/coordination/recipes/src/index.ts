@@ -1,11 +1,11 @@
 /** ZooKeeper recipes: leader election, locks, barriers, queues, counters, group membership and caches. */
 export * from './barriers/barrier.ts';
 export * from './barriers/double-barrier.ts';
+export type { LossReason, SafetyOptions } from './contenders/contender.ts';
+export * from './contenders/lease.ts';
+export type { Participant } from './contenders/participants.ts';
+export { askToRevoke } from './contenders/revocation.ts';
 export * from './election/leader-election.ts';
-export * from './line/lease.ts';
-export type { Participant } from './line/participants.ts';
-export type { LossReason, SafetyOptions } from './line/place.ts';
-export { askToRevoke } from './line/revocation.ts';
 export type { AcquireOptions, Lock, LockOptions } from './locks/lock.ts';
 export * from './locks/multi-lock.ts';
 export * from './locks/mutex.ts';
@@ -24,8 +24,8 @@ export * from './mirrors/tree-mirror.ts';
 export { ITEM_BYTES_MAX, type PutOptions, Queue, type QueueOptions } from './queues/queue.ts';
 export type { QueueItem, QueueItemEvent, QueueItemState } from './queues/queue-item.ts';
 export type { QueueItemView, QueueStats } from './queues/queue-report.ts';
+export { inTime, takeBack } from './recipe/cleanup.ts';
 export { createUnder, ensurePath } from './recipe/ensure-path.ts';
-export { inTime, takeBack } from './recipe/parting.ts';
 export { RecipeError, type RecipeFacts, recipeError } from './recipe/recipe-error.ts';
 export { EventHub, type RecipeEvents } from './recipe/recipe-events.ts';
 export { type Retrying, retrying } from './recipe/retrying.ts';

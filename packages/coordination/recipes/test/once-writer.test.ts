@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { ClientError, type ClientErrorCode, type Coordination, type TransactionPart } from '@reeve/client';
-import { Batcher } from '../src/shared/gathering.ts';
+import { Batcher } from '../src/shared/batcher.ts';
 import { OnceWriter } from '../src/shared/once-writer.ts';
 
 type Answer = 'done' | { readonly code: ClientErrorCode; readonly part?: number; readonly outcome?: 'unknown' };

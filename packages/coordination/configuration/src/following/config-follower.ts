@@ -18,8 +18,8 @@ import type { JsonValue } from '../model/json.ts';
 import { checkKey } from '../model/key.ts';
 import type { FollowerIdentity } from '../model/stage.ts';
 import { ConfigLayout } from '../store/config-layout.ts';
-import { type ConfigUpdate, ConfigWatcher } from './config-reading.ts';
 import { type ConfigSetting, LiveSetting, type SettingOptions } from './config-setting.ts';
+import { type ConfigUpdate, ConfigWatcher } from './config-watcher.ts';
 import { FollowerReport } from './follower-report.ts';
 import { LastKnownGood } from './last-known-good.ts';
 

@@ -14,9 +14,9 @@ import type { ServiceInstance } from '../instance/service-instance.ts';
 import type { Candidate, Policy, Query } from '../policy/policy.ts';
 import { TwoChoices } from '../policy/two-choices.ts';
 import type { ClientSource } from '../session/sessions.ts';
-import { VIEW_EVENTS_WAITING_MAX, type ViewState } from '../view/following.ts';
+import { VIEW_EVENTS_WAITING_MAX, type ViewState } from '../view/children-watcher.ts';
 import { ServiceView, type ViewEvent, type ViewOptions } from '../view/service-view.ts';
-import { CallTracker, type EjectionOptions, type Outcome } from './call-ledger.ts';
+import { CallTracker, type EjectionOptions, type Outcome } from './call-tracker.ts';
 
 /** Options of `Picker`. */
 export interface PickerOptions extends ViewOptions {

@@ -21,7 +21,7 @@ import type { InstanceState, ServiceInstance } from '../instance/service-instanc
 import { DEFAULT_SERVICES_ROOT, servicePath } from '../instance/service-paths.ts';
 import { Probe, type ProbeEvent, type ProbeOptions } from '../probe/probe.ts';
 import { type ClientSource, visit } from '../session/sessions.ts';
-import { Throttle } from './pace.ts';
+import { Throttle } from './throttle.ts';
 
 /**
  * `registering`: the znode is being created or recreated. `registered`: the instance is visible to clients. `lost`: the

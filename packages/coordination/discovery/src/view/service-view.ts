@@ -4,8 +4,8 @@ import { decodeInstance } from '../instance/instance-record.ts';
 import type { ServiceInstance } from '../instance/service-instance.ts';
 import { DEFAULT_SERVICES_ROOT, servicePath } from '../instance/service-paths.ts';
 import type { ClientSource } from '../session/sessions.ts';
-import { ChildrenWatcher, VIEW_EVENTS_WAITING_MAX, type ViewState, type ViewTurn } from './following.ts';
-import { DepartedInstances } from './return-memory.ts';
+import { ChildrenWatcher, VIEW_EVENTS_WAITING_MAX, type ViewState, type ViewTurn } from './children-watcher.ts';
+import { DepartedInstances } from './departed-instances.ts';
 
 /** Events emitted by a `ServiceView`. */
 export type ViewEvent =

@@ -1,7 +1,7 @@
 import { EventHub, type RecipeEvents, type WaitOptions } from '@reeve/recipes';
 import { DEFAULT_SERVICES_ROOT } from '../instance/service-paths.ts';
 import type { ClientSource } from '../session/sessions.ts';
-import { ChildrenWatcher, VIEW_EVENTS_WAITING_MAX, type ViewState, type ViewTurn } from './following.ts';
+import { ChildrenWatcher, VIEW_EVENTS_WAITING_MAX, type ViewState, type ViewTurn } from './children-watcher.ts';
 
 /** Events emitted by a `ServicesView`. */
 export type ServicesEvent =

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { codeOf, invariant } from '@reeve/base';
 import type { Coordination, ReadResult } from '@reeve/client';
+import { inTime } from '../recipe/cleanup.ts';
 import { createUnder } from '../recipe/ensure-path.ts';
-import { inTime } from '../recipe/parting.ts';
 import { RecipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';

@@ -1,7 +1,7 @@
 import { invariant } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { listParticipants, type Participant } from '../line/participants.ts';
-import { Contender, type ContenderEvent, type LossReason, type SafetyOptions } from '../line/place.ts';
+import { Contender, type ContenderEvent, type LossReason, type SafetyOptions } from '../contenders/contender.ts';
+import { listParticipants, type Participant } from '../contenders/participants.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import { untilUnwanted } from '../recipe/waiting.ts';

@@ -1,4 +1,4 @@
-import { parseSequence } from '../line/line-order.ts';
+import { parseSequence } from '../contenders/sequence-order.ts';
 
 /** The lock mode: shared (`read`) or exclusive (`write`). */
 export type Access = 'read' | 'write';

@@ -1,6 +1,6 @@
-import type { Lease } from '../line/lease.ts';
-import type { Participant } from '../line/participants.ts';
-import type { SafetyOptions } from '../line/place.ts';
+import type { SafetyOptions } from '../contenders/contender.ts';
+import type { Lease } from '../contenders/lease.ts';
+import type { Participant } from '../contenders/participants.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 
 /** Options shared by all locks. */

@@ -1,7 +1,7 @@
 import { invariant } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import type { Lease, LeaseEvent, LeaseState } from '../line/lease.ts';
-import type { Participant } from '../line/participants.ts';
+import type { Lease, LeaseEvent, LeaseState } from '../contenders/lease.ts';
+import type { Participant } from '../contenders/participants.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { untilUnwanted } from '../recipe/waiting.ts';

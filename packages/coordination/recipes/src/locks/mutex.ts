@@ -1,5 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import { FairLock } from './line-lock.ts';
+import { FairLock } from './fair-lock.ts';
 import type { LockOptions } from './lock.ts';
 
 /** Options of `Mutex`. */

@@ -1,7 +1,7 @@
 import type { Coordination } from '@reeve/client';
-import { listParticipants, type Participant } from '../line/participants.ts';
+import { listParticipants, type Participant } from '../contenders/participants.ts';
 import { type Access, holdsLock, lastWriterBefore, parseAccess } from './access.ts';
-import { FairLock } from './line-lock.ts';
+import { FairLock } from './fair-lock.ts';
 import type { Lock, LockOptions } from './lock.ts';
 
 /** The znode names of Curator's `InterProcessReadWriteLock`. Its readers ignore writers with any other name. */

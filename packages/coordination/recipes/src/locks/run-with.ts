@@ -1,4 +1,4 @@
-import type { Lease } from '../line/lease.ts';
+import type { Lease } from '../contenders/lease.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 
 /** Runs `work` under a lease and always releases it. Throws `lost` if the lease was lost meanwhile. */

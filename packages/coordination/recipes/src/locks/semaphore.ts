@@ -1,11 +1,11 @@
 import { invariant } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { HeldLease } from '../line/held-lease.ts';
-import type { Lease } from '../line/lease.ts';
-import { listParticipants, type Participant } from '../line/participants.ts';
-import { Contender, type ContenderOptions } from '../line/place.ts';
-import { askToRevoke } from '../line/revocation.ts';
-import { inTime } from '../recipe/parting.ts';
+import { Contender, type ContenderOptions } from '../contenders/contender.ts';
+import { HeldLease } from '../contenders/held-lease.ts';
+import type { Lease } from '../contenders/lease.ts';
+import { listParticipants, type Participant } from '../contenders/participants.ts';
+import { askToRevoke } from '../contenders/revocation.ts';
+import { inTime } from '../recipe/cleanup.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';

@@ -1,8 +1,8 @@
 import { codeOf, deferred, invariant } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
 import { type Coordination, isFinal, type SessionChange } from '@reeve/client';
+import { disarm, takeBack } from '../recipe/cleanup.ts';
 import { createUnder } from '../recipe/ensure-path.ts';
-import { disarm, takeBack } from '../recipe/parting.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';

@@ -1,6 +1,6 @@
 import { setTimeout } from '@reeve/base/timers';
-import type { Lease } from '../line/lease.ts';
-import type { LossReason } from '../line/place.ts';
+import type { LossReason } from '../contenders/contender.ts';
+import type { Lease } from '../contenders/lease.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 
 /** `lost`: another member may own the partition by now. `lost` and `released` are terminal. */

@@ -1,7 +1,7 @@
 import { codeOf, invariant } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { Coordination } from '@reeve/client';
-import type { SafetyOptions } from '../line/place.ts';
+import type { SafetyOptions } from '../contenders/contender.ts';
 import { Mutex } from '../locks/mutex.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';

@@ -2,6 +2,7 @@ import { unreachable } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
+import { MirrorCore } from './mirror-core.ts';
 import {
   type DataChoice,
   MIRROR_EVENTS_WAITING_MAX,
@@ -10,7 +11,6 @@ import {
   type MirrorTurn,
   type Shown,
 } from './mirror-events.ts';
-import { MirrorCore } from './mirroring.ts';
 import { join } from './path-set.ts';
 
 /** Options of `ChildrenMirror`. */

@@ -1,8 +1,8 @@
 import type { Coordination, Znode } from '@reeve/client';
 import type { RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
+import { MirrorCore } from './mirror-core.ts';
 import type { MirrorEvent, MirrorState } from './mirror-events.ts';
-import { MirrorCore } from './mirroring.ts';
 
 /** Options of `NodeMirror`. */
 export interface NodeMirrorOptions {

@@ -1,6 +1,6 @@
 import { codeOf, invariant } from '@reeve/base';
 import type { Coordination, SessionChange, Watch, WatchedEvent } from '@reeve/client';
-import { inTime } from '../recipe/parting.ts';
+import { inTime } from '../recipe/cleanup.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { join, PathSet, parentOf } from './path-set.ts';

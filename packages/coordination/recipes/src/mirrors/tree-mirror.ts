@@ -1,8 +1,8 @@
 import type { Coordination } from '@reeve/client';
 import type { RecipeEvents } from '../recipe/recipe-events.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
+import { MirrorCore } from './mirror-core.ts';
 import type { DataChoice, MirrorEvent, MirrorState, Shown } from './mirror-events.ts';
-import { MirrorCore } from './mirroring.ts';
 
 /** Options of `TreeMirror`. */
 export interface TreeMirrorOptions<D extends DataChoice = 'ignored'> {

@@ -1,7 +1,7 @@
 import { codeOf } from '@reeve/base';
 import { ClientError, type Coordination, type TransactionPart } from '@reeve/client';
-import { unwrapData } from './found-in.ts';
 import { entryPrefix, parseDelay, type QueueLayout } from './queue-layout.ts';
+import { unwrapData } from './read-results.ts';
 
 /** Maximum items per move transaction and per multiRead. */
 const MOVED_MAX = 15;

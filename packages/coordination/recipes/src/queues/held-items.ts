@@ -1,7 +1,7 @@
 import type { Clock } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { type Coordination, isFinal, type SessionChange } from '@reeve/client';
-import type { LossReason, SafetyOptions } from '../line/place.ts';
+import type { LossReason, SafetyOptions } from '../contenders/contender.ts';
 import type { QueueItem } from './queue-item.ts';
 
 /** Tracks a consumer's claimed items, and marks them as lost before its session can expire. */

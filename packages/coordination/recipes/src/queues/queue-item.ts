@@ -1,4 +1,4 @@
-import type { LossReason } from '../line/place.ts';
+import type { LossReason } from '../contenders/contender.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';

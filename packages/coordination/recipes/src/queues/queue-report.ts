@@ -1,6 +1,6 @@
 import type { Coordination } from '@reeve/client';
-import { unwrapChildren, unwrapData } from './found-in.ts';
 import { parseDelay, parsePriority, type QueueLayout } from './queue-layout.ts';
+import { unwrapChildren, unwrapData } from './read-results.ts';
 
 /** Maximum number of items described concurrently. */
 const DESCRIBE_BATCH_SIZE = 15;

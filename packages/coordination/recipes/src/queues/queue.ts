@@ -1,18 +1,18 @@
 import { type Clock, codeOf, invariant } from '@reeve/base';
 import { type Coordination, monotonicClock } from '@reeve/client';
-import type { SafetyOptions } from '../line/place.ts';
+import type { SafetyOptions } from '../contenders/contender.ts';
+import { inTime } from '../recipe/cleanup.ts';
 import { ensurePath } from '../recipe/ensure-path.ts';
-import { inTime } from '../recipe/parting.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
-import { Acknowledger } from './ending-items.ts';
+import { Acknowledger } from './acknowledger.ts';
+import { Consumer, defaultConsumerName } from './consumer.ts';
 import { HeldItems } from './held-items.ts';
-import { Producer } from './putting.ts';
+import { Producer } from './producer.ts';
 import { type Ending, type ItemOwner, QueueItem, type TakenItem } from './queue-item.ts';
 import { PRIORITY_DEFAULT, PRIORITY_MAX, type QueueLayout, queueLayout } from './queue-layout.ts';
 import { listItems, type QueueItemView, type QueueStats, readStats } from './queue-report.ts';
-import { Consumer, defaultConsumerName } from './taking.ts';
 
 /** Maximum item size in bytes. It leaves room for paths within the 1 MiB request limit. */
 export const ITEM_BYTES_MAX = 1_000_000;

@@ -5,7 +5,7 @@ import { createUnder } from '../recipe/ensure-path.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
-import { Batcher, type Pending } from './gathering.ts';
+import { Batcher, type Pending } from './batcher.ts';
 import { failedAt, OnceWriter, type Written } from './once-writer.ts';
 import { Turns } from './turns.ts';
 

@@ -7,7 +7,7 @@ import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
-import { Batcher, type Pending } from './gathering.ts';
+import { Batcher, type Pending } from './batcher.ts';
 import { failedAt, OnceWriter } from './once-writer.ts';
 import { withdraw } from './withdraw.ts';
 

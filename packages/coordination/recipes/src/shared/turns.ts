@@ -1,6 +1,6 @@
 import { setTimeout } from '@reeve/base/timers';
 import type { Coordination, Stat } from '@reeve/client';
-import { Contender } from '../line/place.ts';
+import { Contender } from '../contenders/contender.ts';
 import { RecipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 

@@ -1,6 +1,6 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { takeBack } from '../recipe/parting.ts';
+import { takeBack } from '../recipe/cleanup.ts';
 
 /** Like `takeBack`, but treats the end of the session as success. */
 export async function withdraw(client: Coordination, path: string, step: () => Promise<void>): Promise<void> {

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globa
 import type { Random } from '@reeve/base';
 import { seededRandom } from '@reeve/testkit';
 import fc from 'fast-check';
-import { Contender, type ContenderEvent } from '../src/line/place.ts';
+import { Contender, type ContenderEvent } from '../src/contenders/contender.ts';
 import { ModelClient, SESSION_MS } from './model/model-client.ts';
 import { ModelService } from './model/model-service.ts';
 

@@ -1,6 +1,6 @@
-import { HeldLease } from '../line/held-lease.ts';
-import type { Lease } from '../line/lease.ts';
-import type { Contender } from '../line/place.ts';
+import type { Contender } from '../contenders/contender.ts';
+import { HeldLease } from '../contenders/held-lease.ts';
+import type { Lease } from '../contenders/lease.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
 import type { AcquireOptions } from './lock.ts';
 

@@ -1,9 +1,9 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { Contender, type ContenderEvent } from '../line/place.ts';
+import { Contender, type ContenderEvent } from '../contenders/contender.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { withdraw } from '../shared/withdraw.ts';
-import { unwrapChildren } from './found-in.ts';
+import { unwrapChildren } from './read-results.ts';
 
 export interface WaiterQueueOptions {
   /** The parent znode of the waiters. */

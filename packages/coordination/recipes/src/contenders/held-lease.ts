@@ -1,7 +1,7 @@
 import { recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
+import type { Contender, ContenderEvent, ContenderLoss } from './contender.ts';
 import type { Lease, LeaseEvent, LeaseState } from './lease.ts';
-import type { Contender, ContenderEvent, ContenderLoss } from './place.ts';
 import { isRevocation } from './revocation.ts';
 
 /** A lease backed by a contender that has been granted. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { CallTracker } from '../src/picker/call-ledger.ts';
+import { CallTracker } from '../src/picker/call-tracker.ts';
 
 const backoff = { baseMs: 1_000, factor: 2, ceilingMs: 8_000, jitter: 0 };
 

@@ -3,12 +3,12 @@ import type { Coordination, TransactionPart } from '@reeve/client';
 import { type RecipeError, recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
-import { Batcher, type Pending } from '../shared/gathering.ts';
+import { Batcher, type Pending } from '../shared/batcher.ts';
 import { failedAt, OnceWriter } from '../shared/once-writer.ts';
 import { type SessionEnd, sessionEnd } from '../shared/session-end.ts';
-import { unwrapData } from './found-in.ts';
 import { delayedPrefix, entryPrefix, type QueueLayout } from './queue-layout.ts';
-import { WaiterQueue } from './turn-watcher.ts';
+import { unwrapData } from './read-results.ts';
+import { WaiterQueue } from './waiter-queue.ts';
 
 /** Maximum items per transaction. */
 const PUT_MAX = 256;

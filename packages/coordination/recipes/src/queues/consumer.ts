@@ -6,12 +6,12 @@ import { type RecipeError, recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
 import { type SessionEnd, sessionEnd } from '../shared/session-end.ts';
-import { Claimer } from './claiming.ts';
+import { Claimer } from './claimer.ts';
 import { moveDue } from './delayed-items.ts';
 import { Listing, nextSpread } from './listing.ts';
 import type { TakenItem } from './queue-item.ts';
 import type { QueueLayout } from './queue-layout.ts';
-import { WaiterQueue } from './turn-watcher.ts';
+import { WaiterQueue } from './waiter-queue.ts';
 
 /** Maximum items per claim transaction. */
 const CLAIM_MAX = 64;

@@ -3,7 +3,7 @@ import { codeOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { ensurePath } from '../recipe/ensure-path.ts';
 import { recipeError } from '../recipe/recipe-error.ts';
-import { sequenceSuffix } from './line-order.ts';
+import { sequenceSuffix } from './sequence-order.ts';
 
 /** Maximum retries when the parent is missing. The server can delete an empty container at any time. */
 const MISSING_MAX = 5;

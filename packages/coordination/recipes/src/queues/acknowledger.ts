@@ -2,9 +2,9 @@ import { codeOf } from '@reeve/base';
 import { ClientError, type Coordination, type TransactionPart } from '@reeve/client';
 import { recipeError } from '../recipe/recipe-error.ts';
 import { retrying } from '../recipe/retrying.ts';
-import { Batcher, type Pending } from '../shared/gathering.ts';
-import { unwrapData } from './found-in.ts';
+import { Batcher, type Pending } from '../shared/batcher.ts';
 import type { Ending, QueueItem } from './queue-item.ts';
+import { unwrapData } from './read-results.ts';
 
 /** Maximum items per transaction. */
 const ENDED_MAX = 128;

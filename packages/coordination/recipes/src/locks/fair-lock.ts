@@ -1,12 +1,12 @@
 import type { Coordination } from '@reeve/client';
-import type { Lease } from '../line/lease.ts';
-import { listParticipants, type Participant } from '../line/participants.ts';
-import { Contender } from '../line/place.ts';
-import { askToRevoke } from '../line/revocation.ts';
+import { Contender } from '../contenders/contender.ts';
+import type { Lease } from '../contenders/lease.ts';
+import { listParticipants, type Participant } from '../contenders/participants.ts';
+import { askToRevoke } from '../contenders/revocation.ts';
 import type { WaitOptions } from '../recipe/waiting.ts';
 import { holdsLock } from './access.ts';
 import type { AcquireOptions, Lock, LockOptions } from './lock.ts';
-import { ReentrantHolds } from './owners.ts';
+import { ReentrantHolds } from './reentrant-holds.ts';
 import { runWith } from './run-with.ts';
 import { selfDescription } from './self-description.ts';
 

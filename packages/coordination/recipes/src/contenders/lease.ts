@@ -1,5 +1,5 @@
 import type { RecipeEvents } from '../recipe/recipe-events.ts';
-import type { LossReason } from './place.ts';
+import type { LossReason } from './contender.ts';
 
 /** `lost`: another client may hold the lock by now. `lost` and `released` are terminal. */
 export type LeaseState = 'held' | 'lost' | 'released';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { ClientError, type Coordination } from '@reeve/client';
-import { ProtectedZnode } from '../src/line/own-znode.ts';
+import { ProtectedZnode } from '../src/contenders/protected-znode.ts';
 
 const refusal = (code: 'no_node' | 'no_auth') => new ClientError({ code, outcome: 'failed' }, code);
 

@@ -1,6 +1,6 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, ReadPart, SessionId } from '@reeve/client';
-import { sortContenders } from './line-order.ts';
+import { sortContenders } from './sequence-order.ts';
 
 /** Maximum number of znodes per multiRead. */
 const READ_BATCH_SIZE = 256;

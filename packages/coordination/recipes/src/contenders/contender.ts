@@ -1,13 +1,13 @@
 import { type Clock, codeOf, invariant } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { type Coordination, monotonicClock, type SessionChange, type WatchedEvent } from '@reeve/client';
-import { disarm, takeBack } from '../recipe/parting.ts';
+import { disarm, takeBack } from '../recipe/cleanup.ts';
 import { RecipeError, type RecipeFacts, recipeError } from '../recipe/recipe-error.ts';
 import { EventHub, type RecipeEvents } from '../recipe/recipe-events.ts';
 import { retrying } from '../recipe/retrying.ts';
 import { unless, untilUnwanted, type WaitOptions } from '../recipe/waiting.ts';
-import { sortContenders } from './line-order.ts';
-import { ProtectedZnode, type ProtectedZnodeOptions } from './own-znode.ts';
+import { ProtectedZnode, type ProtectedZnodeOptions } from './protected-znode.ts';
+import { sortContenders } from './sequence-order.ts';
 
 /**
  * `waiting`: queued behind other contenders. `granted`: holds the lock. `lost`: the lock or the queue position was

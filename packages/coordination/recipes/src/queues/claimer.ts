@@ -3,9 +3,9 @@ import { codeOf } from '@reeve/base';
 import { ClientError, type Coordination, type TransactionPart, type TransactionResult } from '@reeve/client';
 import { retrying } from '../recipe/retrying.ts';
 import { deleteIfExists, withdraw } from '../shared/withdraw.ts';
-import { unwrapData } from './found-in.ts';
 import type { TakenItem } from './queue-item.ts';
 import { parsePriority, type QueueLayout } from './queue-layout.ts';
+import { unwrapData } from './read-results.ts';
 
 /** Maximum items per multiRead, so that items of the maximum size fit in one response. */
 const READ_MAX = 15;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { DepartedInstances } from '../src/view/return-memory.ts';
+import { DepartedInstances } from '../src/view/departed-instances.ts';
 import { instanceOf } from './instances.ts';
 
 describe('DepartedInstances', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { parseSequence, sequenceSuffix, sortContenders } from '../src/line/line-order.ts';
+import { parseSequence, sequenceSuffix, sortContenders } from '../src/contenders/sequence-order.ts';
 
 test('sortContenders() orders sequential children by number, ignoring prefixes', () => {
   const children = [

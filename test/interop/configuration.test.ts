@@ -223,7 +223,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       await publisher.publish({ set: { 'billing/limits/max': 5, 'billing/currency': 'EUR' } });
       await expect(publisher.publish({ set: { 'billing/limits/max': 11 } })).rejects.toMatchObject({
         code: 'value_invalid',
-        message: 'billing/limits/max is refused by the schema of billing/limits/max: must be <= 10',
+        message: 'The value of billing/limits/max does not match the schema of billing/limits/max: must be <= 10',
       });
       await expect(publisher.publish({ remove: ['billing/currency'] })).rejects.toMatchObject({
         code: 'value_invalid',

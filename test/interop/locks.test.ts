@@ -117,11 +117,11 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       const [first, second] = await Promise.all([mutex.acquire({ owner }), mutex.acquire({ owner })]);
       expect(second.fence).toBe(first.fence);
       expect(await witness.getChildren(path)).toHaveLength(1);
-      await expect(mutex.acquire({ owner: 'another', timeoutMs: 0 })).rejects.toThrow('not in time');
+      await expect(mutex.acquire({ owner: 'another', timeoutMs: 0 })).rejects.toThrow('timed out');
       await first.release();
       await first.release();
       expect([first.state, second.state]).toEqual(['released', 'held']);
-      await expect(mutex.acquire({ timeoutMs: 0 })).rejects.toThrow('not in time');
+      await expect(mutex.acquire({ timeoutMs: 0 })).rejects.toThrow('timed out');
       await second.release();
       await (await mutex.acquire({ timeoutMs: 0 })).release();
     });

@@ -190,7 +190,7 @@ describe('settings that change while the platform runs', () => {
   }, 60_000);
 
   test.each([
-    ['queues/builds/limit=many', 'queues/builds/limit is refused by the schema of queues'],
+    ['queues/builds/limit=many', 'queues/builds/limit does not match the schema of queues'],
     ['queues/builds/limits=1', 'additional properties (limits)'],
     ['workers/w/slots=0', 'must be >= 1'],
     ['workers/w/queues=["a b"]', 'must match pattern'],

@@ -142,7 +142,7 @@ describe('SASL', () => {
   test('ends a client whose password is wrong, and says so', async () => {
     const refusal = open(sasl('bob', 'wrong'));
     await expect(refusal).rejects.toMatchObject({ code: 'auth_failed' });
-    await expect(refusal).rejects.toThrow('the server refused user or password');
+    await expect(refusal).rejects.toThrow('the server rejected the user name or password');
   });
 
   test('goes over TLS too', async () => {
@@ -158,6 +158,6 @@ describe('SASL', () => {
     expect((await run([...words, '--auth', 'sasl:bob:pw'])).code).toBe(0);
     const refused = await run(words, { REEVE_AUTH: 'sasl:bob:wrong' });
     expect(refused.code).toBe(5);
-    expect(refused.stderr).toContain('the server refused user or password');
+    expect(refused.stderr).toContain('the server rejected the user name or password');
   }, 30_000);
 });

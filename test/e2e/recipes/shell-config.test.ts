@@ -205,7 +205,7 @@ describe('reeve config', () => {
 
   test.each([
     ['an assignment that is none', ['set', 'x'], 'not KEY=VALUE'],
-    ['a key that is none', ['set', 'a//b=1'], 'is not a key'],
+    ['a key that is none', ['set', 'a//b=1'], 'Invalid config key'],
     ['a share that is none', ['set', 'a=1', '--share', '0.1'], 'is not a share'],
     ['a signal without a file', ['exec', 'a', '--signal', 'HUP', '--', 'true'], '--signal goes with --out'],
     ['no command', ['exec', 'a'], 'no command'],

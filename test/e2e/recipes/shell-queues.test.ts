@@ -76,7 +76,7 @@ describe('reeve queue', () => {
     writeFileSync(file, Buffer.concat([data, Buffer.from('.')]));
     expect(await run(['queue', 'put', 'mails', `@${file}`])).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining('longer than one znode may hold'),
+      stderr: expect.stringContaining('too large for a znode'),
     });
   });
 

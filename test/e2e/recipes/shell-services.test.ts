@@ -151,7 +151,7 @@ describe('reeve service', () => {
     await running.line(/: down: GET http.*: status 503\n/);
     expect(await run('resolve', service)).toMatchObject({
       code: 3,
-      stderr: expect.stringContaining('of its instances (down) none is to be called'),
+      stderr: expect.stringContaining('no instance is available (states: down)'),
     });
     status = 200;
     expect(await run('resolve', service, '--wait', '15s')).toMatchObject({ code: 0, stdout: '10.0.0.1:80\n' });
@@ -188,7 +188,11 @@ describe('reeve service', () => {
   });
 
   const mistakes: readonly (readonly [string, readonly string[], Partial<Record<keyof Ended, unknown>>])[] = [
-    ['a service without instances', ['resolve', 'none'], { code: 3, stderr: 'reeve: none: it has no instance\n' }],
+    [
+      'a service without instances',
+      ['resolve', 'none'],
+      { code: 3, stderr: 'reeve: none: no instances are registered\n' },
+    ],
     ['a wait for nothing', ['resolve', 'none', '--wait', '50ms'], { code: 124 }],
     ['no address', ['register', 'api'], { code: 2, stderr: expect.stringContaining('--address is missing') }],
     ['a name that is a path', ['register', 'a/b', '--address', 'h:1'], { code: 2 }],

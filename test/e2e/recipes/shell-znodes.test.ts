@@ -87,7 +87,7 @@ describe('a znode', () => {
     ]);
     expect(await znode(['set', `${root}/b`, '-'], 'x'.repeat(2_000_000))).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining('servers accept at most'),
+      stderr: expect.stringContaining('exceeds the limit of'),
     });
   }, 60_000);
 

@@ -95,7 +95,7 @@ test('connect() times out on a server that accepts but never responds', async ()
   const attempt = connect({ servers: silent.address, sessionTimeoutMs: 300, connectTimeoutMs: 50 });
   await expect(attempt).rejects.toMatchObject({
     code: 'unreachable',
-    message: expect.stringContaining('no answer to the connect request in time'),
+    message: expect.stringContaining('timed out waiting for the connect response'),
   });
 });
 
@@ -120,7 +120,7 @@ test('an operation that repeatedly closes the connection fails with engine_unsup
   const { client, server } = await open({ request: (_, { socket }) => socket.destroy() });
   await expect(client.watch('/a', 'persistent', () => undefined)).rejects.toMatchObject({
     code: 'engine_unsupported',
-    message: expect.stringContaining('persistent watches need ZooKeeper 3.6'),
+    message: expect.stringContaining('persistent watches require ZooKeeper 3.6'),
   });
   expect(count(server, 'addWatch')).toBe(6);
 });
@@ -311,9 +311,9 @@ test('the session expires when the server closes it', async () => {
 });
 
 test.each([
-  [{ servers: 'a:1', sessionTimeoutMs: 0 }, 'sessionTimeoutMs must be a whole number above 0, not 0'],
-  [{ servers: 'a:1', inFlightMax: 1.5 }, 'inFlightMax must be a whole number above 0, not 1.5'],
-  [{ servers: 'a:x' }, 'is not host:port'],
+  [{ servers: 'a:1', sessionTimeoutMs: 0 }, 'sessionTimeoutMs must be a positive integer; got 0'],
+  [{ servers: 'a:1', inFlightMax: 1.5 }, 'inFlightMax must be a positive integer; got 1.5'],
+  [{ servers: 'a:x' }, 'expected host:port'],
 ])('createClient() rejects the options %j', (options, why) => {
   expect(() => createClient(options)).toThrow(expect.objectContaining({ message: expect.stringContaining(why) }));
 });
@@ -441,7 +441,7 @@ test('a request that cannot be encoded fails without affecting the connection', 
   const after = client.exists('/b');
   await expect(wrong).rejects.toMatchObject({
     code: 'invalid_argument',
-    message: expect.stringContaining('setACL have the wrong form'),
+    message: expect.stringContaining('invalid arguments for setACL'),
   });
   expect(await Promise.all([before, after])).toMatchObject([{ version: 0 }, { version: 0 }]);
   expect(states).toEqual(['connected']);

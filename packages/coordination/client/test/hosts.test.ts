@@ -35,12 +35,12 @@ test.each([
 });
 
 test.each([
-  ['', 'is not host:port'],
-  ['a:1,,b:2', '"" is not host:port'],
-  ['a:port', 'is not host:port'],
-  ['::1:2181', 'write IPv6 as [::1]:2181'],
-  ['a:0', 'there is no port 0'],
-  ['a:65536', 'there is no port 65536'],
+  ['', 'expected host:port'],
+  ['a:1,,b:2', 'got ""'],
+  ['a:port', 'expected host:port'],
+  ['::1:2181', '[::1]:2181'],
+  ['a:0', 'between 1 and 65535; got 0'],
+  ['a:65536', 'between 1 and 65535; got 65536'],
   ['a:1/app/', 'must not end with /'],
   ['a:1/app//x', 'must not hold an empty name'],
 ])('parseConnectString() rejects %j', (text, why) => {

@@ -28,7 +28,7 @@ function firstOf(addresses: NameAddresses): string {
 
 test.each([
   [
-    'in whatever order they come',
+    'regardless of DNS order',
     [
       ['a', 'b', 'c'],
       ['c', 'b', 'a'],
@@ -37,7 +37,7 @@ test.each([
     ['a', 'c', 'b', 'a', 'c', 'b'],
   ],
   [
-    'a new one first',
+    'new addresses first',
     [
       ['a', 'b'],
       ['a', 'b'],
@@ -45,7 +45,7 @@ test.each([
     ],
     ['a', 'b', 'c'],
   ],
-  ['not those that are gone', [['a', 'b'], ['b'], ['b']], ['a', 'b', 'b']],
+  ['skipping removed addresses', [['a', 'b'], ['b'], ['b']], ['a', 'b', 'b']],
 ])('NameAddresses rotates through all addresses: %s', (_what, answers, turns) => {
   const addresses = nameWith(answers);
   expect(turns.map(() => firstOf(addresses))).toEqual(turns);

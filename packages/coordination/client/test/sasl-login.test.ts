@@ -21,10 +21,10 @@ describe('SaslLogin', () => {
   });
 
   test.each([
-    ['has no SASL', [null], /offers no SASL/],
-    ['says nonsense', [Buffer.from('"')], /no message of DIGEST-MD5/],
-    ['offers another algorithm', [Buffer.from('nonce="n",algorithm=md5')], /no DIGEST-MD5 that is known/],
-    ['does not know the password', [saslChallenge('n'), Buffer.from('rspauth=00')], /did not prove/],
+    ['has no SASL', [null], /does not support SASL/],
+    ['sends a malformed message', [Buffer.from('"')], /malformed DIGEST-MD5 message/],
+    ['offers another algorithm', [Buffer.from('nonce="n",algorithm=md5')], /unsupported DIGEST-MD5 challenge/],
+    ['does not know the password', [saslChallenge('n'), Buffer.from('rspauth=00')], /failed mutual authentication/],
   ])('fails if the server %s', (_what, tokens, reason) => {
     const login = new SaslLogin(bob);
     const steps = tokens.map((token) => login.take(token));
@@ -83,9 +83,9 @@ describe('SASL options', () => {
   });
 
   test.each([
-    [{ auth: [of('sasl', 'bob')] }, /must be user:password/],
-    [{ auth: [of('sasl', 'a:b'), of('sasl', 'c:d')] }, /can be one identity of scheme sasl/],
-    [{ tls: { ca: 'x', cert: 'no certificate', key: 'x' } }, /for TLS cannot be used/],
+    [{ auth: [of('sasl', 'bob')] }, /must have the form user:password/],
+    [{ auth: [of('sasl', 'a:b'), of('sasl', 'c:d')] }, /Only one `auth` entry can use the sasl scheme/],
+    [{ tls: { ca: 'x', cert: 'no certificate', key: 'x' } }, /Invalid TLS key or certificate/],
   ])('rejects %j', (options, says) => {
     expect(() => completeOptions({ servers, ...options })).toThrow(says);
   });

@@ -58,9 +58,9 @@ describe('ConfigState', () => {
   });
 
   test.each([
-    ['a change before it was missed', headOf(3, { a: 2 })],
+    ['an earlier change was missed', headOf(3, { a: 2 })],
     ['the scope is gone', undefined],
-    ['it began anew', headOf(1 + 1, { a: 0 })],
+    ['the scope was recreated', headOf(1 + 1, { a: 0 })],
   ])('reports a gap when %s', (_what, head) => {
     const configState = known();
     expect(configState.take('a', head)).toBe('gap');

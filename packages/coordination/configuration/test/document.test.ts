@@ -36,7 +36,7 @@ describe('documents', () => {
 
 describe('checkKey()', () => {
   test.each(['', '/a', 'a/', 'a//b', 'a b', '..', 'a/./b', '__proto__/x', 'x:y', 'ä', 'a'.repeat(513)])(
-    'is not "%s"',
+    'rejects "%s"',
     (key) => {
       expect(() => checkKey(key)).toThrow(expect.objectContaining({ code: 'key_invalid' }));
     },

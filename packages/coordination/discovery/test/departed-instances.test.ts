@@ -6,9 +6,9 @@ describe('DepartedInstances', () => {
   const at = (address: string) => ({ address });
 
   test.each([
-    ['by its name, wherever it is now', instanceOf('a', at('h1')), instanceOf('a', at('h2')), true],
-    ['at its address, whatever its name is now', instanceOf('a', at('h1')), instanceOf('b', at('h1')), true],
-    ['not when neither is the same', instanceOf('a', at('h1')), instanceOf('b', at('h2')), false],
+    ['with the same id at a new address', instanceOf('a', at('h1')), instanceOf('a', at('h2')), true],
+    ['at the same address with a new id', instanceOf('a', at('h1')), instanceOf('b', at('h1')), true],
+    ['only if its id or address matches', instanceOf('a', at('h1')), instanceOf('b', at('h2')), false],
   ])('recognizes an instance that returns %s', (_how, gone, comes, returned) => {
     const memory = new DepartedInstances();
     expect(memory.returned(comes)).toBe(false);

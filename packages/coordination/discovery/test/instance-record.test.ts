@@ -51,18 +51,18 @@ describe('instance records', () => {
 
   test.each([
     ['its own payload', '{"address":"h","payload":{"@class":"T$P","n":3}}', { metadata: { '@class': 'T$P', n: 3 } }],
-    ['a text for payload', '{"address":"h","payload":"p"}', { metadata: 'p' }],
+    ['a string payload', '{"address":"h","payload":"p"}', { metadata: 'p' }],
     ['nulls', '{"address":"h","port":null,"sslPort":null,"payload":null,"uriSpec":null}', { metadata: null }],
     ['enabled false', '{"address":"h","enabled":false}', { state: 'down' }],
-    ['fields that nobody knows', '{"address":"h","more":1,"reeve":{"weight":2,"more":1}}', { weight: 2 }],
-    ['another name and id than the znode', '{"address":"h","name":"x","id":"y"}', { service: 'api', id: 'i1' }],
+    ['unknown fields', '{"address":"h","more":1,"reeve":{"weight":2,"more":1}}', { weight: 2 }],
+    ['a name and id that differ from the path', '{"address":"h","name":"x","id":"y"}', { service: 'api', id: 'i1' }],
   ])('decodes the record of another client: %s', (_what, text, expected) => {
     expect(read(text)).toMatchObject({ ok: true, instance: expected });
   });
 
   test.each([
-    ['', 'it is empty'],
-    ['hello', 'it is not JSON'],
+    ['', 'the znode is empty'],
+    ['hello', 'invalid JSON'],
     ['7', 'the record'],
     ['{}', 'address'],
     ['{"address":""}', 'address'],

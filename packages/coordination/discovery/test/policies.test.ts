@@ -95,15 +95,15 @@ describe('weighted random', () => {
 
 describe('least load', () => {
   const table: readonly (readonly [string, readonly Candidate[], string])[] = [
-    ['the one with the lowest report', [candidateOf('a', { load: 5 }), candidateOf('b', { load: 2 })], 'b'],
-    ['one with nothing under way', [candidateOf('a', { inFlight: 1 }), candidateOf('b')], 'b'],
+    ['the lowest reported load', [candidateOf('a', { load: 5 }), candidateOf('b', { load: 2 })], 'b'],
+    ['the fewest calls in flight', [candidateOf('a', { inFlight: 1 }), candidateOf('b')], 'b'],
     [
-      'report and calls under way together',
+      'the lowest sum of reported load and calls in flight',
       [candidateOf('a', { load: 2, inFlight: 3 }), candidateOf('b', { load: 4 })],
       'b',
     ],
     [
-      'the heavier of two as busy',
+      'the higher weight at equal load',
       [candidateOf('a', { inFlight: 2 }), candidateOf('b', { inFlight: 2, weight: 2 })],
       'b',
     ],
@@ -208,10 +208,10 @@ describe('locality', () => {
   const there = (id: string, fields = {}) => candidateOf(id, { labels: { zone: 'b' }, ...fields });
 
   test.each([
-    ['a near one, however busy', [here('n', { load: 9 }), there('f')], 'n'],
-    ['the best of the near ones', [here('n1', { load: 9 }), here('n2'), there('f')], 'n2'],
+    ['a local instance, however loaded', [here('n', { load: 9 }), there('f')], 'n'],
+    ['the best local instance', [here('n1', { load: 9 }), here('n2'), there('f')], 'n2'],
     [
-      'one from elsewhere when none is near',
+      'a remote instance when none is local',
       [there('f1', { load: 3 }), there('f2'), candidateOf('f3', { load: 1 })],
       'f2',
     ],

@@ -122,7 +122,7 @@ describe('Probe', () => {
     probe.events.subscribe((event) => told.push(event));
     probe.start();
     await eventually(() => told.length === 1, { what: 'it is told to be unwell' });
-    expect(told[0]).toMatchObject({ kind: 'unwell', cause: { message: 'no answer within 5 ms' } });
+    expect(told[0]).toMatchObject({ kind: 'unwell', cause: { message: 'health check timed out after 5 ms' } });
     await probe.stop();
   });
 });

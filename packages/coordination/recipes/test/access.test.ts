@@ -6,12 +6,12 @@ const held = (contenders: readonly string[]) => contenders.filter((_, at) => hol
 test.each([
   { who: 'the first, when it wants it alone', contenders: ['a-lock-0000000001', 'b-__READ__0000000002'], count: 1 },
   {
-    who: 'everybody who reads before the first that wants it alone',
+    who: 'all readers before the first writer',
     contenders: ['a-__READ__0000000001', 'b__rlock__0000000002', 'c-lock-0000000003', 'd-__READ__0000000004'],
     count: 2,
   },
   {
-    who: 'one that writes, and reads in its own place',
+    who: 'a writer and its own downgraded reader',
     contenders: ['a-__READ__0000000001', 'b-__WRIT__0000000001', 'c-__READ__0000000002'],
     count: 2,
   },

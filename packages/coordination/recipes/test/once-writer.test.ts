@@ -81,8 +81,8 @@ describe('OnceWriter', () => {
   });
 
   test.each([
-    ['the session ends before the answer', [lost, over], 'in_doubt'],
-    ['the mark is gone before the answer', ['done', lost, { code: 'no_node', part: 0 }], 'in_doubt'],
+    ['the session ends before the response', [lost, over], 'in_doubt'],
+    ['the marker is deleted before the response', ['done', lost, { code: 'no_node', part: 0 }], 'in_doubt'],
     ['the session ends before it was sent', [{ code: 'session_expired' }], 'session_over'],
   ] as const)('when %s says what is known of it', async (_, answers, code) => {
     const writer = new OnceWriter(new Service(...answers).client, '/p');

@@ -60,7 +60,7 @@ export class SemaphoreCount {
       while (!stopped.aborted) {
         dirty = false;
         changed(await retrying(retry, () => this.read(onChange)));
-        if ((dirty as string) === false) {
+        if (!dirty) {
           await new Promise<void>((resolve) => {
             wake = resolve;
           });

@@ -25,15 +25,20 @@ export const typeSettings: ts.CompilerOptions = {
   types: ['node'],
 };
 
-/** The file in which the declarations of a public module begin that the build of `project` has made. */
-export function entryOf(name: string, project: string): string {
-  const importer = join(project, 'test/promises/any.ts');
+/** Returns the declaration file that `name` resolves to when `importer` imports it. */
+export function resolveTypes(name: string, importer: string): string {
   const found = ts.resolveModuleName(name, importer, typeSettings, ts.sys, undefined, undefined, ts.ModuleKind.ESNext);
-  if (found.resolvedModule === undefined) throw new Error(`${project} has no module ${name}`);
+  if (found.resolvedModule === undefined)
+    throw new Error(`Cannot resolve ${name} from ${importer}. Run "npm run build".`);
   return found.resolvedModule.resolvedFileName;
 }
 
-/** The same in the folder of a release. */
+/** Returns the declaration entry point of a public module in a built checkout. */
+export function entryOf(name: string, project: string): string {
+  return resolveTypes(name, join(project, 'test/promises/any.ts'));
+}
+
+/** Returns the declaration entry point of a public module in the saved types of a release. */
 export function releasedEntryOf(name: string, types: string): string {
   const [, packageName = '', part = 'index'] = name.split('/');
   return join(types, packageName, `${part}.d.ts`);

@@ -1,25 +1,28 @@
-// Writes the declarations of the public modules of a checkout, and of all that they need, into a folder: a folder a package,
-// without comments, importing each other by their places.
-// usage: node write-types.js CHECKOUT FOLDER
+// Copies the declarations of a checkout's public modules, and of everything they import, into a directory. The copy has one
+// subdirectory per package, no comments, and relative imports only.
+// usage: node write-types.js CHECKOUT DIRECTORY
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import ts from 'typescript-5';
-import { entryOf, PUBLIC_MODULES, typeSettings } from './public-modules.ts';
+import { entryOf, PUBLIC_MODULES, resolveTypes, typeSettings } from './public-modules.ts';
 
-const [checkout = '', folder = ''] = process.argv.slice(2).map((path) => resolve(path));
+const [checkout = '', directory = ''] = process.argv.slice(2).map((path) => resolve(path));
 const entries = PUBLIC_MODULES.map((name) => entryOf(name, checkout));
 const printer = ts.createPrinter({ removeComments: true });
 for (const file of ts.createProgram(entries, typeSettings).getSourceFiles()) {
-  const place = placeOf(relative(checkout, file.fileName).split(sep).join('/'));
-  if (place === undefined) continue;
-  const path = join(folder, place);
-  const up = relative(dirname(path), folder);
+  const path = toCopyPath(file.fileName);
+  if (path === undefined) continue;
+  const toRelativeImport = (specifier: string) => {
+    const target = toCopyPath(resolveTypes(specifier, file.fileName)) ?? specifier;
+    return `./${relative(dirname(path), target)}`.replace(/^\.\/\.\./, '..').replace(/\.d\.ts$/, '.ts');
+  };
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, printer.printFile(file).replace(/(["'])@reeve\/(\w+)\1/g, `$1${up}/$2/index.ts$1`));
+  writeFileSync(path, printer.printFile(file).replace(/(?<=["'])@reeve\/[\w/-]+(?=["'])/g, toRelativeImport));
 }
 
-/** `client/session-state.d.ts` for what the build of the client has made of `session-state.ts`. */
-function placeOf(file: string): string | undefined {
-  const [, name, path] = /^(?:packages\/\w+|apps)\/(\w+)\/dist\/(.*)$/.exec(file) ?? [];
-  return name === undefined ? undefined : `${name}/${path}`;
+/** Maps `packages/coordination/client/dist/hosts.d.ts` to `<directory>/client/hosts.d.ts`; undefined for third-party files. */
+function toCopyPath(file: string): string | undefined {
+  const inCheckout = relative(checkout, file).split(sep).join('/');
+  const [, name, path = ''] = /^(?:packages\/\w+|apps)\/([\w-]+)\/dist\/(.*)$/.exec(inCheckout) ?? [];
+  return name === undefined ? undefined : join(directory, name, path);
 }

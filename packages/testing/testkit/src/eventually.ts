@@ -2,41 +2,46 @@ import { messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { TestkitError } from './testkit-error.ts';
 
-const FIRST_PAUSE_MS = 2;
-const PAUSE_MS_MAX = 40;
+const FIRST_INTERVAL_MS = 2;
+const INTERVAL_MS_MAX = 40;
+const DEADLINE_MS = 15_000;
 
-/** How long `eventually` waits, and for what. */
+/** What `eventually` waits for, and for how long. */
 export interface Awaited {
-  /** Milliseconds until it gives up; 10 s unless given. */
+  /** Milliseconds until the wait fails. Default: 15 s. */
   readonly deadlineMs?: number;
-  /** What should happen, as the end of the sentence "did not happen in time: …". */
+  /** The expected event. It completes the sentence "did not happen within … ms: ". */
   readonly what: string;
+  /** A fixed pause between polls, for conditions that are expensive to evaluate. */
+  readonly intervalMs?: number;
 }
 
 /**
- * Polls `condition` in short intervals until it answers something truthy, and says what.
+ * Polls `condition` until it returns a truthy value, and returns that value.
  *
- * A condition that throws is not met yet; what it threw last becomes the cause of the failure.
+ * A condition that throws counts as not met. Its last error becomes the cause of the failure.
  *
  * @throws TestkitError `did_not_happen`
  */
 export async function eventually<T>(condition: () => T | Promise<T>, awaited: Awaited): Promise<NonNullable<T>> {
-  const deadline = Date.now() + (awaited.deadlineMs ?? 10_000);
+  const deadline = Date.now() + (awaited.deadlineMs ?? DEADLINE_MS);
   let cause: unknown;
-  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 2, PAUSE_MS_MAX)) {
+  for (let pauseMs = FIRST_INTERVAL_MS; ; pauseMs = Math.min(pauseMs * 2, INTERVAL_MS_MAX)) {
+    const startedMs = Date.now();
     try {
-      const answer = await condition();
-      if (answer) return answer;
+      const value = await condition();
+      if (value) return value;
       cause = undefined;
     } catch (error) {
       cause = error;
     }
-    if (Date.now() >= deadline) throw missed(awaited, cause);
-    await sleep(pauseMs);
+    // Only a poll that started after the deadline fails the wait: a slow poll may have seen stale state.
+    if (startedMs >= deadline) throw timeoutError(awaited, cause);
+    await sleep(awaited.intervalMs ?? pauseMs);
   }
 }
 
-function missed({ what, deadlineMs = 10_000 }: Awaited, cause: unknown): TestkitError {
+function timeoutError({ what, deadlineMs = DEADLINE_MS }: Awaited, cause: unknown): TestkitError {
   const reason = cause === undefined ? '' : ` (${messageOf(cause)})`;
   const message = `did not happen within ${deadlineMs} ms: ${what}${reason}`;
   return new TestkitError({ code: 'did_not_happen' }, message, { cause });

@@ -8,7 +8,7 @@ import { reapLater, release } from './reaper.ts';
 import { atTestEnd } from './test-end.ts';
 import { TestkitError } from './testkit-error.ts';
 
-const OUTPUT_CHARACTERS_MAX = 256 * 1024;
+const OUTPUT_CHARACTERS_MAX = 4 * 1024 * 1024;
 
 /** How a process is started. */
 export interface ProcessOptions {
@@ -77,12 +77,12 @@ export class TestProcess {
     return this.#exit === undefined;
   }
 
-  /** The last 256 Ki characters of standard output. */
+  /** The last 4 Mi characters of standard output. */
   get stdout(): string {
     return this.#stdout;
   }
 
-  /** The last 256 Ki characters of standard error. */
+  /** The last 4 Mi characters of standard error. */
   get stderr(): string {
     return this.#stderr;
   }

@@ -1,0 +1,28 @@
+import type { Coordination, RequestOptions } from '../client/index.ts';
+import { type Layout, type Tags, type TaskDescription, type TaskId, type TaskSpec, type TaskStatus } from '../tasks/index.ts';
+export type TaskState = TaskDescription["state"];
+export interface ListOptions {
+    readonly state?: TaskState | undefined;
+    readonly queue?: string | undefined;
+    readonly parent?: TaskId | undefined;
+    readonly tags?: Tags | undefined;
+    readonly limit?: number | undefined;
+    readonly before?: TaskId | undefined;
+}
+export interface TaskSummary {
+    readonly taskId: TaskId;
+    readonly state: TaskState;
+    readonly spec?: TaskSpec;
+    readonly status?: TaskStatus;
+    readonly workerId?: string;
+    readonly problem?: string;
+}
+export interface TaskPage {
+    readonly tasks: readonly TaskSummary[];
+    readonly next?: TaskId;
+}
+export declare class TaskLister {
+    #private;
+    constructor(client: Coordination, layout: Layout, request: RequestOptions);
+    page(options: ListOptions): Promise<TaskPage>;
+}

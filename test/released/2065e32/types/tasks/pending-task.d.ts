@@ -1,0 +1,32 @@
+import type { Assignment, RetryRecord, TaskId, TaskSpec } from './task.ts';
+import type { TaskRequirements } from './task-requirements.ts';
+import type { WorkerLoad } from './worker-load.ts';
+export type Stage = "unread" | "reading" | "delayed" | "ready" | "parked" | "reserved" | "away";
+export declare class PendingTask {
+    #private;
+    readonly taskId: TaskId;
+    readonly time: number;
+    stage: Stage;
+    requirements: TaskRequirements | undefined;
+    keys: readonly string[];
+    unstarted: string | undefined;
+    parkedUnder: string | undefined;
+    arrival: "earlier" | "to_count";
+    spec: "current" | "outdated";
+    priority: number;
+    notBefore: number;
+    reservedFor: WorkerLoad | undefined;
+    constructor(taskId: TaskId);
+    learnSpec(spec: TaskSpec, requirements: TaskRequirements): void;
+    unreserve(): void;
+    get attempts(): number;
+    get workersLost(): number;
+    get retryUnread(): boolean;
+    get isUntried(): boolean;
+    retryWritten(): void;
+    beginReading(): void;
+    learnRetry(record: RetryRecord | undefined): void;
+    get assignment(): Assignment;
+}
+export declare function goesFirst(a: PendingTask, b: PendingTask): boolean;
+export declare function isOlder(a: PendingTask, b: PendingTask): boolean;

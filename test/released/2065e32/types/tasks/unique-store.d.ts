@@ -1,0 +1,32 @@
+import type { Coordination, RequestOptions, TransactionPart } from '../client/index.ts';
+import type { Layout } from './layout.ts';
+import type { NewTask, TaskId, TaskSpec } from './task.ts';
+import { type UniqueKey } from './unique-key.ts';
+import { type FoundKey } from './unique-parts.ts';
+export interface UniqueTask extends NewTask {
+    readonly spec: TaskSpec & {
+        readonly unique: UniqueKey;
+    };
+}
+export type UniqueOutcome = {
+    readonly kind: "submitted";
+} | {
+    readonly kind: "taken";
+    readonly by: TaskId;
+} | {
+    readonly kind: "open";
+};
+export declare class UniqueStore {
+    #private;
+    constructor(client: Coordination, layout: Layout);
+    submit(tasks: readonly UniqueTask[], options?: RequestOptions): Promise<readonly UniqueOutcome[]>;
+}
+export declare function reclaimParts(client: Coordination, { layout, taskId, spec }: {
+    readonly layout: Layout;
+    readonly taskId: TaskId;
+    readonly spec: TaskSpec;
+}, options?: RequestOptions): Promise<readonly TransactionPart[]>;
+export declare function readKeys(client: Coordination, { layout, hashes }: {
+    readonly layout: Layout;
+    readonly hashes: readonly string[];
+}, options?: RequestOptions): Promise<ReadonlyMap<string, FoundKey>>;

@@ -856,6 +856,9 @@ importers:
       '@reeve/library':
         specifier: workspace:*
         version: link:../apps/library
+      '@reeve/master':
+        specifier: workspace:*
+        version: link:../apps/master
       '@reeve/recipes':
         specifier: workspace:*
         version: link:../packages/coordination/recipes
@@ -865,6 +868,9 @@ importers:
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../packages/scheduling/sdk
+      '@reeve/simulator':
+        specifier: workspace:*
+        version: link:../packages/testing/simulator
       '@reeve/task-store':
         specifier: workspace:*
         version: link:../packages/scheduling/task-store

@@ -11,7 +11,7 @@ import { Network } from './network.ts';
 import { placeOf, readPlace } from './place.ts';
 import type { Setup } from './plan.ts';
 import { noSabotage, type Sabotage } from './sabotage.ts';
-import type { Place, Stream } from './stream.ts';
+import type { Place, Stream, StreamEnd } from './stream.ts';
 import { Timeline } from './timeline.ts';
 import type { Violation } from './violation.ts';
 
@@ -38,6 +38,8 @@ export interface WorldOptions {
   readonly sabotage?: Sabotage;
   /** Takes a line for each thing worth telling. */
   readonly tell?: (line: string) => void;
+  /** Called once for each transaction, in commit order. */
+  readonly onCommit?: (txn: CommittedTxn) => void;
 }
 
 /** Members, clients, network, disks and checkers in one thread and one virtual time. */
@@ -57,7 +59,7 @@ export class World implements MemberWorld, ClientWorld {
   readonly #tell: ((line: string) => void) | undefined;
   #position = 0;
 
-  constructor(setup: Setup, { sabotage = noSabotage, tell }: WorldOptions = {}) {
+  constructor(setup: Setup, { sabotage = noSabotage, tell, onCommit }: WorldOptions = {}) {
     this.setup = setup;
     this.sabotage = sabotage;
     this.#tell = tell;
@@ -67,7 +69,10 @@ export class World implements MemberWorld, ClientWorld {
       members: () => this.members.values(),
       position: () => this.position(),
       report,
-      committed: (txn) => this.#committed(txn),
+      committed: (txn) => {
+        this.#committed(txn);
+        onCommit?.(txn);
+      },
     });
     this.leaders = new Leaders(report);
     this.membership = { version: 0, members: membersOf(setup) };
@@ -122,7 +127,7 @@ export class World implements MemberWorld, ClientWorld {
     return client;
   }
 
-  connect(client: Client, id: number): Stream | undefined {
+  connect(client: StreamEnd, id: number): Stream | undefined {
     const member = this.members.get(id);
     const isReached =
       member?.isUp === true && !this.network.isBlocked(client.place, id) && !this.network.isBlocked(id, client.place);

@@ -1,0 +1,65 @@
+import type { Call, Moment, Violation } from '../history.ts';
+import type { Run, Task } from './ledger.ts';
+
+type Finding = [rule: string, message: string];
+
+const position = (moment: Moment | undefined) => moment?.position ?? Number.POSITIVE_INFINITY;
+const isDuring = (call: Call, moment: Moment) =>
+  call.start.position < moment.position && moment.position < position(call.end);
+const overlaps = (call: Call, from: Moment | undefined, until: Moment | undefined) =>
+  position(from) < position(call.end) && call.start.position < position(until);
+
+/** Checks what the SDK told a client about one task against the commit log. One client calls each task, one call at a time. */
+export function* checkCalls(taskId: string, task: Task | undefined, calls: readonly Call[]): Generator<Violation> {
+  const runs = task?.runs ?? [];
+  const findings = [
+    ...calls.flatMap((call) => [...checkCall(call, runs)]),
+    ...(task === undefined ? [] : checkCauses(task, calls)),
+  ];
+  for (const [rule, message] of findings) yield { rule, taskId, message };
+}
+
+function* checkCall(call: Call, runs: readonly Run[]): Generator<Finding> {
+  const { method, error, status } = call;
+  if (call.end === undefined) return;
+  const begun = runs.filter(({ start }) => isDuring(call, start));
+  if (method === 'submit' && error === undefined && !runs.some((run) => overlaps(call, run.start, run.removed))) {
+    yield ['task-lost', 'submit() resolved, but the task was not stored'];
+  }
+  if (method === 'retry') yield* checkRetry(call, { runs, begun: begun.length });
+  if (method === 'finished' && status !== undefined) {
+    const isCurrent = (run: Run) =>
+      run.status?.finishedAt === status.finishedAt &&
+      run.status.outcome === status.outcome &&
+      overlaps(call, run.end, run.removed);
+    if (!runs.some(isCurrent))
+      yield ['stale-status', `finished() returned a ${status.outcome} status that was not stored during the call`];
+  }
+}
+
+function* checkRetry(call: Call, { runs, begun }: { runs: readonly Run[]; begun: number }): Generator<Finding> {
+  const expected = call.error === undefined ? 1 : 0;
+  // Retention may delete the evidence of a retry whose reply was lost, and a timeout leaves the outcome unknown.
+  const isCertain = [undefined, 'task_not_finished', 'key_taken'].includes(call.error);
+  if (begun > 1 || (isCertain && begun !== expected)) {
+    yield ['retry', `one retry() that answered ${call.error ?? 'ok'} began ${begun} runs`];
+  }
+  if (call.error === 'task_not_finished' && !runs.some((run) => overlaps(call, run.start, run.end))) {
+    yield ['retry-refused', 'retry() answered task_not_finished, but the task was not unfinished during the call'];
+  }
+}
+
+/** Each retried run needs a `retry()`, and each cancelled run a `cancel()` that was meant for it. */
+function* checkCauses({ runs, spec }: Task, calls: readonly Call[]): Generator<Finding> {
+  const cancels = calls.filter(({ method }) => method === 'cancel');
+  for (const run of runs) {
+    if (run.isRetry && !calls.some((call) => call.method === 'retry' && isDuring(call, run.start))) {
+      yield ['retry', 'a run began outside any retry() call'];
+    }
+    // A workflow cancels its steps, and a unique task may replace another.
+    if (run.status?.outcome !== 'cancelled' || run.status.error?.code === 'replaced' || spec.parent !== undefined)
+      continue;
+    if (!cancels.some((call) => overlaps(call, run.start, run.end)))
+      yield ['cancel', 'a run was cancelled without a cancel() during it'];
+  }
+}

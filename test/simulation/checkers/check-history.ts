@@ -1,0 +1,24 @@
+import type { History, Violation } from '../history.ts';
+import { checkAttempts } from './attempts.ts';
+import { checkCalls } from './calls.ts';
+import { checkGroups, groupBy } from './groups.ts';
+import type { Ledger } from './ledger.ts';
+
+/** The checks at the end of a run, after the faults have stopped and the cluster has had time to recover. */
+export function* checkHistory(ledger: Ledger, history: Pick<History, 'attempts' | 'calls'>): Generator<Violation> {
+  const attempts = groupBy(history.attempts, ({ taskId }) => taskId);
+  const calls = groupBy(history.calls, ({ taskId }) => taskId);
+  for (const task of ledger.tasks.values()) yield* checkAttempts(task, attempts.get(task.id) ?? []);
+  for (const taskId of new Set([...ledger.tasks.keys(), ...calls.keys()])) {
+    yield* checkCalls(taskId, ledger.tasks.get(taskId), calls.get(taskId) ?? []);
+  }
+  yield* checkGroups(ledger.tasks);
+  for (const { id, claims } of ledger.unfinished) {
+    yield { rule: 'progress', taskId: id, message: `is still ${claims.size > 0 ? 'assigned' : 'waiting'}` };
+  }
+  if (ledger.unfinished.size > 0) return;
+  for (const { method, taskId, end } of history.calls) {
+    if (end === undefined) yield { rule: 'call-hangs', taskId, message: `${method}() has not returned` };
+  }
+  for (const path of ledger.transient) yield { rule: 'leftover', message: `${path} was not deleted` };
+}

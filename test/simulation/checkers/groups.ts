@@ -1,0 +1,86 @@
+/* Guarantees that span several tasks: serial keys, children, workflows and schedules. */
+import type { Violation } from '../history.ts';
+import { findRun } from './attempts.ts';
+import { payloadOf, type Task } from './ledger.ts';
+
+export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K | undefined): Map<K, T[]> {
+  const groups = new Map<K, T[]>();
+  for (const item of items) {
+    const key = keyOf(item);
+    if (key === undefined) continue;
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [item]);
+    else group.push(item);
+  }
+  return groups;
+}
+
+const endZxid = (task: Task | undefined) => task?.runs[0]?.end?.zxid ?? Number.POSITIVE_INFINITY;
+const hasSucceeded = (task: Task | undefined) => task?.runs[0]?.status?.outcome === 'succeeded';
+
+export function* checkGroups(tasks: ReadonlyMap<string, Task>): Generator<Violation> {
+  const all = [...tasks.values()];
+  const ordered = all.filter((task) => payloadOf(task).order !== undefined && hasSucceeded(task));
+  for (const group of groupBy(ordered, ({ spec }) => spec.keys?.[0]).values()) yield* checkSerialOrder(group);
+  for (const group of groupBy(all, ({ spec }) => spec.schedule?.name).values()) yield* checkSchedule(group);
+  for (const [parentId, children] of groupBy(all, ({ spec }) => spec.parent)) {
+    const parent = tasks.get(parentId);
+    if (parent === undefined) continue;
+    yield* payloadOf(parent).children === undefined ? checkWorkflow(parent, children) : checkChildren(parent, children);
+  }
+}
+
+function* checkSerialOrder(tasks: readonly Task[]): Generator<Violation> {
+  const orders = tasks.toSorted((a, b) => endZxid(a) - endZxid(b)).map((task) => payloadOf(task).order ?? 0);
+  if (orders.every((order, i) => order >= (orders[i - 1] ?? 0))) return;
+  yield {
+    rule: 'serial-order',
+    message: `the tasks of ${tasks[0]?.spec.keys?.[0]} finished in the order ${orders.join(', ')}`,
+  };
+}
+
+function* checkSchedule(tasks: readonly Task[]): Generator<Violation> {
+  const [first] = tasks;
+  const expected = first && payloadOf(first).ticks;
+  const ticks = tasks.flatMap(({ runs, spec }) => runs.map(() => spec.schedule?.at));
+  if (ticks.length === expected && new Set(ticks).size === expected) return;
+  yield {
+    rule: 'schedule',
+    message: `${first?.spec.schedule?.name} must submit ${expected} ticks once each, and submitted ${ticks.join(', ')}`,
+  };
+}
+
+function* checkChildren(parent: Task, children: readonly Task[]): Generator<Violation> {
+  const expected = payloadOf(parent).children;
+  for (const run of parent.runs) {
+    const own = children.filter((child) => findRun(parent, payloadOf(child).parentFence ?? 0) === run);
+    const parts = own.flatMap((child) => child.runs.map(() => payloadOf(child).part));
+    if (new Set(parts).size === parts.length && (run.status?.outcome !== 'succeeded' || parts.length === expected))
+      continue;
+    yield {
+      rule: 'children',
+      taskId: parent.id,
+      message: `must have ${expected} children, and has the parts ${parts.join(', ')}`,
+    };
+  }
+}
+
+/** The simulated workflow is `first`, then `second`, then `cleanup`, which runs however the others end. */
+function* checkWorkflow(workflow: Task, steps: readonly Task[]): Generator<Violation> {
+  const fail = (message: string): Violation => ({ rule: 'workflow', taskId: workflow.id, message });
+  const [first, second, cleanup] = ['first', 'second', 'cleanup'].map((name) =>
+    steps.find((step) => payloadOf(step).part === name),
+  );
+  const outcome = workflow.runs[0]?.status?.outcome;
+  if (new Set(steps.map((step) => payloadOf(step).part)).size < steps.flatMap(({ runs }) => runs).length) {
+    yield fail('a step was submitted twice');
+  }
+  if (second !== undefined && !(hasSucceeded(first) && endZxid(first) < (second.runs[0]?.start.zxid ?? 0))) {
+    yield fail('a step was submitted before the step that it depends on had succeeded');
+  }
+  if (outcome === undefined || outcome === 'lost') return;
+  if (outcome === 'succeeded' && !hasSucceeded(second)) yield fail('succeeded although a step did not');
+  if (cleanup === undefined) yield fail(`ended as ${outcome} without its clean-up step`);
+  else if (steps.some((step) => endZxid(step) > endZxid(workflow)))
+    yield fail(`ended as ${outcome} while a step was unfinished`);
+}

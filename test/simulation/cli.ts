@@ -1,0 +1,30 @@
+/* `npm run sim`: bundles a simulator from source and runs it in a process of its own. */
+import { spawnSync } from 'node:child_process';
+import { parseArgs } from 'node:util';
+import { ENTRY_POINTS, withBundle } from './bundle.ts';
+import { REVERTS } from './reverts.ts';
+
+const USAGE = `Usage: npm run sim -- [tasks | coordinator] [options]
+
+  tasks        Simulate the masters, workers and SDK
+  coordinator  Simulate coordinator ensembles and master elections
+
+Without a name, both run, with the options --seed N and --runs N. Add --help after a name for its options.
+`;
+
+async function simulate(name: keyof typeof ENTRY_POINTS, args: string[]): Promise<number> {
+  const { revert } = parseArgs({ args, options: { revert: { type: 'string' } }, strict: false }).values;
+  const patches = revert === undefined ? [] : Object.entries(REVERTS).find(([known]) => known === revert)?.[1].patches;
+  if (patches === undefined) {
+    process.stderr.write(`sim: Unknown revert "${revert}". Use one of: ${Object.keys(REVERTS).join(', ')}.\n`);
+    return 2;
+  }
+  const run = (file: string) => spawnSync(process.execPath, [file, ...args], { stdio: 'inherit' }).status ?? 1;
+  return withBundle({ entryPoint: ENTRY_POINTS[name], patches }, run);
+}
+
+const args = process.argv.slice(2).filter((arg) => arg !== '--');
+const [first] = args;
+if (first === 'tasks' || first === 'coordinator') process.exitCode = await simulate(first, args.slice(1));
+else if (args.includes('--help')) process.stdout.write(USAGE);
+else process.exitCode = Math.max(await simulate('coordinator', args), await simulate('tasks', args));

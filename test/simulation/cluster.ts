@@ -1,0 +1,137 @@
+import { codeOf, type Logger, messageOf, silent } from '@reeve/base';
+import { connect as openSession } from '@reeve/client';
+import { ConfigPublisher } from '@reeve/configuration';
+import { connect, runWorker } from '@reeve/library';
+import { runMaster } from '@reeve/master';
+import { Chance, type World } from '@reeve/simulator';
+import { LIMITS } from './history.ts';
+import type { Setup } from './plan.ts';
+import type { Recorder } from './recorder.ts';
+import { SimProcess } from './runtime/process.ts';
+import { Client } from './workloads/client.ts';
+import { Handlers } from './workloads/handlers.ts';
+
+export const SESSION_TIMEOUT_MS = 2_000;
+const CLIENT_TIMEOUT_MS = 120_000;
+const RESTART_MS = 200;
+/** The coordinators have the addresses below this one. */
+const FIRST_PLACE = 1_001;
+/** A process may exit at startup with these codes, which mean that it could not reach a coordinator. */
+const UNREACHABLE = new Set(['unreachable', 'connection_loss', 'session_expired', 'connect_timeout']);
+
+/** How a bug appears in the facts of a log line. */
+const BUG = /invariant broken|unreachable value|Cannot read properties|is not a function/;
+
+/** A master, worker or client across its restarts. */
+export interface Node {
+  readonly name: string;
+  process: SimProcess;
+  /** Set once it has started. `drain` waits for running tasks; `stop` aborts them. */
+  shutdown?: { drain(): Promise<void>; stop(): Promise<void> } | undefined;
+  client?: Client;
+}
+
+/** The real masters, workers and SDK clients of one run, each in a simulated process that is restarted when it exits. */
+export class Cluster {
+  readonly world: World;
+  readonly nodes = new Map<string, Node>();
+  readonly handlers: Handlers;
+  readonly #setup: Setup;
+  readonly #recorder: Recorder;
+  readonly #servers: string;
+  #nextPlace = FIRST_PLACE;
+
+  constructor(world: World, setup: Setup, recorder: Recorder) {
+    this.world = world;
+    this.handlers = new Handlers(recorder);
+    this.#setup = setup;
+    this.#recorder = recorder;
+    this.#servers = [...world.members.keys()].map((id) => `10.0.0.1:${id}`).join(',');
+  }
+
+  /** A node by name; `primary` is the master that began the current term. */
+  find(name: string): Node | undefined {
+    return this.nodes.get(name === 'primary' ? (this.#recorder.ledger.primaryName ?? 'm1') : name);
+  }
+
+  /** Starts the node `name`: `m1` is a master, `w1` a worker, `c1` a client. */
+  add(name: string): void {
+    const node: Node = { name, process: this.#spawn(name) };
+    this.nodes.set(name, node);
+    this.#boot(node);
+  }
+
+  /** Publishes the concurrency limits, and then calls `onDone`. */
+  configure(onDone: () => void): void {
+    this.#spawn('admin').after(0, async () => {
+      const client = await openSession({ servers: this.#servers });
+      const set = {
+        [`limits/${LIMITS.keyFamily}/atOnce`]: LIMITS.perKey,
+        [`queues/${LIMITS.queue}/limit`]: LIMITS.perQueue,
+      };
+      await new ConfigPublisher(client, { path: '/reeve/config', author: 'simulator' }).publish({ set });
+      await client.close();
+      onDone();
+    });
+  }
+
+  /** Kills the node's process and starts a new one `downMs` later. */
+  restart(node: Node, downMs: number): void {
+    if (node.process.isDead) return;
+    node.process.kill();
+    node.shutdown = undefined;
+    this.handlers.processKilled(node.process);
+    this.world.timeline.after(downMs, () => {
+      node.process = this.#spawn(node.name);
+      this.#boot(node);
+    });
+  }
+
+  #spawn(name: string): SimProcess {
+    const { seed, clockSkewMs: skewMax } = this.#setup;
+    const clockSkewMs = new Chance(seed, `clock ${name}`).whole(-skewMax, skewMax);
+    this.#nextPlace += 1;
+    return new SimProcess({ world: this.world, name, place: this.#nextPlace, clockSkewMs });
+  }
+
+  #boot(node: Node): void {
+    node.process.after(0, () =>
+      this.#main(node).catch((error: unknown) => {
+        const message = `${node.name} exited at startup with ${codeOf(error)}: ${messageOf(error)}`;
+        if (UNREACHABLE.has(codeOf(error) ?? '')) this.#recorder.trace(node.name, message);
+        else this.#recorder.report({ rule: 'startup', message });
+        this.restart(node, RESTART_MS);
+      }),
+    );
+  }
+
+  async #main(node: Node): Promise<void> {
+    const { name, process } = node;
+    const common = { connect: this.#servers, logger: this.#logger(name) };
+    const member = { ...common, name, sessionTimeoutMs: SESSION_TIMEOUT_MS };
+    const { slots, retainMax } = this.#setup;
+    if (name.startsWith('m')) {
+      const master = await runMaster({ ...member, retainFinishedMax: retainMax });
+      node.shutdown = { drain: () => master.stop(), stop: () => master.stop() };
+    } else if (name.startsWith('w')) {
+      const queues = ['default', 'other', LIMITS.queue];
+      const handlers = this.handlers.bind(process);
+      node.shutdown = await runWorker({ ...member, handlers, queues, concurrency: slots, drainMs: 500, signals: [] });
+    } else {
+      const reeve = await connect({ ...common, connectTimeoutMs: SESSION_TIMEOUT_MS, timeoutMs: CLIENT_TIMEOUT_MS });
+      node.client = new Client({ reeve, process, recorder: this.#recorder, handlers: this.handlers });
+    }
+  }
+
+  /** Traces log lines. A logged invariant failure is a violation, even if the process recovers from it. */
+  #logger(name: string): Logger {
+    const recorder = this.#recorder;
+    const log = (facts: object, message: string) => {
+      if (recorder.isTracing) recorder.trace(name, `log: ${message} ${JSON.stringify(facts)}`);
+      if (Object.values(facts).some((fact) => BUG.test(String(fact)))) {
+        recorder.report({ rule: 'crash', message: `${name} logged "${message}": ${JSON.stringify(facts)}` });
+      }
+    };
+    return { ...silent, info: log, warn: log, error: log };
+  }
+}

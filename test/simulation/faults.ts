@@ -1,0 +1,97 @@
+import { actionsOn } from './action.ts';
+import type { Cluster, Node } from './cluster.ts';
+import { linkFaults } from './runtime/socket.ts';
+
+interface Target {
+  readonly cluster: Cluster;
+  readonly node: Node;
+}
+
+const fault = actionsOn<Target, void>();
+const coordinatorFault = actionsOn<Cluster, void>();
+
+/** The last value outlasts a session. */
+const OUTAGE_MS = [50, 400, 1_200, 3_000];
+const DOWN_MS = [10, 300, 1_500];
+
+function shutDown({ cluster, node }: Target, how: 'drain' | 'stop', downMs: number): void {
+  const { shutdown, process } = node;
+  node.shutdown = undefined;
+  if (shutdown !== undefined) process.after(0, () => shutdown[how]().then(() => cluster.restart(node, downMs)));
+}
+
+/** Faults of the connections or the scheduling of any process. */
+export const LINK_FAULTS = {
+  /** The next transaction arrives, but no reply does; the connection closes `ms` later. */
+  'lose-reply': fault({ ms: [1, 5, 30, 200, 900] }, ({ node }, { ms }) => {
+    linkFaults(node.process).lostReply = { closeAfterMs: ms };
+  }),
+
+  /** Each of the next `connections` connections breaks at its `requests`-th request, also within one logical read. */
+  cut: fault({ requests: [1, 2, 3, 5, 8], connections: [1, 1, 3] }, ({ node }, { requests, connections }) => {
+    linkFaults(node.process).cut = { requests, connections };
+  }),
+
+  /** Breaks the connection now. Data in flight may be lost, and each end notices on its own. */
+  reset: fault({}, ({ cluster: { world }, node }) => {
+    for (const id of world.members.keys()) world.network.reset(node.process.place, id);
+  }),
+
+  /** Blocks replies, or both directions. */
+  partition: fault({ ms: OUTAGE_MS, bothWays: [0, 1] }, ({ cluster: { world }, node }, { ms, bothWays }) => {
+    for (const id of world.members.keys()) {
+      world.network.block(id, node.process.place);
+      if (bothWays === 1) world.network.block(node.process.place, id);
+    }
+    world.timeline.after(ms, () => world.network.heal());
+  }),
+
+  /** Delays one process only. A slow primary beside a fast client acts on stale state. */
+  slow: fault({ latencyMs: [5, 20, 80, 250], ms: [400, 2_000] }, ({ cluster, node }, { latencyMs, ms }) => {
+    const faults = linkFaults(node.process);
+    faults.latencyMs = latencyMs;
+    cluster.world.timeline.after(ms, () => {
+      faults.latencyMs = 0;
+    });
+  }),
+
+  pause: fault({ ms: OUTAGE_MS }, ({ cluster, node: { process } }, { ms }) => {
+    if (process.isPaused) return;
+    process.pause();
+    cluster.handlers.processPaused(process);
+    cluster.world.timeline.after(ms, () => process.resume());
+  }),
+} as const;
+
+/** Faults that end a master or worker. It restarts `downMs` after its exit. */
+export const EXIT_FAULTS = {
+  kill: fault({ downMs: DOWN_MS }, ({ cluster, node }, { downMs }) => cluster.restart(node, downMs)),
+  drain: fault({ downMs: DOWN_MS }, (target, { downMs }) => shutDown(target, 'drain', downMs)),
+  stop: fault({ downMs: DOWN_MS }, (target, { downMs }) => shutDown(target, 'stop', downMs)),
+} as const;
+
+/** Faults of the coordinator that leads. */
+export const COORDINATOR_FAULTS = {
+  crash: coordinatorFault({ downMs: DOWN_MS }, ({ world }, { downMs }) => {
+    const { leader } = world;
+    leader?.kill();
+    world.timeline.after(downMs, () => leader?.start());
+  }),
+
+  freeze: coordinatorFault({ ms: OUTAGE_MS }, ({ world }, { ms }) => {
+    const { leader } = world;
+    leader?.pause();
+    world.timeline.after(ms, () => leader?.resume());
+  }),
+
+  /** Raises the mean latency of the whole network. */
+  congest: coordinatorFault({ latencyMs: [5, 40], ms: [400, 2_000] }, ({ world }, { latencyMs, ms }) => {
+    const { network } = world;
+    network.weather = { ...network.weather, delayMs: latencyMs };
+    world.timeline.after(ms, () => {
+      network.weather = { ...network.weather, delayMs: 0.5 };
+    });
+  }),
+} as const;
+
+export type FaultName = keyof typeof LINK_FAULTS | keyof typeof EXIT_FAULTS | keyof typeof COORDINATOR_FAULTS;

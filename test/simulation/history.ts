@@ -1,0 +1,91 @@
+import type { TaskStatus } from '@reeve/sdk';
+
+/** One operation of a committed transaction. `data` is the parsed JSON of the znode. */
+export interface Change {
+  readonly op: 'create' | 'delete' | 'set_data' | 'check';
+  readonly path: string;
+  readonly data?: unknown;
+}
+
+/** Times are virtual milliseconds. `position` orders all entries of a history, also those of one instant. */
+export interface Moment {
+  readonly atMs: number;
+  readonly position: number;
+}
+
+export interface Commit extends Moment {
+  readonly zxid: number;
+  /** When the leader timestamped the transaction, which is before it commits. */
+  readonly stampedMs: number;
+  readonly session: string;
+  readonly changes: readonly Change[];
+  /** True when the transaction ends its session, which deletes the session's ephemeral znodes. */
+  readonly closesSession: boolean;
+}
+
+/** One call of a handler. */
+export interface Attempt {
+  readonly taskId: string;
+  readonly process: string;
+  readonly fence: number;
+  readonly start: Moment;
+  /** The fence of the attempt whose checkpoint this one received. */
+  readonly restoredFence?: number | undefined;
+  /** When `save()` resolved. */
+  saved?: Moment;
+  /** When the handler returned or threw, or its process was killed. */
+  end?: Moment;
+  outcome?: 'returned' | 'threw' | 'aborted' | 'killed';
+  /** A paused process cannot stop its attempts in time, so only the fence protects them. */
+  wasPaused?: boolean;
+}
+
+/** One SDK call about one task. */
+export interface Call {
+  readonly method: 'submit' | 'finished' | 'cancel' | 'retry' | 'start' | 'move' | 'delete';
+  readonly taskId: string;
+  readonly start: Moment;
+  end?: Moment;
+  /** The error code, if the call rejected. */
+  error?: string;
+  /** The value of `finished()`. */
+  status?: TaskStatus;
+}
+
+/** Everything that the checkers know about a run. */
+export interface History {
+  readonly commits: Commit[];
+  readonly attempts: Attempt[];
+  readonly calls: Call[];
+}
+
+export interface Violation {
+  readonly rule: string;
+  readonly message: string;
+  readonly taskId?: string;
+}
+
+/** The payload of the simulated handlers. The checkers read the last fields from the stored task. */
+export interface Payload {
+  /** How long an attempt takes. */
+  readonly ms?: number;
+  /** The first so many attempts throw. */
+  readonly failures?: number;
+  readonly saves?: boolean;
+  /** The attempt runs until it is aborted, unless its story has released the task. */
+  readonly hangs?: boolean;
+  /** For a parent: how many children it submits, and their serial key. */
+  readonly children?: number;
+  readonly serialKey?: string;
+  /** The submission order among the tasks of one serial key. */
+  readonly order?: number;
+  /** The index of a child, or the name of a workflow step. */
+  readonly part?: number | string;
+  /** The fence of the attempt that submitted this child. */
+  readonly parentFence?: number;
+  /** How many tasks the schedule of this task must submit in total. */
+  readonly ticks?: number;
+}
+
+/** The concurrency limits that every run configures. */
+export const LIMITS = { keyFamily: 'pair', perKey: 2, queue: 'limited', perQueue: 2 } as const;

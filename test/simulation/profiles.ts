@@ -1,0 +1,138 @@
+import { Chance } from '@reeve/simulator';
+import { ACTIONS, type ActionName, DEFAULT_SETUP, type Plan, type Setup, type Step, targetsFor } from './plan.ts';
+import { STORIES } from './workloads/stories.ts';
+
+/** Random steps at a mean distance of `everyMs`. */
+interface Stream {
+  readonly everyMs: number;
+  readonly weights: Readonly<Partial<Record<ActionName, number>>>;
+  /** Restricts the targets. */
+  readonly on?: RegExp;
+  /** Replaces the choices of parameters with these names. */
+  readonly choices?: Readonly<Record<string, readonly number[]>>;
+}
+
+interface Profile {
+  readonly durationMs: number;
+  readonly setup?: Partial<Setup>;
+  readonly streams: readonly Stream[];
+}
+
+const ALL_STORIES = { ...Object.fromEntries(Object.keys(STORIES).map((name) => [name, 1])), burst: 0.2, schedule: 0.3 };
+const LINKS = { 'lose-reply': 8, cut: 4, reset: 2, slow: 3, partition: 1, pause: 1 };
+const EXITS = { kill: 2, drain: 1, stop: 2 };
+const RERUNS = { 'retry-on-finish': 3, cancel: 2, 'cancel-late': 2, resubmit: 1, unique: 1 };
+
+/** A mixed workload rarely hits a narrow race, so each profile concentrates on one kind of race. */
+export const PROFILES = {
+  mixed: {
+    durationMs: 4_000,
+    streams: [
+      { everyMs: 120, weights: ALL_STORIES },
+      { everyMs: 250, weights: { ...LINKS, kill: 1, drain: 0.5, stop: 0.5, congest: 1 } },
+    ],
+  },
+  /** Immediate automatic retries while workers keep losing replies. */
+  'retry-storm': {
+    durationMs: 2_000,
+    streams: [
+      { everyMs: 100, weights: { flaky: 3, limited: 1, plain: 1 } },
+      { everyMs: 60, weights: { 'lose-reply': 2, cut: 1 }, on: /^w/, choices: { ms: [1, 5, 10] } },
+    ],
+  },
+  /** Clients cancel, retry and resubmit tasks while any process loses replies. */
+  reruns: {
+    durationMs: 2_500,
+    streams: [
+      { everyMs: 80, weights: RERUNS },
+      { everyMs: 100, weights: { 'lose-reply': 4, cut: 1, slow: 1 } },
+    ],
+  },
+  /** The primary lags behind the clients and workers. */
+  'slow-primary': {
+    durationMs: 2_500,
+    streams: [
+      { everyMs: 80, weights: { ...RERUNS, move: 3, 'start-early': 1 } },
+      { everyMs: 250, weights: { slow: 4, 'lose-reply': 1, reset: 1 }, on: /^primary/ },
+      { everyMs: 1_500, weights: { stop: 1, kill: 1 }, on: /^w/ },
+    ],
+  },
+  batches: {
+    durationMs: 2_000,
+    streams: [
+      { everyMs: 400, weights: { burst: 1 } },
+      { everyMs: 100, weights: { ...LINKS, stop: 0.5, kill: 0.5 }, on: /^(w|primary)/ },
+    ],
+  },
+  /** Workers and masters exit while long tasks, parents and workflows run. */
+  restarts: {
+    durationMs: 3_000,
+    streams: [
+      {
+        everyMs: 120,
+        weights: { workflow: 4, parent: 2, serial: 2, limited: 2, cancel: 2, move: 2, plain: 1, schedule: 0.3 },
+      },
+      { everyMs: 500, weights: EXITS, on: /^(w|primary)/ },
+      { everyMs: 400, weights: LINKS },
+    ],
+  },
+  retention: {
+    durationMs: 3_000,
+    setup: { retainMax: 2 },
+    streams: [
+      { everyMs: 100, weights: { ...RERUNS, parent: 2, workflow: 1, 'late-result': 1, plain: 2 } },
+      { everyMs: 250, weights: { ...LINKS, stop: 1 } },
+    ],
+  },
+  ensemble: {
+    durationMs: 3_000,
+    setup: { coordinators: 3 },
+    streams: [
+      { everyMs: 150, weights: ALL_STORIES },
+      { everyMs: 1_200, weights: { crash: 2, freeze: 1, congest: 1 } },
+      { everyMs: 400, weights: LINKS },
+    ],
+  },
+} as const satisfies Record<string, Profile>;
+
+export type ProfileName = keyof typeof PROFILES;
+
+/** Consecutive seeds take turns through the profiles. */
+export function profileOfSeed(seed: number): ProfileName {
+  const names = Object.keys(PROFILES) as ProfileName[];
+  return names[(seed - 1) % names.length] ?? 'mixed';
+}
+
+export function generatePlan(seed: number, name: ProfileName): Plan {
+  const profile: Profile = PROFILES[name];
+  const random = new Chance(seed, 'plan');
+  const setup = {
+    ...DEFAULT_SETUP,
+    seed,
+    masters: random.one([1, 2]),
+    workers: random.one([1, 2, 2, 3]),
+    clients: random.one([1, 2]),
+    slots: random.one([3, 10, 30]),
+    clockSkewMs: random.one([0, 0, 5_000]),
+    ...profile.setup,
+  };
+  const steps = profile.streams.flatMap((stream) => [
+    ...generateSteps(stream, { setup, random, untilMs: profile.durationMs }),
+  ]);
+  return { setup, steps: steps.sort((a, b) => a.atMs - b.atMs) };
+}
+
+function* generateSteps(
+  { everyMs, weights, on = /./, choices = {} }: Stream,
+  { setup, random, untilMs }: { readonly setup: Setup; readonly random: Chance; readonly untilMs: number },
+): Generator<Step> {
+  for (let atMs = random.wait(everyMs); atMs < untilMs; atMs += random.wait(everyMs)) {
+    const action = random.weighted(Object.entries(weights)) as ActionName;
+    const target = random.one(targetsFor(setup, action).filter((name) => on.test(name)));
+    const params = Object.entries(ACTIONS[action].choices).map(([name, own]) => [
+      name,
+      random.one(choices[name] ?? own),
+    ]);
+    yield { atMs: Math.round(atMs), target, action, params: Object.fromEntries(params) };
+  }
+}

@@ -1,0 +1,82 @@
+import { createHash } from 'node:crypto';
+import type { CommittedTxn } from '@reeve/simulator';
+import type { Span } from '@reeve/wire';
+import { Ledger } from './checkers/ledger.ts';
+import type { Change, History, Moment, Violation } from './history.ts';
+import { EPOCH_MS } from './runtime/process.ts';
+
+/** The folders of one run: 1,800 creates that no checker reads. */
+const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;
+
+/** Records the history of a run, and feeds each commit to the ledger. */
+export class Recorder {
+  readonly history: History = { commits: [], attempts: [], calls: [] };
+  readonly violations: Violation[] = [];
+  readonly ledger = new Ledger((violation) => this.report(violation));
+  readonly #nowMs: () => number;
+  readonly #write: ((line: string) => void) | undefined;
+  readonly #hash = createHash('sha1');
+  #position = 0;
+
+  constructor(nowMs: () => number, write: ((line: string) => void) | undefined) {
+    this.#nowMs = nowMs;
+    this.#write = write;
+  }
+
+  get isTracing(): boolean {
+    return this.#write !== undefined;
+  }
+
+  now(): Moment {
+    this.#position += 1;
+    return { atMs: this.#nowMs(), position: this.#position };
+  }
+
+  trace(source: string, text: string): void {
+    this.#write?.(`${this.#nowMs().toFixed(1).padStart(9)} ${source.padEnd(4)} ${text}`);
+  }
+
+  report(violation: Violation): void {
+    this.trace('!!', `${violation.rule} ${violation.taskId ?? ''}: ${violation.message}`);
+    this.violations.push(violation);
+  }
+
+  commit({ zxid, payload, logged: { txn, session, timeMs } }: CommittedTxn): void {
+    this.#hash.update(payload);
+    const changes: Change[] = [];
+    for (const part of txn.kind === 'multi' ? txn.parts : [txn]) {
+      if (!('path' in part) || part.kind === 'set_acl' || BUCKET_FOLDER.test(part.path)) continue;
+      changes.push({ op: part.kind, path: part.path, data: 'data' in part ? parseJson(part.data) : undefined });
+    }
+    const commit = {
+      ...this.now(),
+      zxid,
+      stampedMs: timeMs - EPOCH_MS,
+      session,
+      changes,
+      closesSession: txn.kind === 'close_session',
+    };
+    if (this.isTracing) {
+      const writer = this.ledger.sessionName(session);
+      for (const { op, path, data } of changes)
+        this.trace('zk', `${zxid} ${writer} ${op} ${path} ${JSON.stringify(data) ?? ''}`);
+      if (commit.closesSession) this.trace('zk', `${zxid} ${writer} session closed`);
+    }
+    this.history.commits.push(commit);
+    this.ledger.apply(commit);
+  }
+
+  /** A hash of the commit log, the attempts and the calls. Equal plans have equal fingerprints. */
+  fingerprint(): string {
+    const { attempts, calls } = this.history;
+    return this.#hash
+      .update(JSON.stringify([attempts, calls]))
+      .digest('hex')
+      .slice(0, 12);
+  }
+}
+
+function parseJson(data: Span | null): unknown {
+  const text = data?.view().toString();
+  return text?.startsWith('{') ? JSON.parse(text) : undefined;
+}

@@ -1,0 +1,122 @@
+import { inspect } from 'node:util';
+import { planOfSeed, World } from '@reeve/simulator';
+import { checkHistory } from './checkers/check-history.ts';
+import { Cluster } from './cluster.ts';
+import { COORDINATOR_FAULTS, EXIT_FAULTS, LINK_FAULTS } from './faults.ts';
+import type { Violation } from './history.ts';
+import { formatStep, isKeyOf, nodeNames, type Plan, type Setup, type Step } from './plan.ts';
+import { Recorder } from './recorder.ts';
+import { runUntil } from './runtime/event-loop.ts';
+import { STORIES } from './workloads/stories.ts';
+
+/** How long the cluster has after the last step to finish all tasks and clean up. No process is restarted to help it. */
+const RECOVERY_MS = 60_000;
+const STARTUP_MS = 10_000;
+/** The cluster must stay idle for this long, so that late duplicate writes and starts are seen. */
+const QUIET_MS = 3_000;
+
+const NODE_FAULTS = { ...LINK_FAULTS, ...EXIT_FAULTS };
+
+export interface RunResult {
+  readonly violations: readonly Violation[];
+  readonly fingerprint: string;
+  readonly tasks: number;
+  readonly virtualMs: number;
+}
+
+/** Runs a plan in virtual time and checks its history. Runs must not overlap. */
+export async function runPlan(plan: Plan, trace?: (line: string) => void): Promise<RunResult> {
+  const run = new Run(plan.setup, trace);
+  const { recorder, world } = run;
+  const onCrash = (error: unknown) => recorder.report({ rule: 'crash', message: inspect(error) });
+  process.on('unhandledRejection', onCrash).on('uncaughtException', onCrash);
+  try {
+    if (await run.start()) await run.perform(plan.steps);
+    else recorder.report({ rule: 'startup', message: `the cluster was not ready after ${STARTUP_MS} ms` });
+  } finally {
+    process.off('unhandledRejection', onCrash).off('uncaughtException', onCrash);
+  }
+  for (const { promise, message } of world.violations) recorder.report({ rule: promise, message });
+  for (const violation of checkHistory(recorder.ledger, recorder.history)) recorder.report(violation);
+  const { violations, ledger } = recorder;
+  return { violations, fingerprint: recorder.fingerprint(), tasks: ledger.tasks.size, virtualMs: world.timeline.nowMs };
+}
+
+class Run {
+  readonly world: World;
+  readonly recorder: Recorder;
+  readonly #setup: Setup;
+  readonly #cluster: Cluster;
+  readonly #openSteps = new Set<Step>();
+
+  constructor(setup: Setup, trace: ((line: string) => void) | undefined) {
+    const ensemble = { participants: setup.coordinators, observers: 0, clients: 0, syncMs: 1 };
+    const limits = { counterRollAt: 2 ** 31, recentEntriesMax: 1_000, learnerBacklogBytesMax: 1e7 };
+    this.#setup = setup;
+    this.recorder = new Recorder(() => this.world.timeline.nowMs, trace);
+    this.world = new World(
+      { ...planOfSeed(setup.seed).setup, ...ensemble, ...limits },
+      { onCommit: (txn) => this.recorder.commit(txn) },
+    );
+    this.#cluster = new Cluster(this.world, setup, this.recorder);
+  }
+
+  /** Starts the coordinators, the masters, and then the workers and clients. Returns whether all of them came up. */
+  async start(): Promise<boolean> {
+    const { world } = this;
+    const cluster = this.#cluster;
+    const add = (...kinds: readonly Parameters<typeof nodeNames>[1][]) => {
+      for (const name of kinds.flatMap((kind) => nodeNames(this.#setup, kind))) cluster.add(name);
+    };
+    const isUp = () => [...cluster.nodes.values()].every((node) => (node.shutdown ?? node.client) !== undefined);
+    world.passUntil(() => world.leader !== undefined, STARTUP_MS);
+    cluster.configure(() => add('masters'));
+    await runUntil(world, () => this.recorder.ledger.primaryName !== undefined, STARTUP_MS);
+    add('workers', 'clients');
+    return (await runUntil(world, isUp, STARTUP_MS)) === 'done';
+  }
+
+  async perform(steps: readonly Step[]): Promise<void> {
+    const { world, recorder } = this;
+    const { ledger, history } = recorder;
+    for (const step of steps) {
+      this.#openSteps.add(step);
+      world.timeline.after(step.atMs, () => this.#begin(step));
+    }
+    const isIdle = () =>
+      this.#openSteps.size + ledger.unfinished.size + ledger.transient.size === 0 &&
+      ledger.hasPrimary &&
+      world.timeline.nowMs > (history.commits.at(-1)?.atMs ?? 0) + QUIET_MS;
+    const result = await runUntil(world, isIdle, Math.max(0, ...steps.map(({ atMs }) => atMs)) + RECOVERY_MS);
+    if (result === 'busy-loop')
+      recorder.report({ rule: 'busy-loop', message: 'a process keeps running without waiting' });
+    if (!ledger.hasPrimary) recorder.report({ rule: 'progress', message: 'no master is primary' });
+    if (ledger.unfinished.size > 0 || history.calls.some(({ end }) => end === undefined)) return;
+    for (const step of this.#openSteps)
+      recorder.report({ rule: 'call-hangs', message: `"${formatStep(step)}" has not ended` });
+  }
+
+  #begin(step: Step): void {
+    const { target, action, params } = step;
+    const cluster = this.#cluster;
+    const node = cluster.find(target);
+    this.recorder.trace('plan', formatStep(step));
+    if (isKeyOf(STORIES, action)) return this.#beginStory(step, STORIES[action]);
+    this.#openSteps.delete(step);
+    if (isKeyOf(COORDINATOR_FAULTS, action)) COORDINATOR_FAULTS[action].run(cluster, params);
+    else if (node !== undefined) NODE_FAULTS[action].run({ cluster, node }, params);
+  }
+
+  #beginStory(step: Step, story: (typeof STORIES)[keyof typeof STORIES]): void {
+    const { process, client } = this.#cluster.find(step.target) ?? {};
+    if (client === undefined) return;
+    process?.enter(() =>
+      story
+        .run(client, step.params)
+        .catch((error: unknown) =>
+          this.recorder.report({ rule: 'call-failed', message: `"${formatStep(step)}": ${inspect(error)}` }),
+        )
+        .finally(() => this.#openSteps.delete(step)),
+    );
+  }
+}

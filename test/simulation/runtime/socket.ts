@@ -1,0 +1,112 @@
+import { EventEmitter } from 'node:events';
+import type { Stream } from '@reeve/simulator';
+import type { SimProcess } from './process.ts';
+
+/** The ZooKeeper opcode of a transaction, and its offset in a request frame. */
+const MULTI = 14;
+const OPCODE_OFFSET = 8;
+const LENGTH_BYTES = 4;
+
+/** The faults that are armed on the connections of one process. */
+export interface LinkFaults {
+  /** Extra latency in each direction. */
+  latencyMs: number;
+  /** Drops all replies from the next transaction on, and closes the connection `closeAfterMs` later. */
+  lostReply?: { readonly closeAfterMs: number } | undefined;
+  /** Closes the connection after `requests` more requests, losing their replies; repeats for `connections` connections. */
+  cut?: { readonly requests: number; connections: number } | undefined;
+}
+
+const faultsByProcess = new WeakMap<SimProcess, LinkFaults>();
+
+export function linkFaults(process: SimProcess): LinkFaults {
+  const faults = faultsByProcess.get(process) ?? { latencyMs: 0 };
+  faultsByProcess.set(process, faults);
+  return faults;
+}
+
+/** The part of `net.Socket` that the client uses, on the simulated network. The port is the id of a coordinator. */
+export class SimSocket extends EventEmitter {
+  readonly writableLength = 0;
+  readonly remoteAddress = '10.0.0.1';
+  readonly #process: SimProcess;
+  readonly #faults: LinkFaults;
+  /** When the last delayed delivery is due in each direction; later ones must not overtake it. */
+  readonly #dueMs = { in: -1, out: -1 };
+  #stream: Stream | undefined;
+  #isDestroyed = false;
+  #dropsReplies = false;
+  #requestsSinceArmed = 0;
+
+  constructor(process: SimProcess, port: number) {
+    super();
+    this.#process = process;
+    this.#faults = linkFaults(process);
+    process.after(process.world.network.delayMs(), () => this.#connect(port));
+  }
+
+  write(bytes: Uint8Array): boolean {
+    const frames = Buffer.from(bytes);
+    const stream = this.#stream;
+    this.#delay('out', () => stream?.send(frames));
+    for (let at = 0; at < frames.length && !this.#dropsReplies; at += LENGTH_BYTES + frames.readInt32BE(at)) {
+      this.#triggerFaults(frames.readInt32BE(at + OPCODE_OFFSET));
+    }
+    return true;
+  }
+
+  destroy(): void {
+    const stream = this.#stream;
+    this.#isDestroyed = true;
+    this.#stream = undefined;
+    this.#delay('out', () => stream?.end());
+  }
+
+  destroySoon(): void {
+    this.destroy();
+  }
+
+  unref(): this {
+    return this;
+  }
+
+  #connect(port: number): void {
+    if (this.#isDestroyed) return;
+    const { world, place } = this.#process;
+    const take = (bytes: Buffer) => this.#dropsReplies || this.#receive('data', bytes);
+    this.#stream = world.connect({ place, take, over: () => this.#receive('close') }, port);
+    if (this.#stream === undefined) this.emit('error', new Error('connect ECONNREFUSED'));
+    else this.emit('connect');
+  }
+
+  #triggerFaults(opcode: number): void {
+    const { lostReply, cut } = this.#faults;
+    if (lostReply !== undefined && opcode === MULTI) {
+      this.#faults.lostReply = undefined;
+      this.#dropRepliesAndClose(lostReply.closeAfterMs);
+    } else if (cut !== undefined && cut.connections > 0) {
+      this.#requestsSinceArmed += 1;
+      if (this.#requestsSinceArmed < cut.requests) return;
+      cut.connections -= 1;
+      this.#dropRepliesAndClose(1);
+    }
+  }
+
+  #dropRepliesAndClose(afterMs: number): void {
+    this.#dropsReplies = true;
+    this.#process.world.timeline.after(afterMs, () => this.#receive('close'));
+  }
+
+  #receive(event: 'data' | 'close', bytes?: Buffer): void {
+    this.#delay('in', () => this.#process.enter(() => this.#isDestroyed || this.emit(event, bytes)));
+  }
+
+  #delay(direction: 'in' | 'out', deliver: () => void): void {
+    const { timeline } = this.#process.world;
+    const { latencyMs } = this.#faults;
+    if (latencyMs === 0 && this.#dueMs[direction] < timeline.nowMs) return deliver();
+    // The small step keeps the order where floating-point sums would tie or swap.
+    this.#dueMs[direction] = Math.max(this.#dueMs[direction] + 0.001, timeline.nowMs + latencyMs);
+    timeline.after(this.#dueMs[direction] - timeline.nowMs, deliver);
+  }
+}

@@ -1,0 +1,97 @@
+import { codeOf } from '@reeve/base';
+import { newTaskId, type Reeve, type SubmitHandlerOptions, type TaskHandle, type TaskId } from '@reeve/sdk';
+import { changeTasks } from '@reeve/sdk/changing';
+import type { Call, Payload } from '../history.ts';
+import type { Recorder } from '../recorder.ts';
+import type { SimProcess } from '../runtime/process.ts';
+import type { Handlers } from './handlers.ts';
+
+/** Answers that a story may get in a healthy cluster, because it races with workers, retention and other stories. */
+const EXPECTED_ERRORS = new Set(['task_finished', 'task_not_finished', 'task_unknown', 'key_taken']);
+
+export interface ClientOptions {
+  readonly reeve: Reeve;
+  readonly process: SimProcess;
+  readonly recorder: Recorder;
+  readonly handlers: Handlers;
+}
+
+/** The SDK as stories use it: each call is recorded, and an expected error is a result. */
+export class Client {
+  readonly reeve: Reeve;
+  readonly #options: ClientOptions;
+
+  constructor(options: ClientOptions) {
+    this.reeve = options.reeve;
+    this.#options = options;
+  }
+
+  async submit(payload: Payload, { id = newTaskId(), ...options }: SubmitHandlerOptions = {}): Promise<TaskHandle> {
+    const start = this.#options.recorder.now();
+    const task = await this.reeve.submit('work', payload, { id, ...options });
+    if (!task.joined) this.recordSubmit(task, start);
+    return task;
+  }
+
+  async submitAll(
+    requests: readonly (SubmitHandlerOptions & { readonly payload: Payload })[],
+  ): Promise<readonly TaskHandle[]> {
+    const start = this.#options.recorder.now();
+    const tasks = await this.reeve.submitAll(requests.map((request) => ({ handler: 'work', ...request })));
+    for (const task of tasks) this.recordSubmit(task, start);
+    return tasks;
+  }
+
+  recordSubmit({ taskId }: TaskHandle, start: Call['start']): void {
+    const { recorder, process } = this.#options;
+    recorder.history.calls.push({ method: 'submit', taskId, start, end: recorder.now() });
+    recorder.trace(process.name, `submit ${taskId}: ok`);
+  }
+
+  finished(task: TaskHandle): Promise<Call> {
+    return this.#record('finished', task, async (call) => {
+      call.status = await task.finished();
+    });
+  }
+
+  call(method: 'cancel' | 'retry' | 'start', task: TaskHandle): Promise<Call> {
+    return this.#record(method, task, () => task[method]());
+  }
+
+  /** Moves the task to another queue, or deletes it, as `reeve tasks move` and `reeve tasks delete` do. */
+  change(method: 'move' | 'delete', task: TaskHandle, to?: string): Promise<Call> {
+    const stillFitting = async (taskIds: readonly TaskId[]) => taskIds;
+    const order = { do: method, to, by: 'simulator', taskIds: [task.taskId], stillFitting };
+    return this.#record(method, task, async () => {
+      for await (const _ of changeTasks(this.reeve, order, { signal: new AbortController().signal }));
+    });
+  }
+
+  /** Resolves at the instant at which the task's handler first starts. */
+  started({ taskId }: TaskHandle): Promise<void> {
+    const { handlers, process } = this.#options;
+    return new Promise((resolve) => handlers.onStart(taskId, () => process.after(0, resolve)));
+  }
+
+  /** Lets later attempts of a hanging task finish. */
+  release({ taskId }: TaskHandle): void {
+    this.#options.handlers.released.add(taskId);
+  }
+
+  async #record(method: Call['method'], { taskId }: TaskHandle, perform: (call: Call) => Promise<void>): Promise<Call> {
+    const { recorder, process } = this.#options;
+    const call: Call = { method, taskId, start: recorder.now() };
+    recorder.history.calls.push(call);
+    recorder.trace(process.name, `${method} ${taskId} ...`);
+    try {
+      await perform(call);
+    } catch (error) {
+      call.error = codeOf(error) ?? 'unknown';
+      if (!EXPECTED_ERRORS.has(call.error)) throw error;
+    } finally {
+      call.end = recorder.now();
+      recorder.trace(process.name, `${method} ${taskId}: ${call.error ?? call.status?.outcome ?? 'ok'}`);
+    }
+    return call;
+  }
+}

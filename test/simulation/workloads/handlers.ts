@@ -1,0 +1,94 @@
+import { sleep } from '@reeve/base/timers';
+import type { AttemptContext } from '@reeve/sdk';
+import type { Attempt, Payload } from '../history.ts';
+import type { Recorder } from '../recorder.ts';
+import type { SimProcess } from '../runtime/process.ts';
+import { SimulationError } from '../simulation-error.ts';
+
+/** The user code of all simulated workers. An outcome names the fence of its attempt, so that checkers can trace it. */
+export class Handlers {
+  /** Tasks with `hangs` that no longer hang. */
+  readonly released = new Set<string>();
+  readonly #recorder: Recorder;
+  readonly #running = new Map<Attempt, SimProcess>();
+  readonly #started = new Set<string>();
+  readonly #startListeners = new Map<string, () => void>();
+
+  constructor(recorder: Recorder) {
+    this.#recorder = recorder;
+  }
+
+  /** The handlers to pass to the worker in `process`. */
+  bind(process: SimProcess) {
+    return { work: (payload: Payload, context: AttemptContext) => this.#record(process, payload, context) };
+  }
+
+  /** Calls `listener` once the task has started for the first time. */
+  onStart(taskId: string, listener: () => void): void {
+    if (this.#started.has(taskId)) listener();
+    else this.#startListeners.set(taskId, listener);
+  }
+
+  processPaused(process: SimProcess): void {
+    for (const [attempt, owner] of this.#running) if (owner === process) attempt.wasPaused = true;
+  }
+
+  processKilled(process: SimProcess): void {
+    for (const [attempt, owner] of this.#running) if (owner === process) this.#end(attempt, 'killed');
+  }
+
+  async #record(process: SimProcess, payload: Payload, context: AttemptContext): Promise<string> {
+    const { taskId, fence, saved, signal } = context;
+    const restoredFence = saved as number | undefined;
+    const attempt: Attempt = { taskId, process: process.name, fence, restoredFence, start: this.#recorder.now() };
+    this.#recorder.history.attempts.push(attempt);
+    this.#recorder.trace(process.name, `handler started ${taskId} fence ${fence}`);
+    this.#running.set(attempt, process);
+    this.#started.add(taskId);
+    this.#startListeners.get(taskId)?.();
+    this.#startListeners.delete(taskId);
+    try {
+      await Promise.race([this.#work(attempt, payload, context), rejectOnAbort(signal)]);
+      this.#end(attempt, 'returned');
+      return `fence ${fence}`;
+    } catch (error) {
+      this.#end(attempt, signal.aborted ? 'aborted' : 'threw');
+      throw error;
+    }
+  }
+
+  async #work(attempt: Attempt, payload: Payload, context: AttemptContext): Promise<void> {
+    const { taskId, fence, signal } = context;
+    if (payload.saves === true) {
+      await context.save(fence);
+      attempt.saved = this.#recorder.now();
+    }
+    if (payload.children !== undefined) await runChildren(payload, context);
+    else if (payload.hangs === true && !this.released.has(taskId)) await rejectOnAbort(signal);
+    else if (payload.ms) await sleep(payload.ms, { signal });
+    if (context.attempt <= (payload.failures ?? 0)) throw new SimulationError('handler_failed', `fence ${fence}`);
+  }
+
+  #end(attempt: Attempt, outcome: NonNullable<Attempt['outcome']>): void {
+    this.#running.delete(attempt);
+    Object.assign(attempt, { end: this.#recorder.now(), outcome });
+    this.#recorder.trace(attempt.process, `handler ${outcome} ${attempt.taskId} fence ${attempt.fence}`);
+  }
+}
+
+async function runChildren({ children = 0, ms, serialKey }: Payload, { submit, fence }: AttemptContext): Promise<void> {
+  const handles = [];
+  for (let part = 0; part < children; part += 1) {
+    const child = { ms, part, parentFence: fence };
+    if (serialKey === undefined) handles.push(await submit('work', child));
+    else handles.push(await submit('work', { ...child, order: part }, { keys: [serialKey] }));
+  }
+  await Promise.all(handles.map((handle) => handle.finished()));
+}
+
+function rejectOnAbort(signal: AbortSignal): Promise<never> {
+  return new Promise((_, reject) => {
+    if (signal.aborted) reject(signal.reason);
+    else signal.addEventListener('abort', () => reject(signal.reason));
+  });
+}

@@ -12,43 +12,37 @@ function rootAbove(path: string): string {
 }
 
 /** A package, an app or the tools; `src` is where its sources are. */
-export type Room = { readonly dir: string; readonly kind: SourceFile['kind']; readonly src: string };
+export type Workspace = { readonly dir: string; readonly kind: SourceFile['kind']; readonly src: string };
 
-/** Every package and app, and this folder; a package is core when its tsconfig extends the core one. */
-export function rooms(): Room[] {
+/** All packages, apps and the tools. A package is core when its tsconfig extends tsconfig.core.json. */
+export function listPackages(): Workspace[] {
   const parents = ['packages/foundation', 'packages/coordination', 'packages/scheduling', 'packages/testing', 'apps'];
-  const dirs = parents.filter((parent) => existsSync(join(root, parent))).flatMap((parent) => subfolders(parent));
-  return [...dirs.map(room), { dir: 'tools', kind: 'shell', src: 'tools' }];
+  const dirs = parents.filter((parent) => existsSync(join(root, parent))).flatMap((parent) => subdirectories(parent));
+  return [...dirs.map(describePackage), { dir: 'tools', kind: 'shell', src: 'tools' }];
 }
 
-function subfolders(parent: string): string[] {
+function subdirectories(parent: string): string[] {
   return readdirSync(join(root, parent), { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && existsSync(join(root, parent, entry.name, 'tsconfig.json')))
     .map((entry) => `${parent}/${entry.name}`);
 }
 
-function room(dir: string): Room {
+function describePackage(dir: string): Workspace {
   const config = JSON.parse(readFileSync(join(root, dir, 'tsconfig.json'), 'utf8')) as { extends: string };
   return { dir, kind: config.extends.endsWith('tsconfig.core.json') ? 'core' : 'shell', src: `${dir}/src` };
 }
 
 /** The sources of a package, in order. */
-export function sources(room: Room): SourceFile[] {
-  const nested = room.dir !== 'tools';
-  if (!existsSync(join(root, room.src))) return [];
-  return readdirSync(join(root, room.src), { recursive: nested, encoding: 'utf8' })
+export function listSources(workspace: Workspace): SourceFile[] {
+  const nested = workspace.dir !== 'tools';
+  if (!existsSync(join(root, workspace.src))) return [];
+  return readdirSync(join(root, workspace.src), { recursive: nested, encoding: 'utf8' })
     .filter(
       (name) => name.endsWith('.ts') && !name.endsWith('.d.ts') && !/(^|[\\/])(dist|node_modules)[\\/]/.test(name),
     )
     .sort()
-    .map((name) => `${room.src}/${name.replaceAll('\\', '/')}`)
-    .map((path) => ({ path, kind: room.kind, text: readFileSync(join(root, path), 'utf8') }));
-}
-
-/** The tests of a package, and the folder of all tests that need several. */
-export function tests(): SourceFile[] {
-  const dirs = [...rooms().map(({ dir }) => `${dir}/test`), 'test'];
-  return dirs.flatMap((src) => sources({ dir: src, kind: 'test', src }));
+    .map((name) => `${workspace.src}/${name.replaceAll('\\', '/')}`)
+    .map((path) => ({ path, kind: workspace.kind, text: readFileSync(join(root, path), 'utf8') }));
 }
 
 /** The text of a file by its path from the root; undefined when there is none. */

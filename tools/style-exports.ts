@@ -25,9 +25,8 @@ export function undocumentedExports(indexPath: string, read: ReadSource): Violat
     .filter((name) => !isDocumented(indexPath, name, load))
     .map((name) => ({
       rule: 'undocumented-export',
-      key: `${indexPath}#${name}`,
+      path: indexPath,
       line: 1,
-      value: 1,
       message: `${name} is public and has no doc comment`,
     }));
 }

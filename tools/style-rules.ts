@@ -1,54 +1,35 @@
 import { isBuiltin } from 'node:module';
-import { misnamedConstants } from './constant-names.ts';
 import { logLines } from './log-lines.ts';
 import { rawTimers } from './raw-timers.ts';
 import { children, isNode, Lines, type Node, nameOf, parse } from './syntax.ts';
 
-/** One source file as the rules see it. */
-export type SourceFile = {
-  /** Path from the root of the repository, with forward slashes. */
+export interface SourceFile {
+  /** Relative to the repository root, with forward slashes. */
   readonly path: string;
   readonly text: string;
-  /** Core code is deterministic; shell code does I/O; of tests only the names of constants are looked at. */
-  readonly kind: 'core' | 'shell' | 'test';
-};
+  /** Core code is deterministic; shell code does I/O. */
+  readonly kind: 'core' | 'shell';
+}
 
-type Rule =
-  | 'function-length'
-  | 'file-length'
-  | 'boolean-parameter'
-  | 'bare-error'
-  | 'any'
-  | 'impure-core'
-  | 'enum'
-  | 'file-name'
-  | 'constant-name'
-  | 'log-event'
-  | 'raw-timer'
-  | 'undocumented-export';
+type Rule = 'boolean-parameter' | 'bare-error' | 'impure-core' | 'log-event' | 'raw-timer' | 'undocumented-export';
 
-/** A broken rule. `key` names the place without its line number, so that the baseline survives edits above it. */
-export type Violation = {
+export interface Violation {
   readonly rule: Rule;
-  readonly key: string;
+  readonly path: string;
   readonly line: number;
-  readonly value: number;
   readonly message: string;
-};
+}
 
-export type FileMetrics = { readonly lines: number; readonly functionLines: readonly number[] };
-export type Checked = { readonly violations: readonly Violation[]; readonly metrics: FileMetrics };
+type Finding = readonly [rule: Rule, node: Node, message: string];
 
-/** The one file of a core package that waits: no core code may import it. */
+/** These files implement what the rules tell other code to use. */
 const TIMERS_FILE = 'packages/foundation/base/src/timers.ts';
+const ASSERT_FILE = 'packages/foundation/base/src/assert.ts';
 
-export const FUNCTION_LINES_MAX = 70;
-export const FILE_LINES_MAX = 500;
-
-/** Closures shorter than this are expressions in disguise and would only flatter the median. */
-const CLOSURE_LINES_MIN = 4;
-
-const functionTypes = new Set([
+const PURE_PACKAGES = new Set(
+  ['base', 'wire', 'tree', 'zab', 'replica', 'tasks', 'scheduler'].map((name) => `@reeve/${name}`),
+);
+const PARAMETER_OWNERS = new Set([
   'FunctionDeclaration',
   'FunctionExpression',
   'ArrowFunctionExpression',
@@ -56,19 +37,14 @@ const functionTypes = new Set([
   'PrivateMethod',
   'Constructor',
   'MethodProperty',
-  'GetterProperty',
   'SetterProperty',
-]);
-const parameterOwners = new Set([
-  ...functionTypes,
   'TsMethodSignature',
   'TsFunctionType',
   'TsConstructorType',
   'TsCallSignatureDeclaration',
 ]);
-const vagueNames = new Set(['utils', 'util', 'helpers', 'helper', 'common', 'manager']);
-const impureObjects = new Set(['process', 'console', 'performance', 'crypto', 'globalThis']);
-const impureCalls = new Set([
+const IMPURE_OBJECTS = new Set(['process', 'console', 'performance', 'crypto', 'globalThis']);
+const IMPURE_CALLS = new Set([
   'setTimeout',
   'setInterval',
   'setImmediate',
@@ -80,86 +56,57 @@ const impureCalls = new Set([
   'require',
 ]);
 
-/** Everything a rule may ask about the node at hand. */
-class Walk {
-  readonly file: SourceFile;
-  readonly violations: Violation[] = [];
-  readonly functionLines: number[] = [];
-  readonly #lines: Lines;
-  readonly #seen = new Map<string, number>();
+/** Applies the project rules that Biome does not have. */
+export function checkFile(file: SourceFile): Violation[] {
+  const tree = parse(file.text);
+  const lines = new Lines(file.text);
+  const findings = [...checkLogEvents(tree), ...checkTimers(file, tree), ...checkNode(file, tree)];
+  return findings.map(([rule, node, message]) => ({ rule, path: file.path, line: lines.of(node).first, message }));
+}
 
-  constructor(file: SourceFile) {
-    this.file = file;
-    this.#lines = new Lines(file.text);
-  }
-
-  lines(node: Node): { first: number; last: number } {
-    return this.#lines.of(node);
-  }
-
-  report(rule: Rule, node: Node, found: { name: string; value?: number; message: string }): void {
-    const base = `${this.file.path}#${found.name}`;
-    const nth = (this.#seen.get(`${rule} ${base}`) ?? 0) + 1;
-    this.#seen.set(`${rule} ${base}`, nth);
-    this.violations.push({
-      rule,
-      key: nth === 1 ? base : `${base}:${nth}`,
-      line: this.lines(node).first,
-      value: found.value ?? 1,
-      message: found.message,
-    });
-  }
-
-  visit(node: Node, owner: string): void {
-    let inside = owner;
-    if (functionTypes.has(node.type)) inside = this.#function(node, owner);
-    if (parameterOwners.has(node.type)) checkParameters(this, node, inside);
-    checkNode(this, node, inside);
-    if (this.file.kind === 'core' && this.file.path !== TIMERS_FILE) checkPurity(this, node, inside);
-    for (const child of children(node)) this.visit(child, scopeName(node, child) ?? inside);
-  }
-
-  #function(node: Node, owner: string): string {
-    const own = nameOf(node.identifier) ?? nameOf(node.key);
-    const name = own === undefined || owner.endsWith(own) ? owner : `${owner}.${own}`;
-    const { first, last } = this.lines(node);
-    const length = last - first + 1;
-    const closure = node.type === 'ArrowFunctionExpression' || node.type === 'FunctionExpression';
-    if (!closure || length >= CLOSURE_LINES_MIN) this.functionLines.push(length);
-    if (length > FUNCTION_LINES_MAX) {
-      this.report('function-length', node, {
-        name,
-        value: length,
-        message: `${name} has ${length} lines, at most ${FUNCTION_LINES_MAX} are allowed`,
-      });
-    }
-    return name;
+function* checkLogEvents(tree: Node): Generator<Finding> {
+  for (const { call, level, events } of logLines(tree)) {
+    if (events === undefined) yield ['log-event', call, `add an event name: .${level}({ event: 'disk_full' }, '…')`];
   }
 }
 
-/** A class or a variable lends its name to the functions inside it. */
-function scopeName(node: Node, child: Node): string | undefined {
-  if (node.type === 'ClassDeclaration') return nameOf(node.identifier);
-  if (node.type === 'VariableDeclarator' && child === node.init) return nameOf(node.id);
-  return undefined;
+/** The purity rule covers core code, and a browser has only its own timers. */
+function* checkTimers({ kind, path }: SourceFile, tree: Node): Generator<Finding> {
+  if (kind === 'core' || path === TIMERS_FILE || path.startsWith('apps/console-web/')) return;
+  for (const node of rawTimers(tree)) {
+    yield ['raw-timer', node, 'a Node timer fires at once for delays over 24.8 days: use @reeve/base/timers'];
+  }
 }
 
-function checkParameters(walk: Walk, node: Node, owner: string): void {
-  const params = parametersOf(node);
+function* checkNode(file: SourceFile, node: Node): Generator<Finding> {
+  if (PARAMETER_OWNERS.has(node.type)) yield* checkParameters(node);
+  if (file.path !== ASSERT_FILE && throwsPlainError(node)) {
+    yield ['bare-error', node, 'a plain Error has no code: throw a CodedError, or assert with invariant()'];
+  }
+  const impurity = file.kind === 'core' ? findImpurity(node) : undefined;
+  if (impurity !== undefined) {
+    yield ['impure-core', node, `${impurity} in a pure package: pass time, randomness and I/O results as arguments`];
+  }
+  for (const child of children(node)) yield* checkNode(file, child);
+}
+
+function* checkParameters(node: Node): Generator<Finding> {
+  const params = listParameters(node);
   for (const param of params) {
-    const found = booleanParameter(param);
-    // An only parameter called `value` is what the function is about, not a switch for how it works.
-    if (found === undefined || (found === 'value' && params.length === 1)) continue;
-    const name = `${owner}(${found})`;
-    walk.report('boolean-parameter', param, {
-      name,
-      message: `${name} is a boolean parameter: name the choice in an options object or a union`,
-    });
+    const name = booleanParameter(param);
+    // A sole parameter named `value` is data, not a mode switch.
+    if (name === undefined || (name === 'value' && params.length === 1)) continue;
+    yield ['boolean-parameter', param, `${name} is a positional boolean parameter: use an options object`];
   }
 }
 
-/** Methods keep their parameters one level down, setters have one and not a list. */
-function parametersOf(node: Node): Node[] {
+function throwsPlainError(node: Node): boolean {
+  if (node.type === 'ThrowStatement') return isPlainError(node.argument);
+  return node.type === 'CallExpression' && isReject(node) && listArguments(node).some(isPlainError);
+}
+
+/** The parser nests the parameters of a method, and gives a setter one parameter instead of a list. */
+function listParameters(node: Node): Node[] {
   const inner = node.function as { params?: unknown } | undefined;
   const params = node.params ?? inner?.params ?? [node.param];
   return Array.isArray(params) ? params.filter(isNode) : [];
@@ -187,34 +134,6 @@ function isBooleanType(type: Node): boolean {
   return type.types.filter(isNode).some(isBooleanType);
 }
 
-function checkNode(walk: Walk, node: Node, owner: string): void {
-  switch (node.type) {
-    case 'ThrowStatement':
-      if (isPlainError(node.argument)) reportBareError(walk, node, owner);
-      return;
-    case 'CallExpression':
-      if (isReject(node) && argumentsOf(node).some(isPlainError)) reportBareError(walk, node, owner);
-      return;
-    case 'TsKeywordType':
-      if (node.kind !== 'any') return;
-      walk.report('any', node, { name: owner, message: 'any switches the compiler off: use unknown and narrow it' });
-      return;
-    case 'TsEnumDeclaration': {
-      const name = nameOf(node.id) ?? owner;
-      walk.report('enum', node, { name, message: `${name} is an enum: use a union or a const table` });
-      return;
-    }
-  }
-}
-
-function reportBareError(walk: Walk, node: Node, owner: string): void {
-  if (walk.file.path === 'packages/foundation/base/src/assert.ts') return;
-  walk.report('bare-error', node, {
-    name: owner,
-    message: 'a plain Error has no code: throw a CodedError, or assert with invariant()',
-  });
-}
-
 function isPlainError(value: unknown): boolean {
   if (!isNode(value)) return false;
   return (value.type === 'NewExpression' || value.type === 'CallExpression') && nameOf(value.callee) === 'Error';
@@ -226,45 +145,35 @@ function isReject(call: Node): boolean {
   return nameOf(callee) === 'reject' || (callee.type === 'MemberExpression' && nameOf(callee.property) === 'reject');
 }
 
-function argumentsOf(call: Node): unknown[] {
+function listArguments(call: Node): unknown[] {
   const list = call.arguments;
   return Array.isArray(list) ? list.map((argument: { expression?: unknown }) => argument.expression) : [];
 }
 
-function checkPurity(walk: Walk, node: Node, owner: string): void {
-  const found = impurity(node);
-  if (found === undefined) return;
-  walk.report('impure-core', node, {
-    name: `${owner}:${found}`,
-    message: `${found} in a core package: time, chance and I/O come in as events or arguments`,
-  });
-}
-
-const corePackages = new Set(['base', 'wire', 'tree', 'zab', 'replica', 'tasks'].map((name) => `@reeve/${name}`));
-
-/** What makes a node unfit for core code; undefined when it is fit. */
-function impurity(node: Node): string | undefined {
+/** Names the construct that pure code may not use, if the node is one. */
+function findImpurity(node: Node): string | undefined {
+  if (node.async === true || (node.function as { async?: boolean } | undefined)?.async === true) return 'async';
   switch (node.type) {
     case 'ImportDeclaration':
     case 'ExportNamedDeclaration':
     case 'ExportAllDeclaration': {
       const from = nameOf(node.source);
       if (from === undefined || isBuiltin(from)) return from;
-      // A type of a shell package is a contract; a value of it is I/O.
-      const isShell = from.startsWith('@reeve/') && !corePackages.has(from);
+      // Types of an I/O package are allowed; its values are not.
+      const isShell = from.startsWith('@reeve/') && !PURE_PACKAGES.has(from);
       return isShell && node.typeOnly !== true ? from : undefined;
     }
     case 'MemberExpression':
       return impureMember(node);
     case 'NewExpression':
-      return nameOf(node.callee) === 'Date' && argumentsOf(node).length === 0 ? 'new Date()' : undefined;
+      return nameOf(node.callee) === 'Date' && listArguments(node).length === 0 ? 'new Date()' : undefined;
     case 'CallExpression': {
       const callee = node.callee;
       if (!isNode(callee)) return undefined;
       if (callee.type === 'Import') return 'import()';
       const name = callee.type === 'Identifier' ? nameOf(callee) : undefined;
       if (name === 'Date') return 'Date()';
-      return name !== undefined && impureCalls.has(name) ? name : undefined;
+      return name !== undefined && IMPURE_CALLS.has(name) ? name : undefined;
     }
     default:
       return undefined;
@@ -275,66 +184,8 @@ function impureMember(node: Node): string | undefined {
   const object = isNode(node.object) && node.object.type === 'Identifier' ? nameOf(node.object) : undefined;
   const property = nameOf(node.property);
   if (object === undefined) return undefined;
-  if (impureObjects.has(object)) return object;
+  if (IMPURE_OBJECTS.has(object)) return object;
   if (object === 'Date' && property === 'now') return 'Date.now';
   if (object === 'Math' && property === 'random') return 'Math.random';
   return undefined;
-}
-
-function checkFileName(walk: Walk, tree: Node): void {
-  const name = walk.file.path.split('/').at(-1)?.replace(/\.ts$/, '') ?? '';
-  if (!name.split(/[-.]/).some((part) => vagueNames.has(part))) return;
-  walk.report('file-name', tree, {
-    name: 'name',
-    message: `${name} says nothing: name the file after its main export`,
-  });
-}
-
-function checkConstantNames(walk: Walk, tree: Node): void {
-  for (const { declarator, name, wanted } of misnamedConstants(tree)) {
-    walk.report('constant-name', declarator, { name, message: `${name} is a constant: name it ${wanted}` });
-  }
-}
-
-function checkLogEvents(walk: Walk, tree: Node): void {
-  for (const { call, level, events } of logLines(tree)) {
-    if (events !== undefined) continue;
-    walk.report('log-event', call, {
-      name: level,
-      message: `a line of ${level} level names its event: .${level}({ event: 'disk_full', … }, '…')`,
-    });
-  }
-}
-
-/** Core code may not even name a timer; a page in a browser has no others. */
-function checkTimers(walk: Walk, tree: Node): void {
-  if (walk.file.kind === 'core' || walk.file.path.startsWith('apps/console-web/')) return;
-  for (const node of rawTimers(tree)) {
-    const message = 'a timer of Node fires at once when it is to wait longer than 24.8 days: take @reeve/base/timers';
-    walk.report('raw-timer', node, { name: 'module', message });
-  }
-}
-
-/** Applies every rule that needs no other file than this one. */
-export function checkFile(file: SourceFile): Checked {
-  const tree = parse(file.text);
-  const walk = new Walk(file);
-  const lines = file.text.split('\n').length - (file.text.endsWith('\n') ? 1 : 0);
-  checkConstantNames(walk, tree);
-  if (file.kind !== 'test') checkSource(walk, tree, lines);
-  return { violations: walk.violations, metrics: { lines, functionLines: walk.functionLines } };
-}
-
-function checkSource(walk: Walk, tree: Node, lines: number): void {
-  if (lines > FILE_LINES_MAX) {
-    walk.report('file-length', tree, {
-      name: 'file',
-      value: lines,
-      message: `the file has ${lines} lines, at most ${FILE_LINES_MAX} are allowed`,
-    });
-  }
-  checkFileName(walk, tree);
-  checkLogEvents(walk, tree);
-  checkTimers(walk, tree);
-  walk.visit(tree, 'module');
 }

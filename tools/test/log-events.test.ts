@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals';
 import { logLines } from '../log-lines.ts';
-import { read, rooms, sources } from '../source-files.ts';
+import { listPackages, listSources, read } from '../source-files.ts';
 import { parse } from '../syntax.ts';
 
 /** The events of all warnings and errors that the products can log. */
 function loggedEvents(): Set<string> {
-  const files = rooms().flatMap(sources);
+  const files = listPackages().flatMap(listSources);
   const lines = files.filter(({ text }) => text.includes('event:')).flatMap(({ text }) => [...logLines(parse(text))]);
   return new Set(lines.filter(({ level }) => level !== 'info').flatMap(({ events }) => events ?? []));
 }

@@ -2,7 +2,9 @@ import { expect, test } from '@jest/globals';
 import { undocumentedExports } from '../style-exports.ts';
 
 function undocumented(files: Record<string, string>): string[] {
-  return undocumentedExports('p/src/index.ts', (path) => files[path.replace('p/src/', '')]).map(({ key }) => key);
+  return undocumentedExports('p/src/index.ts', (path) => files[path.replace('p/src/', '')]).map(
+    ({ message }) => message.split(' ')[0],
+  );
 }
 
 test('a public export needs a doc comment where it is declared', () => {
@@ -12,14 +14,14 @@ test('a public export needs a doc comment where it is declared', () => {
     'x.ts': '/** Both. */\nexport const a = 1, b = 2;\n/** D. */\nexport type D = 1;',
     'y.ts': '/** E. */\nexport class E {}',
   };
-  const names = ['a', 'c', 'D', 'E'].map((name) => `p/src/index.ts#${name}`);
+  const names = ['a', 'c', 'D', 'E'].map((name) => `${name}`);
   expect(undocumented({ 'index.ts': index, ...silent })).toEqual(names);
   expect(undocumented({ 'index.ts': index, ...spoken })).toEqual([]);
 });
 
 test('re-exports are followed over any number of files', () => {
   const files = { 'index.ts': "export * from './x.ts';", 'x.ts': "import { z } from './z.ts';\nexport { z };" };
-  expect(undocumented({ ...files, 'z.ts': 'export function z() {}' })).toEqual(['p/src/index.ts#z']);
+  expect(undocumented({ ...files, 'z.ts': 'export function z() {}' })).toEqual(['z']);
   expect(undocumented({ ...files, 'z.ts': '/** Z. */\nexport function z() {}' })).toEqual([]);
 });
 

@@ -3,12 +3,12 @@ import { children, isNode, type Node, nameOf } from './syntax.ts';
 const TIMERS = new Set(['setTimeout', 'setInterval']);
 const NODE_TIMERS = /^(node:)?timers(\/promises)?$/;
 /** Where the timers are that can wait for any length. */
-const OUR_TIMERS = '@reeve/base/timers';
+const OUR_TIMERS = new Set(['@reeve/base/timers', './timers.ts']);
 
 /** Uses of Node's own timers, which fire at once when they are to wait for longer than 24.8 days. */
 export function rawTimers(module: Node): Node[] {
   const imports = [...children(module)].filter(({ type }) => type === 'ImportDeclaration');
-  const ours = new Set(imports.filter((node) => nameOf(node.source) === OUR_TIMERS).flatMap(importedNames));
+  const ours = new Set(imports.filter((node) => OUR_TIMERS.has(nameOf(node.source) ?? '')).flatMap(importedNames));
   const imported = imports.filter((node) => NODE_TIMERS.test(nameOf(node.source) ?? '') && hasTimer(node));
   return [...imported, ...uses(module, (name) => TIMERS.has(name) && !ours.has(name))];
 }

@@ -12,7 +12,7 @@ export function specBytes(taskId: TaskId, spec: TaskSpec): Buffer {
   if (data.length > RECORD_BYTES_MAX) {
     throw new TaskStoreError({ code: 'spec_too_large', taskId, bytes: data.length, bytesMax: RECORD_BYTES_MAX });
   }
-  if (isNestedDeeper(data.latin1Slice(), NESTING_MAX + LEVELS_AROUND)) throw tooDeep(taskId);
+  if (isNestedDeeper(data.toString('latin1'), NESTING_MAX + LEVELS_AROUND)) throw tooDeep(taskId);
   return data;
 }
 

@@ -1,23 +1,10 @@
-import {
-  completeOptions,
-  type PoolEvents,
-  PoolWithWorkflows,
-  type RunningWorker,
-  startWorker,
-  type WorkerOptions,
-} from '@reeve/execution';
-import { Pool } from './executors/pool.ts';
+import { completeOptions, type RunningWorker, startWorker, type WorkerOptions } from '@reeve/execution';
+import { createProcessPool } from './executors/process-pool.ts';
 
-/**
- * Starts a worker whose attempts run in processes of their own. Resolves when it is registered; a session that is lost
- * later is followed by another.
- */
+/** Starts a worker that runs attempts in child processes. Resolves when it is registered. It reconnects by itself. */
 export async function runWorker(options: WorkerOptions): Promise<RunningWorker> {
   const settings = completeOptions(options);
-  const { slots, processes, handlers, resultBytesMax, graceMs, memoryMaxMb, runAs } = settings;
-  const { onRunners, onOutput, logger, watch } = settings;
-  const own = { slots, processes, watch, memoryMaxMb, user: runAs, logger, onRunners, onOutput };
-  const makePool = (events: PoolEvents) =>
-    new Pool({ ...own, settings: { modules: handlers, resultBytesMax, graceMs }, ...events });
-  return startWorker(settings, (events) => new PoolWithWorkflows({ events, resultBytesMax, makePool }));
+  const { handlers: modules, resultBytesMax, graceMs, memoryMaxMb } = settings;
+  const poolOptions = { ...settings, settings: { modules, resultBytesMax, graceMs, memoryMaxMb } };
+  return startWorker(settings, (events) => createProcessPool(poolOptions, events));
 }

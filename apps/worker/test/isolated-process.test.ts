@@ -1,11 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, jest, test } from '@jest/globals';
-import { deferred } from '@reeve/base';
-import { type AttemptResult, type AttemptSpec, monotonicMs } from '@reeve/execution';
+import { deferred, silent } from '@reeve/base';
+import { type AttemptResult, type AttemptSpec, type ExecutorHost, HandlerCatalog } from '@reeve/execution';
 import type { TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
 import { IsolatedProcess } from '../src/executors/isolated-process.ts';
+import { RunnerSupervisor } from '../src/executors/runner-supervisor.ts';
+import { IGNORED_EVENTS } from './pool-events.ts';
 import { build, fixture } from './pool-harness.ts';
 
 const TEST_MS = 60_000;
@@ -18,26 +20,22 @@ async function startSlot() {
   const ready = deferred();
   const ends = new Map<AttemptSpec, AttemptResult>();
   const returned: AttemptSpec[] = [];
-  const nothing = () => {};
-  const slot = new IsolatedProcess({
-    entry: new URL('handlers-main.js', build),
-    settings: { modules: [fixture('handlers.mjs')], resultBytesMax: 1_000, graceMs: 200 },
-    user: undefined,
-    memoryMaxMb: undefined,
-    leaseMs: monotonicMs() + TEST_MS,
-    version: 0,
-    logger: { debug: nothing, info: nothing, warn: nothing, error: nothing },
-    requests: undefined,
-    events: {
-      ready: () => ready.resolve(),
-      unloadable: nothing,
-      waits: nothing,
-      gone: nothing,
-      ended: (execution, end) => ends.set(execution, end),
-      returned: (executions) => returned.push(...executions),
-    },
-  });
-  atTestEnd(() => slot.kill('draining'));
+  const host: ExecutorHost = {
+    requests: IGNORED_EVENTS.requests,
+    handlers: new HandlerCatalog(),
+    queueLength: 0,
+    slotsMax: 1,
+    handlersLoaded: () => ready.resolve(),
+    finished: (spec, result) => ends.set(spec, result),
+    returned: (specs) => returned.push(...specs),
+    waitChanged() {},
+    wake() {},
+  };
+  const settings = { modules: [fixture('handlers.mjs')], resultBytesMax: 1_000, graceMs: 200 };
+  const executor = { hasProcess: true, startProcess() {} };
+  const supervisor = new RunnerSupervisor({ settings, logger: silent, runners: build }, host, () => executor);
+  const slot = new IsolatedProcess(supervisor, { onDuration() {}, onExit() {} });
+  atTestEnd(() => supervisor.stop());
   await ready.promise;
   return { slot, ends, returned };
 }
@@ -58,7 +56,7 @@ async function fallBehind(resultLength: number) {
   };
   const short = Array.from({ length: SHORT }, (_, at) => push(`${at}`.padEnd(resultLength, '.')));
   const [blocking, last] = [push('blocking', 'block'), push('last')];
-  slot.flush();
+  slot.process.flush();
   const blocks = () => existsSync(log) && readFileSync(log, 'utf8').includes('blocking');
   for (const end = performance.now() + TEST_MS / 2; !blocks() && performance.now() < end; );
   /** Looks after the slot, as a pool does, until these have ended; says how. */
@@ -81,7 +79,7 @@ describe.each([
 ])('a slot that has not read the reports of its runner, with %s,', (_, resultLength) => {
   test('takes back only what has not started', async () => {
     const { slot, short, last, returned, endsOf } = await fallBehind(resultLength);
-    expect(slot.takeBack()).toEqual([last]);
+    expect(slot.reclaim()).toEqual([last]);
     expect(await endsOf(short)).toMatchObject(succeeded);
     expect(returned).toEqual([]);
   });
@@ -95,8 +93,8 @@ describe.each([
 
   test('stops whatever runs', async () => {
     const { slot, short, blocking, endsOf } = await fallBehind(resultLength);
-    slot.takeBack();
-    slot.abortAny('draining');
+    slot.reclaim();
+    slot.abort(blocking, 'draining');
     expect(await endsOf([...short, blocking])).toMatchObject([...succeeded, { kind: 'failed' }]);
   });
 });

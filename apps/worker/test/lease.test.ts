@@ -34,7 +34,7 @@ describe('the lease', () => {
     const late = harness.handle('act', { id: 'late' });
     await nextTurn();
     await nextTurn();
-    expect([pool.busy, pool.waiting]).toEqual([0, 1]);
+    expect([pool.busy, pool.queueLength]).toEqual([0, 1]);
     pool.renewLease(monotonicMs() + 60_000);
     expect(await harness.result(late)).toBe('late');
   });

@@ -19,8 +19,8 @@ test('what one side appends the other reads', () => {
   const { ledger, writer } = open();
   expect(ledger.read()).toEqual([]);
   writer.append(lineOf(started(1)) + lineOf(started(2)));
-  writer.append(lineOf({ kind: 'note', message: 'ä€😀'.repeat(3_000) }));
-  expect(ledger.read()).toEqual([started(1), started(2), { kind: 'note', message: 'ä€😀'.repeat(3_000) }]);
+  writer.append(lineOf({ kind: 'uncaught', message: 'ä€😀'.repeat(3_000) }));
+  expect(ledger.read()).toEqual([started(1), started(2), { kind: 'uncaught', message: 'ä€😀'.repeat(3_000) }]);
 });
 
 test('nothing is revoked at first, and then all up to a number', () => {

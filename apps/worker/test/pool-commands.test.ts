@@ -104,7 +104,7 @@ describe('a command that does not end', () => {
   test('no more run at a time than there are slots', async () => {
     const executions = [1, 2, 3].map(() => harness.shell('sleep 1000'));
     await eventually(() => pool.busy === 2, { what: 'two of them run' });
-    expect(pool.waiting).toBe(1);
+    expect(pool.queueLength).toBe(1);
     for (const execution of executions) pool.abort(execution, 'cancelled');
     await pool.idle();
   });

@@ -14,7 +14,7 @@ test('both pools start', async () => {
 
 describe('a handler that ends its process', () => {
   test.each([
-    ['exit', { code: 'handler_exited', exitCode: 3, message: 'the handler called process.exit(3)' }],
+    ['exit', { code: 'handler_exited', exitCode: 3 }],
     ['kill', { code: 'handler_exited', signal: 'SIGKILL' }],
     ['abort', { code: 'handler_exited', signal: 'SIGABRT' }],
     ['scribble', { code: 'handler_exited', signal: 'SIGKILL' }],
@@ -47,7 +47,7 @@ describe('a handler that ends its process', () => {
 describe('what a handler leaves behind', () => {
   test.each([
     ['throw late', /too late/],
-    ['exit late', /process\.exit\(3\) after it had ended/],
+    ['exit late', /process\.exit\(3\) was called after/],
   ])('%s: the attempt that runs meanwhile is not hurt; the log names the culprit', async (does, reason) => {
     await single.warmUp();
     const [now, log, end] = ['now', 'log', 'end'].map((name) => single.file(`${name}-${does}`)) as [

@@ -61,7 +61,7 @@ describe('what a handler is given', () => {
 
   test('a handler that is not there is named, with those that are', async () => {
     const error = await harness.error(harness.handle('nobody'));
-    expect(error).toMatchObject({ code: 'handler_unknown', message: expect.stringMatching(/no handler nobody.*act/) });
+    expect(error).toMatchObject({ code: 'handler_unknown', message: expect.stringMatching(/"nobody".*act/) });
   });
 });
 

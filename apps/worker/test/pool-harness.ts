@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Logger } from '@reeve/base';
-import type { AttemptResult, AttemptSpec } from '@reeve/execution';
+import type { AttemptPool, AttemptResult, AttemptSpec, PoolEvents } from '@reeve/execution';
 import type { TaskId, Work } from '@reeve/tasks';
 import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
-import { Pool } from '../src/executors/pool.ts';
-import type { PoolOptions } from '../src/executors/pool-options.ts';
+import { createProcessPool, type ProcessPoolOptions } from '../src/executors/process-pool.ts';
+import { IGNORED_EVENTS } from './pool-events.ts';
 
 /** What a test may choose of a pool. */
 export interface HarnessOptions {
@@ -17,10 +17,10 @@ export interface HarnessOptions {
   readonly graceMs?: number;
   /** Where the programs of the runners are; the build unless given. */
   readonly runners?: URL;
-  readonly announceStart?: PoolOptions['announceStart'];
-  readonly processes?: PoolOptions['processes'];
-  readonly watch?: PoolOptions['watch'];
-  readonly requests?: PoolOptions['requests'];
+  readonly announceStart?: PoolEvents['announceStart'];
+  readonly processes?: ProcessPoolOptions['processes'];
+  readonly watch?: ProcessPoolOptions['watch'];
+  readonly requests?: PoolEvents['requests'];
 }
 
 /** Runners are started again after a pause that grows while they cannot start; less than the time-out of a test. */
@@ -34,7 +34,7 @@ export const fixture = (name: string) => resolve(fileURLToPath(new URL('./fixtur
 
 /** A pool with real runners, from the build, and a record of what it said. */
 export class PoolHarness {
-  readonly pool: Pool;
+  readonly pool: AttemptPool;
   readonly logged: { readonly facts: object; readonly message: string }[] = [];
   readonly directory = temporaryDirectory();
   readonly #ends = new Map<AttemptSpec, AttemptResult[]>();
@@ -46,25 +46,18 @@ export class PoolHarness {
     memoryMaxMb,
     graceMs = 200,
     runners = build,
-    announceStart,
-    processes,
+    announceStart = IGNORED_EVENTS.announceStart,
+    processes = 'own',
     watch,
-    requests,
+    requests = IGNORED_EVENTS.requests,
   }: HarnessOptions = {}) {
     const log = (facts: object, message: string) => this.logged.push({ facts, message });
     const logger: Logger = { debug: log, info: log, warn: log, error: log };
-    this.pool = new Pool({
-      slots,
-      settings: { modules: modules.map(fixture), resultBytesMax: 1_000, graceMs },
-      memoryMaxMb,
-      logger,
-      onEnd: (execution, end) => this.#ends.get(execution)?.push(end),
-      runners,
-      ...(announceStart && { announceStart }),
-      ...(processes && { processes }),
-      watch,
-      requests,
-    });
+    const settings = { modules: modules.map(fixture), resultBytesMax: 1_000, graceMs, memoryMaxMb };
+    this.pool = createProcessPool(
+      { slots, settings, logger, runners, processes, watch },
+      { ...IGNORED_EVENTS, announceStart, requests, onEnd: (spec, result) => this.#ends.get(spec)?.push(result) },
+    );
     atTestEnd(() => this.pool.stop());
   }
 

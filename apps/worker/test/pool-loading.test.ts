@@ -19,7 +19,7 @@ test.each(['default-function.mjs', 'default-function.cjs', 'compiled-default.cjs
 test.each([
   ['missing.mjs', [], /cannot load .*missing\.mjs/],
   ['broken.mjs', [], /cannot load .*broken\.mjs: Error: the database is not configured \(.*broken\.mjs:1:7\)$/],
-  ['late.mjs', [], /^a runner ended before it was ready \(\d+\): Error: the database went away$/],
+  ['late.mjs', [], /^A runner process exited during startup \(\d+\): Error: the database went away$/],
   ['empty.mjs', [], /empty\.mjs exports no handler/],
   ['nameless.mjs', [], /the default export of .*nameless\.mjs has no name/],
   ['act-again.mjs', ['handlers.mjs'], /the handler act is in .*handlers\.mjs and in .*act-again\.mjs/],

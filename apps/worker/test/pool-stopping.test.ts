@@ -9,7 +9,7 @@ const { pool } = harness;
 afterEach(() => pool.abortAll('draining'));
 
 const pidOfRunner = async () => (await harness.result(harness.handle('act', { does: 'pid' }))) as number;
-const running = () => eventually(() => pool.busy === 1 && pool.waiting === 0, { what: 'the attempt runs' });
+const running = () => eventually(() => pool.busy === 1 && pool.queueLength === 0, { what: 'the attempt runs' });
 
 test('the pool starts', async () => {
   await pool.start();
@@ -58,7 +58,7 @@ describe('cancel', () => {
     await eventually(() => declining.lines('about-to-start'), { what: 'the attempt is about to start' });
     declining.pool.abort(execution, 'cancelled');
     expect(await declining.error(execution)).toMatchObject({ code: 'cancelled' });
-    expect(declining.pool.waiting).toBe(0);
+    expect(declining.pool.queueLength).toBe(0);
   });
 
   test('one that has ended is not cancelled any more', async () => {
@@ -75,7 +75,7 @@ describe('waiting', () => {
     const first = harness.handle('obey', { log: harness.file('started') }, { repeat: 'once' });
     await eventually(() => harness.lines('started'), { what: 'the first runs' });
     const second = harness.handle('act', {}, { repeat: 'once' });
-    expect(pool.waiting).toBe(1);
+    expect(pool.queueLength).toBe(1);
     expect(pool.takeWaiting(second.queuedMs - 1)).toEqual([]);
     expect(pool.takeWaiting(second.queuedMs)).toEqual([second]);
     await pool.abortAll('draining');

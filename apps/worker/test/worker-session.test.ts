@@ -17,7 +17,8 @@ import {
   startReeveCoordinator,
   temporaryDirectory,
 } from '@reeve/testkit';
-import { Pool } from '../src/executors/pool.ts';
+import { createProcessPool } from '../src/executors/process-pool.ts';
+import { IGNORED_EVENTS } from './pool-events.ts';
 
 jest.setTimeout(60_000);
 
@@ -88,13 +89,10 @@ async function begin() {
     onAttempt,
   });
   const { logger, resultBytesMax, graceMs } = settings;
-  const pool = new Pool({
-    slots: 1,
-    memoryMaxMb: undefined,
-    logger,
-    settings: { modules: [], resultBytesMax, graceMs },
-    onEnd: (execution, end) => session.ended(execution, end),
-  });
+  const pool = createProcessPool(
+    { slots: 1, processes: 'own', logger, settings: { modules: [], resultBytesMax, graceMs } },
+    { ...IGNORED_EVENTS, onEnd: (spec, result) => session.ended(spec, result) },
+  );
   const session = new WorkerSession({
     client,
     store,

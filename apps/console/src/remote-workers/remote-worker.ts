@@ -79,7 +79,6 @@ export class RemoteWorker {
     const { workerId } = lease;
     this.#store = new RemoteWorkerStore(client, workerId, layout);
     this.#pool = new RemotePool({
-      handlers: record.handlers,
       taken: lease.tasks,
       graceMs: GRACE_MS,
       onEnd: (execution, end) => this.#session.ended(execution, end),

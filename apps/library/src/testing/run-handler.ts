@@ -1,5 +1,11 @@
 import { silent } from '@reeve/base';
-import { type AttemptResult, type AttemptSpec, ProgramPool } from '@reeve/execution/pool';
+import {
+  AttemptPool,
+  type AttemptResult,
+  type AttemptSpec,
+  InProcessExecutor,
+  type PoolEvents,
+} from '@reeve/execution/pool';
 import {
   type AsJson,
   type AttemptContext,
@@ -89,7 +95,7 @@ export async function runHandler(
 /** One task of a handler, from its first attempt to its end. */
 class Trial {
   readonly #options: RunHandlerOptions;
-  readonly #pool: ProgramPool;
+  readonly #pool: AttemptPool;
   readonly #progress: { fraction: number; note?: string }[] = [];
   #thrown: { readonly thrown: unknown } | undefined;
   #saved: { state: unknown };
@@ -103,13 +109,7 @@ class Trial {
     const handlers = new Map([
       [NAME, this.#observed(typeof handler === 'function' ? declare({ run: handler }) : handler)],
     ]);
-    this.#pool = new ProgramPool({
-      handlers,
-      slots: 1,
-      graceMs: options.graceMs ?? GRACE_MS,
-      resultBytesMax: RESULT_BYTES_MAX,
-      logger: silent,
-      judge: (outcome) => outcome,
+    const events: PoolEvents = {
       onEnd: (_, end) => this.#onEnd(end),
       onSlots: () => {},
       onHandlers: () => {},
@@ -125,8 +125,15 @@ class Trial {
         },
         progress: () => {},
       },
+    };
+    const limits = { graceMs: options.graceMs ?? GRACE_MS, resultBytesMax: RESULT_BYTES_MAX };
+    this.#pool = new AttemptPool({
+      slots: 1,
+      events,
+      createExecutors: (host) => ({
+        executors: [new InProcessExecutor({ ...limits, handlers, logger: silent }, host)],
+      }),
     });
-    this.#pool.renewLease(Number.POSITIVE_INFINITY);
   }
 
   async run(payload: unknown): Promise<HandlerRun> {

@@ -1,29 +1,29 @@
-/** Share of the newest duration in an average. */
+import type { Work } from '@reeve/tasks';
+
+/** Weight of the newest sample. */
 const WEIGHT = 0.2;
-
-/** Averages are trusted from this many durations on. */
-const COUNT_MIN = 4;
-
-/** What running one attempt costs at least, milliseconds, whatever its handler took. */
+const SAMPLES_MIN = 4;
+/** The fixed cost of an attempt in addition to its handler. */
 const OVERHEAD_MS = 0.03;
 
-/** Moving averages of how long each handler's attempts run. */
+/** Exponential moving averages of attempt durations, by handler. */
 export class DurationAverages {
-  readonly #averages = new Map<string, { ms: number; count: number }>();
+  readonly #averages = new Map<string, { ms: number; samples: number }>();
 
-  record(handler: string, ms: number): void {
-    const average = this.#averages.get(handler);
-    if (average === undefined) this.#averages.set(handler, { ms, count: 1 });
+  record(work: Work, ms: number): void {
+    if (work.kind !== 'handler') return;
+    const average = this.#averages.get(work.handler);
+    if (average === undefined) this.#averages.set(work.handler, { ms, samples: 1 });
     else {
       average.ms += WEIGHT * (ms - average.ms);
-      average.count += 1;
+      average.samples += 1;
     }
   }
 
-  /** How long an attempt is expected to run; infinite while there is too little to go by. */
-  expectedMs(handler: string): number {
-    const average = this.#averages.get(handler);
-    if (average === undefined || average.count < COUNT_MIN) return Number.POSITIVE_INFINITY;
+  /** Infinite until there are enough samples. */
+  expectedMs(work: Work): number {
+    const average = work.kind === 'handler' ? this.#averages.get(work.handler) : undefined;
+    if (average === undefined || average.samples < SAMPLES_MIN) return Number.POSITIVE_INFINITY;
     return average.ms + OVERHEAD_MS;
   }
 }

@@ -14,8 +14,6 @@ const ENDINGS = ['', '.js', '.ts', '.mjs', '.cjs', '.mts', '.cts', '.json', '/in
 
 /** The files of handlers, those that they import by relative paths among them, and how often they have changed. */
 export class HandlerFiles {
-  /** The version by which attempts start. */
-  inUse = 1;
   readonly #modules: readonly string[];
   #states: ReadonlyMap<string, string>;
   #version = 1;

@@ -1,27 +1,121 @@
-import type { Logger } from '@reeve/base';
-import type { AttemptRequests, AttemptResult, AttemptSpec, RunnerUser, RunOptionsByHandler } from '@reeve/execution';
-import type { RunnerSettings } from '../protocol/messages.ts';
+import { unreachable } from '@reeve/base';
+import { type AttemptSpec, timeoutError } from '@reeve/execution';
+import type { TaskError } from '@reeve/tasks';
+import type { Ledger } from '../protocol/ledger.ts';
+import type { FromRunner } from '../protocol/messages.ts';
+import type { RunnerExit, RunnerProcess } from './runner-process.ts';
+import type { RunnerSupervisor, SupervisedRunner } from './runner-supervisor.ts';
 
-/** What a process of handlers is made of, whether many attempts share it or not. */
-export interface HandlerProcessOptions<Events extends HandlerProcessEvents> {
-  readonly entry: URL;
-  readonly settings: RunnerSettings;
-  readonly user: RunnerUser | undefined;
-  readonly memoryMaxMb: number | undefined;
-  readonly leaseMs: number;
-  /** Which version of the handlers' files it loads. */
-  readonly version: number;
-  readonly logger: Logger;
-  readonly onOutput?: ((line: string) => void) | undefined;
-  readonly requests: AttemptRequests | undefined;
-  readonly events: Events;
+/** The times that decide when an attempt is overdue, by `performance.now()`. */
+export interface AttemptTimes {
+  readonly startedMs: number;
+  readonly aborted: { readonly error: TaskError; readonly atMs: number } | undefined;
 }
 
-/** What any process of handlers tells. */
-export interface HandlerProcessEvents {
-  ready(handlers: readonly string[], manners: RunOptionsByHandler, version: number): void;
-  unloadable(module: string, message: string): void;
-  /** It waits for another task, or goes on. */
-  waits(execution: AttemptSpec, state: 'waits' | 'goes_on'): void;
-  ended(execution: AttemptSpec, end: AttemptResult, ms: number): void;
+/** The reports that depend on how a process schedules its attempts. */
+export type AttemptEvent = Extract<FromRunner, { kind: 'started' | 'declined' | 'succeeded' | 'failed' }>;
+
+/** The worker's side of a runner process that has loaded the handlers, whether isolated or shared. */
+export abstract class HandlerProcess implements SupervisedRunner {
+  readonly process: RunnerProcess;
+  /** `retired`: it takes no new attempts. */
+  state: 'starting' | 'ready' | 'retired' = 'starting';
+  protected wasReady = false;
+  protected readonly supervisor: RunnerSupervisor;
+  readonly #version: number;
+
+  /** @param ledger only an isolated process has one */
+  constructor(supervisor: RunnerSupervisor, ledger?: Ledger) {
+    this.supervisor = supervisor;
+    this.#version = supervisor.files.version();
+    this.process = supervisor.spawn('handlers-main.js', {
+      settings: { ...supervisor.options.settings, isShared: ledger === undefined },
+      ledger: ledger?.descriptor,
+      onReport: (report) => this.onReport(report),
+      onExit: (exit) => this.#onExit(exit),
+    });
+    supervisor.add(this);
+  }
+
+  abstract get length(): number;
+  abstract kill(): void;
+  protected abstract findRunning(n: number): AttemptSpec | undefined;
+  protected abstract onAttemptEvent(report: AttemptEvent): void;
+  /** Finishes or returns the attempts that were left when the process exited. */
+  protected abstract settleAfterExit(exit: RunnerExit): void;
+
+  retireIfOlderThan(version: number): void {
+    if (this.#version < version && this.state === 'ready') this.retire();
+  }
+
+  /** Takes no new attempts, and exits when the running ones have finished. */
+  protected retire(): void {
+    this.state = 'retired';
+    this.exitIfDrained();
+  }
+
+  protected exitIfDrained(): void {
+    if (this.state === 'retired' && this.length === 0) this.process.release();
+  }
+
+  /** The error of an attempt that has ignored its timeout or an abort for the whole grace period. It has to be killed. */
+  protected overdueError({ timeoutMs }: AttemptSpec, times: AttemptTimes, nowMs: number): TaskError | undefined {
+    const cutoffMs = nowMs - this.supervisor.options.settings.graceMs;
+    if (timeoutMs > 0 && times.startedMs + timeoutMs < cutoffMs) return timeoutError(timeoutMs);
+    return times.aborted !== undefined && times.aborted.atMs < cutoffMs ? times.aborted.error : undefined;
+  }
+
+  protected onReport(report: FromRunner): void {
+    const { host, options } = this.supervisor;
+    switch (report.kind) {
+      case 'started':
+      case 'declined':
+      case 'succeeded':
+      case 'failed':
+        this.onAttemptEvent(report);
+        return this.exitIfDrained();
+      case 'save':
+      case 'ask':
+      case 'output':
+      case 'progress':
+        return this.process.serve(report, this.findRunning(report.n), host.requests);
+      case 'blocked':
+      case 'resumed': {
+        const spec = this.findRunning(report.n);
+        return spec && host.waitChanged(spec, report.kind);
+      }
+      case 'ready':
+        // The ledger may deliver this report a second time.
+        if (this.wasReady) return;
+        this.wasReady = true;
+        if (this.state === 'starting') this.state = 'ready';
+        return this.supervisor.onReady(this.#version, report);
+      case 'unloadable':
+        return this.supervisor.onUnloadable(report.module, report.message);
+      case 'retiring':
+        this.state = 'retired';
+        return;
+      case 'event_loop_blocked': {
+        const advice = 'declare CPU-bound handlers with handler({ isolate: true })';
+        return options.logger.warn(
+          { event: 'handlers_held_up', ms: report.ms, handlers: report.handlers, advice },
+          'a handler blocked the event loop of a shared process',
+        );
+      }
+      case 'uncaught':
+        return options.logger.warn(
+          { event: 'handler_error_uncaught', runner: this.process.pid, taskId: report.taskId, reason: report.message },
+          'handler code failed outside of a running task; replacing its process',
+        );
+      default:
+        return unreachable(report);
+    }
+  }
+
+  #onExit(exit: RunnerExit): void {
+    this.settleAfterExit(exit);
+    this.supervisor.remove(this);
+    if (this.wasReady) this.supervisor.keepWarm();
+    else this.supervisor.onStartupFailure(exit);
+  }
 }

@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url';
 import type { Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import {
+  type AbortReason,
   type AttemptRequests,
-  type AttemptResult,
   type AttemptSpec,
   type HandlerMessage,
   monotonicMs,
@@ -13,14 +13,7 @@ import {
   serveRequest,
 } from '@reeve/execution';
 import { LineSplitter } from '../protocol/line-splitter.ts';
-import {
-  DESCRIPTORS,
-  type Finished,
-  type FromRunner,
-  parseReport,
-  type RunnerSettings,
-  type ToRunner,
-} from '../protocol/messages.ts';
+import { DESCRIPTORS, type FromRunner, parseReport, type RunnerSettings, type ToRunner } from '../protocol/messages.ts';
 import { signalGroup } from '../protocol/process-group.ts';
 import { OutputLog } from './output-log.ts';
 import { startAs } from './runner-user.ts';
@@ -43,25 +36,23 @@ export interface RunnerExit {
   readonly leaseExpired: boolean;
 }
 
-/** What a runner is started with. */
-export interface RunnerOptions {
-  /** The program: `handlers-main.js` or `commands-main.js`. */
-  readonly entry: URL;
+/** The options that differ between the runners of one worker. */
+export interface RunnerHooks {
   readonly settings: RunnerSettings;
-  /** Limit of the JavaScript heap, mebibytes. */
-  readonly memoryMaxMb?: number;
-  /** As whom it runs; as the worker unless given. */
-  readonly user: RunnerUser | undefined;
-  /** The descriptor of the ledger; none for commands. */
-  readonly ledger?: number;
-  /** When it must have ended unless the lease is renewed, by the monotonic clock. */
-  readonly leaseMs: number;
-  readonly logger: Logger;
-  /** Hears each line that it writes, on standard output or error; unless given, the log has them at `debug`. */
-  readonly onOutput?: ((line: string) => void) | undefined;
+  /** The file descriptor of the ledger, if the runner has one. */
+  readonly ledger?: number | undefined;
   readonly onReport: (report: FromRunner) => void;
   /** Called once, after the last report. */
   readonly onExit: (exit: RunnerExit) => void;
+}
+
+interface RunnerOptions extends RunnerHooks {
+  readonly entry: URL;
+  readonly runAs: RunnerUser | undefined;
+  /** When the runner kills itself unless the lease is renewed, on the monotonic clock. */
+  readonly leaseMs: number;
+  readonly logger: Logger;
+  readonly onOutput: ((line: string) => void) | undefined;
 }
 
 /** A child process that runs attempts, leader of its own process group, as seen from the worker. */
@@ -98,9 +89,14 @@ export class RunnerProcess {
     this.#outgoing = '';
   }
 
+  abort(n: number, reason: AbortReason): void {
+    this.send({ kind: 'abort', n, reason });
+    this.flush();
+  }
+
   /** Serves a request of a running handler. Requests of attempts that have finished meanwhile are dropped. */
-  serve(message: HandlerMessage, spec: AttemptSpec | undefined, requests: AttemptRequests | undefined): void {
-    if (spec === undefined || requests === undefined) return;
+  serve(message: HandlerMessage, spec: AttemptSpec | undefined, requests: AttemptRequests): void {
+    if (spec === undefined) return;
     serveRequest(message, { spec, requests }, (reply) => {
       this.send(reply);
       this.flush();
@@ -122,7 +118,7 @@ export class RunnerProcess {
   }
 
   /** Asks it to end, now: its lease is over. It pays no heed to signals, which are meant for the worker. */
-  end(): void {
+  revokeLease(): void {
     this.#pipe(DESCRIPTORS.lease)?.write('0\n');
   }
 
@@ -190,20 +186,13 @@ export class RunnerProcess {
 }
 
 function spawnRunner(options: RunnerOptions): ChildProcess {
-  const memory = options.memoryMaxMb === undefined ? [] : [`--max-old-space-size=${options.memoryMaxMb}`];
+  const { memoryMaxMb } = options.settings;
+  const memory = memoryMaxMb === undefined ? [] : [`--max-old-space-size=${memoryMaxMb}`];
   const argv = [...memory, fileURLToPath(options.entry), JSON.stringify(options.settings)];
   const ledger = options.ledger ?? 'ignore';
   return spawn(process.execPath, argv, {
-    ...startAs(options.user),
+    ...startAs(options.runAs),
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', 'pipe', ledger],
   });
-}
-
-/** What the report of a runner means for the pool. */
-export function endOf(report: Finished): AttemptResult {
-  if (report.kind === 'failed') {
-    return { kind: 'failed', error: report.error, retry: report.retry, startedAt: report.at };
-  }
-  return { kind: 'succeeded', result: report.result, startedAt: report.at };
 }

@@ -16,16 +16,16 @@ export class RunnerRestarts {
   }
 
   /** Whether the last runner has started. */
-  get isSound(): boolean {
+  get isHealthy(): boolean {
     return this.#failures === 0;
   }
 
   /** Whether no other is to be started yet. */
-  get isPausing(): boolean {
+  get isBackingOff(): boolean {
     return this.#timer !== undefined;
   }
 
-  started(): void {
+  succeeded(): void {
     this.#failures = 0;
   }
 

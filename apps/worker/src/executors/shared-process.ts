@@ -1,235 +1,106 @@
-import { unreachable } from '@reeve/base';
-import { type AbortReason, type AttemptSpec, abortError, timeoutError, toRunMessage } from '@reeve/execution';
+import { type AbortReason, type AttemptSpec, abortError, toFailure, toRunMessage } from '@reeve/execution';
 import type { TaskError } from '@reeve/tasks';
-import type { Finished, FromRunner } from '../protocol/messages.ts';
-import type { HandlerProcessEvents, HandlerProcessOptions } from './handler-process.ts';
-import { endOf, type RunnerExit, RunnerProcess } from './runner-process.ts';
+import { toAttemptResult } from '../protocol/messages.ts';
+import { type AttemptEvent, type AttemptTimes, HandlerProcess } from './handler-process.ts';
+import type { RunnerExit } from './runner-process.ts';
+import type { RunnerSupervisor } from './runner-supervisor.ts';
 
-/** Neighbours of an attempt that does not stop have so long to end before they are moved, milliseconds. */
-const NEIGHBOURS_MS = 5_000;
+/** When an attempt has to be killed, the others in its process get this long to finish before they are requeued. */
+const NEIGHBOUR_GRACE_MS = 5_000;
 
-/** What a shared host tells. */
-export interface SharedProcessEvents extends HandlerProcessEvents {
-  /** The last of its events. `left` ran when the process ended; `suspects`: any of them may have been the cause. */
-  gone(host: SharedProcess, end: { readonly exit: RunnerExit; readonly left: Left }): void;
+interface SharedAttempt extends AttemptTimes {
+  readonly spec: AttemptSpec;
+  readonly startedAt: number;
+  aborted: AttemptTimes['aborted'];
+  /** Set when it is overdue, so the whole process has to be killed. */
+  killError: TaskError | undefined;
 }
 
-/** Executions that must run again. */
-export interface Left {
-  readonly kind: 'innocent' | 'suspects';
-  readonly executions: readonly AttemptSpec[];
-}
-
-interface Running {
-  readonly n: number;
-  readonly execution: AttemptSpec;
-  readonly sentMs: number;
-  readonly sentAt: number;
-  aborted: { readonly error: TaskError; readonly atMs: number } | undefined;
-  /** It has not stopped in time: the whole process has to end. */
-  doomed: TaskError | undefined;
-}
-
-/** One runner in which many attempts run at the same time. */
-export class SharedProcess {
-  readonly #options: HandlerProcessOptions<SharedProcessEvents>;
-  readonly #runner: RunnerProcess;
-  readonly #running = new Map<number, Running>();
-  #state: 'starting' | 'ready' | 'closing' = 'starting';
-  #wasReady = false;
-  #isKilled = false;
-  #isRetired = false;
+/** A runner that runs many attempts concurrently. */
+export class SharedProcess extends HandlerProcess {
+  readonly #onExit: (suspects: readonly AttemptSpec[]) => void;
+  readonly #running = new Map<number, SharedAttempt>();
+  readonly #numbers = new WeakMap<AttemptSpec, number>();
   #sent = 0;
-  #room = Number.POSITIVE_INFINITY;
-  /** When it is ended, whatever runs. */
-  #endMs = Number.POSITIVE_INFINITY;
+  #capacity = Number.POSITIVE_INFINITY;
+  #killAtMs = Number.POSITIVE_INFINITY;
+  #isKilled = false;
 
-  constructor(options: HandlerProcessOptions<SharedProcessEvents>) {
-    const { memoryMaxMb, ...rest } = options;
-    this.#options = options;
-    this.#runner = new RunnerProcess({
-      ...rest,
-      ...(memoryMaxMb === undefined ? {} : { memoryMaxMb }),
-      onReport: (report) => this.#onReport(report),
-      onExit: (exit) => this.#onExit(exit),
-    });
+  /** @param onExit receives the attempts that may have crashed the process */
+  constructor(supervisor: RunnerSupervisor, onExit: (suspects: readonly AttemptSpec[]) => void) {
+    super(supervisor);
+    this.#onExit = onExit;
   }
 
-  get pid(): number | undefined {
-    return this.#runner.pid;
-  }
-
-  get state(): 'starting' | 'ready' | 'closing' {
-    return this.#state;
-  }
-
-  get wasReady(): boolean {
-    return this.#wasReady;
-  }
-
-  /** How many attempts run. */
   get length(): number {
     return this.#running.size;
   }
 
-  /** How many may run here at the same time: fewer while one of them may be the end of a process. */
-  get room(): number {
-    return this.#running.size === 0 ? Number.POSITIVE_INFINITY : this.#room;
+  /** Maximum number of concurrent attempts. It is finite while the process runs a suspect of an earlier crash. */
+  get capacity(): number {
+    return this.#running.size === 0 ? Number.POSITIVE_INFINITY : this.#capacity;
   }
 
-  /** @param company with how many it may run at the same time */
-  push(execution: AttemptSpec, company: number): void {
-    this.#room = Math.min(this.room, company);
+  push(spec: AttemptSpec, capacity: number): void {
+    this.#capacity = Math.min(this.capacity, capacity);
     this.#sent += 1;
     const n = this.#sent;
-    const sent = { sentMs: performance.now(), sentAt: Date.now() };
-    this.#running.set(n, { n, execution, ...sent, aborted: undefined, doomed: undefined });
-    this.#runner.send(toRunMessage(execution, n));
+    const startedMs = performance.now();
+    this.#running.set(n, { spec, startedMs, startedAt: Date.now(), aborted: undefined, killError: undefined });
+    this.#numbers.set(spec, n);
+    this.process.send(toRunMessage(spec, n));
   }
 
-  flush(): void {
-    this.#runner.flush();
+  abort(spec: AttemptSpec, reason: AbortReason): void {
+    const n = this.#numbers.get(spec) ?? 0;
+    const running = this.#running.get(n);
+    if (running === undefined || running.aborted !== undefined) return;
+    running.aborted = { error: abortError(reason), atMs: performance.now() };
+    this.process.abort(n, reason);
   }
 
-  renewLease(leaseMs: number): void {
-    this.#runner.renewLease(leaseMs);
-  }
-
-  abort(execution: AttemptSpec, reason: AbortReason): 'aborting' | 'unknown' {
-    for (const running of this.#running.values()) {
-      if (running.execution !== execution) continue;
-      this.#abort(running, reason);
-      this.#runner.flush();
-      return 'aborting';
-    }
-    return 'unknown';
-  }
-
-  abortAny(reason: AbortReason): void {
-    for (const running of this.#running.values()) this.#abort(running, reason);
-    this.#runner.flush();
-  }
-
-  /** Looks for attempts whose time is up and that do not stop. Their process ends when their neighbours have, or soon. */
+  /** Kills the process if an attempt is overdue, once its neighbours have finished or had their grace period. */
   sweep(nowMs: number): void {
-    const { graceMs } = this.#options.settings;
-    let others = 0;
+    let healthy = 0;
     for (const running of this.#running.values()) {
-      running.doomed ??= overdue(running, nowMs - graceMs);
-      if (running.doomed === undefined) others += 1;
+      running.killError ??= this.overdueError(running.spec, running, nowMs);
+      if (running.killError === undefined) healthy += 1;
     }
-    if (others === this.#running.size) return;
-    this.#state = 'closing';
-    this.#endMs = Math.min(this.#endMs, nowMs + NEIGHBOURS_MS);
-    if (others === 0 || nowMs >= this.#endMs) this.kill();
-  }
-
-  /** Takes nothing new, and ends when what runs has ended, if it has loaded an older version. */
-  retire(version: number): void {
-    if (this.#options.version >= version || this.#state !== 'ready') return;
-    this.#state = 'closing';
-    this.#isRetired = true;
-    this.#leaveWhenIdle();
-  }
-
-  #leaveWhenIdle(): void {
-    if (this.#isRetired && this.#running.size === 0) this.release();
-  }
-
-  /** Takes nothing new, and ends when what runs has ended. */
-  release(): void {
-    this.#state = 'closing';
-    this.#runner.release();
+    if (healthy === this.#running.size) return;
+    this.state = 'retired';
+    this.#killAtMs = Math.min(this.#killAtMs, nowMs + NEIGHBOUR_GRACE_MS);
+    if (healthy === 0 || nowMs >= this.#killAtMs) this.kill();
   }
 
   kill(): void {
     this.#isKilled = true;
-    this.#runner.kill();
+    this.process.kill();
   }
 
-  #abort(running: Running, reason: AbortReason): void {
-    if (running.aborted !== undefined) return;
-    running.aborted = { error: abortError(reason), atMs: performance.now() };
-    this.#runner.send({ kind: 'abort', n: running.n, reason });
+  protected findRunning(n: number): AttemptSpec | undefined {
+    return this.#running.get(n)?.spec;
   }
 
-  #onReport(report: FromRunner): void {
-    const { events, logger } = this.#options;
-    switch (report.kind) {
-      case 'ready':
-        if (this.#state === 'starting') this.#state = 'ready';
-        this.#wasReady = true;
-        return events.ready(report.handlers, report.manners ?? {}, this.#options.version);
-      case 'unloadable':
-        return events.unloadable(report.module, report.message);
-      case 'worn':
-        // It leaves by itself.
-        this.#state = 'closing';
-        return;
-      case 'held_up': {
-        const { ms, handlers } = report;
-        const advice = 'give handlers that compute handler({ isolate: true })';
-        return logger.warn({ event: 'handlers_held_up', ms, handlers, advice }, 'a handler has held up all others');
-      }
-      case 'note': {
-        const facts = { runner: this.#runner.pid, taskId: report.taskId, reason: report.message };
-        return logger.warn(
-          { event: 'handler_error_uncaught', ...facts },
-          'handler code failed outside of a running task; replacing its process',
-        );
-      }
-      case 'save':
-      case 'ask':
-      case 'output':
-      case 'progress': {
-        const execution = this.#running.get(report.n)?.execution;
-        return this.#runner.serve(report, execution, this.#options.requests);
-      }
-      case 'waits':
-      case 'goes_on': {
-        const running = this.#running.get(report.n);
-        if (running !== undefined) events.waits(running.execution, report.kind);
-        return;
-      }
-      case 'started':
-      case 'declined':
-        return;
-      case 'succeeded':
-      case 'failed':
-        return this.#onFinished(report);
-      default:
-        return unreachable(report);
-    }
-  }
-
-  #onFinished(report: Finished): void {
-    const running = this.#running.get(report.n);
-    if (running === undefined) return;
+  protected onAttemptEvent(report: AttemptEvent): void {
+    const spec = this.findRunning(report.n);
+    if (spec === undefined || (report.kind !== 'succeeded' && report.kind !== 'failed')) return;
     this.#running.delete(report.n);
-    this.#options.events.ended(running.execution, endOf(report), report.ms);
-    this.#leaveWhenIdle();
+    this.supervisor.host.finished(spec, toAttemptResult(report));
   }
 
-  #onExit(exit: RunnerExit): void {
+  /** Aborted and timed-out attempts fail with their own error. The rest are requeued without using up a retry. */
+  protected settleAfterExit(exit: RunnerExit): void {
+    const { host } = this.supervisor;
     const left = [...this.#running.values()];
     this.#running.clear();
-    const innocent: AttemptSpec[] = [];
-    for (const { execution, doomed, aborted, sentAt: startedAt, sentMs } of left) {
-      // Who was to stop has been made to.
-      const error = doomed ?? aborted?.error;
-      const end = { kind: 'failed', retry: 'policy', startedAt } as const;
-      if (error === undefined) innocent.push(execution);
-      else this.#options.events.ended(execution, { ...end, error }, performance.now() - sentMs);
+    const requeued: AttemptSpec[] = [];
+    for (const { spec, killError, aborted, startedAt } of left) {
+      const error = killError ?? aborted?.error;
+      if (error === undefined) requeued.push(spec);
+      else host.finished(spec, { ...toFailure(error), startedAt });
     }
-    const isExpected = this.#isKilled || exit.leaseExpired || exit.code === 0 || !this.#wasReady;
-    const kind = isExpected ? 'innocent' : 'suspects';
-    this.#options.events.gone(this, { exit, left: { kind, executions: innocent } });
+    const isCrash = !this.#isKilled && !exit.leaseExpired && exit.code !== 0;
+    this.#onExit(isCrash ? requeued : []);
+    host.returned(requeued);
   }
-}
-
-/** Why an attempt has to end that should have ended before `sinceMs`; undefined when none has to. */
-function overdue({ execution, sentMs, aborted }: Running, sinceMs: number): TaskError | undefined {
-  const { timeoutMs } = execution;
-  if (timeoutMs > 0 && sentMs + timeoutMs < sinceMs) return timeoutError(timeoutMs);
-  return aborted !== undefined && aborted.atMs < sinceMs ? aborted.error : undefined;
 }

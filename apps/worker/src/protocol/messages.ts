@@ -1,12 +1,12 @@
 import type {
   AbortReason,
+  AttemptResult,
   HandlerMessage,
   HandlerReply,
-  RetryDecision,
   RunMessage,
   RunOptionsByHandler,
 } from '@reeve/execution/runtime';
-import type { TaskError, TaskId } from '@reeve/tasks';
+import type { TaskId } from '@reeve/tasks';
 
 /** What a worker says to a runner: one line of JSON each. */
 export type ToRunner =
@@ -16,43 +16,29 @@ export type ToRunner =
 
 /** What a runner says to its worker: one line of JSON each. `at` is when the attempt started, `ms` how long it ran. */
 export type FromRunner =
-  | { readonly kind: 'ready'; readonly handlers: readonly string[]; readonly manners?: RunOptionsByHandler }
+  | { readonly kind: 'ready'; readonly handlers: readonly string[]; readonly runOptions?: RunOptionsByHandler }
   /** It has run something that may have left it in a doubtful state: it is to be replaced, when it has time. */
-  | { readonly kind: 'worn' }
+  | { readonly kind: 'retiring' }
   /** An attempt waits for another task, or goes on. */
-  | { readonly kind: 'waits' | 'goes_on'; readonly n: number }
+  | { readonly kind: 'blocked' | 'resumed'; readonly n: number }
   /** One of these handlers has kept all others from going on, for so long. */
-  | { readonly kind: 'held_up'; readonly ms: number; readonly handlers: readonly string[] }
+  | { readonly kind: 'event_loop_blocked'; readonly ms: number; readonly handlers: readonly string[] }
   | { readonly kind: 'unloadable'; readonly module: string; readonly message: string }
   /** `pid` is the process group of a command; handlers run in the runner itself. */
   | { readonly kind: 'started'; readonly n: number; readonly at: number; readonly pid?: number }
-  | {
-      readonly kind: 'succeeded';
-      readonly n: number;
-      readonly at: number;
-      readonly ms: number;
-      readonly result?: unknown;
-    }
-  | {
-      readonly kind: 'failed';
-      readonly n: number;
-      readonly at: number;
-      readonly ms: number;
-      readonly error: TaskError;
-      readonly retry: RetryDecision;
-    }
+  | ResultReport
   | HandlerMessage
   /** It was revoked before it started, or came to a runner that is about to leave. */
   | { readonly kind: 'declined'; readonly n: number }
   /** Something for the log that belongs to no result, such as an exception after the attempt had ended. */
-  | { readonly kind: 'note'; readonly taskId?: TaskId; readonly message: string };
+  | { readonly kind: 'uncaught'; readonly taskId?: TaskId; readonly message: string };
 
 const kinds: ReadonlySet<unknown> = new Set<FromRunner['kind']>([
   'ready',
-  'worn',
-  'waits',
-  'goes_on',
-  'held_up',
+  'retiring',
+  'blocked',
+  'resumed',
+  'event_loop_blocked',
   'unloadable',
   'started',
   'succeeded',
@@ -62,7 +48,7 @@ const kinds: ReadonlySet<unknown> = new Set<FromRunner['kind']>([
   'progress',
   'output',
   'declined',
-  'note',
+  'uncaught',
 ]);
 
 /** Reads one line of what a runner says; undefined when it is none of ours. */
@@ -75,8 +61,13 @@ export function parseReport(line: string): FromRunner | undefined {
   }
 }
 
-/** How an attempt ended that a runner finished. */
-export type Finished = Extract<FromRunner, { kind: 'succeeded' | 'failed' }>;
+/** `at` is the start of the attempt in epoch milliseconds, and `ms` its duration. */
+export type ResultReport = AttemptResult & { readonly n: number; readonly at: number; readonly ms: number };
+
+export function toAttemptResult(report: ResultReport): AttemptResult {
+  if (report.kind === 'succeeded') return { kind: 'succeeded', result: report.result, startedAt: report.at };
+  return { kind: 'failed', error: report.error, retry: report.retry, startedAt: report.at };
+}
 
 /** What a runner is started with: its one argument, as JSON. */
 export interface RunnerSettings {
@@ -87,6 +78,8 @@ export interface RunnerSettings {
   readonly resultBytesMax: number;
   /** Milliseconds between asking an attempt to stop and making it. */
   readonly graceMs: number;
+  /** The heap limit of a handler process, in MiB. */
+  readonly memoryMaxMb?: number | undefined;
 }
 
 /** The file descriptors that a runner finds open. */

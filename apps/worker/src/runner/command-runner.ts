@@ -37,7 +37,7 @@ export class CommandRunner {
   }
 
   /** The worker is gone: nobody will take a result. */
-  orphaned(): void {
+  onDisconnect(): void {
     this.#orphaned = true;
     for (const command of this.#running.values()) command.stop(abortError('session_lost'));
     this.#leaveWhenDone();
@@ -54,7 +54,7 @@ export class CommandRunner {
     const startedMs = performance.now();
     const onEnd = async (outcome: AttemptResult) => {
       const ms = Math.round(performance.now() - startedMs);
-      const judged = await this.#signals.judgeCommand(outcome);
+      const judged = await this.#signals.adjustCommandResult(outcome);
       this.#running.delete(order.n);
       if (!this.#orphaned) this.#reporter.report({ n: order.n, at, ms, ...judged });
       this.#leaveWhenDone();
@@ -79,7 +79,7 @@ export class CommandRunner {
     onEnd: (outcome: AttemptResult) => Promise<void>,
   ): Command {
     let timer: NodeJS.Timeout | undefined;
-    const output = new AttemptOutput(order.n, (message) => this.#reporter.tell(message));
+    const output = new AttemptOutput(order.n, (message) => this.#reporter.sendNow(message));
     const command = new Command(order, work, {
       graceMs: this.#settings.graceMs,
       onOutput: (stream, text) => output.write(stream, text),

@@ -13,5 +13,5 @@ new RunnerLease(DESCRIPTORS.lease, { onOver: () => runner.end() });
 reporter.report({ kind: 'ready', handlers: [] });
 readMessages(
   (message) => runner.receive(message),
-  () => runner.orphaned(),
+  () => runner.onDisconnect(),
 );

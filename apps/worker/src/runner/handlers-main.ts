@@ -22,18 +22,15 @@ async function start(): Promise<void> {
   const signals = new StopSignals();
   startWatchdog();
   const handlers = await loadHandlers(settings.modules);
-  const parts = { handlers, reporter, settings, signals, leave: exit };
-  const runner = settings.isShared === true ? new SharedRunner(parts) : new IsolatedRunner({ ...parts, ledger });
-  process.on('uncaughtException', (thrown, origin) => {
-    const unhandled = origin === 'unhandledRejection';
-    runner.uncaught(thrown, unhandled ? 'a promise was rejected and nobody caught it: ' : 'nobody caught: ');
-  });
-  captureOutput(() => runner.speaker);
-  process.exit = (code) => runner.exitCalled(Number(code ?? process.exitCode ?? 0));
-  reporter.report({ kind: 'ready', handlers: [...handlers.keys()], manners: collectRunOptions(handlers) });
+  const options = { handlers, reporter, settings, signals, exit };
+  const runner = settings.isShared === true ? new SharedRunner(options) : new IsolatedRunner(options, ledger);
+  process.on('uncaughtException', (thrown, origin) => runner.onUncaught(thrown, origin));
+  captureOutput(() => runner.currentAttempt);
+  process.exit = (code) => runner.onProcessExit(Number(code ?? process.exitCode ?? 0));
+  reporter.report({ kind: 'ready', handlers: [...handlers.keys()], runOptions: collectRunOptions(handlers) });
   readMessages(
     (message) => runner.receive(message),
-    () => runner.orphaned(),
+    () => runner.onDisconnect(),
   );
 }
 

@@ -37,7 +37,7 @@ export class Reporter {
   }
 
   /** Sends at once what has no part in how attempts end: it is no matter for the ledger. */
-  tell(message: FromRunner): void {
+  sendNow(message: FromRunner): void {
     this.flush();
     writeAll(this.#descriptor, `${JSON.stringify(message)}\n`);
   }

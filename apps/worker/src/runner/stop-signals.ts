@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import { sleep } from '@reeve/base/timers';
-import { type AttemptResult, judgeAfterSignal } from '@reeve/execution/runtime';
+import { type AttemptResult, excuseAfterSignal } from '@reeve/execution/runtime';
 
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 
@@ -23,14 +23,14 @@ export class StopSignals {
   }
 
   /** What an attempt came to, in view of the last signal. */
-  judge(outcome: AttemptResult): AttemptResult {
-    return judgeAfterSignal(outcome, this.#lastMs);
+  adjustResult(outcome: AttemptResult): AttemptResult {
+    return excuseAfterSignal(outcome, this.#lastMs);
   }
 
   /** The same for a command, which may have been sent its signal before us. */
-  async judgeCommand(outcome: AttemptResult): Promise<AttemptResult> {
+  async adjustCommandResult(outcome: AttemptResult): Promise<AttemptResult> {
     if (wasSignalled(outcome)) await sleep(APART_MS_MAX);
-    return this.judge(outcome);
+    return this.adjustResult(outcome);
   }
 }
 

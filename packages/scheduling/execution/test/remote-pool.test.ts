@@ -21,7 +21,6 @@ test.each([
   async (answer, told) => {
     const start = deferred<typeof answer>();
     const pool = new RemotePool({
-      handlers: ['pay'],
       taken: [],
       graceMs: 1,
       onEnd: () => undefined,

@@ -5,16 +5,15 @@ import type { TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import type { AttemptResult } from '../src/attempt/attempt-result.ts';
 import type { AttemptSpec } from '../src/attempt/attempt-spec.ts';
-import { ProgramPool } from '../src/in-process/in-process-executor.ts';
-import { PoolWithWorkflows } from '../src/workflows/workflow-executor.ts';
+import { createInProcessPool } from '../src/in-process/in-process-pool.ts';
 
 /** A pool without handlers whose workflows are answered as told, and how each has ended. */
 function poolWith(answer: (request: ChildRequest) => ChildAnswer) {
   const ends: AttemptResult[] = [];
   const notes: string[] = [];
-  const pool = new PoolWithWorkflows({
-    resultBytesMax: 1_000,
-    events: {
+  const pool = createInProcessPool(
+    { handlers: new Map(), slots: 1, graceMs: 0, resultBytesMax: 1_000, logger: silent },
+    {
       onEnd: (_, end) => ends.push(end),
       onHandlers: () => {},
       onSlots: () => {},
@@ -26,17 +25,7 @@ function poolWith(answer: (request: ChildRequest) => ChildAnswer) {
         progress: (_, { note }) => notes.push(note),
       },
     },
-    makePool: (events) =>
-      new ProgramPool({
-        ...events,
-        handlers: new Map(),
-        slots: 1,
-        graceMs: 0,
-        resultBytesMax: 1_000,
-        logger: silent,
-        judge: (outcome) => outcome,
-      }),
-  });
+  );
   atTestEnd(() => pool.stop());
   return { pool, ends, notes };
 }
@@ -69,7 +58,10 @@ test('a workflow ends where it is refused what it must know to go on', async () 
   // After a failure elsewhere, a step is skipped only if it is known that it has not begun.
   pool.add(executionOf({ bad: { task }, good: { task }, next: { task, after: 'good' } }));
   const end = await eventually(() => ends[0], { what: 'it ends' });
-  expect(end).toMatchObject({ kind: 'failed', error: { message: 'it cannot go on: nobody may read that' } });
+  expect(end).toMatchObject({
+    kind: 'failed',
+    error: { message: 'The workflow cannot continue: nobody may read that' },
+  });
   expect([pool.busy, ends.length]).toEqual([0, 1]);
 });
 

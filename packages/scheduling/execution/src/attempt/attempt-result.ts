@@ -1,5 +1,5 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
-import type { TaskError } from '@reeve/tasks';
+import type { TaskError, Work } from '@reeve/tasks';
 import type { AbortReason } from './messages.ts';
 
 /**
@@ -26,7 +26,7 @@ export type AttemptResult = (
 /** How an attempt fails. */
 export type Failure = Extract<AttemptResult, { kind: 'failed' }>;
 
-type Recordable = { readonly kind: 'json'; readonly json: string | undefined } | Failure;
+type Encoded = { readonly kind: 'json'; readonly json: string | undefined } | Failure;
 
 /** What may be recorded of a value, and what it is called in messages. */
 interface RecordLimits {
@@ -35,7 +35,7 @@ interface RecordLimits {
 }
 
 /** A value as JSON; refused when it is none, or too large for a znode, or too deep for whoever reads it. */
-export function recordable(value: unknown, { bytesMax, what }: RecordLimits): Recordable {
+export function encodeValue(value: unknown, { bytesMax, what }: RecordLimits): Encoded {
   try {
     const json = JSON.stringify(value) as string | undefined;
     // A character takes three bytes at most.
@@ -53,6 +53,16 @@ function tooDeep(what: string): Failure {
   return failed('result_invalid', `the ${what} is nested more than ${NESTING_MAX} levels deep`, 'never');
 }
 
+export function toFailure(error: TaskError, retry: RetryDecision = 'policy'): Failure {
+  return { kind: 'failed', error, retry };
+}
+
+export function unknownHandlerFailure(work: Work, known: readonly string[]): Failure {
+  const name = work.kind === 'handler' ? work.handler : work.kind;
+  const message = `Unknown handler "${name.slice(0, 200)}". This worker has: ${known.join(', ').slice(0, 2_000)}`;
+  return failed('handler_unknown', message, 'policy');
+}
+
 export function failed(code: string, message: string, retry: RetryDecision): Failure {
   return { kind: 'failed', error: { code, message }, retry };
 }
@@ -61,7 +71,7 @@ export function failed(code: string, message: string, retry: RetryDecision): Fai
 const BLAME_MS_MAX = 10_000;
 
 /** What an attempt came to: not a failure of its task when the stop of the whole service, at `signalMs`, may have caused it. */
-export function judgeAfterSignal(outcome: AttemptResult, signalMs: number): AttemptResult {
+export function excuseAfterSignal(outcome: AttemptResult, signalMs: number): AttemptResult {
   if (outcome.kind === 'succeeded' || outcome.retry !== 'policy' || outcome.error.code === 'timed_out') return outcome;
   const isRecent = performance.now() - signalMs < BLAME_MS_MAX;
   return isRecent ? { ...outcome, retry: 'reassign' } : outcome;

@@ -12,7 +12,7 @@ import {
 } from '@reeve/sdk/in-handler';
 import { submitTraced } from '@reeve/sdk/tracing';
 import { RECORD_BYTES_MAX, type TraceContext } from '@reeve/tasks/task';
-import { recordable } from '../attempt/attempt-result.ts';
+import { encodeValue } from '../attempt/attempt-result.ts';
 import { type CallLimits, limited } from './call-limits.ts';
 import { type ChildCalls, ChildTask } from './child-task.ts';
 
@@ -76,7 +76,7 @@ export class ChildSubmitter implements ChildCalls {
     throw new ReeveError(answer.facts, answer.message);
   }
 
-  answered(call: number, answer: ChildAnswer): void {
+  onReply(call: number, answer: ChildAnswer): void {
     this.#waiting.get(call)?.(answer);
     this.#waiting.delete(call);
   }
@@ -103,7 +103,7 @@ function copyOf(value: unknown): unknown {
   if (typeof value === 'function' || typeof value === 'symbol') {
     throw invalid(`a ${typeof value} cannot be the payload: JSON does not carry it`);
   }
-  const recorded = recordable(value, { bytesMax: RECORD_BYTES_MAX, what: 'payload' });
+  const recorded = encodeValue(value, { bytesMax: RECORD_BYTES_MAX, what: 'payload' });
   if (recorded.kind === 'failed') throw invalid(recorded.error.message);
   return JSON.parse(recorded.json ?? 'null') as unknown;
 }

@@ -19,7 +19,7 @@ export class ProgressReporter {
   }
 
   /** Never throws: no task is to fail for want of a bar. */
-  say(fraction: number, note: unknown): void {
+  report(fraction: number, note: unknown): void {
     this.#last = { fraction: clampFraction(fraction), note: typeof note === 'string' ? note : '' };
     const waitMs = this.#toldMs + PAUSE_MS - performance.now();
     if (waitMs <= 0) this.#flush();

@@ -1,18 +1,17 @@
 import { check, type Handler } from '@reeve/sdk/handlers';
 import { startAttempt, tracing } from '@reeve/sdk/tracing';
-import { type AttemptResult, type Failure, failed } from '../attempt/attempt-result.ts';
+import { type AttemptResult, type Failure, failed, unknownHandlerFailure } from '../attempt/attempt-result.ts';
 import { isPointlessToRetry, taskErrorOf } from '../attempt/task-error.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 
 /** Runs the handler that an attempt asks for, and ends the attempt with what comes of it. */
 export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string, Handler>): void {
-  const { work } = attempt.order;
+  const { work } = attempt.message;
   const handler = work.kind === 'handler' ? handlers.get(work.handler) : undefined;
   if (handler === undefined || work.kind !== 'handler') {
-    const name = work.kind === 'handler' ? work.handler : work.kind;
-    const known = [...handlers.keys()].join(', ');
-    return attempt.end(failed('handler_unknown', `there is no handler ${name}; this worker has: ${known}`, 'policy'));
+    return attempt.end(unknownHandlerFailure(work, [...handlers.keys()]));
   }
+  attempt.startTimeout();
   const isPlain = handler.payload === undefined && handler.result === undefined;
   const run = () => (isPlain ? runPlain : runChecked)(handler, work.payload, attempt);
   const api = tracing();
@@ -25,11 +24,11 @@ function runInSpan(
   attempt: RunningAttempt,
   run: () => void,
 ): void {
-  const { taskId, queue, attempt: nth, workerId, schedule, order } = attempt;
-  const handler = order.work.kind === 'handler' ? order.work.handler : '';
-  const about = { taskId, queue, attempt: nth, workerId, handler, schedule: schedule?.name, trace: order.trace };
+  const { taskId, queue, attempt: nth, workerId, schedule, message } = attempt;
+  const handler = message.work.kind === 'handler' ? message.work.handler : '';
+  const about = { taskId, queue, attempt: nth, workerId, handler, schedule: schedule?.name, trace: message.trace };
   const span = startAttempt(api, about);
-  attempt.observer = (outcome) => span.end(outcome.kind === 'failed' ? outcome.error : undefined);
+  attempt.onEnd = (outcome) => span.end(outcome.kind === 'failed' ? outcome.error : undefined);
   span.run(run);
 }
 
@@ -68,11 +67,11 @@ function succeed(attempt: RunningAttempt, result: unknown): void {
 }
 
 function fail(attempt: RunningAttempt, thrown: unknown): void {
-  attempt.end(failureOf(thrown));
+  attempt.end(toHandlerFailure(thrown));
 }
 
 /** What an attempt comes to that ends with something thrown. */
-export function failureOf(thrown: unknown, context?: string): Failure {
+export function toHandlerFailure(thrown: unknown, context?: string): Failure {
   const retry = isPointlessToRetry(thrown) ? 'never' : 'policy';
   return { kind: 'failed', error: taskErrorOf(thrown, context), retry };
 }

@@ -1,17 +1,21 @@
 import { format } from 'node:util';
+import { setTimeout } from '@reeve/base/timers';
 import type { AttemptContext } from '@reeve/sdk/handlers';
 import type { ScheduleTick, TaskError, TaskId } from '@reeve/tasks';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
-import { type AttemptResult, abortError } from '../attempt/attempt-result.ts';
+import { type AttemptResult, abortError, timeoutError, toFailure } from '../attempt/attempt-result.ts';
 import type { AbortReason, HandlerMessage, HandlerReply, RunMessage } from '../attempt/messages.ts';
 import { ChildSubmitter } from './child-submitter.ts';
 import { ProgressReporter } from './progress-reporter.ts';
 import { StateSaver } from './state-saver.ts';
 
-/** An attempt that has started: what its handler is told, and its one way to end. */
+/**
+ * A started attempt of a handler, and the context that the handler receives. Its helpers are created on first use, because most
+ * handlers need none of them. The context functions are getters, so that handlers can destructure them.
+ */
 export class RunningAttempt implements AttemptContext {
-  readonly order: RunMessage;
-  readonly startedAt: number;
+  readonly message: RunMessage;
+  readonly startedAt = Date.now();
   readonly taskId: TaskId;
   readonly queue: string;
   readonly attempt: number;
@@ -19,50 +23,49 @@ export class RunningAttempt implements AttemptContext {
   readonly fence: number;
   readonly schedule: ScheduleTick | undefined;
   readonly saved: unknown;
-  readonly #tell: (message: HandlerMessage) => void;
+  /** Called when the attempt is aborted or times out. */
+  onAbort: ((error: TaskError) => void) | undefined;
+  /** Called with the result before the worker receives it. */
+  onEnd: ((result: AttemptResult) => void) | undefined;
+  readonly #send: (message: HandlerMessage) => void;
   readonly #startedMs = performance.now();
-  /** Made when somebody asks for the signal: most handlers do not. */
+  #timeoutTimer: NodeJS.Timeout | undefined;
   #controller: AbortController | undefined;
-  /** Made when it is used, too. */
   #saver: StateSaver | undefined;
   #children: ChildSubmitter | undefined;
-  #teller: ProgressReporter | undefined;
+  #progress: ProgressReporter | undefined;
   #output: AttemptOutput | undefined;
-  #aborted: TaskError | undefined;
-  /** Told of the end before the worker is. */
-  observer: ((outcome: AttemptResult) => void) | undefined;
-  #onEnd: ((outcome: AttemptResult) => void) | undefined;
-  #outcome: AttemptResult | undefined;
+  #abortError: TaskError | undefined;
+  #resolve: ((result: AttemptResult) => void) | undefined;
+  #result: AttemptResult | undefined;
 
-  constructor(order: RunMessage, startedAt: number, tell: (message: HandlerMessage) => void) {
-    this.order = order;
-    this.startedAt = startedAt;
-    this.taskId = order.taskId;
-    this.queue = order.queue;
-    this.attempt = order.attempt;
-    this.workerId = order.workerId;
-    this.fence = order.fence;
-    this.schedule = order.schedule;
-    this.saved = order.saved;
-    this.#tell = tell;
+  constructor(message: RunMessage, send: (message: HandlerMessage) => void) {
+    this.message = message;
+    this.taskId = message.taskId;
+    this.queue = message.queue;
+    this.attempt = message.attempt;
+    this.workerId = message.workerId;
+    this.fence = message.fence;
+    this.schedule = message.schedule;
+    this.saved = message.saved;
+    this.#send = send;
   }
 
   get signal(): AbortSignal {
     this.#controller ??= new AbortController();
-    if (this.#aborted !== undefined) this.#controller.abort(reasonOf(this.#aborted));
+    if (this.#abortError !== undefined) this.#controller.abort(toAbortReason(this.#abortError));
     return this.#controller.signal;
   }
 
-  /** A function of its own, as handlers take their context apart. */
   get save(): AttemptContext['save'] {
-    return (state) => this.saver.save(state);
+    return (state) => this.#stateSaver.save(state);
   }
 
   get progress(): AttemptContext['progress'] {
     return (fraction, note) => {
       if (this.ended) return;
-      this.#teller ??= new ProgressReporter(this.order.n, this.#tell);
-      this.#teller.say(fraction, note);
+      this.#progress ??= new ProgressReporter(this.message.n, this.#send);
+      this.#progress.report(fraction, note);
     };
   }
 
@@ -74,72 +77,81 @@ export class RunningAttempt implements AttemptContext {
 
   get submit(): AttemptContext['submit'] {
     this.#children ??= new ChildSubmitter(this, (call, request) =>
-      this.#tell({ kind: 'ask', n: this.order.n, call, request }),
+      this.#send({ kind: 'ask', n: this.message.n, call, request }),
     );
     return this.#children.submit;
   }
 
   get output(): AttemptOutput {
-    this.#output ??= new AttemptOutput(this.order.n, this.#tell);
+    this.#output ??= new AttemptOutput(this.message.n, this.#send);
     return this.#output;
   }
 
-  get saver(): StateSaver {
-    this.#saver ??= new StateSaver(this.order.n, this.#tell);
+  get #stateSaver(): StateSaver {
+    this.#saver ??= new StateSaver(this.message.n, this.#send);
     return this.#saver;
   }
 
-  /** Takes what the worker answers to the handler. */
-  answered(message: HandlerReply): void {
-    if (message.kind === 'saved') this.saver.answered(message.answer);
-    else this.#children?.answered(message.call, message.answer);
-  }
-
   get ended(): boolean {
-    return this.#outcome !== undefined;
-  }
-
-  get isAborted(): boolean {
-    return this.#aborted !== undefined;
+    return this.#result !== undefined;
   }
 
   get ranMs(): number {
     return Math.round((performance.now() - this.#startedMs) * 1000) / 1000;
   }
 
-  /** Asks the handler to stop. Whatever it answers from now on, this is how the attempt ends. */
-  abort(error: TaskError): void {
-    if (this.#aborted !== undefined) return;
-    this.#aborted = error;
-    this.#controller?.abort(reasonOf(error));
+  /** Enforces the timeout of handlers in all executors. Killing a handler that ignores it is up to the executor. */
+  startTimeout(): void {
+    const { timeoutMs } = this.message;
+    if (timeoutMs > 0) this.#timeoutTimer = setTimeout(() => this.#abort(timeoutError(timeoutMs)), timeoutMs);
   }
 
-  /** As `abort`, for a reason of the worker. Where it only leaves, the handler can still save what it has done. */
+  receive(reply: HandlerReply): void {
+    if (reply.kind === 'saved') this.#stateSaver.onReply(reply.answer);
+    else this.#children?.onReply(reply.call, reply.answer);
+  }
+
+  /** Aborts the attempt. Unless the session is lost, the handler can still save a checkpoint. */
   stop(reason: AbortReason): void {
-    if (reason === 'session_lost') this.saver.lose();
-    this.abort(abortError(reason));
+    if (reason === 'session_lost') this.#stateSaver.close();
+    this.#abort(abortError(reason));
   }
 
-  /** Ends the attempt, once: what comes later is ignored. */
-  end(outcome: AttemptResult): void {
-    if (this.#outcome !== undefined) return;
-    this.#outcome = this.#aborted === undefined ? outcome : { kind: 'failed', error: this.#aborted, retry: 'policy' };
-    this.#teller?.stop();
+  /** Sets the result, unless there is one. An aborted attempt fails with the abort error, whatever the handler returns. */
+  end(result: AttemptResult): void {
+    if (this.ended) return;
+    this.#result = this.#abortError === undefined ? result : toFailure(this.#abortError);
+    clearTimeout(this.#timeoutTimer);
+    this.#progress?.stop();
     this.#output?.flush();
-    this.#saver?.lose();
-    this.observer?.(this.#outcome);
-    this.#onEnd?.(this.#outcome);
+    this.#saver?.close();
+    this.onEnd?.(this.#result);
+    this.#resolve?.(this.#result);
   }
 
-  /** Waits for the end. */
-  outcome(): AttemptResult | Promise<AttemptResult> {
-    if (this.#outcome !== undefined) return this.#outcome;
+  /** Avoids a promise when the handler was synchronous. Call it once. */
+  result(): AttemptResult | Promise<AttemptResult> {
+    if (this.#result !== undefined) return this.#result;
     return new Promise((resolve) => {
-      this.#onEnd = resolve;
+      this.#resolve = resolve;
     });
+  }
+
+  #abort(error: TaskError): void {
+    if (this.ended || this.#abortError !== undefined) return;
+    this.#abortError = error;
+    this.onAbort?.(error);
+    this.#controller?.abort(toAbortReason(error));
   }
 }
 
-function reasonOf(error: TaskError): DOMException {
+/** The distinct names of the handlers that these attempts run. */
+export function handlerNames(attempts: Iterable<RunningAttempt>): readonly string[] {
+  return [
+    ...new Set([...attempts].flatMap(({ message: { work } }) => (work.kind === 'handler' ? [work.handler] : []))),
+  ];
+}
+
+function toAbortReason(error: TaskError): DOMException {
   return new DOMException(error.message, error.code === 'timed_out' ? 'TimeoutError' : 'AbortError');
 }

@@ -1,5 +1,4 @@
 import { setInterval } from '@reeve/base/timers';
-import type { RunMessage } from '../attempt/messages.ts';
 
 /** How often it is looked whether a handler holds up its neighbours, and for how long it must, milliseconds. */
 const LOOK_MS = 500;
@@ -32,9 +31,4 @@ export class StallWatch {
     this.#lookedMs = nowMs;
     if (heldMs >= STALL_MS) this.#onStall(heldMs);
   }
-}
-
-/** The names of the handlers that these orders are for, each once. */
-export function handlersOfOrders(orders: readonly RunMessage[]): readonly string[] {
-  return [...new Set(orders.flatMap(({ work }) => (work.kind === 'handler' ? [work.handler] : [])))];
 }

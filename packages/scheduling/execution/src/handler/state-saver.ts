@@ -1,6 +1,6 @@
 import { CodedError } from '@reeve/base';
 import { CHECKPOINT_BYTES_MAX } from '@reeve/tasks/task';
-import { recordable } from '../attempt/attempt-result.ts';
+import { encodeValue } from '../attempt/attempt-result.ts';
 import type { HandlerMessage, SaveAnswer } from '../attempt/messages.ts';
 
 /** Why a state was not saved. */
@@ -38,7 +38,7 @@ export class StateSaver {
 
   /** Resolves when this state, or a later one, is written. */
   save(value: unknown): Promise<void> {
-    const recorded = recordable(value ?? null, { bytesMax: CHECKPOINT_BYTES_MAX, what: 'state' });
+    const recorded = encodeValue(value ?? null, { bytesMax: CHECKPOINT_BYTES_MAX, what: 'state' });
     if (recorded.kind === 'failed') {
       return Promise.reject(new SaveError({ code: 'state_invalid' }, recorded.error.message));
     }
@@ -56,8 +56,8 @@ export class StateSaver {
   }
 
   /** The worker has written what it was sent last, or may not. */
-  answered(answer: SaveAnswer): void {
-    if (answer === 'taken') return this.lose();
+  onReply(answer: SaveAnswer): void {
+    if (answer === 'taken') return this.close();
     for (const { resolve } of this.#current?.callers ?? []) resolve();
     this.#current = undefined;
     const next = this.#next;
@@ -66,7 +66,7 @@ export class StateSaver {
   }
 
   /** Nothing can be saved any more. */
-  lose(): void {
+  close(): void {
     this.#isLost = true;
     const callers = [this.#current, this.#next].flatMap((saving) => saving?.callers ?? []);
     this.#current = undefined;

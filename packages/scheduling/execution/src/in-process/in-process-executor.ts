@@ -2,234 +2,106 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { Handler } from '@reeve/sdk/handlers';
-import type { TaskId } from '@reeve/tasks';
-import { type AttemptResult, abortError, recordable, timeoutError } from '../attempt/attempt-result.ts';
+import type { TaskError } from '@reeve/tasks';
+import { type AttemptResult, encodeValue, toFailure } from '../attempt/attempt-result.ts';
 import { type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
-import { monotonicMs } from '../attempt/monotonic-clock.ts';
-import { followAttempts } from '../handler/current-attempt.ts';
+import { trackCurrentAttempt, type WaitState } from '../handler/current-attempt.ts';
 import { runHandler } from '../handler/run-handler.ts';
 import { collectRunOptions } from '../handler/run-options.ts';
-import { RunningAttempt } from '../handler/running-attempt.ts';
-import { handlersOfOrders, StallWatch } from '../handler/stall-watch.ts';
-import { HandlerLimits } from '../pool/handler-limits.ts';
+import { handlerNames, RunningAttempt } from '../handler/running-attempt.ts';
+import { StallWatch } from '../handler/stall-watch.ts';
+import type { Executor, ExecutorHost } from '../pool/executor.ts';
 import { serveRequest } from '../pool/serve-request.ts';
-import { StartGate } from '../pool/start-gate.ts';
-import type { PoolEvents, WorkerPool } from '../pool/worker-pool.ts';
 
-/** What a pool within a program is made of. */
-export interface ProgramPoolOptions extends PoolEvents {
+export interface InProcessOptions {
   readonly handlers: ReadonlyMap<string, Handler>;
-  readonly slots: number;
   readonly graceMs: number;
   readonly resultBytesMax: number;
   readonly logger: Logger;
-  /** What an attempt came to, in view of what happens to the program. */
-  readonly judge: (outcome: AttemptResult) => AttemptResult;
+  /** Adjusts each result, for example to excuse failures during the application's shutdown. */
+  readonly adjustResult?: (result: AttemptResult) => AttemptResult;
 }
 
-interface Running {
-  readonly attempt: RunningAttempt;
-  /** Ends it when its time is up, or when it has not stopped in time. */
-  timer: NodeJS.Timeout | undefined;
-}
-
-// One for all workers of the program, as there is one answer to whose attempt some code belongs to.
-const owner = new AsyncLocalStorage<RunningAttempt>();
-const listeners = new WeakMap<RunningAttempt, (state: 'waits' | 'goes_on') => void>();
-followAttempts(owner, (state, attempt) => listeners.get(attempt)?.(state));
+// Shared by all workers in the process, because the SDK has a single notion of the current task.
+const currentAttempt = new AsyncLocalStorage<RunningAttempt>();
+const waitListeners = new WeakMap<RunningAttempt, (state: WaitState) => void>();
+trackCurrentAttempt(currentAttempt, (state, attempt) => waitListeners.get(attempt)?.(state));
 
 /**
- * Runs attempts in the program's own process, many at the same time. No code can be ended here: an attempt that does not
- * heed its signal ends all the same after the grace, and what it still does has only its fence to stop it.
+ * Runs handlers concurrently in the application's process. Code cannot be killed here: an attempt that ignores its abort
+ * signal is reported as finished after the grace period, and only its fencing token guards against what it does later.
  */
-export class ProgramPool implements WorkerPool {
-  readonly #options: ProgramPoolOptions;
-  readonly #waiting = new Map<TaskId, AttemptSpec>();
-  readonly #attempts = new Map<AttemptSpec, Running>();
-  readonly #limits = new HandlerLimits();
-  readonly #notices: StartGate;
+export class InProcessExecutor implements Executor {
+  readonly #options: InProcessOptions;
+  readonly #host: ExecutorHost;
+  readonly #attempts = new Map<AttemptSpec, RunningAttempt>();
   readonly #stalls = new StallWatch((ms) => this.#onStall(ms));
-  readonly isSound = true;
-  #slotsMax: number;
-  #leaseMs = Number.NEGATIVE_INFINITY;
-  #dispatching = false;
-  #onIdle: (() => void)[] = [];
 
-  constructor(options: ProgramPoolOptions) {
+  constructor(options: InProcessOptions, host: ExecutorHost) {
     this.#options = options;
-    this.#slotsMax = options.slots;
-    this.#limits.learn(collectRunOptions(options.handlers));
-    this.#notices = new StartGate({
-      announce: options.announceStart,
-      onAnnounced: () => this.#dispatchSoon(),
-    });
+    this.#host = host;
+    host.handlersLoaded([...options.handlers.keys()], collectRunOptions(options.handlers));
   }
 
-  async start(): Promise<readonly string[]> {
-    return [...this.#options.handlers.keys()];
-  }
-
-  get busy(): number {
+  get slotsUsed(): number {
     return this.#attempts.size;
   }
 
-  get running(): number {
-    return this.#attempts.size + this.#notices.awaited;
+  accepts(spec: AttemptSpec): boolean {
+    return this.#host.handlers.has(spec);
   }
 
-  get extraSlots(): number {
-    return this.#limits.waiting;
-  }
-
-  get waiting(): number {
-    return this.#waiting.size;
-  }
-
-  resize(slots: number): void {
-    this.#slotsMax = slots;
-    this.#dispatchSoon();
-  }
-
-  add(execution: AttemptSpec): void {
-    this.#waiting.set(execution.taskId, execution);
-    this.#dispatchSoon();
-  }
-
-  abort(execution: AttemptSpec, reason: AbortReason): void {
-    const running = this.#attempts.get(execution);
-    if (running !== undefined) return this.#askToStop(running, ({ attempt }) => attempt.stop(reason));
-    if (this.#waiting.get(execution.taskId) !== execution) return;
-    this.#waiting.delete(execution.taskId);
-    this.#options.onEnd(execution, { kind: 'failed', error: abortError(reason), retry: 'policy' });
-    this.#dispatchSoon();
-  }
-
-  takeWaiting(queuedMs: number): readonly AttemptSpec[] {
-    const taken = [...this.#waiting.values()].filter((execution) => execution.queuedMs <= queuedMs);
-    for (const { taskId } of taken) this.#waiting.delete(taskId);
-    return taken;
-  }
-
-  takeUnstarted(): readonly AttemptSpec[] {
-    return this.takeWaiting(Number.POSITIVE_INFINITY);
-  }
-
-  async abortAll(reason: AbortReason): Promise<void> {
-    this.takeUnstarted();
-    for (const running of this.#attempts.values()) this.#askToStop(running, ({ attempt }) => attempt.stop(reason));
-    await this.idle();
-  }
-
-  async idle(): Promise<void> {
-    if (this.#isIdle()) return;
-    await new Promise<void>((resolve) => this.#onIdle.push(resolve));
-  }
-
-  renewLease(leaseMs: number): void {
-    this.#leaseMs = leaseMs;
-  }
-
-  async stop(): Promise<void> {
-    await this.abortAll('draining');
-  }
-
-  #isIdle(): boolean {
-    return this.#waiting.size === 0 && this.#attempts.size === 0;
-  }
-
-  // One dispatch for all that comes and ends in one turn of the event loop.
-  #dispatchSoon(): void {
-    if (this.#dispatching) return;
-    this.#dispatching = true;
-    setImmediate(() => {
-      this.#dispatching = false;
-      this.#dispatch();
-    });
-  }
-
-  #dispatch(): void {
-    for (const [taskId, execution] of this.#waiting) {
-      const start = this.#notices.stateOf(execution);
-      if (start === 'closed' || this.#limits.isFull(execution)) continue;
-      // After a blocked event loop, the tasks may be somebody else's already.
-      if (this.running >= this.#slotsMax + this.extraSlots || monotonicMs() >= this.#leaseMs) break;
-      if (start === 'due') this.#notices.announce(execution);
-      else {
-        this.#waiting.delete(taskId);
-        this.#start(execution);
-      }
-    }
-    if (this.#isIdle()) for (const resolve of this.#onIdle.splice(0)) resolve();
-  }
-
-  #start(execution: AttemptSpec): void {
-    const attempt: RunningAttempt = new RunningAttempt(toRunMessage(execution, 0), Date.now(), (request) =>
-      serveRequest(request, { spec: execution, requests: this.#options.requests }, (reply) => attempt.answered(reply)),
+  tryStart(spec: AttemptSpec, freeSlots: number): boolean {
+    if (freeSlots <= 0) return false;
+    const { requests } = this.#host;
+    const attempt: RunningAttempt = new RunningAttempt(toRunMessage(spec, 0), (message) =>
+      serveRequest(message, { spec, requests }, (reply) => attempt.receive(reply)),
     );
-    const running: Running = { attempt, timer: undefined };
-    const { timeoutMs } = execution;
-    if (timeoutMs > 0) {
-      const expire = () => this.#askToStop(running, () => attempt.abort(timeoutError(timeoutMs)));
-      running.timer = setTimeout(expire, timeoutMs);
-    }
-    this.#attempts.set(execution, running);
-    listeners.set(attempt, (state) => this.#onWait(execution, state));
-    this.#limits.count(execution, 1);
+    let graceTimer: NodeJS.Timeout | undefined;
+    attempt.onAbort = (error) => {
+      graceTimer = setTimeout(() => this.#abandon(attempt, error), this.#options.graceMs);
+    };
+    this.#attempts.set(spec, attempt);
+    waitListeners.set(attempt, (state) => this.#host.waitChanged(spec, state));
     this.#stalls.start();
-    owner.run(attempt, runHandler, attempt, this.#options.handlers);
-    void Promise.resolve(attempt.outcome()).then((outcome) => this.#finish(execution, running, outcome));
+    currentAttempt.run(attempt, runHandler, attempt, this.#options.handlers);
+    void Promise.resolve(attempt.result()).then((result) => {
+      clearTimeout(graceTimer);
+      this.#finish(spec, attempt, result);
+    });
+    return true;
   }
 
-  #onWait(execution: AttemptSpec, state: 'waits' | 'goes_on'): void {
-    this.#limits.wait(execution, state);
-    this.#options.onSlots();
-    this.#dispatchSoon();
+  abort(spec: AttemptSpec, reason: AbortReason): void {
+    this.#attempts.get(spec)?.stop(reason);
   }
 
-  /** Asks an attempt to stop. It has ended after the grace, whatever its handler does. */
-  #askToStop(running: Running, ask: (running: Running) => void): void {
-    const { attempt } = running;
-    if (attempt.ended || attempt.isAborted) return;
-    ask(running);
-    clearTimeout(running.timer);
-    running.timer = setTimeout(() => this.#giveUp(attempt), this.#options.graceMs);
-  }
-
-  #giveUp(attempt: RunningAttempt): void {
-    const { taskId, order } = attempt;
+  #abandon(attempt: RunningAttempt, error: TaskError): void {
     this.#options.logger.warn(
-      { event: 'handler_not_stopped', taskId, handlers: handlersOfOrders([order]) },
-      'a handler does not heed its signal; its attempt has ended, its code may go on',
+      { event: 'handler_not_stopped', taskId: attempt.taskId, handlers: handlerNames([attempt]) },
+      'a handler ignored its abort signal; the attempt is finished, but its code may still be running',
     );
-    // It ends as it was asked to.
-    attempt.end({ kind: 'succeeded', result: undefined });
+    attempt.end(toFailure(error));
   }
 
-  #finish(execution: AttemptSpec, { attempt, timer }: Running, outcome: AttemptResult): void {
-    clearTimeout(timer);
-    this.#attempts.delete(execution);
-    this.#limits.count(execution, -1);
+  #finish(spec: AttemptSpec, { startedAt }: RunningAttempt, result: AttemptResult): void {
+    const { adjustResult, resultBytesMax: bytesMax } = this.#options;
+    this.#attempts.delete(spec);
     if (this.#attempts.size === 0) this.#stalls.stop();
-    this.#options.onEnd(execution, this.#endOf(attempt, this.#options.judge(outcome)));
-    this.#dispatchSoon();
-  }
-
-  #endOf({ startedAt }: RunningAttempt, outcome: AttemptResult): AttemptResult {
-    if (outcome.kind === 'failed') return { ...outcome, startedAt };
-    const recorded = recordable(outcome.result, { bytesMax: this.#options.resultBytesMax, what: 'result' });
-    if (recorded.kind === 'failed') return { ...recorded, startedAt };
-    // A copy: the program may change the object before it is written.
-    const result: unknown = recorded.json === undefined ? undefined : JSON.parse(recorded.json);
-    return { kind: 'succeeded', result, startedAt };
+    const adjusted = adjustResult?.(result) ?? result;
+    const encoded = adjusted.kind === 'failed' ? adjusted : encodeValue(adjusted.result, { bytesMax, what: 'result' });
+    if (encoded.kind === 'failed') return this.#host.finished(spec, { ...encoded, startedAt });
+    // A copy, because the application may mutate the object before it is written.
+    const copy: unknown = encoded.json === undefined ? undefined : JSON.parse(encoded.json);
+    this.#host.finished(spec, { kind: 'succeeded', result: copy, startedAt });
   }
 
   #onStall(ms: number): void {
-    const handlers = handlersOfOrders([...this.#attempts.values()].map(({ attempt }) => attempt.order));
-    const advice = 'run handlers that compute by "reeve worker --handlers"';
+    const advice = 'run CPU-bound handlers with "reeve worker --handlers"';
     this.#options.logger.warn(
-      { event: 'handlers_held_up', ms, handlers, advice },
-      'the event loop was blocked: no handler went on, nor did the session of the worker',
+      { event: 'handlers_held_up', ms, handlers: handlerNames(this.#attempts.values()), advice },
+      "the event loop was blocked, which paused all handlers and the worker's heartbeat",
     );
   }
 }

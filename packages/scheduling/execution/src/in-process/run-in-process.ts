@@ -1,15 +1,13 @@
 import { silent } from '@reeve/base';
 import { ReeveError, resolveNamespace, resolveTarget, translateError } from '@reeve/sdk/connecting';
 import { type Handler, handlersOf } from '@reeve/sdk/handlers';
-import type { AttemptResult } from '../attempt/attempt-result.ts';
 import { addToProgram, leaveProgram, programMetrics } from '../metrics/process-metrics.ts';
 import { WorkerMetrics } from '../metrics/worker-metrics.ts';
 import type { ProgramWorker, RunningWorker } from '../worker/running-worker.ts';
 import { startWorker } from '../worker/worker.ts';
 import { completeSettings, WorkerOptionsError, type WorkerSettings } from '../worker/worker-options.ts';
-import { PoolWithWorkflows } from '../workflows/workflow-executor.ts';
 import { telling, tellingLogger } from './error-listener.ts';
-import { ProgramPool } from './in-process-executor.ts';
+import { createInProcessPool } from './in-process-pool.ts';
 import type { ProgramWorkerOptions } from './program-worker-options.ts';
 import { ShutdownSignals } from './shutdown-signals.ts';
 
@@ -20,22 +18,18 @@ const SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT'];
 export async function runInProcess(options: ProgramWorkerOptions): Promise<ProgramWorker> {
   const handlers = usable(options.handlers);
   const settings = settingsOf(options);
-  const { slots, graceMs, resultBytesMax, logger } = settings;
+  const { logger } = settings;
   const { signals: wanted = SIGNALS } = options;
   const onError = listenerOf(options);
   const signals = new ShutdownSignals(wanted);
   const metrics = new WorkerMetrics({ logger, namespace: resolveNamespace(options) });
-  const parts = { slots, graceMs, resultBytesMax, logger, judge: (outcome: AttemptResult) => signals.judge(outcome) };
   const told = onError === undefined ? handlers : telling(handlers, onError);
   try {
-    const worker = await startWorker(
-      { ...settings, onAttempt: (attempt) => metrics.count(attempt) },
-      (events) =>
-        new PoolWithWorkflows({
-          events,
-          resultBytesMax,
-          makePool: (own) => new ProgramPool({ ...parts, ...own, handlers: told }),
-        }),
+    const worker = await startWorker({ ...settings, onAttempt: (attempt) => metrics.count(attempt) }, (events) =>
+      createInProcessPool(
+        { ...settings, handlers: told, adjustResult: (result) => signals.adjustResult(result) },
+        events,
+      ),
     );
     signals.listen(() => worker.drain());
     metrics.watch(worker);

@@ -1,4 +1,4 @@
-import { type AttemptResult, judgeAfterSignal } from '../attempt/attempt-result.ts';
+import { type AttemptResult, excuseAfterSignal } from '../attempt/attempt-result.ts';
 
 /** What the workers of this program have under way since a signal: it ends when the last of them is done. */
 const leaving = new Set<ShutdownSignals>();
@@ -24,8 +24,8 @@ export class ShutdownSignals {
   }
 
   /** What an attempt came to: a program that is about to end may have closed what its handlers need. */
-  judge(outcome: AttemptResult): AttemptResult {
-    return judgeAfterSignal(outcome, this.#lastMs);
+  adjustResult(outcome: AttemptResult): AttemptResult {
+    return excuseAfterSignal(outcome, this.#lastMs);
   }
 
   close(): void {

@@ -1,50 +1,47 @@
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 
-/** Whether an execution may start now that its start was announced. */
+/** `withheld`: the attempt must not start, because its assignment is gone or cancelled. */
 export type StartAnswer = 'announced' | 'withheld';
 
-/** What start notices are made of. */
 export interface StartGateOptions {
-  /** Tells the primary that an execution is about to start. */
-  readonly announce: (execution: AttemptSpec) => Promise<StartAnswer>;
-  /** Called when another one may start. */
-  readonly onAnnounced: () => void;
+  readonly announce: (spec: AttemptSpec) => Promise<StartAnswer>;
+  readonly onSettled: () => void;
 }
 
 /**
- * The executions whose start is announced before it happens. An attempt that may run only once is lost with its worker
- * when it had begun; one that was not announced had not, and runs elsewhere.
+ * Holds at-most-once attempts back until their start is recorded. If the worker dies, an announced attempt is lost, while an
+ * unannounced one has certainly not started and can be reassigned.
  */
 export class StartGate {
-  readonly #parts: StartGateOptions;
-  readonly #answers = new WeakMap<AttemptSpec, StartAnswer | 'awaited'>();
-  #awaited = 0;
+  readonly #options: StartGateOptions;
+  readonly #answers = new WeakMap<AttemptSpec, StartAnswer | 'pending'>();
+  #pending = 0;
 
-  constructor(parts: StartGateOptions) {
-    this.#parts = parts;
+  constructor(options: StartGateOptions) {
+    this.#options = options;
   }
 
-  /** How many are about to start. */
-  get awaited(): number {
-    return this.#awaited;
+  /** Announcements in flight. Each reserves a slot. */
+  get pending(): number {
+    return this.#pending;
   }
 
-  /** `free`: it may start. `due`: it is to be announced as soon as there is room. `closed`: it has to wait. */
-  stateOf(execution: AttemptSpec): 'free' | 'due' | 'closed' {
-    const answer = this.#answers.get(execution);
-    if (execution.start !== 'announced' || answer === 'announced') return 'free';
-    return answer === undefined ? 'due' : 'closed';
+  state(spec: AttemptSpec): 'open' | 'unannounced' | 'closed' {
+    if (spec.start !== 'announced') return 'open';
+    const answer = this.#answers.get(spec);
+    if (answer === undefined) return 'unannounced';
+    return answer === 'announced' ? 'open' : 'closed';
   }
 
-  /** Announces an execution. Whoever withholds it takes it back, too. */
-  announce(execution: AttemptSpec): void {
-    this.#awaited += 1;
-    this.#answers.set(execution, 'awaited');
+  /** A withheld attempt stays queued until the session aborts it or hands it back. */
+  announce(spec: AttemptSpec): void {
+    this.#pending += 1;
+    this.#answers.set(spec, 'pending');
     const settle = (answer: StartAnswer) => {
-      this.#awaited -= 1;
-      this.#answers.set(execution, answer);
-      this.#parts.onAnnounced();
+      this.#pending -= 1;
+      this.#answers.set(spec, answer);
+      this.#options.onSettled();
     };
-    this.#parts.announce(execution).then(settle, () => settle('withheld'));
+    this.#options.announce(spec).then(settle, () => settle('withheld'));
   }
 }

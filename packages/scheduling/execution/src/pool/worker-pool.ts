@@ -1,50 +1,39 @@
-import type { AttemptRequests, AttemptSpec, OnEnd } from '../attempt/attempt-spec.ts';
+import type { AttemptResult } from '../attempt/attempt-result.ts';
+import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
 import type { StartAnswer } from './start-gate.ts';
 
-/** What a pool tells its worker. */
+/** Callbacks from a pool to its worker. */
 export interface PoolEvents {
-  readonly onEnd: OnEnd;
-  /** Told the names of the handlers when those have changed. */
+  /** Called once for each finished attempt, and never for one that was taken out of the pool. */
+  readonly onEnd: (spec: AttemptSpec, result: AttemptResult) => void;
+  /** Called after the handlers were reloaded. */
   readonly onHandlers: (handlers: readonly string[]) => void;
-  /** Called when attempts have begun to wait for other tasks, or go on: `extraSlots` has changed. */
+  /** Called when `extraSlots` changes. */
   readonly onSlots: () => void;
-  /** Tells the primary of a start that is to be announced. */
-  readonly announceStart: (execution: AttemptSpec) => Promise<StartAnswer>;
-  /** Serves what handlers ask for while they run. */
+  /** Records that an at-most-once attempt is about to start. */
+  readonly announceStart: (spec: AttemptSpec) => Promise<StartAnswer>;
   readonly requests: AttemptRequests;
 }
 
-/** Where a worker runs its attempts, at most so many of them at a time; the others wait in their order. */
+/** The pool as a worker session sees it. Implemented by `AttemptPool`, and by `RemotePool` for HTTP workers. */
 export interface WorkerPool {
-  /** Makes it ready, and says the names of its handlers. */
-  start(): Promise<readonly string[]>;
-  /** How many executions were started, or sent to be, and have not ended. */
-  readonly busy: number;
-  /** How many attempts run. */
-  readonly running: number;
-  /** How many more attempts may run because others wait for them, or for their like. */
+  /** Slots in addition to the configured ones, freed by attempts that wait for other tasks. */
   readonly extraSlots: number;
-  /** Whether attempts of handlers can start. */
-  readonly isSound: boolean;
-  /** How many executions wait. */
-  readonly waiting: number;
-  /** Runs so many attempts at the same time from now on. */
+  /** Changes the number of slots. Running attempts continue. */
   resize(slots: number): void;
-  /** Takes an execution; it starts as soon as there is room. */
-  add(execution: AttemptSpec): void;
-  /** Stops an execution: at once if it waits, and else when its handler does, or after the grace. */
-  abort(execution: AttemptSpec, reason: AbortReason): void;
-  /** Takes executions out that have been waiting since before `queuedMs`: they will not be started here. */
+  /** Queues an attempt. Attempts start in this order. */
+  add(spec: AttemptSpec): void;
+  /** A queued attempt fails at once. A running one fails when its handler returns, or after the grace period. */
+  abort(spec: AttemptSpec, reason: AbortReason): void;
+  /** Removes and returns the attempts that were queued at or before `queuedMs`. */
   takeWaiting(queuedMs: number): readonly AttemptSpec[];
-  /** Takes out everything that has not started. */
+  /** Removes and returns all attempts that have not started. */
   takeUnstarted(): readonly AttemptSpec[];
-  /** Forgets what has not started, and stops what runs. Resolves when nothing runs any more. */
+  /** Drops the queue and aborts running attempts. Resolves when none is left. */
   abortAll(reason: AbortReason): Promise<void>;
-  /** Resolves when nothing waits and nothing runs. */
+  /** Resolves when no attempt is queued or running. */
   idle(): Promise<void>;
-  /** Nothing may start, or go on, after `leaseMs` of the monotonic clock. */
-  renewLease(leaseMs: number): void;
-  /** Ends it, whatever runs. */
-  stop(): Promise<void>;
+  /** No attempt may start or continue after `deadlineMs` on the monotonic clock. */
+  renewLease(deadlineMs: number): void;
 }

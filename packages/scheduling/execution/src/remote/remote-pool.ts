@@ -33,7 +33,6 @@ interface Given extends GivenTask {
 
 /** What a pool of another machine is made of. */
 interface RemotePoolParts extends Pick<PoolEvents, 'onEnd' | 'announceStart'> {
-  readonly handlers: readonly string[];
   /** What the worker had by the last answer that it has taken: it may be running. */
   readonly taken: readonly TakenTask[];
   /** So long an attempt that was asked to end may take, milliseconds. */
@@ -54,7 +53,6 @@ export interface PollRequest {
  * stop is over all the same after the grace, and what it still does has only its fence to stop it.
  */
 export class RemotePool implements WorkerPool {
-  readonly isSound = true;
   readonly extraSlots = 0;
   readonly #parts: RemotePoolParts;
   readonly #waiting = new Map<string, AttemptSpec>();
@@ -67,22 +65,6 @@ export class RemotePool implements WorkerPool {
 
   constructor(parts: RemotePoolParts) {
     this.#parts = parts;
-  }
-
-  async start(): Promise<readonly string[]> {
-    return this.#parts.handlers;
-  }
-
-  get busy(): number {
-    return this.#given.size;
-  }
-
-  get running(): number {
-    return this.#given.size;
-  }
-
-  get waiting(): number {
-    return this.#waiting.size;
   }
 
   add(execution: AttemptSpec): void {
@@ -136,10 +118,6 @@ export class RemotePool implements WorkerPool {
   /** The worker says how many it wants, and keeps its lease itself. */
   resize(): void {}
   renewLease(): void {}
-
-  async stop(): Promise<void> {
-    await this.abortAll();
-  }
 
   /** The attempt that the worker means, as long as it is its own. */
   given(taskId: string, fence: number): GivenTask | undefined {

@@ -5,7 +5,8 @@ import { setTimeout, sleep } from '@reeve/base/timers';
 import { type Client, createClient } from '@reeve/client';
 import { initialise, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { Layout } from '@reeve/tasks';
-import type { PoolEvents, WorkerPool } from '../pool/worker-pool.ts';
+import type { AttemptPool } from '../pool/attempt-pool.ts';
+import type { PoolEvents } from '../pool/worker-pool.ts';
 import { ChildService } from '../session/child-service.ts';
 import { WorkerSession } from '../session/worker-session.ts';
 import type { RunningWorker, WorkerReport } from './running-worker.ts';
@@ -20,7 +21,7 @@ const FLUSH_MS_MAX = 5_000;
 /** Starts a worker whose attempts run in the pool that `makePool` makes. Resolves when it is registered. */
 export async function startWorker(
   settings: WorkerSettings,
-  makePool: (events: PoolEvents) => WorkerPool,
+  makePool: (events: PoolEvents) => AttemptPool,
 ): Promise<RunningWorker> {
   const worker = new Worker(settings, makePool);
   await worker.start();
@@ -32,7 +33,7 @@ const SESSION_LOST = { kind: 'failed', facts: { code: 'closed' }, message: 'the 
 class Worker implements RunningWorker {
   readonly #settings: WorkerSettings;
   readonly #logger: Logger;
-  readonly #pool: WorkerPool;
+  readonly #pool: AttemptPool;
   readonly #startedAt = Date.now();
   readonly #leaving = new AbortController();
   readonly #check: SelfCheck | undefined;
@@ -44,7 +45,7 @@ class Worker implements RunningWorker {
   #workerId = '';
   #left: Promise<void> | undefined;
 
-  constructor(settings: WorkerSettings, makePool: (events: PoolEvents) => WorkerPool) {
+  constructor(settings: WorkerSettings, makePool: (events: PoolEvents) => AttemptPool) {
     this.#settings = settings;
     this.#logger = settings.logger;
     if (settings.check !== undefined) this.#check = new SelfCheck(settings.check);
@@ -81,16 +82,16 @@ class Worker implements RunningWorker {
   }
 
   report(): WorkerReport {
-    const { running, busy, waiting } = this.#pool;
+    const { running, busy, queueLength } = this.#pool;
     const slots = this.#session?.slots ?? this.#settings.slots;
     const once = this.#session?.once ?? 0;
-    return { state: this.#state(), slots, running, once, waiting: waiting + busy - running };
+    return { state: this.#state(), slots, running, once, waiting: queueLength + busy - running };
   }
 
   #state(): WorkerReport['state'] {
     if (this.#left !== undefined) return 'stopping';
     if (this.#session === undefined || this.#client?.state !== 'connected') return 'away';
-    return this.#pool.isSound ? 'working' : 'failing';
+    return this.#pool.isHealthy ? 'working' : 'failing';
   }
 
   /** Loads the handlers, connects and registers; leaves nothing behind when one of them fails. */

@@ -1,0 +1,126 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import {
+  type AttemptResult,
+  encodeValue,
+  type Failure,
+  type RunMessage,
+  RunningAttempt,
+  runHandler,
+  toFailure,
+  toHandlerFailure,
+  trackCurrentAttempt,
+} from '@reeve/execution/runtime';
+import type { Handler } from '@reeve/sdk/handlers';
+import type { RunnerSettings, ToRunner } from '../protocol/messages.ts';
+import type { Reporter } from './reporter.ts';
+import type { StopSignals } from './stop-signals.ts';
+
+export interface HandlerRunnerOptions {
+  readonly handlers: ReadonlyMap<string, Handler>;
+  readonly reporter: Reporter;
+  readonly settings: RunnerSettings;
+  readonly signals: StopSignals;
+  /** The real `process.exit`. */
+  readonly exit: (exitCode: number) => never;
+}
+
+/** Runs handlers inside a runner process. Subclasses decide when each attempt starts. */
+export abstract class HandlerRunner {
+  protected readonly options: HandlerRunnerOptions;
+  /** The attempt whose handler started the code that is running now. That attempt may have finished. */
+  protected readonly context = new AsyncLocalStorage<RunningAttempt>();
+  protected readonly running = new Map<number, RunningAttempt>();
+  /** The process exits as soon as no attempt is running. */
+  #isRetiring = false;
+
+  constructor(options: HandlerRunnerOptions) {
+    this.options = options;
+    trackCurrentAttempt(this.context, (kind, { message: { n } }) => options.reporter.report({ kind, n }));
+  }
+
+  protected abstract accept(message: RunMessage): void;
+  /** Replaces `process.exit` for user code. */
+  abstract onProcessExit(exitCode: number): never;
+
+  /** The attempt that output belongs to. */
+  get currentAttempt(): RunningAttempt | undefined {
+    return this.context.getStore();
+  }
+
+  receive(message: ToRunner): void {
+    if (message.kind === 'run') this.accept(message);
+    else if (message.kind === 'abort') this.running.get(message.n)?.stop(message.reason);
+    else this.running.get(message.n)?.receive(message);
+  }
+
+  /** The worker has closed the pipe or died. */
+  onDisconnect(): void {
+    this.#isRetiring = true;
+    for (const attempt of this.running.values()) attempt.stop('session_lost');
+    this.#exitIfDrained();
+  }
+
+  /** Fails the attempt that caused an uncaught error, and retires the process, whose state is unknown from here on. */
+  onUncaught(thrown: unknown, origin: NodeJS.UncaughtExceptionOrigin): void {
+    const owner = this.context.getStore();
+    const failure = toHandlerFailure(
+      thrown,
+      origin === 'uncaughtException' ? 'Uncaught exception: ' : 'Unhandled rejection: ',
+    );
+    if (owner !== undefined && !owner.ended) owner.end(failure);
+    else this.logUncaught(owner, failure.error.stack ?? failure.error.message);
+    this.retire();
+    this.#exitIfDrained();
+  }
+
+  protected createAttempt(message: RunMessage): RunningAttempt {
+    return new RunningAttempt(message, (request) => this.options.reporter.sendNow(request));
+  }
+
+  /** Calls the handler. Pass the result to `finish`. */
+  protected start(attempt: RunningAttempt): AttemptResult | Promise<AttemptResult> {
+    this.running.set(attempt.message.n, attempt);
+    this.context.run(attempt, runHandler, attempt, this.options.handlers);
+    return attempt.result();
+  }
+
+  protected finish(attempt: RunningAttempt, result: AttemptResult): void {
+    const { reporter, settings, signals } = this.options;
+    const head = { n: attempt.message.n, at: attempt.startedAt, ms: attempt.ranMs };
+    const encoded =
+      result.kind === 'failed'
+        ? signals.adjustResult(result)
+        : encodeValue(result.result, { bytesMax: settings.resultBytesMax, what: 'result' });
+    if (encoded.kind === 'json') reporter.succeeded(head, encoded.json);
+    else reporter.report({ ...head, ...encoded });
+    this.running.delete(head.n);
+    this.#exitIfDrained();
+  }
+
+  protected retire(): void {
+    if (!this.#isRetiring) this.options.reporter.report({ kind: 'retiring' });
+    this.#isRetiring = true;
+  }
+
+  protected logUncaught(owner: RunningAttempt | undefined, message: string): void {
+    this.options.reporter.report({ kind: 'uncaught', message, ...(owner && { taskId: owner.taskId }) });
+  }
+
+  protected exit(exitCode: number): never {
+    this.options.reporter.flush();
+    return this.options.exit(exitCode);
+  }
+
+  #exitIfDrained(): void {
+    if (this.#isRetiring && this.running.size === 0) this.exit(0);
+  }
+}
+
+export function processExitFailure(exitCode: number): Failure {
+  return toFailure({ code: 'handler_exited', message: `The handler called process.exit(${exitCode})`, exitCode });
+}
+
+/** Unwinds the caller of an intercepted `process.exit`, which must not return. */
+export class InterceptedExit extends Error {
+  override readonly name = 'InterceptedExit';
+}

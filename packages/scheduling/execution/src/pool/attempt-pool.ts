@@ -1,0 +1,235 @@
+import type { TaskId } from '@reeve/tasks';
+import { type AttemptResult, abortError, toFailure, unknownHandlerFailure } from '../attempt/attempt-result.ts';
+import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
+import type { AbortReason } from '../attempt/messages.ts';
+import { monotonicMs } from '../attempt/monotonic-clock.ts';
+import type { WaitState } from '../handler/current-attempt.ts';
+import type { RunOptionsByHandler } from '../handler/run-options.ts';
+import type { Executor, ExecutorGroup, ExecutorHost, Supervisor } from './executor.ts';
+import { HandlerCatalog } from './handler-catalog.ts';
+import { StartGate } from './start-gate.ts';
+import type { PoolEvents, WorkerPool } from './worker-pool.ts';
+
+/** Smaller lease extensions are skipped, because each one wakes all runner processes. */
+const LEASE_STEP_MS = 100;
+
+export interface AttemptPoolOptions {
+  readonly slots: number;
+  readonly events: PoolEvents;
+  readonly createExecutors: (host: ExecutorHost) => ExecutorGroup;
+}
+
+/** Queues attempts, and starts them in order on their executors while slots are free and the lease is valid. */
+export class AttemptPool implements WorkerPool, ExecutorHost {
+  readonly handlers = new HandlerCatalog();
+  readonly requests: AttemptRequests;
+  readonly #events: PoolEvents;
+  readonly #executors: readonly Executor[];
+  readonly #supervisor: Supervisor | undefined;
+  readonly #gate: StartGate;
+  #queue = new Map<TaskId, AttemptSpec>();
+  readonly #active = new Map<AttemptSpec, Executor>();
+  readonly #slotless = new Set<AttemptSpec>();
+  /** Active attempts that wait for another task. */
+  readonly #blocked = new Set<AttemptSpec>();
+  readonly #idleWaiters: (() => void)[] = [];
+  #slots: number;
+  #leaseMs = Number.POSITIVE_INFINITY;
+  #isDispatchScheduled = false;
+  #isStarted = false;
+  #isStopped = false;
+
+  constructor({ slots, events, createExecutors }: AttemptPoolOptions) {
+    this.#slots = slots;
+    this.#events = events;
+    this.requests = events.requests;
+    this.#gate = new StartGate({ announce: events.announceStart, onSettled: () => this.wake() });
+    const { executors, supervisor } = createExecutors(this);
+    this.#executors = executors;
+    this.#supervisor = supervisor;
+  }
+
+  /** Loads the handlers and returns their names. @throws PoolError */
+  async start(): Promise<readonly string[]> {
+    await this.#supervisor?.start();
+    this.#isStarted = true;
+    return this.handlers.names;
+  }
+
+  get isHealthy(): boolean {
+    return this.#supervisor?.isHealthy ?? true;
+  }
+
+  get queueLength(): number {
+    return this.#queue.size;
+  }
+
+  /** Attempts that an executor has accepted and not finished. */
+  get busy(): number {
+    return this.#active.size;
+  }
+
+  get running(): number {
+    return this.#slotsUsed() + this.#slotless.size;
+  }
+
+  get extraSlots(): number {
+    return this.#blocked.size + this.#slotless.size;
+  }
+
+  get slotsMax(): number {
+    return this.#slots + this.#blocked.size;
+  }
+
+  resize(slots: number): void {
+    this.#slots = slots;
+    this.wake();
+  }
+
+  add(spec: AttemptSpec): void {
+    const executor = this.#findExecutor(spec);
+    if (executor?.isSlotless === true) {
+      this.#slotless.add(spec);
+      this.#tryStart(spec, executor);
+      this.#events.onSlots();
+    } else {
+      this.#queue.set(spec.taskId, spec);
+      this.wake();
+    }
+  }
+
+  abort(spec: AttemptSpec, reason: AbortReason): void {
+    const executor = this.#active.get(spec);
+    if (executor !== undefined) return executor.abort(spec, reason);
+    if (this.#queue.get(spec.taskId) !== spec) return;
+    this.#queue.delete(spec.taskId);
+    this.finished(spec, toFailure(abortError(reason)));
+  }
+
+  takeWaiting(queuedMs: number): readonly AttemptSpec[] {
+    return this.#supervisor?.isStarting === true ? [] : this.#dequeue(queuedMs);
+  }
+
+  takeUnstarted(): readonly AttemptSpec[] {
+    for (const executor of this.#executors) this.returned(executor.reclaim?.() ?? []);
+    return this.#dequeue(Number.POSITIVE_INFINITY);
+  }
+
+  async abortAll(reason: AbortReason): Promise<void> {
+    // First, because `takeUnstarted` would drop these without a result.
+    for (const spec of [...this.#slotless]) this.abort(spec, reason);
+    this.takeUnstarted();
+    for (const spec of [...this.#active.keys()]) this.abort(spec, reason);
+    await this.idle();
+  }
+
+  async idle(): Promise<void> {
+    while (this.#queue.size + this.#active.size > 0) {
+      await new Promise<void>((resolve) => this.#idleWaiters.push(resolve));
+    }
+  }
+
+  renewLease(deadlineMs: number): void {
+    if (deadlineMs >= this.#leaseMs && deadlineMs < this.#leaseMs + LEASE_STEP_MS) return;
+    this.#leaseMs = deadlineMs;
+    this.#supervisor?.renewLease(deadlineMs);
+    if (this.#queue.size > 0) this.wake();
+  }
+
+  /** Stops for good. Child processes are killed without a grace period. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#queue.clear();
+    for (const spec of [...this.#slotless]) this.abort(spec, 'draining');
+    await (this.#supervisor?.stop() ?? this.abortAll('draining'));
+  }
+
+  finished(spec: AttemptSpec, result: AttemptResult): void {
+    this.#release(spec);
+    this.#events.onEnd(spec, result);
+    this.wake();
+  }
+
+  returned(specs: readonly AttemptSpec[]): void {
+    if (specs.length === 0) return;
+    for (const spec of specs) this.#release(spec);
+    if (!this.#isStopped) this.#queue = new Map([...specs.map((spec) => [spec.taskId, spec] as const), ...this.#queue]);
+    this.wake();
+  }
+
+  waitChanged(spec: AttemptSpec, state: WaitState): void {
+    if (state === 'blocked') this.#blocked.add(spec);
+    else this.#blocked.delete(spec);
+    this.#events.onSlots();
+    this.wake();
+  }
+
+  handlersLoaded(names: readonly string[], runOptions: RunOptionsByHandler): void {
+    this.handlers.replace(names, runOptions);
+    if (this.#isStarted) this.#events.onHandlers(names);
+  }
+
+  /** One dispatch covers all changes within a turn of the event loop. */
+  wake(): void {
+    if (this.#isDispatchScheduled) return;
+    this.#isDispatchScheduled = true;
+    setImmediate(() => {
+      this.#isDispatchScheduled = false;
+      // If this process was paused beyond its lease, another worker may own the tasks by now.
+      if (!this.#isStopped && monotonicMs() < this.#leaseMs) this.#dispatch();
+      for (const resolve of this.#idleWaiters.splice(0)) resolve();
+    });
+  }
+
+  #dispatch(): void {
+    for (const [taskId, spec] of this.#queue) {
+      const gate = this.#gate.state(spec);
+      if (gate === 'closed' || this.handlers.isAtLimit(spec)) continue;
+      // An in-process handler may have blocked the event loop since the dispatch began.
+      if (this.#supervisor === undefined && monotonicMs() >= this.#leaseMs) break;
+      const executor = this.#findExecutor(spec);
+      if (gate === 'unannounced') {
+        // An announced attempt counts as started, so it is announced only when it can start at once.
+        if (this.#slotsUsed() >= this.slotsMax || executor?.prepare?.(spec) === false) break;
+        this.#gate.announce(spec);
+        continue;
+      }
+      if (executor !== undefined && !this.#tryStart(spec, executor)) break;
+      this.#queue.delete(taskId);
+      if (executor === undefined) this.finished(spec, unknownHandlerFailure(spec.work, this.handlers.names));
+    }
+    this.#supervisor?.flush();
+  }
+
+  #tryStart(spec: AttemptSpec, executor: Executor): boolean {
+    // Registered first: an in-process handler runs inside `tryStart` and may call back into the pool.
+    this.#active.set(spec, executor);
+    this.handlers.count(spec, 1);
+    const isStarted = executor.tryStart(spec, this.slotsMax - this.#slotsUsed());
+    if (!isStarted) this.#release(spec);
+    return isStarted;
+  }
+
+  #release(spec: AttemptSpec): void {
+    if (!this.#active.delete(spec)) return;
+    this.handlers.count(spec, -1);
+    if (this.#blocked.delete(spec) || this.#slotless.delete(spec)) this.#events.onSlots();
+  }
+
+  #dequeue(queuedMs: number): readonly AttemptSpec[] {
+    const taken = [...this.#queue.values()].filter((spec) => spec.queuedMs <= queuedMs);
+    for (const { taskId } of taken) this.#queue.delete(taskId);
+    if (taken.length > 0) this.wake();
+    return taken;
+  }
+
+  #findExecutor(spec: AttemptSpec): Executor | undefined {
+    return this.#executors.find((executor) => executor.accepts(spec));
+  }
+
+  #slotsUsed(): number {
+    let used = this.#gate.pending;
+    for (const executor of this.#executors) used += executor.slotsUsed;
+    return used;
+  }
+}

@@ -1,0 +1,63 @@
+import type { AttemptResult } from '../attempt/attempt-result.ts';
+import type { AttemptRequests, AttemptSpec } from '../attempt/attempt-spec.ts';
+import type { AbortReason } from '../attempt/messages.ts';
+import type { WaitState } from '../handler/current-attempt.ts';
+import type { RunOptionsByHandler } from '../handler/run-options.ts';
+import type { HandlerCatalog } from './handler-catalog.ts';
+
+/**
+ * Runs one kind of attempt. The `AttemptPool` decides when an attempt starts; its executor reports the result to the
+ * `ExecutorHost`, exactly once, unless it returns the attempt instead.
+ */
+export interface Executor {
+  /** Whether it runs this attempt. The first executor that accepts an attempt gets it. */
+  accepts(spec: AttemptSpec): boolean;
+  /** Starts the attempt, or returns false if there is no capacity. Call `wake()` when capacity appears. */
+  tryStart(spec: AttemptSpec, freeSlots: number): boolean;
+  /** Asks a started attempt to stop, and forces it after the grace period. */
+  abort(spec: AttemptSpec, reason: AbortReason): void;
+  /** Executors count their own slots, because an isolated process holds many short attempts in one. */
+  readonly slotsUsed: number;
+  /** Its attempts only wait for other tasks, so they bypass the queue and use no slot. */
+  readonly isSlotless?: boolean;
+  /** Prepares for an announced start, and returns whether the attempt could start at once. True if omitted. */
+  prepare?(spec: AttemptSpec): boolean;
+  /** Removes and returns the attempts that can move to another worker without repeating any work. */
+  reclaim?(): readonly AttemptSpec[];
+}
+
+/** The pool as its executors see it. */
+export interface ExecutorHost {
+  readonly requests: AttemptRequests;
+  readonly handlers: HandlerCatalog;
+  readonly queueLength: number;
+  readonly slotsMax: number;
+  finished(spec: AttemptSpec, result: AttemptResult): void;
+  /** Puts attempts back at the head of the queue. This does not count as a failure. */
+  returned(specs: readonly AttemptSpec[]): void;
+  /** An attempt started or stopped waiting for another task. While it waits, its slot is free. */
+  waitChanged(spec: AttemptSpec, state: WaitState): void;
+  handlersLoaded(names: readonly string[], runOptions: RunOptionsByHandler): void;
+  /** Schedules a dispatch. */
+  wake(): void;
+}
+
+/** Manages the child processes behind a group of executors. */
+export interface Supervisor {
+  /** Resolves when the handlers are loaded. */
+  start(): Promise<void>;
+  /** False while processes fail to start. */
+  readonly isHealthy: boolean;
+  /** Whether a process is starting that may take queued attempts. */
+  readonly isStarting: boolean;
+  /** Called after each dispatch, so that its messages are written together. */
+  flush(): void;
+  renewLease(deadlineMs: number): void;
+  /** Resolves when all processes have exited. */
+  stop(): Promise<void>;
+}
+
+export interface ExecutorGroup {
+  readonly executors: readonly Executor[];
+  readonly supervisor?: Supervisor;
+}

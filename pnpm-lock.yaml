@@ -21,6 +21,9 @@ importers:
       '@biomejs/biome':
         specifier: 2.6.8
         version: 2.6.8
+      '@jest/fake-timers':
+        specifier: 30.5.2
+        version: 30.5.2
       '@jest/globals':
         specifier: 30.5.2
         version: 30.5.2
@@ -69,9 +72,15 @@ importers:
       jest:
         specifier: 30.5.2
         version: 30.5.2(@types/node@20.19.43)
+      jest-mock:
+        specifier: 30.5.2
+        version: 30.5.2
       jest-runner:
         specifier: 30.5.2
         version: 30.5.2
+      jest-util:
+        specifier: 30.5.1
+        version: 30.5.1
       knip:
         specifier: 6.44.2
         version: 6.44.2

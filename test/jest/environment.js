@@ -1,0 +1,59 @@
+import { constants, createContext } from 'node:vm';
+import { ModernFakeTimers } from '@jest/fake-timers';
+import { ModuleMocker } from 'jest-mock';
+import { installCommonGlobals } from 'jest-util';
+
+/** Node's APIs return these types, so tests must see the same constructors. */
+const SHARED_CONSTRUCTORS = ['Buffer', 'ArrayBuffer', 'Uint8Array'];
+
+/**
+ * A replacement for `jest-environment-node` with an ordinary global object.
+ *
+ * Jest's own environment sends every read of a global, such as `Math` or `Map`, through a V8 interceptor and a proxy.
+ * That makes the simulator and the property tests several times slower than the same code outside Jest.
+ */
+export default class PlainGlobalEnvironment {
+  /** @param {{ projectConfig: import('jest').Config }} config */
+  constructor({ projectConfig }) {
+    const global = createContext(constants.DONT_CONTEXTIFY);
+    for (const name of Object.getOwnPropertyNames(globalThis)) {
+      if (!Object.hasOwn(global, name) && name !== 'jest-symbol-do-not-touch') defineLazily(global, name);
+    }
+    for (const name of SHARED_CONSTRUCTORS) global[name] = globalThis[name];
+    global.global = global;
+    global.Symbol.dispose ??= Symbol.dispose;
+    global.Symbol.asyncDispose ??= Symbol.asyncDispose;
+    installCommonGlobals(global, projectConfig.globals, 'off');
+    this.global = global;
+    this.context = global;
+    this.moduleMocker = new ModuleMocker(global);
+    this.fakeTimers = null;
+    this.fakeTimersModern = new ModernFakeTimers({ config: projectConfig, global });
+  }
+
+  async setup() {}
+
+  async teardown() {
+    this.fakeTimersModern?.dispose();
+    this.fakeTimersModern = null;
+    this.context = null;
+  }
+
+  /** Workspace packages resolve to their TypeScript sources. */
+  exportConditions() {
+    return ['source', 'node', 'node-addons'];
+  }
+
+  getVmContext() {
+    return this.context;
+  }
+}
+
+/** Exposes one of Node's globals on first use. Reading some of them, such as `fetch`, loads a large module. */
+function defineLazily(global, name) {
+  const define = (value) => {
+    Object.defineProperty(global, name, { configurable: true, value, writable: true });
+    return value;
+  };
+  Object.defineProperty(global, name, { configurable: true, get: () => define(globalThis[name]), set: define });
+}

@@ -297,7 +297,7 @@ export class WatchRegistry {
           if (mode === 'persistent_recursive') notifications.push({ listener: handle.deliver, event });
         }
       }
-      if (path === '/') return;
+      if (path.length <= 1) return;
     }
   }
 

@@ -159,7 +159,7 @@ export class Watches {
     if (this.#recursive === 0 || above === 0) return this.#fireAt(path, here, (watcher) => sink(watcher, type, path));
     const told = new Set<WatcherId>();
     this.#fireAt(path, here, (watcher) => told.add(watcher));
-    for (let at = path; at !== '/'; ) {
+    for (let at = path; at.length > 1; ) {
       at = parentPath(at);
       this.#tellAbove(at, above, told);
     }

@@ -241,3 +241,17 @@ test('a multi is refused at the part that makes too much of what its client has 
   );
   expect(outcomes).toMatchObject([{ kind: 'multi' }, { kind: 'refused', error: 'invalid_acl', failedPart: 1046 }]);
 });
+
+test('the empty path does not match a cleared entry of the path cache', () => {
+  const bench = new Workbench();
+  // Enough names to use every slot of the cache. The id of each deleted znode is reused by the next one.
+  for (let i = 0; i < 5_000; i += 1) {
+    const path = `/${String.fromCharCode(0x100 + i)}`;
+    bench.do(create(path));
+    bench.tree.get('/');
+    bench.tree.get(path);
+    bench.do(remove(path));
+  }
+  bench.do(create('/other'));
+  expect(outcome(bench.do(setData('', 'x')))).toBe('bad_arguments');
+});

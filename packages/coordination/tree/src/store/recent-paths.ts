@@ -36,11 +36,11 @@ export class RecentPaths {
   /** The znode at a path is no more. */
   forget(path: string): void {
     const slot = slotOf(path);
-    if (this.#paths[slot] === path) this.#paths[slot] = '';
+    if (this.#paths[slot] === path) this.#ids[slot] = 0;
   }
 
   clear(): void {
-    this.#paths.fill('');
+    this.#ids.fill(0);
   }
 }
 

@@ -1,4 +1,4 @@
-# Reeve in a container, from an installed package or a built checkout: its folder is the context.
+# Container image for Reeve. The build context is an installed package or a built checkout.
 #   docker build --tag reeve --file deploy/docker/Dockerfile .
 #   docker run reeve --help
 ARG NODE=24

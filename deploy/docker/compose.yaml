@@ -1,11 +1,11 @@
-# Three machines as containers: what runs on them survives the loss of any one. For trying Reeve out, and for tests: whoever is on
-# their network may run commands, and nobody is asked who they are.
+# A three-machine cluster in containers that survives the loss of any one machine. For evaluation and tests only:
+# there is no authentication, and anyone on its network can run commands.
 #   docker compose up --detach --wait
 #   docker compose exec master-a reeve status
 name: reeve
 
 x-reeve: &reeve
-  image: reeve # by the Dockerfile beside this file
+  image: reeve # built from the Dockerfile in this directory
   pull_policy: never
   init: true
   restart: unless-stopped

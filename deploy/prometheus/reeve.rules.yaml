@@ -1,15 +1,19 @@
-# Alerts for Reeve. In prometheus.yml: rule_files: [reeve.rules.yaml]
-# They need the metrics of all masters, workers, consoles and coordinators (docs/reference/metrics.md). Change numbers to what you promise.
+# Alert rules for Reeve. Add to prometheus.yml: rule_files: [reeve.rules.yaml]
+# They require metrics from all masters, workers, consoles and coordinators. Adjust the thresholds to your service levels.
 groups:
   - name: reeve
     rules:
+      # The three cases: masters run but none is primary, no master runs, or only the workers of a namespace remain.
       - alert: ReeveNobodyDecides
-        expr: max by (namespace) (reeve_primary) == 0 or absent(reeve_primary)
+        expr: >-
+          max by (namespace) (reeve_primary) == 0
+          or absent(reeve_primary)
+          or (count by (namespace) (reeve_attempts_total) unless count by (namespace) (reeve_primary)) and on () reeve_primary
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: No master decides{{ with $labels.namespace }} in namespace {{ . }}{{ end }}; no task starts
-          description: Start a master, or see why none has a session - reeve status, reeve coordinator status.
+          summary: No primary master{{ with $labels.namespace }} in namespace {{ . }}{{ end }}
+          description: No tasks are being assigned. Start a master, or check "reeve status" and "reeve coordinator status".
 
       - alert: ReeveNobodyCanRunIt
         expr: >-
@@ -17,18 +21,17 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} tasks of queue {{ $labels.queue }} cannot start: {{ $labels.reason }}"
-          description: They wait until a worker comes that can run them. reeve tasks get ID says what is missing.
+          summary: "No worker can run {{ $value }} tasks in queue {{ $labels.queue }}: {{ $labels.reason }}"
+          description: Start a worker that can run them. "reeve tasks get ID" shows what a task requires.
 
       - alert: ReeveQueueIsLate
         expr: max by (namespace, queue) (reeve_queue_oldest_ready_seconds) > 300
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Queue {{ $labels.queue }} is behind by {{ $value | humanizeDuration }}
-          description: Add workers or slots, or find out which tasks take so long.
+          summary: Latency of queue {{ $labels.queue }} is {{ $value | humanizeDuration }}
+          description: Add workers or slots, or look for slow tasks.
 
-      # More than a tenth of those that end.
       - alert: ReeveHandlerFails
         expr: >-
           sum by (namespace, handler) (rate(reeve_tasks_finished_total{outcome="failed"}[10m]))
@@ -36,20 +39,20 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Tasks of {{ $labels.handler }} fail
-          description: The console puts failures together by their cause; so does reeve tasks list --state failed.
+          summary: More than 10% of {{ $labels.handler }} tasks are failing
+          description: See the Failures page of the console, or run "reeve tasks list --state failed".
 
-      # A series that begins with 1 has not increased for Prometheus, hence the second half.
+      # increase() misses a series that first appears with the value 1, so the second clause catches new series.
       - alert: ReeveTaskLost
         expr: >-
           sum by (namespace, handler) (increase(reeve_tasks_finished_total{outcome="lost"}[10m])) > 0
           or sum by (namespace, handler) (reeve_tasks_finished_total{outcome="lost"} unless reeve_tasks_finished_total{outcome="lost"} offset 10m) > 0
         labels: { severity: warning }
         annotations:
-          summary: A task of {{ $labels.handler }} was lost with its worker
-          description: Nobody knows what it did. Find out, then run it again with reeve tasks retry, or leave it.
+          summary: An at-most-once {{ $labels.handler }} task was lost with its worker
+          description: Its outcome is unknown. Check its side effects before you run "reeve tasks retry".
 
-      # Raise the time where tasks run for longer. Those of paused queues and handlers are not meant to finish.
+      # Raise the 15 minutes if your tasks run longer. Tasks of paused queues and handlers are excluded.
       - alert: ReeveNothingFinishes
         expr: >-
           sum by (namespace) (reeve_tasks{state="ready"})
@@ -58,8 +61,8 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} tasks wait, and none has finished for 15 minutes"
-          description: Look at what runs, and for how long - reeve tasks list --state running.
+          summary: "{{ $value }} tasks are ready, but none has finished for 15 minutes"
+          description: Look for stuck tasks with "reeve tasks list --state running".
 
       - alert: ReeveTicksSkipped
         expr: >-
@@ -67,29 +70,38 @@ groups:
           or sum by (namespace, result) (reeve_schedule_ticks_total{result=~"overlap|too_late"} unless reeve_schedule_ticks_total{result=~"overlap|too_late"} offset 1h) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Schedules have left out ticks: {{ $labels.result }}"
-          description: reeve schedules list says which, and why.
+          summary: "Scheduled runs were skipped: {{ $labels.result }}"
+          description: Run "reeve schedules list" to see the affected schedules.
 
       - alert: ReeveFleetNeedsMachines
         expr: sum by (namespace, fleet) (reeve_fleet_missing_workers) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Fleet {{ $labels.fleet }} wants {{ $value }} workers more than hosts have room for
-          description: Add a machine with reeve agent, or ask for fewer.
+          summary: No host has capacity for {{ $value }} workers of fleet {{ $labels.fleet }}
+          description: Add a host with "reeve agent", or lower the worker count of the fleet.
 
       - alert: ReeveCoordinatorMissing
         expr: quorum_size - 1 - synced_followers > 0
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} coordinators are missing or behind"
-          description: If more fail than a minority, nothing goes on. See reeve coordinator status.
+          summary: "{{ $value }} coordinators are down or lagging"
+          description: The cluster stops if it loses a majority. Check "reeve coordinator status".
 
       - alert: ReeveCoordinatorTakesNoWrites
         expr: reeve_coordinator_read_only == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Coordinator {{ $labels.instance }} takes no writes
-          description: Its disk is full or broken, or it has no quorum.
+          summary: Coordinator {{ $labels.instance }} is not accepting writes
+          description: It has no quorum, or its disk is full or failing. Check "reeve coordinator status".
+
+      # Coordinators that are down report nothing, so neither rule above can fire.
+      - alert: ReeveCoordinatorsDown
+        expr: absent(znode_count)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: No coordinator is reporting metrics
+          description: All coordinators are down, or Prometheus does not scrape them. Check "reeve coordinator status".

@@ -38,7 +38,11 @@ function state({ status, backlogBytes, uptimeMs }: CoordinatorFacts): MonitorVal
     gauge('outstanding_requests', status.outstanding, 'Writes that wait for the disk'),
     gauge('reeve_coordinator_pending_znodes', status.pendingZnodes, 'Znodes that outstanding writes will change'),
     gauge('reeve_coordinator_log_backlog_bytes', backlogBytes, 'Log bytes on their way to the disk'),
-    gauge('reeve_coordinator_read_only', status.mode === 'read-only' ? 1 : 0, '1 while no writes are taken'),
+    gauge(
+      'reeve_coordinator_read_only',
+      status.mode === 'read-only' || status.mode === 'looking' ? 1 : 0,
+      '1 while the coordinator rejects writes because it has no quorum or its disk has failed',
+    ),
   ];
 }
 

@@ -9,7 +9,7 @@ import { Layout, type TaskId } from '@reeve/tasks';
 import { atTestEnd, eventually, startProcess, type TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve as command } from '../e2e/fleet.ts';
 import { programKey } from '../e2e/program-key.ts';
-import { forgetAnswers, type Language, languages } from './languages.ts';
+import { forgetAnswers, type Language, languages, startBrokenProxy } from './languages.ts';
 
 jest.setTimeout(90_000);
 
@@ -134,6 +134,18 @@ describe.each(languages)('workers in $name', (language: Language) => {
     heir.kill('SIGTERM');
     await heir.exited;
   }, 150_000);
+
+  test('fail over from proxies that answer with an error or a web page', async () => {
+    const proxies = await Promise.all([502, 503, 504, 302, 200].map(startBrokenProxy));
+    const ports = [...proxies, (await startConsole(keyFile)).port];
+    const worker = await start(
+      'behind-proxies',
+      `${ports.map((port) => `http://127.0.0.1:${port}`).join()}/#key=${key}`,
+    );
+    expect(await (await reeve.submit('add', { a: 1, b: 2 }, { queue })).result()).toBe(3);
+    worker.kill('SIGTERM');
+    await worker.exited;
+  });
 
   test('go to the next console when theirs is frozen, and keep what they run', async () => {
     const [first, second] = [await startConsole(keyFile), await startConsole(keyFile)];

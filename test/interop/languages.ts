@@ -76,3 +76,19 @@ export async function forgetAnswers(
   });
   return (server.address() as AddressInfo).port;
 }
+
+/** Starts a proxy whose console is down: it answers every request with this status and a web page. Returns its port. */
+export async function startBrokenProxy(status: number): Promise<number> {
+  const server = createServer((incoming, reply) => {
+    incoming.resume();
+    reply.writeHead(status, { 'content-type': 'text/html' }).end('<h1>Maintenance</h1>');
+  });
+  await new Promise<void>((resolve) => {
+    server.listen(0, '127.0.0.1', resolve);
+  });
+  atTestEnd(() => {
+    server.closeAllConnections();
+    server.close();
+  });
+  return (server.address() as AddressInfo).port;
+}

@@ -1,4 +1,4 @@
-// Package reeve is a worker for Reeve in Go: one file without dependencies. Copy it into your module.
+// Package reeve is a Reeve worker for Go: a single file with no dependencies. Copy it into your module.
 //
 //	worker := reeve.Worker{
 //		Client:   reeve.Connect("http://127.0.0.1:7338/#key=reeve_..."),
@@ -30,20 +30,20 @@ import (
 const (
 	resultBytesMax = 256 * 1024
 	stateBytesMax  = 64 * 1024
-	finishedMax    = 50         // Of one turn.
-	turnBytes      = 512 * 1024 // So much of results and states goes into one turn; the rest into the next ones.
-	textBytesMax   = 8_000      // Of an error.
+	finishedMax    = 50         // Finished tasks reported per poll.
+	pollBytesMax   = 512 * 1024 // Bytes of results and checkpoints per poll. The rest goes into later polls.
+	textBytesMax   = 8_000      // Maximum size of an error message.
 	noteBytesMax   = 120
 	waitMs         = 10_000
-	callsMax       = 4                // Turns that are not answered yet.
-	callMax        = 10 * time.Second // Then another console is asked.
+	callsMax       = 4                // Polls in flight.
+	callMax        = 10 * time.Second // Request timeout, after which the next console is tried.
 )
 
-// Handler does a task. Its context ends when the task is cancelled, its time is up, or it is another worker's.
+// Handler runs a task. Its context is cancelled when the task is cancelled, times out or is reassigned.
 type Handler func(ctx context.Context, task *Task) (result any, err error)
 
-// Error is what the console refuses. A handler returns one to say more than a message: with Again "never" no other attempt
-// can help, and with TryAfterMs the next one begins no earlier.
+// Error is an error response from the API. A handler can return one to control retries: Again "never" prevents
+// further attempts, and TryAfterMs delays the next one.
 type Error struct {
 	Code, Detail, Again string
 	Status              int
@@ -52,53 +52,53 @@ type Error struct {
 
 func (e *Error) Error() string { return strings.TrimSpace(e.Code + " " + e.Detail) }
 
-// Client speaks to a console, or to the next one where that does not answer.
+// Client is an HTTP API client that fails over between consoles.
 type Client struct {
-	places []string
+	urls   []string
 	key    string
-	at     atomic.Int64
-	cuts   atomic.Int64
+	index  atomic.Int64
+	resets atomic.Int64
 	http   http.Client
 }
 
-// Connect takes the link of a console; several stand before one key: "http://a:7338,http://b:7338/#key=...".
+// Connect creates a client. List several consoles for failover: "http://a:7338,http://b:7338/#key=...".
 func Connect(link string) *Client {
-	places, key, _ := strings.Cut(link, "#key=")
+	urls, key, _ := strings.Cut(strings.TrimSpace(link), "#key=")
 	client := &Client{key: key}
-	for _, place := range strings.Split(places, ",") {
-		client.places = append(client.places, strings.Trim(place, "/ "))
+	for _, url := range strings.Split(urls, ",") {
+		client.urls = append(client.urls, strings.Trim(url, "/ "))
 	}
 	return client
 }
 
-// Submit submits a task and says its id. Options are those of the API: {"queue": "images", "retries": 3}.
+// Submit submits a task and returns its id. Options are those of the HTTP API: {"queue": "images", "retries": 3}.
 func (c *Client) Submit(ctx context.Context, handler string, payload any, options map[string]any) (string, error) {
 	request := map[string]any{"handler": handler, "payload": payload}
 	for name, value := range options {
 		request[name] = value
 	}
-	// A UUID version 7: however often it is sent, it is one task.
+	// A client-generated UUIDv7 makes the request idempotent.
 	id := make([]byte, 10)
 	_, err := rand.Read(id)
-	ms, chance := time.Now().UnixMilli(), fmt.Sprintf("%x", id)
-	taskID := fmt.Sprintf("%08x-%04x-7%s-8%s-%s", ms>>16, ms&0xffff, chance[:3], chance[3:6], chance[6:18])
+	ms, random := time.Now().UnixMilli(), fmt.Sprintf("%x", id)
+	taskID := fmt.Sprintf("%08x-%04x-7%s-8%s-%s", ms>>16, ms&0xffff, random[:3], random[3:6], random[6:18])
 	if err != nil {
 		return "", err
 	}
-	return taskID, c.insist(ctx, "PUT", "/tasks/"+taskID, request, nil)
+	return taskID, c.callWithRetry(ctx, "PUT", "/tasks/"+taskID, request, nil)
 }
 
-// insist says the same again until it is answered or refused for good.
-func (c *Client) insist(ctx context.Context, method, path string, body, answer any) error {
+// callWithRetry retries a request with backoff until it succeeds, fails permanently or the context ends.
+func (c *Client) callWithRetry(ctx context.Context, method, path string, body, answer any) error {
 	for wait := 100 * time.Millisecond; ; wait = wait * 3 / 2 {
 		err := c.call(ctx, callMax, method, path, body, answer)
-		if err == nil || isFinal(err) || ctx.Err() != nil {
+		if err == nil || isPermanent(err) || ctx.Err() != nil {
 			return err
 		}
 		if wait > 5*time.Second {
 			wait = 5 * time.Second
 		}
-		log.Printf("reeve: trying again in %v: %v", wait, err)
+		log.Printf("reeve: request failed, retrying in %v: %v", wait, err)
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
@@ -106,16 +106,17 @@ func (c *Client) insist(ctx context.Context, method, path string, body, answer a
 	}
 }
 
+// call sends one request. If the console is unavailable, the next request goes to the next console.
 func (c *Client) call(ctx context.Context, limit time.Duration, method, path string, body, answer any) error {
-	text, err := encoded(body)
+	text, err := encodeJSON(body)
 	if err != nil {
 		return &Error{Detail: err.Error()}
 	}
-	at := c.at.Load()
-	place := c.places[at%int64(len(c.places))]
+	index := c.index.Load()
+	url := c.urls[index%int64(len(c.urls))]
 	limited, end := context.WithTimeout(ctx, limit)
 	defer end()
-	request, err := http.NewRequestWithContext(limited, method, place+"/api/v1"+path, bytes.NewReader(text))
+	request, err := http.NewRequestWithContext(limited, method, url+"/api/v1"+path, bytes.NewReader(text))
 	if err != nil {
 		return &Error{Detail: err.Error()}
 	}
@@ -123,36 +124,48 @@ func (c *Client) call(ctx context.Context, limit time.Duration, method, path str
 	request.Header.Set("Content-Type", "application/json")
 	response, err := c.http.Do(request)
 	if err != nil {
-		// A console that has lost one answer is asked again.
-		wasCut := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
-		if ctx.Err() == nil && (!wasCut || c.cuts.Add(1) > 1) {
-			c.at.CompareAndSwap(at, at+1)
-			c.cuts.Store(0)
+		// A single reset may only be a stale keep-alive connection, so give the same console one more chance.
+		wasReset := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
+		if ctx.Err() == nil && (!wasReset || c.resets.Add(1) > 1) {
+			c.index.CompareAndSwap(index, index+1)
+			c.resets.Store(0)
 		}
 		return err
 	}
-	c.cuts.Store(0)
+	c.resets.Store(0)
 	defer response.Body.Close()
-	told, err := io.ReadAll(response.Body)
+	received, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode >= 400 {
-		refused := &Error{}
-		_ = json.Unmarshal(told, refused) // A proxy may say it otherwise: the status is enough.
-		refused.Status = response.StatusCode
-		return refused
+		apiErr := &Error{}
+		_ = json.Unmarshal(received, apiErr) // A proxy's error page is not JSON. Its status is enough.
+		apiErr.Status = response.StatusCode
+		if apiErr.Detail == "" {
+			apiErr.Detail = "HTTP " + response.Status
+		}
+		if apiErr.Status >= 500 {
+			c.index.CompareAndSwap(index, index+1)
+		}
+		return apiErr
 	}
-	if err == nil && answer != nil {
-		err = json.Unmarshal(told, answer)
+	if answer == nil {
+		answer = new(json.RawMessage) // Still parse the body: a proxy's web page must not pass for success.
+	}
+	if err == nil && response.StatusCode != http.StatusNoContent {
+		err = json.Unmarshal(received, answer)
+	}
+	if err != nil && ctx.Err() == nil {
+		c.index.CompareAndSwap(index, index+1)
 	}
 	return err
 }
 
-func isFinal(err error) bool {
-	var refused *Error
-	return errors.As(err, &refused) && refused.Status != 429 && refused.Status < 500
+func isPermanent(err error) bool {
+	var apiErr *Error
+	return errors.As(err, &apiErr) && apiErr.Status != 408 && apiErr.Status != 429 && apiErr.Status < 500
 }
 
-// encoded is json.Marshal without escapes for HTML, which make it up to six times as long.
-func encoded(value any) ([]byte, error) {
+// encodeJSON is json.Marshal without HTML escaping, which can make the output six times as long.
+func encodeJSON(value any) ([]byte, error) {
 	text := bytes.Buffer{}
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
@@ -160,19 +173,19 @@ func encoded(value any) ([]byte, error) {
 	return bytes.TrimSpace(text.Bytes()), err
 }
 
-// plain is a value as JSON. What the API refuses fails here, in the handler: it would refuse all else that a turn says.
-func plain(value any, what string, bytesMax int) (json.RawMessage, error) {
-	text, err := encoded(value)
+// toJSON validates a value as JSON. An invalid value must fail its own task: the API would reject the whole poll.
+func toJSON(value any, what string, bytesMax int) (json.RawMessage, error) {
+	text, err := encodeJSON(value)
 	if err == nil && len(text) > bytesMax {
-		err = fmt.Errorf("it takes %d bytes, at most %d: give the address of a large one", len(text), bytesMax)
+		err = fmt.Errorf("it is %d bytes and the limit is %d; store it elsewhere and keep a reference", len(text), bytesMax)
 	}
 	numbers := json.NewDecoder(bytes.NewReader(text))
 	numbers.UseNumber()
 	for err == nil {
 		var token json.Token
 		token, err = numbers.Token()
-		if number, isNumber := token.(json.Number); isNumber && !isKept(number) {
-			err = fmt.Errorf("%s has more digits than each number keeps: make it a string", number)
+		if number, isNumber := token.(json.Number); isNumber && !isSafeNumber(number) {
+			err = fmt.Errorf("the integer %.200s exceeds 2^53 and would lose precision; use a string", number)
 		}
 	}
 	if err == io.EOF {
@@ -181,55 +194,55 @@ func plain(value any, what string, bytesMax int) (json.RawMessage, error) {
 	return nil, &Error{Code: "result_invalid", Detail: "the " + what + " cannot be sent as JSON: " + err.Error(), Again: "never"}
 }
 
-// clipped is the beginning of a text, in whole characters.
-func clipped(text string, bytesMax int) string {
+// truncate truncates text at a character boundary.
+func truncate(text string, bytesMax int) string {
 	if len(text) > bytesMax {
 		text = text[:bytesMax]
 	}
 	return strings.ToValidUTF8(text, "")
 }
 
-// isKept says whether a number is the same for whoever reads numbers as JavaScript does.
-func isKept(number json.Number) bool {
+// isSafeNumber reports whether a number survives conversion to a JavaScript number.
+func isSafeNumber(number json.Number) bool {
 	whole, err := number.Int64()
 	return strings.ContainsAny(string(number), ".eE") || (err == nil && whole <= 1<<53 && whole >= -1<<53)
 }
 
-// Task is what a handler is told of its task.
+// Task is the context of one attempt, passed to the handler.
 type Task struct {
 	TaskID, Handler string
 	Fence           int64
 	Attempt         int
 	Payload         json.RawMessage
-	Saved           json.RawMessage // What an earlier attempt has saved.
+	Saved           json.RawMessage // The checkpoint saved by an earlier attempt.
 
-	worker      *Worker
-	fraction    *float64
-	note        string
-	end         map[string]any
-	endBytes    int
-	state, kept *json.RawMessage // What was saved last, and what a console has written of that.
-	stop        context.CancelFunc
+	worker              *Worker
+	fraction            *float64
+	note                string
+	end                 map[string]any
+	endBytes            int
+	state, acknowledged *json.RawMessage // The latest checkpoint, and the latest that a console has acknowledged.
+	stop                context.CancelFunc
 }
 
-// Progress shows how far it is, from 0 to 1.
+// Progress reports progress, from 0 to 1.
 func (t *Task) Progress(fraction float64, note string) {
-	if !(fraction > 0) { // It may be no number.
+	if !(fraction > 0) { // Also catches NaN.
 		fraction = 0
 	} else if fraction > 1 {
 		fraction = 1
 	}
-	t.worker.change(func() { t.fraction, t.note = &fraction, clipped(note, noteBytesMax) })
+	t.worker.withLock(func() { t.fraction, t.note = &fraction, truncate(note, noteBytesMax) })
 }
 
-// Save keeps a state for the next attempt, should this one fail or its worker die from the next turn on.
+// Save saves a checkpoint for the next attempt. It is durable once the next poll is acknowledged.
 func (t *Task) Save(state any) {
-	text, err := plain(state, "state", stateBytesMax)
+	text, err := toJSON(state, "state", stateBytesMax)
 	if err != nil {
 		panic(err)
 	}
-	t.worker.change(func() { t.state = &text })
-	t.worker.ring()
+	t.worker.withLock(func() { t.state = &text })
+	t.worker.notify()
 }
 
 func (t *Task) run(ctx context.Context) {
@@ -249,43 +262,43 @@ func (t *Task) finish(result any, err error) {
 	end := map[string]any{}
 	var text json.RawMessage
 	if err == nil {
-		text, err = plain(result, "result", resultBytesMax)
+		text, err = toJSON(result, "result", resultBytesMax)
 	}
-	if more := (&Error{}); errors.As(err, &more) && more.Again == "never" {
-		end["again"] = more.Again
-	} else if more.TryAfterMs > 0 {
-		end["tryAfterMs"] = more.TryAfterMs
+	if hint := (&Error{}); errors.As(err, &hint) && hint.Again == "never" {
+		end["again"] = hint.Again
+	} else if hint.TryAfterMs > 0 {
+		end["tryAfterMs"] = hint.TryAfterMs
 	}
 	if err == nil {
 		end["result"] = text
 	} else {
-		end["error"] = map[string]any{"message": clipped(err.Error(), textBytesMax)}
+		end["error"] = map[string]any{"message": truncate(err.Error(), textBytesMax)}
 	}
-	t.worker.change(func() { t.end, t.endBytes = end, len(text)+textBytesMax })
-	t.worker.ring()
+	t.worker.withLock(func() { t.end, t.endBytes = end, len(text)+textBytesMax })
+	t.worker.notify()
 }
 
-// Worker runs handlers, each task in a goroutine: so many at a time as there are slots.
+// Worker polls a console for tasks and runs each in a goroutine.
 type Worker struct {
 	Client   *Client
 	Handlers map[string]Handler
-	Slots    int            // 4 unless given.
-	Drain    time.Duration  // So long what runs may go on after SIGTERM; 30 s unless given.
-	Options  map[string]any // Of POST /workers: queues, name, labels, leaseMs.
+	Slots    int            // Maximum concurrent tasks. Default: 4.
+	Drain    time.Duration  // Graceful shutdown timeout. Default: 30 s.
+	Options  map[string]any // Fields of POST /workers: queues, name, labels, leaseMs.
 
 	mu    sync.Mutex
 	tasks map[string]*Task
-	news  chan struct{}
+	wake  chan struct{}
 }
 
-type turn struct {
+type pollRequest struct {
 	Lease    string                      `json:"lease"`
 	Free     int                         `json:"free"`
 	WaitMs   int                         `json:"waitMs"`
 	Phase    string                      `json:"phase,omitempty"`
 	Running  []map[string]any            `json:"running"`
 	Finished []map[string]any            `json:"finished"`
-	states   map[string]*json.RawMessage // Those that are in it.
+	states   map[string]*json.RawMessage // The checkpoints in this request.
 }
 
 type answer struct {
@@ -295,20 +308,20 @@ type answer struct {
 	err             error
 }
 
-func (w *Worker) change(act func()) {
+func (w *Worker) withLock(act func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	act()
 }
 
-func (w *Worker) ring() {
+func (w *Worker) notify() {
 	select {
-	case w.news <- struct{}{}:
+	case w.wake <- struct{}{}:
 	default:
 	}
 }
 
-// Run works until the context ends, or SIGTERM or SIGINT comes; then it lets what runs end, and leaves.
+// Run processes tasks until the context ends or the process gets SIGTERM or SIGINT, then shuts down gracefully.
 func (w *Worker) Run(ctx context.Context) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt)
 	defer stop()
@@ -323,144 +336,144 @@ func (w *Worker) Run(ctx context.Context) error {
 	for name := range w.Handlers {
 		handlers = append(handlers, name)
 	}
-	me := map[string]any{"host": host, "pid": os.Getpid(), "slots": w.Slots, "handlers": handlers}
+	registration := map[string]any{"host": host, "pid": os.Getpid(), "slots": w.Slots, "handlers": handlers}
 	for name, value := range w.Options {
-		me[name] = value
+		registration[name] = value
 	}
 	for ctx.Err() == nil {
-		told, sent := answer{}, time.Now()
-		err := w.Client.insist(ctx, "POST", "/workers", me, &told)
+		received, sent := answer{}, time.Now()
+		err := w.Client.callWithRetry(ctx, "POST", "/workers", registration, &received)
 		if err == nil {
-			log.Printf("reeve: worker %s is registered", told.WorkerID)
-			err = w.work(ctx, told, sent)
+			log.Printf("reeve: worker %s is registered", received.WorkerID)
+			err = w.pollLoop(ctx, received, sent)
 		}
-		if isFinal(err) {
+		if isPermanent(err) {
 			return err
 		}
 	}
 	return nil
 }
 
-// work takes turns until the worker leaves, or its lease is over.
-func (w *Worker) work(ctx context.Context, last answer, sent time.Time) error {
-	w.tasks, w.news = map[string]*Task{}, make(chan struct{}, 1)
+// pollLoop polls until the worker has drained or its lease expires.
+func (w *Worker) pollLoop(ctx context.Context, last answer, sent time.Time) error {
+	w.tasks, w.wake = map[string]*Task{}, make(chan struct{}, 1)
 	all, end := context.WithCancel(context.Background())
-	defer end() // Whatever still runs has lost its lease.
-	path, leaving, drained := "/workers/"+last.WorkerID, ctx.Done(), time.Time{}
+	defer end() // The lease is gone, so cancel the running tasks.
+	path, shutdown, drained := "/workers/"+last.WorkerID, ctx.Done(), time.Time{}
 	until := sent.Add(time.Duration(last.LeaseMs) * time.Millisecond)
-	calls := make(chan struct{}, callsMax+1) // One more is sent when the worker is to leave.
-	isHeard := true
+	calls := make(chan struct{}, callsMax+1) // One extra poll announces the shutdown.
+	isReachable := true
 	for time.Now().Before(until) {
-		if ctx.Err() != nil && leaving != nil {
-			leaving, drained = nil, time.Now().Add(w.Drain)
+		if ctx.Err() != nil && shutdown != nil {
+			shutdown, drained = nil, time.Now().Add(w.Drain)
 		}
-		said, tasks := w.turn(last.Lease, leaving == nil)
-		if leaving == nil && (tasks == 0 || time.Now().After(drained)) {
-			end() // Others have its tasks from now on.
+		poll, tasks := w.buildPoll(last.Lease, shutdown == nil)
+		if shutdown == nil && (tasks == 0 || time.Now().After(drained)) {
+			end() // Unfinished tasks are about to be reassigned.
 			return w.Client.call(context.Background(), callMax, "DELETE", path, map[string]any{"lease": last.Lease}, nil)
 		}
-		sent, answers, news := time.Now(), make(chan answer, 1), w.news
+		sent, answers, wake := time.Now(), make(chan answer, 1), w.wake
 		calls <- struct{}{}
-		// A console that does not answer leaves enough of the lease to go to the next one.
+		// Keep the timeout short enough that the lease survives a failover to the next console.
 		left := until.Sub(sent)
-		if third := int(left.Milliseconds() / 3); said.WaitMs > third {
-			said.WaitMs = third
+		if third := int(left.Milliseconds() / 3); poll.WaitMs > third {
+			poll.WaitMs = third
 		}
-		if len(calls) >= callsMax || !isHeard {
-			said.WaitMs = 0
+		if len(calls) >= callsMax || !isReachable {
+			poll.WaitMs = 0
 		}
-		if len(said.Finished) > 0 || said.WaitMs == 0 {
-			news = nil // It is answered at once.
+		if len(poll.Finished) > 0 || poll.WaitMs == 0 {
+			wake = nil // This poll returns immediately.
 		}
 		go func() {
-			told := answer{}
-			told.err = w.Client.call(context.Background(), left/2, "POST", path+"/turn", said, &told)
+			received := answer{}
+			received.err = w.Client.call(context.Background(), left/2, "POST", path+"/turn", poll, &received)
 			<-calls
-			answers <- told
+			answers <- received
 		}()
 		select {
-		case <-news: // There is something to say: a newer turn ends the one that waits.
-		case <-leaving:
+		case <-wake: // There is news to report: a new poll supersedes the long poll.
+		case <-shutdown:
 		case <-time.After(time.Until(until)):
-		case told := <-answers:
-			var refused *Error
-			if errors.As(told.err, &refused) && refused.Status == 410 {
+		case received := <-answers:
+			var apiErr *Error
+			if errors.As(received.err, &apiErr) && apiErr.Status == 410 {
 				return nil
-			} else if isFinal(told.err) {
-				return told.err
-			} else if told.err != nil {
-				isHeard = false
-				log.Printf("reeve: saying it again: %v", told.err)
+			} else if isPermanent(received.err) {
+				return received.err
+			} else if received.err != nil {
+				isReachable = false
+				log.Printf("reeve: poll failed, retrying: %v", received.err)
 				time.Sleep(200 * time.Millisecond)
 				continue
 			}
-			isHeard = true
-			last, until = told, sent.Add(time.Duration(told.LeaseMs)*time.Millisecond)
-			w.take(all, said, told)
+			isReachable = true
+			last, until = received, sent.Add(time.Duration(received.LeaseMs)*time.Millisecond)
+			w.applyResponse(all, poll, received)
 		}
 	}
 	return nil
 }
 
-// turn says all that the worker has, and what has ended. Each state is said until it is kept.
-func (w *Worker) turn(lease string, isLeaving bool) (*turn, int) {
+// buildPoll builds the next poll request. Checkpoints are resent until they are acknowledged.
+func (w *Worker) buildPoll(lease string, isDraining bool) (*pollRequest, int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	said := &turn{Lease: lease, WaitMs: waitMs, Running: []map[string]any{}, Finished: []map[string]any{}}
-	said.states = map[string]*json.RawMessage{}
-	room := turnBytes
-	for _, task := range w.tasks { // Go begins anywhere: none is always the last.
+	poll := &pollRequest{Lease: lease, WaitMs: waitMs, Running: []map[string]any{}, Finished: []map[string]any{}}
+	poll.states = map[string]*json.RawMessage{}
+	room := pollBytesMax
+	for _, task := range w.tasks { // Map order is random, so no task is starved.
 		one, size := map[string]any{"taskId": task.TaskID, "fence": task.Fence}, 0
-		isNew := task.state != task.kept
+		isNew := task.state != task.acknowledged
 		if isNew {
 			size = len(*task.state)
 		}
-		fits := size+task.endBytes <= room && (task.end == nil || len(said.Finished) < finishedMax)
+		fits := size+task.endBytes <= room && (task.end == nil || len(poll.Finished) < finishedMax)
 		if fits {
 			room -= size + task.endBytes
 		}
 		if fits && isNew {
-			one["save"], said.states[task.TaskID] = task.state, task.state
+			one["save"], poll.states[task.TaskID] = task.state, task.state
 		}
 		if fits && task.end != nil {
 			for name, value := range task.end {
 				one[name] = value
 			}
-			said.Finished = append(said.Finished, one)
+			poll.Finished = append(poll.Finished, one)
 			continue
 		}
 		if task.fraction != nil {
 			one["progress"], one["note"] = task.fraction, task.note
 		}
-		said.Running = append(said.Running, one)
+		poll.Running = append(poll.Running, one)
 	}
-	if isLeaving {
-		said.Phase, said.WaitMs = "draining", 1000
-	} else if len(said.Running) < w.Slots {
-		said.Free = w.Slots - len(said.Running)
+	if isDraining {
+		poll.Phase, poll.WaitMs = "draining", 1000
+	} else if len(poll.Running) < w.Slots {
+		poll.Free = w.Slots - len(poll.Running)
 	}
-	if len(said.states) > 0 {
-		said.WaitMs = 0
+	if len(poll.states) > 0 {
+		poll.WaitMs = 0
 	}
-	return said, len(w.tasks)
+	return poll, len(w.tasks)
 }
 
-// take does what an answer says.
-func (w *Worker) take(ctx context.Context, said *turn, told answer) {
+// applyResponse applies a poll response: it forgets acknowledged tasks, stops aborted ones and starts new ones.
+func (w *Worker) applyResponse(ctx context.Context, poll *pollRequest, received answer) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for taskID, state := range said.states {
-		w.tasks[taskID].kept = state
+	for taskID, state := range poll.states {
+		w.tasks[taskID].acknowledged = state
 	}
-	for _, end := range said.Finished {
+	for _, end := range poll.Finished {
 		delete(w.tasks, end["taskId"].(string))
 	}
-	for _, stop := range told.Stop {
+	for _, stop := range received.Stop {
 		if task := w.tasks[stop.TaskID]; task != nil {
 			task.stop()
 		}
 	}
-	for _, task := range told.Tasks {
+	for _, task := range received.Tasks {
 		own, stop := context.WithCancel(ctx)
 		task.worker, task.stop = w, stop
 		w.tasks[task.TaskID] = task

@@ -1,5 +1,6 @@
 """The worker in Python that tests talk to: what its handlers do is the same as in main.go."""
 
+import asyncio
 import logging
 import os
 import time
@@ -14,8 +15,8 @@ worker = Worker(reeve, queues=[os.environ["QUEUE"]], name=os.environ["NAME"], **
 
 
 @worker.handler
-def add(payload: Any, task: Task) -> Any:
-    time.sleep(0.02)
+async def add(payload: Any, task: Task) -> Any:
+    await asyncio.sleep(0.02)
     return payload["a"] + payload["b"]
 
 
@@ -38,16 +39,16 @@ def steps(payload: Any, task: Task) -> Any:
 
 
 @worker.handler
-def hopeless(payload: Any, task: Task) -> None:
+async def hopeless(payload: Any, task: Task) -> None:
     raise Failure("there is no such file", "never")
 
 
 @worker.handler
-def patient(payload: Any, task: Task) -> None:
-    """Runs until it is to end."""
+async def patient(payload: Any, task: Task) -> None:
+    """Runs until it is cancelled."""
     task.save("begun")
     task.progress(0.5, "waiting")
-    task.stopped.wait()
+    await asyncio.Event().wait()
 
 
 @worker.handler

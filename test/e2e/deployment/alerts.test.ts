@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
@@ -136,12 +136,14 @@ async function expectEventually(expectation: Expectation): Promise<void> {
 
   test('failed and lost tasks, skipped runs and an unplaced fleet fire their alerts', async () => {
     const doomed = await startService('worker', '--commands', '--queues', 'doomed', '--session-timeout', '4s');
-    const lost = await reeve.submitCommand(['sleep', '30'], { queue: 'doomed', repeat: 'once' });
-    const isStarted = async () =>
-      (await scrape()).some(([name, value]) => name.startsWith('reeve_worker_attempts_running') && value > 0);
-    await eventually(isStarted, { what: 'the task is running', deadlineMs: 30_000 });
+    const marker = join(temporaryDirectory(), 'started');
+    const lost = await reeve.submitCommand(['sh', '-c', 'touch "$0"; exec sleep 30', marker], {
+      queue: 'doomed',
+      repeat: 'once',
+    });
+    await eventually(() => existsSync(marker), { what: 'the task is running', deadlineMs: 30_000 });
     doomed.kill('SIGKILL');
-    await lost.finished();
+    expect(await lost.finished({ timeoutMs: 30_000 })).toMatchObject({ outcome: 'lost' });
     await reeve.submitCommand(['false']);
     await reeve.schedules.put('overlapping', { everyMs: 1_000, overlap: 'skip', task: { argv: ['sleep', '3'] } });
     const fleet = join(temporaryDirectory(), 'fleet.yaml');

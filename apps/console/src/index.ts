@@ -1,2 +1,2 @@
-/** The web console and the HTTP API as a process. */
+/** The web console and the HTTP API. */
 export { type ConsoleOptions, type RunningConsole, runConsole } from './run-console.ts';

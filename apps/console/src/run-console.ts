@@ -28,70 +28,79 @@ import { overviewOf } from './overview/overview.ts';
 import { TurnWorkers } from './remote-workers/turn-workers.ts';
 import { TokenHolders } from './tokens/token-holders.ts';
 
-/** How old an overview may be that somebody is shown, milliseconds. */
+/** Maximum age of the cached overview. */
 const OVERVIEW_MS_MAX = 250;
-/** The same for what only tasks themselves say. */
-const CLOSER_MS_MAX = 5_000;
-/** While nobody looks, workers come and go: so often it is looked which release they run, milliseconds. */
-const WORKERS_MS = 10_000;
+/** Maximum age of the waiting reasons that require reading individual tasks. */
+const REASONS_MS_MAX = 5_000;
+/** Polls workers even without viewers, so that the index learns the release of short-lived workers. */
+const WORKER_POLL_MS = 10_000;
 
-/** What a console is started with. */
 export interface ConsoleOptions
   extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'connectTimeoutMs'> {
   readonly host: string;
-  /** 0 takes any free one. */
+  /** 0 picks a free port. */
   readonly port: number;
-  /** What signs cookies: with the same secret, those of before and of other consoles hold. */
+  /** Signs session cookies. Reusing the secret keeps sessions valid across restarts and consoles. */
   readonly secret: Buffer;
-  /** Where people find it, if not at `host` and `port`: a proxy before it, a published port. */
+  /** The external URL, when the console is behind a proxy or a port mapping. */
   readonly publicUrl?: URL | undefined;
-  /** Hosts and networks that may be told of something though they are not of the public internet. */
+  /** Private hosts or networks that webhooks may call. */
   readonly notifyTo?: readonly string[] | undefined;
-  /** Where pages may come from that use the API with a key of their own. */
+  /** Origins whose pages may call the API with their own API key (CORS). */
   readonly allowOrigins?: readonly string[] | undefined;
-  /** Who logs people in before they come here. */
+  /** An authenticating reverse proxy. */
   readonly proxy?: ProxyOptions | undefined;
-  /** How many tasks it keeps in memory: beyond, the oldest that have ended are left out. */
+  /** Maximum number of tasks in memory. Beyond it, the oldest finished tasks are dropped. */
   readonly tasksMax?: number | undefined;
   readonly logger: Logger;
 }
 
-/** A console that serves. */
 export interface RunningConsole {
   readonly port: number;
-  /** Lets in the first browser that opens it. */
+  /** A single-use sign-in link with full access. */
   readonly link: string;
-  /** The same for those who may only look. */
+  /** A single-use sign-in link with read-only access. */
   readonly readOnlyLink: string;
   stop(): Promise<void>;
 }
 
 /**
- * Starts a console: pages, and the API, of all tasks below a root.
+ * Starts the web console and the HTTP API for one namespace.
  *
- * @throws ReeveError `unreachable` when no coordinator answers
- * @throws HttpError when it cannot listen
+ * @throws ReeveError `unreachable` if no coordinator is reachable
+ * @throws HttpError if it cannot listen
  */
 export async function runConsole(options: ConsoleOptions): Promise<RunningConsole> {
-  const { host, port, secret, publicUrl, allowOrigins, proxy, notifyTo = [], tasksMax, logger, ...place } = options;
-  const reeve = await connect({ ...place, logger });
+  const {
+    host,
+    port,
+    secret,
+    publicUrl,
+    allowOrigins,
+    proxy,
+    notifyTo = [],
+    tasksMax,
+    logger,
+    ...connection
+  } = options;
+  const reeve = await connect({ ...connection, logger });
   const index = new TaskIndex({ tasksMax });
-  const looks = new Looks(reeve, place, index);
+  const looks = new Looks(reeve, connection, index);
   const shared = new SharedReads();
   const onChange = (change: TaskChange) => {
     if (change.kind === 'armed') shared.clear();
     else shared.forget(change.taskId);
-    // The one needs the other: changes are told when there is somebody to tell.
+    // `live` is created below because it needs the follower. No change arrives before `follower.run()`.
     live.tell(change);
   };
   const follower = new TaskFollower({ reeve, index, logger, onChange, onRewritten: (taskId) => shared.forget(taskId) });
   const tokens = new TokenHolders(reeve, logger);
   const audit = new Audit(reeve, logger);
-  const { connect: servers } = resolveTarget(place);
-  const { auth, tls } = place;
+  const { connect: servers } = resolveTarget(connection);
+  const { auth, tls } = connection;
   const registry = new Registry();
-  const { namespace = 'default' } = place;
-  const overview = overviewFrom({ reeve, index, looks, follower }, namespace);
+  const { namespace = 'default' } = connection;
+  const overview = createOverviewCache({ reeve, index, looks, follower }, namespace);
   const attempts = new AttemptMetrics(registry, { labels: new BoundedLabels(logger), namespace });
   const onAttempt: WorkerSettings['onAttempt'] = (attempt) => attempts.count(attempt);
   const turnWorkers = new TurnWorkers({ servers, auth, tls, layout: getSession(reeve).layout, onAttempt, logger });
@@ -102,10 +111,10 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const guard = new Guard({ cookies, links, tokens, host, publicUrl, allowOrigins, proxy });
   const app = createServer({ state, guard, live, registry, logger });
   const following = follower.run();
-  const noting = setInterval(() => looks.surroundings.latest(), WORKERS_MS);
-  const notifier = startNotifier({ state, place, notifyTo, logger });
+  const workerPoll = setInterval(() => looks.surroundings.latest(), WORKER_POLL_MS);
+  const notifier = startNotifier({ state, connection, notifyTo, logger });
   const stop = async () => {
-    clearInterval(noting);
+    clearInterval(workerPoll);
     links.stop();
     live.stop();
     follower.stop();
@@ -118,7 +127,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   };
   try {
     const chosen = await listen(app, { host, port });
-    const { origin } = publicUrl ?? new URL(`http://${nameOf(host)}:${chosen}`);
+    const { origin } = publicUrl ?? new URL(`http://${browserHost(host)}:${chosen}`);
     const { operate, read } = await links.make(Date.now());
     await links.announce(origin);
     return { port: chosen, link: linkTo(origin, operate), readOnlyLink: linkTo(origin, read), stop };
@@ -128,7 +137,7 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   }
 }
 
-/** Says the port. @throws HttpError */
+/** Returns the bound port. @throws HttpError */
 async function listen(app: FastifyInstance, { host, port }: Pick<ConsoleOptions, 'host' | 'port'>): Promise<number> {
   try {
     await app.listen({ port, host: host === '*' ? '::' : host });
@@ -140,23 +149,23 @@ async function listen(app: FastifyInstance, { host, port }: Pick<ConsoleOptions,
   return typeof address === 'object' && address !== null ? address.port : port;
 }
 
-function overviewFrom(
+function createOverviewCache(
   { reeve, index, looks, follower }: Pick<ConsoleState, 'reeve' | 'index' | 'looks' | 'follower'>,
   namespace: string,
 ) {
-  const whose = namespace === 'default' ? {} : { namespace };
-  /** As the last overview has found them. */
+  const namespaceField = namespace === 'default' ? {} : { namespace };
+  /** The unfinished tasks found by the latest overview. */
   let open: readonly OpenTasks[] = [];
   const closerReasons = new KeptValue({
-    pace: 'steady',
-    ageMsMax: CLOSER_MS_MAX,
+    keepWarm: true,
+    ageMsMax: REASONS_MS_MAX,
     read: async () => lookClosely(reeve, open, (await looks.surroundings.get()).value),
   });
   return new KeptValue({
     ageMsMax: OVERVIEW_MS_MAX,
     read: async () => {
       const around = await looks.surroundings.get();
-      // Schedules are a part of it that may be missing.
+      // The overview is still useful when the schedules cannot be read.
       const schedules = await looks.schedules.get().then(
         ({ value }) => value,
         () => [],
@@ -168,7 +177,7 @@ function overviewFrom(
       const closer = closerReasons.latest() ?? new Map();
       return {
         ...overviewOf({ index, survey, around, coordinators, schedules, closer, now }),
-        ...whose,
+        ...namespaceField,
         ...readingOf({ index, follower }),
         ...searchOf({ index }, {}),
       };
@@ -176,8 +185,8 @@ function overviewFrom(
   });
 }
 
-/** An address that a browser can open. */
-function nameOf(host: string): string {
+/** Converts a listen address to a host that a browser can open. */
+function browserHost(host: string): string {
   if (EVERYWHERE.has(host)) return '127.0.0.1';
   return host.includes(':') ? `[${host}]` : host;
 }

@@ -4,36 +4,36 @@ import { TokenError } from '../tokens/token-store.ts';
 import type { ProblemDetails } from './answers.ts';
 import { type ApiErrorCode, STATUS, TITLES } from './problem-codes.ts';
 
-interface ApiFacts {
+interface ApiErrorFacts {
   readonly code: ApiErrorCode;
   readonly advice?: string;
-  /** When to try again, seconds. */
+  /** Value of the `Retry-After` header, in seconds. */
   readonly retryAfter?: number;
 }
 
-/** A request that is refused before it reaches Reeve. */
-export class ApiError extends CodedError<ApiFacts> {}
+/** An error raised by the HTTP layer rather than by the SDK. */
+export class ApiError extends CodedError<ApiErrorFacts> {}
 
-/** A failure as RFC 9457 has it: the code, facts and advice are those of the SDK. */
+/** Converts an error to RFC 9457 problem details, keeping the SDK's code and advice. */
 export function problemOf(error: unknown): ProblemDetails {
-  const isOurs = error instanceof ReeveError || error instanceof ApiError || error instanceof TokenError;
-  const code = isOurs ? error.code : fromServer(codeOf(error));
+  const isCoded = error instanceof ReeveError || error instanceof ApiError || error instanceof TokenError;
+  const code = isCoded ? error.code : mapServerCode(codeOf(error));
   const status = code === 'internal_error' ? 500 : STATUS[code];
-  const { advice } = isOurs && 'advice' in error.facts ? error.facts : {};
+  const { advice } = isCoded && 'advice' in error.facts ? error.facts : {};
   return {
     type: `/problems/${code}`,
-    title: TITLES[status] ?? 'This should not happen',
+    title: TITLES[status] ?? 'Internal server error',
     status,
-    // What was not expected may say what nobody else is to read: the log has it.
-    detail: status === 500 ? 'the log of the console says more' : messageOf(error),
+    // An unexpected error may contain sensitive data, so only the log has its message.
+    detail: status === 500 ? 'Unexpected error. See the log of the console for details.' : messageOf(error),
     code,
     ...(advice !== undefined && { advice }),
     ...(error instanceof ReeveError && error.facts.taskId !== undefined && { taskId: error.facts.taskId }),
   };
 }
 
-/** What the server itself refuses has codes of its own. */
-function fromServer(code = ''): ApiErrorCode | 'aborted' | 'internal_error' {
+/** Maps the error codes of Fastify and Node.js to API error codes. */
+function mapServerCode(code = ''): ApiErrorCode | 'aborted' | 'internal_error' {
   if (code === 'ECONNRESET') return 'aborted';
   if (code === 'FST_ERR_CTP_BODY_TOO_LARGE') return 'too_large';
   if (code === 'FST_ERR_CTP_INVALID_MEDIA_TYPE') return 'unsupported_media_type';

@@ -8,7 +8,7 @@ export function idIn(text = ''): TaskId {
   return taskIdOf(text.toLowerCase());
 }
 
-/** The task that a path names, if the caller may see it. */
+/** Reads the task named in the path, if the caller may access its queue. */
 export async function describe(asked: Asked<unknown, unknown>): Promise<TaskReport> {
   const task = asked.state.reeve.task(idIn(asked.params.id));
   const report = await readFor(asked, task.taskId, (options) => task.describe(options));
@@ -16,7 +16,7 @@ export async function describe(asked: Asked<unknown, unknown>): Promise<TaskRepo
   return report;
 }
 
-/** The task that is to be changed, which whoever is limited to some queues has to be allowed to see. */
+/** Returns the task named in the path, after checking the caller's queue restriction. */
 export async function taskToChange(asked: Asked<unknown, unknown>): Promise<TaskHandle> {
   if (asked.caller.queues !== undefined) await describe(asked);
   return asked.state.reeve.task(idIn(asked.params.id));

@@ -1,58 +1,62 @@
 import type { IndexFilter } from '@reeve/task-index';
 import { NOTICE_QUEUE } from '@reeve/tasks';
 import { ApiError } from './api-error.ts';
+import { excerpt } from './excerpt.ts';
 import { LOOKING, type Right } from './rights.ts';
 
-/** Whoever has come by the link that allows everything. */
+/** Name of a user who signed in with the full-access link. It is stored in the audit log. */
 export const LINK_NAME = 'the console';
 
-/** Who asks, and what that may do. */
+/** The authenticated client of a request. */
 export interface Caller {
-  /** For those who ask later who has done something. */
+  /** Recorded in the audit log and on tasks. */
   readonly name: string;
   readonly may: readonly Right[];
-  /** Only tasks of these queues; of all where it is missing. */
+  /** Restricts the caller to these queues. Absent means all queues. */
   readonly queues?: readonly string[];
-  /** Until when it is let in; keys of links hold until there is another secret. */
+  /** When the credentials expire. */
   readonly expiresAt?: number;
 }
 
-/** @throws ApiError `not_allowed`, which names the right that is missing */
+/** @throws ApiError `not_allowed`, naming the missing right */
 export function requireRight({ may }: Caller, right: Right): void {
   if (may.includes(right)) return;
-  const advice = `Open the console by a link that allows it, or use a key made with: reeve token create NAME --may ${right}`;
-  const mayOnlyLook = may.every((one) => LOOKING.includes(one));
-  const lacks = mayOnlyLook ? 'this key may only look: it lacks' : 'this key lacks';
-  throw new ApiError({ code: 'not_allowed', advice }, `${lacks} the right "${right}"`);
+  const advice = `Sign in with a full-access link, or create an API key with: reeve token create NAME --may ${right}`;
+  const isReadOnly = may.every((one) => LOOKING.includes(one));
+  const subject = isReadOnly ? 'This API key is read-only and' : 'This API key';
+  throw new ApiError({ code: 'not_allowed', advice }, `${subject} lacks the "${right}" right.`);
 }
 
-/** @throws ApiError `not_allowed` for whoever is limited to some queues, where something is about all */
+/** @throws ApiError `not_allowed` if the caller is restricted to some queues */
 export function requireAllQueues({ queues }: Caller): void {
   if (queues === undefined) return;
-  const advice = 'It may submit, look at and change tasks of these queues.';
+  const advice = 'Use an API key without a queue restriction.';
   throw new ApiError(
     { code: 'not_allowed', advice },
-    `this is about all queues, and the key only for ${queues.join(', ')}`,
+    `This request needs access to all queues, but the API key is restricted to: ${queues.join(', ')}.`,
   );
 }
 
-/** @throws ApiError `not_allowed` where the caller is limited to other queues */
+/** @throws ApiError `not_allowed` if the caller is restricted to other queues */
 export function requireQueue({ queues }: Caller, queue: string): void {
   if (queues === undefined || queues.includes(queue)) return;
-  throw new ApiError({ code: 'not_allowed' }, `this key is for queue ${queues.join(', ')}, not for ${queue}`);
+  throw new ApiError(
+    { code: 'not_allowed' },
+    `This API key cannot access queue "${excerpt(queue)}". It is restricted to: ${queues.join(', ')}.`,
+  );
 }
 
-/** @throws ApiError `not_allowed` where nobody but Reeve submits: what is told there is signed in its name */
+/** @throws ApiError `not_allowed` for the notification queue, whose messages Reeve signs as its own */
 export function requireOpenQueue(queue: string): void {
   if (queue !== NOTICE_QUEUE) return;
-  const advice = 'To tell somebody of the end of a task, say "notify" in it.';
-  throw new ApiError({ code: 'not_allowed', advice }, `queue ${queue} is for messages of Reeve itself`);
+  const advice = 'To call a webhook when a task finishes, set "notify" on the task.';
+  throw new ApiError({ code: 'not_allowed', advice }, `Queue "${queue}" is reserved for Reeve's notifications.`);
 }
 
 /**
- * A filter that leaves out what the caller may not see.
+ * Restricts a filter to the caller's queues.
  *
- * @throws ApiError `not_allowed`: whoever may not see payloads would learn by searching what is in them
+ * @throws ApiError `not_allowed` for a text search without the "payloads" right, which would reveal payloads
  */
 export function within<T extends Pick<IndexFilter, 'queue' | 'text'>>(caller: Caller, filter: T): T {
   if (filter.text !== undefined) requireRight(caller, 'payloads');
@@ -61,8 +65,8 @@ export function within<T extends Pick<IndexFilter, 'queue' | 'text'>>(caller: Ca
   return { ...filter, queue: filter.queue?.filter((queue) => queues.includes(queue)) ?? queues };
 }
 
-/** Who has done something, for those who ask later; whoever comes by a link may say another name. */
-export function authorOf({ name }: Caller, said?: string): string {
-  if (said === undefined) return name;
-  return name === LINK_NAME ? said : `${said}, by ${name}`;
+/** Returns the name to record for a change. A link user may give any name; other callers are always named too. */
+export function authorOf({ name }: Caller, claimed?: string): string {
+  if (claimed === undefined) return name;
+  return name === LINK_NAME ? claimed : `${claimed}, by ${name}`;
 }

@@ -12,19 +12,23 @@ import { type ApiRoute, route } from './route.ts';
 const RATE_MAX = 10_000;
 
 const order = z.strictObject({
-  do: z.enum(['retry', 'cancel', 'move', 'delete']),
+  do: z.enum(['retry', 'cancel', 'move', 'delete']).describe('Action to apply.'),
   to: z
     .string()
     .refine(isQueueName, `must be ${QUEUE_NAME_RULE}`)
     .optional()
-    .meta({ description: 'the queue that tasks are moved to' }),
+    .meta({ description: 'Target queue. Required for "move".' }),
   filter,
-  upTo: z.int().min(0).optional().meta({ description: 'of the dry run: what came later is left alone' }),
-  once: z.literal('too').optional().meta({ description: 'retries tasks as well that may run only once' }),
-  perSecond: z.int().min(1).max(RATE_MAX).optional(),
-  limit: z.int().min(1).optional().meta({ description: 'only so many, the newest first' }),
-  reason: z.string().max(500).optional(),
-  dryRun: z.boolean().optional().meta({ description: 'only says how many there are' }),
+  upTo: z
+    .int()
+    .min(0)
+    .optional()
+    .meta({ description: 'The "upTo" of a dry run. Tasks submitted or finished after this time are not changed.' }),
+  once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
+  perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
+  limit: z.int().min(1).optional().meta({ description: 'Change only this many tasks, newest first.' }),
+  reason: z.string().max(500).optional().describe('Cancellation reason.'),
+  dryRun: z.boolean().optional().meta({ description: 'Count the matching tasks without changing them.' }),
 });
 
 export const CHANGE_ROUTES: readonly ApiRoute[] = [
@@ -32,8 +36,11 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     method: 'POST',
     path: '/tasks/change',
     may: 'operate',
-    queues: 'kept',
-    summary: 'Retries, cancels, moves or deletes all tasks that fit a filter; with "dryRun" it only counts them',
+    enforcesQueues: true,
+    operationId: 'changeTasks',
+    summary: 'Retry, cancel, move or delete tasks in bulk',
+    description:
+      'With `dryRun`, returns a preview as JSON. Otherwise streams progress as JSON lines; closing the connection stops the change.',
     body: order,
     answer: z.union([answers.changePreview, answers.changeProgress]),
     about: ({ body: { dryRun, upTo: _, ...rest } }) => (dryRun === true ? undefined : rest),
@@ -61,7 +68,7 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
 function checkTarget(caller: Caller, to: string | undefined): void {
   if (to === undefined) {
     const advice = 'Add "to": "QUEUE".';
-    throw new ApiError({ code: 'invalid_argument', advice }, 'it does not say which queue to move to');
+    throw new ApiError({ code: 'invalid_argument', advice }, 'A move requires a target queue.');
   }
   requireOpenQueue(to);
   requireQueue(caller, to);

@@ -7,13 +7,13 @@ import { parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
 import { type Caller, requireAllQueues, requireOpenQueue, requireQueue, requireRight } from './caller.ts';
 import type { Asked } from './route.ts';
 
-type Submitting = Pick<Asked<unknown, unknown>, 'state' | 'caller' | 'signal'>;
+type SubmitContext = Pick<Asked<unknown, unknown>, 'state' | 'caller' | 'signal'>;
 
-/** Of workflows that are steps of others, so many are looked into. */
+/** Maximum depth to which nested workflows are inspected. */
 const DEPTH_MAX = 8;
 
-/** @throws ApiError `not_allowed` where the caller may not submit this */
-export async function checkSubmit(asked: Submitting, request: TaskRequest, depth = 0): Promise<void> {
+/** @throws ApiError `not_allowed` if the caller may not submit this task */
+export async function checkSubmit(asked: SubmitContext, request: TaskRequest, depth = 0): Promise<void> {
   const { caller } = asked;
   if ('argv' in request) requireRight(caller, 'commands');
   const { queue = SPEC_DEFAULTS.queue } = request;
@@ -22,14 +22,14 @@ export async function checkSubmit(asked: Submitting, request: TaskRequest, depth
   if (caller.queues !== undefined) await checkReplaced(asked, request);
   const name = 'handler' in request ? parseWorkflowName(request.handler) : undefined;
   if (name === undefined) return;
-  // Whoever submits a workflow submits its steps.
-  const steps = depth < DEPTH_MAX ? await stepsOf(name, request) : undefined;
-  if (steps === undefined) requireAll(caller);
+  // Submitting a workflow requires the rights to submit each of its steps.
+  const steps = depth < DEPTH_MAX ? await listStepTasks(name, request) : undefined;
+  if (steps === undefined) requireUnrestricted(caller);
   for (const step of steps ?? []) await checkSubmit(asked, step, depth + 1);
 }
 
-/** The tasks of a workflow; `undefined` where they are not known: one that is itself a step may be made when it runs. */
-async function stepsOf(name: string, request: TaskRequest): Promise<readonly TaskRequest[] | undefined> {
+/** Returns a workflow's tasks, or `undefined` if they are unknown. A nested workflow may be computed at run time. */
+async function listStepTasks(name: string, request: TaskRequest): Promise<readonly TaskRequest[] | undefined> {
   const payload = 'handler' in request ? request.payload : undefined;
   const given = typeof payload === 'object' && payload !== null && 'workflow' in payload ? payload.workflow : undefined;
   try {
@@ -41,14 +41,14 @@ async function stepsOf(name: string, request: TaskRequest): Promise<readonly Tas
   }
 }
 
-/** It may be anything, in any queue. */
-function requireAll(caller: Caller): void {
+/** An unknown task could be any command in any queue. */
+function requireUnrestricted(caller: Caller): void {
   requireRight(caller, 'commands');
   requireAllQueues(caller);
 }
 
-/** Unique keys are one for all queues: whoever is limited to some replaces no task of another. */
-async function checkReplaced({ state, caller, signal }: Submitting, request: TaskRequest): Promise<void> {
+/** Deduplication keys span all queues, so a restricted caller must not replace a task in another queue. */
+async function checkReplaced({ state, caller, signal }: SubmitContext, request: TaskRequest): Promise<void> {
   const { unique } = buildSpec(request, 0);
   if (unique?.ifTaken !== 'replace') return;
   const { link, layout } = getSession(state.reeve);

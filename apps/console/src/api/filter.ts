@@ -5,26 +5,26 @@ import { idIn } from './asked-task.ts';
 import { spanIn, TIME_FORMS } from './moment.ts';
 
 const NAMES_MAX = 100;
-/** Each of these is looked for in all texts. */
+/** Maximum number of search terms. Each one is matched against every task. */
 const SEARCHED_MAX = 16;
 
-/** One value or several: in an address, a name can stand there more than once. */
-function several<T extends z.ZodType<string>>(value: T, rule?: string) {
+/** Accepts one value or a list, because a query parameter can be repeated. */
+function oneOrMany<T extends z.ZodType<string>>(value: T, rule?: string) {
   return z.union([value, z.array(value).max(NAMES_MAX)], rule).transform((given) => [given].flat() as z.infer<T>[]);
 }
 
-const name = several(z.string().min(1).max(256));
+const name = oneOrMany(z.string().min(1).max(256));
 const names = name.optional();
 const ids = name.transform((all) => all.map(idIn)).optional();
 const TAG = 'tag.';
 
-/** A time: milliseconds since the epoch, or in words, by UTC unless they name a zone. */
-const moment = z
+/** A timestamp in milliseconds since the epoch, or as text. Text without a zone is UTC. */
+const time = z
   .union([z.int().min(0), z.string()])
   .transform((given, context) => {
     const ms = typeof given === 'number' ? given : spanIn(given, { now: Date.now(), clocks: 'utc' })?.from;
     if (ms !== undefined) return ms;
-    const message = `must be a time: ${TIME_FORMS}, or milliseconds since the epoch`;
+    const message = `must be a time such as ${TIME_FORMS}, or milliseconds since the epoch`;
     context.issues.push({ code: 'custom', message, input: given });
     return z.NEVER;
   })
@@ -34,36 +34,41 @@ function isSearchable(texts: readonly string[]): boolean {
   return texts.length > 0 && texts.length <= SEARCHED_MAX;
 }
 
-/** Which tasks are meant: the same words in addresses and bodies. */
+/** Task filter fields, shared by query strings and request bodies. */
 export const filterFields = {
-  state: several(taskState, `must be one of ${taskState.options.join(', ')}`)
+  state: oneOrMany(taskState, `must be one of ${taskState.options.join(', ')}`)
     .optional()
-    .meta({ description: 'where they stand' }),
-  queue: names,
-  handler: names,
-  command: names.meta({ description: 'the program of tasks that run commands' }),
-  schedule: names,
-  parent: ids.meta({ description: 'that this task has submitted' }),
-  retryOf: ids.meta({ description: 'that repeat this task, with changes' }),
-  cause: names.meta({ description: 'why they failed: "cause" of an error' }),
-  key: names.meta({ description: 'that have not ended, and name this key, which limits how many run' }),
-  worker: names,
-  host: names,
-  release: names.meta({ description: 'that ran last on a worker with this release: its label "release"' }),
+    .meta({ description: 'Task state.' }),
+  queue: names.describe('Queue name.'),
+  handler: names.describe('Handler name.'),
+  command: names.meta({ description: 'Program name of a command task.' }),
+  schedule: names.describe('Name of the schedule that submitted the task.'),
+  parent: ids.meta({ description: 'Id of the parent task.' }),
+  retryOf: ids.meta({ description: 'Id of the task that this one is an edited rerun of.' }),
+  cause: names.meta({ description: 'Failure cause, as in "error.cause" of a task summary.' }),
+  key: names.meta({ description: 'Concurrency key. Matches only unfinished tasks.' }),
+  worker: names.describe('Id of the worker that ran the latest attempt.'),
+  host: names.describe('Host that ran the latest attempt.'),
+  release: names.meta({ description: 'The "release" label of the worker that ran the latest attempt.' }),
   tag: z
-    .record(z.string(), name, 'must name a tag: tag.customer=42')
-    .refine((tag) => isSearchable(Object.values(tag).flat()), `must name 1 to ${SEARCHED_MAX} tags: tag.customer=42`)
+    .record(z.string(), name, 'must include the tag name, as in tag.customer=42')
+    .refine(
+      (tag) => isSearchable(Object.values(tag).flat()),
+      `must have 1 to ${SEARCHED_MAX} tags, as in tag.customer=42`,
+    )
     .optional()
-    .meta({ description: 'with this tag, such as tag.customer=42' }),
-  text: name.refine(isSearchable, `must be 1 to ${SEARCHED_MAX} texts`).optional().meta({
-    description: 'with this in the first 1,024 characters of payload or command; takes the right "payloads"',
+    .meta({ description: 'Tag value, for example tag.customer=42.' }),
+  text: name.refine(isSearchable, `must have 1 to ${SEARCHED_MAX} search terms`).optional().meta({
+    description: 'Text in the first 1,024 characters of the payload or command. Requires the "payloads" right.',
   }),
-  since: moment.meta({ description: 'submitted then or later' }),
-  until: moment.meta({ description: 'submitted before' }),
-  finishedSince: moment.meta({ description: 'finished then or later' }),
+  since: time.meta({
+    description: 'Submitted at or after this time: milliseconds since the epoch, ISO 8601, or an age such as 2h.',
+  }),
+  until: time.meta({ description: 'Submitted before this time.' }),
+  finishedSince: time.meta({ description: 'Finished at or after this time.' }),
 };
 
-/** Tags stand beside the other names, in addresses and bodies alike: `tag.customer=42`. */
+/** Collects flat `tag.customer=42` fields into a `tag` object. */
 export function withTags(given: unknown): unknown {
   if (typeof given !== 'object' || given === null) return given;
   const isTag = ([key]: readonly [string, unknown]) => key.startsWith(TAG) && key !== TAG;

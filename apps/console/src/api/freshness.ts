@@ -1,26 +1,26 @@
 import { SHARED_SECONDS } from '../following/shared-reads.ts';
 import type { Asked } from './route.ts';
 
-/** What a call says of the header by which its reads are shared. */
+/** OpenAPI description of the header that enables shared reads. */
 export const SHARED_HEADER = {
-  'Cache-Control': `max-age=${SHARED_SECONDS}: an answer that old will do, and one read serves all who say so`,
+  'Cache-Control': `Send max-age=${SHARED_SECONDS} to accept a response up to ${SHARED_SECONDS} seconds old. Such requests share one coordinator read.`,
 };
 
-/** How old an answer may be, by the header `Cache-Control` of its request (RFC 9111, 5.2.1.1). */
+/** Reads the acceptable response age from the `Cache-Control` request header (RFC 9111, 5.2.1.1). */
 export function freshnessOf(cacheControl = ''): Asked<unknown, unknown>['freshness'] {
   const [, seconds = 0] = /(?:^|,)\s*max-age="?(\d+)/i.exec(cacheControl) ?? [];
   return Number(seconds) >= SHARED_SECONDS && !/no-cache/i.test(cacheControl) ? 'recent' : 'now';
 }
 
-/** Reads something of the coordinators, as fresh as the caller wants it. @param name the same for the same thing */
+/** Reads from the coordinator, sharing the read if the caller allows it. @param name the cache key */
 export function readFor<T>(
   { state: { shared }, freshness, signal }: Asked<unknown, unknown>,
   name: string,
   read: (options: { readonly signal?: AbortSignal }) => Promise<T>,
 ): Promise<T> {
-  // Others may wait for it when this caller has gone.
+  // No signal: other callers may still need the result after this one disconnects.
   if (freshness === 'recent') return shared.get(name, () => read({}), performance.now());
-  // Whoever has seen this is never told something older.
+  // Drop the shared copy, so that this caller never sees older data afterwards.
   shared.forget(name);
   return read({ signal });
 }

@@ -7,13 +7,13 @@ import { type ApiRoute, route } from './route.ts';
 
 const settings = z.strictObject({ paused: pausedSetting });
 
-/** The functions that run tasks. */
 export const HANDLER_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'GET',
     path: '/handlers',
     may: 'read',
-    summary: 'The handlers that workers have loaded, and those that are paused',
+    operationId: 'listHandlers',
+    summary: 'List loaded and paused handlers',
     answer: answers.handlers,
     run: async ({ state }) => {
       const { workers, handlerPauses } = (await state.looks.surroundings.get()).value;
@@ -24,13 +24,15 @@ export const HANDLER_ROUTES: readonly ApiRoute[] = [
     method: 'PATCH',
     path: '/handlers/{name}',
     may: 'operate',
-    summary: 'Pauses a handler, or lets it go on: running tasks do in any case, and new ones may be submitted',
+    operationId: 'updateHandler',
+    summary: 'Pause or resume a handler',
+    description: 'While a handler is paused, its running tasks continue and new tasks can be submitted.',
     body: settings,
     answer: answers.handlerSettings,
     about: ({ params: { name }, body }) => ({ handler: name, ...body }),
     run: async ({ state, caller, params: { name: handler = '' }, body: { paused }, signal }) => {
       const { link, layout } = getSession(state.reeve);
-      const settled = await link.run(
+      const updated = await link.run(
         async (client, request) => {
           const change = { of: { handler }, by: authorOf(caller), ...request };
           if (paused === false) await resumeTasks(client, layout, change);
@@ -42,7 +44,7 @@ export const HANDLER_ROUTES: readonly ApiRoute[] = [
       );
       state.looks.surroundings.expire();
       state.overview.expire();
-      return settled;
+      return updated;
     },
   }),
 ];

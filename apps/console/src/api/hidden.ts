@@ -6,10 +6,10 @@ import type { Caller } from './caller.ts';
 type Status = NonNullable<TaskReport['status']>;
 type TaskError = NonNullable<Status['error']>;
 
-/** What is left out for those who may not see it. */
-const HIDDEN = ['payload', 'result', 'log'];
+/** Fields that require the "payloads" right. */
+const REDACTED_FIELDS = ['payload', 'result', 'log'];
 
-/** A task as the caller may see it. */
+/** Redacts a task for the caller. */
 export function reportFor({ may }: Caller, report: TaskReport): object {
   if (may.includes('payloads')) return report;
   const { spec, status, retry } = report;
@@ -18,11 +18,11 @@ export function reportFor({ may }: Caller, report: TaskReport): object {
     spec: withoutInput(spec),
     ...(status && { status: withoutOutput(status) }),
     ...(retry && { retry: withoutOutput(retry) }),
-    omitted: spec.notify === undefined ? HIDDEN : [...HIDDEN, 'notify'],
+    omitted: spec.notify === undefined ? REDACTED_FIELDS : [...REDACTED_FIELDS, 'notify'],
   };
 }
 
-/** A schedule as the caller may see it: its task has a payload as any other. */
+/** Redacts the task of a schedule for the caller. */
 export function scheduleFor({ may }: Caller, report: ScheduleReport): ScheduleReport | object {
   if (may.includes('payloads')) return report;
   const omitted = report.task.notify === undefined ? ['payload'] : ['payload', 'notify'];
@@ -31,14 +31,14 @@ export function scheduleFor({ may }: Caller, report: ScheduleReport): ScheduleRe
 
 type FleetSpec = StoredFleet['record']['revisions'][number]['spec'];
 
-/** What is wanted of a fleet, as the caller may see it: passwords often stand in variables. */
+/** Redacts a fleet's environment variables, which often contain passwords. */
 export function fleetSpecFor({ may }: Caller, spec: FleetSpec): object {
   if (may.includes('payloads')) return spec;
   const { env: _, ...rest } = spec;
   return { ...rest, omitted: ['env'] };
 }
 
-/** Whoever knows the address that is notified could write there as well. */
+/** Also removes the webhook URL, because knowing it is enough to post to it. */
 function withoutInput({ work, notify: _, ...rest }: Pick<TaskSpec, 'work' | 'notify'>): object {
   const shown =
     work.kind === 'handler'
@@ -47,7 +47,7 @@ function withoutInput({ work, notify: _, ...rest }: Pick<TaskSpec, 'work' | 'not
   return { ...rest, work: shown };
 }
 
-/** A change without what the task has returned or written. */
+/** Removes the result and output from a task event. */
 export function withoutPayloads(change: TaskChange): TaskChange {
   return change.kind === 'finished' ? { ...change, status: withoutOutput(change.status) } : change;
 }
@@ -58,11 +58,11 @@ function withoutOutput<
   const { result: _, log: __, error, lastError, ...rest } = record;
   return {
     ...rest,
-    ...(error && { error: inShort(error) }),
-    ...(lastError && { lastError: inShort(lastError) }),
+    ...(error && { error: redactError(error) }),
+    ...(lastError && { lastError: redactError(lastError) }),
   } as T;
 }
 
-function inShort({ code, message }: TaskError): TaskError {
+function redactError({ code, message }: TaskError): TaskError {
   return { code, message };
 }

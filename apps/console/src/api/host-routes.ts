@@ -7,12 +7,13 @@ import * as z from 'zod';
 import * as answers from './answers.ts';
 import { ApiError } from './api-error.ts';
 import { authorOf } from './caller.ts';
+import { excerpt } from './excerpt.ts';
 import { type ApiRoute, route } from './route.ts';
 
 const REASON_MAX = 500;
 const YEAR_MS = 366 * 24 * 3_600_000;
-/** How often a drain is written that somebody else has changed at the same moment. */
-const TRIES = 3;
+/** Maximum attempts to write a drain when concurrent changes conflict. */
+const ATTEMPTS_MAX = 3;
 const DRAIN_RULE = 'must be {"reason": "new disk", "forMs": 3600000}, {} or false';
 
 const settings = z.strictObject({
@@ -21,27 +22,28 @@ const settings = z.strictObject({
       [
         z.literal(false),
         z.strictObject({
-          reason: z.string().max(REASON_MAX).optional(),
-          forMs: z.int().min(1).max(YEAR_MS).optional(),
+          reason: z.string().max(REASON_MAX).optional().describe('Reason shown to other operators.'),
+          forMs: z.int().min(1).max(YEAR_MS).optional().describe('Resume automatically after this many milliseconds.'),
         }),
       ],
       DRAIN_RULE,
     )
-    .meta({ description: 'an object drains it, until "false" lets it go on or "forMs" are over' }),
+    .meta({ description: 'An object drains the host; false resumes it.' }),
 });
 
-/** The machines on which workers run. */
 export const HOST_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'PATCH',
     path: '/hosts/{name}',
     may: 'operate',
-    summary: 'Drains a host: its workers finish what they have, and are given nothing new. Or lets it go on',
+    operationId: 'updateHost',
+    summary: 'Drain or resume a host',
+    description: 'Workers on a drained host finish their tasks and receive no new ones.',
     body: settings,
     answer: answers.hostSettings,
     about: ({ params: { name }, body }) => ({ host: name, ...body }),
     run: async ({ state, caller, params: { name: host = '' }, body: { drain: asked }, signal }) => {
-      const drain = asked === false ? undefined : drainFrom(asked, authorOf(caller));
+      const drain = asked === false ? undefined : buildDrain(asked, authorOf(caller));
       const { link, layout } = getSession(state.reeve);
       await link.run((client, request) => drainHost({ client, layout, request }, host, drain), { signal });
       state.looks.surroundings.expire();
@@ -52,7 +54,7 @@ export const HOST_ROUTES: readonly ApiRoute[] = [
   }),
 ];
 
-function drainFrom(
+function buildDrain(
   { reason, forMs }: { reason?: string | undefined; forMs?: number | undefined },
   by: string,
 ): HostDrain {
@@ -60,15 +62,15 @@ function drainFrom(
   return { since, ...(forMs !== undefined && { until: since + forMs }), by, ...(reason && { reason }) };
 }
 
-interface Place {
+interface CoordinatorAccess {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly request: RequestOptions;
 }
 
-/** @throws ApiError `not_found`, and `not_initialised` where no master knows of drained hosts */
+/** @throws ApiError `not_found`, or `not_initialised` if no master supports draining */
 async function drainHost(
-  { client, layout, request }: Place,
+  { client, layout, request }: CoordinatorAccess,
   host: string,
   drain: HostDrain | undefined,
 ): Promise<void> {
@@ -76,14 +78,14 @@ async function drainHost(
   const [hosts, workers] = await Promise.all([store.hosts(), new MembershipReader(client, layout, request).workers()]);
   const isKnown = hosts.some((known) => known.host === host) || workers.some(({ record }) => record?.host === host);
   if (!isHostName(host) || (!isKnown && drain !== undefined)) {
-    const advice = 'GET /workers says where workers run.';
-    throw new ApiError({ code: 'not_found', advice }, `no worker runs on a host ${host}`);
+    const advice = 'GET /api/v1/workers lists the hosts.';
+    throw new ApiError({ code: 'not_found', advice }, `No worker runs on host "${excerpt(host)}".`);
   }
-  for (let tries = 1; tries <= TRIES; tries += 1) {
+  for (let tries = 1; tries <= ATTEMPTS_MAX; tries += 1) {
     const written = await store.drain([host], drain);
     if (written === 'written') return;
     if (written !== 'changed_meanwhile') break;
   }
-  const advice = 'Try again when a master of this release runs: "reeve masters" shows them.';
-  throw new ReeveError({ code: 'not_initialised', advice }, 'no master here knows of drained hosts');
+  const advice = 'Upgrade the masters and try again. "reeve masters" lists them.';
+  throw new ReeveError({ code: 'not_initialised', advice }, 'No running master supports draining hosts.');
 }

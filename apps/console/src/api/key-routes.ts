@@ -5,19 +5,28 @@ import { KEYS_SHOWN_MAX } from '../following/limited-keys.ts';
 import * as answers from './answers.ts';
 import { ApiError } from './api-error.ts';
 import { authorOf } from './caller.ts';
+import { excerpt } from './excerpt.ts';
 import { limitSetting } from './limit-setting.ts';
 import { type ApiRoute, route } from './route.ts';
 
-const SHOWN = 100;
+const DEFAULT_LIMIT = 100;
 
-/** The keys that limit how many tasks run at the same time. */
 export const KEY_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'GET',
     path: '/keys',
     may: 'read',
-    summary: 'The keys that limit how many tasks run at the same time, the fullest first',
-    query: z.strictObject({ limit: z.coerce.number().int().min(1).max(KEYS_SHOWN_MAX).default(SHOWN) }),
+    operationId: 'listConcurrencyKeys',
+    summary: 'List concurrency keys and their limits, fullest first',
+    query: z.strictObject({
+      limit: z.coerce
+        .number()
+        .int()
+        .min(1)
+        .max(KEYS_SHOWN_MAX)
+        .default(DEFAULT_LIMIT)
+        .describe('Maximum number of keys to return.'),
+    }),
     answer: answers.limitedKeys,
     run: async ({ state, query: { limit } }) => {
       const { value } = await state.looks.limitedKeys.get();
@@ -28,14 +37,18 @@ export const KEY_ROUTES: readonly ApiRoute[] = [
     method: 'PATCH',
     path: '/keys/{name}',
     may: 'operate',
-    summary: 'Limits how many tasks with one key run at the same time, or with each key of a family',
+    operationId: 'updateConcurrencyKey',
+    summary: 'Set the limit of a concurrency key or of a key family',
     body: z.strictObject({
-      limit: limitSetting.meta({ description: '"false": no limit of its own; a key then has that of its family' }),
+      limit: limitSetting.meta({
+        description:
+          'Maximum number of concurrent tasks per key. false removes the limit; a key then inherits the limit of its family.',
+      }),
     }),
     answer: answers.keyLimit,
     about: ({ params: { name }, body }) => ({ key: name, ...body }),
     run: async ({ state, caller, params: { name = '' }, body: { limit }, signal }) => {
-      const setting = settingFor(name);
+      const setting = requireSetting(name);
       const { link, layout } = getSession(state.reeve);
       const limits = await link.run(
         async (client, request) => {
@@ -46,16 +59,17 @@ export const KEY_ROUTES: readonly ApiRoute[] = [
         { signal },
       );
       state.looks.limitedKeys.expire();
-      const holds = findKeyLimit(name.includes(':') ? name : `${name}:`, limits);
-      return { key: name, ...(holds !== undefined && { limit: holds }) };
+      const effective = findKeyLimit(name.includes(':') ? name : `${name}:`, limits);
+      return { key: name, ...(effective !== undefined && { limit: effective }) };
     },
   }),
 ];
 
-/** @throws ApiError `invalid_argument` where no setting can limit such a key */
-function settingFor(name: string): string {
+/** @throws ApiError `invalid_argument` if the name cannot be expressed as a config key */
+function requireSetting(name: string): string {
   const setting = toLimitSetting(name);
   if (setting !== undefined && isLimitKey(name.includes(':') ? name : `${name}:any`)) return setting;
-  const advice = 'Say customer for all keys of a family, or customer:42 for one: letters, digits, ".", "_", "-".';
-  throw new ApiError({ code: 'invalid_argument', advice }, `no setting limits keys called ${name}`);
+  const advice =
+    'Use a family such as customer, or a key such as customer:42, made of letters, digits, ".", "_" and "-".';
+  throw new ApiError({ code: 'invalid_argument', advice }, `Invalid concurrency key "${excerpt(name)}".`);
 }

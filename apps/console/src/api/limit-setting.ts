@@ -1,7 +1,7 @@
 import * as z from 'zod';
 
 const LIMIT_MAX = 1_000_000;
-const RULE = `must be a whole number from 0 to ${LIMIT_MAX}, or false`;
+const RULE = `must be an integer from 0 to ${LIMIT_MAX}, or false`;
 
-/** How many tasks may run at the same time. */
+/** A concurrency limit, or `false` for none. */
 export const limitSetting = z.union([z.int().min(0).max(LIMIT_MAX), z.literal(false)], RULE);

@@ -14,13 +14,20 @@ import { type ApiRoute, type Asked, route, TextAnswer } from './route.ts';
 const byte = z.coerce.number().int();
 
 const query = z.strictObject({
-  attempt: z.coerce.number().int().min(1).optional().meta({ description: 'the present one or the last, unless given' }),
-  from: byte.optional().meta({ description: 'the first byte; below zero counted from the end' }),
-  to: byte.min(0).optional().meta({ description: 'the byte behind the last' }),
+  attempt: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .optional()
+    .meta({ description: 'Attempt number. Default: the latest attempt.' }),
+  from: byte.optional().meta({ description: 'Offset of the first byte. A negative offset counts from the end.' }),
+  to: byte.min(0).optional().meta({ description: 'Offset after the last byte.' }),
   follow: z
     .enum(['', 'true', 'false'])
     .optional()
-    .meta({ description: 'goes on as more is written: of "attempt" to its end, else over all attempts' }),
+    .meta({
+      description: 'Keep streaming new output until "attempt" ends or, without "attempt", until the task finishes.',
+    }),
 });
 
 export const LOG_ROUTES: readonly ApiRoute[] = [
@@ -28,8 +35,11 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
     method: 'GET',
     path: '/tasks/{id}/logs',
     may: 'payloads',
-    queues: 'kept',
-    summary: 'What a task writes, as text; with "follow" also what comes',
+    enforcesQueues: true,
+    operationId: 'getTaskLogs',
+    summary: 'Read or follow the output of a task',
+    description:
+      'The headers `X-Log-Attempt`, `X-Log-State`, `X-Log-From` and `X-Log-Bytes` describe the returned range.',
     query,
     headers: SHARED_HEADER,
     answer: z.string(),
@@ -40,26 +50,26 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
       const started = startedOf(report);
       if (wanted !== undefined && wanted > started) throw noSuchAttempt(started);
       const attempt = wanted ?? Math.max(1, started);
-      const parts = textOf(asked, { attempt, from });
+      const parts = readOutput(asked, { attempt, from });
       const headers = { 'x-log-attempt': attempt, 'x-log-state': placeOf(report, attempt).state };
-      // Whoever follows is not to wait for the first line.
+      // Send the headers of a followed log without waiting for the first output.
       if (follows(asked)) return new TextAnswer(headers, upTo(asked.query.to, parts));
       const first = await parts.next();
       const { from: at, total } = first.done === true ? { from: 0, total: 0 } : first.value;
-      const place = { 'x-log-from': at, 'x-log-bytes': total };
-      return new TextAnswer({ ...headers, ...place }, upTo(asked.query.to, parts, first));
+      const range = { 'x-log-from': at, 'x-log-bytes': total };
+      return new TextAnswer({ ...headers, ...range }, upTo(asked.query.to, parts, first));
     },
   }),
 ];
 
 type Text = Extract<LogPart, { readonly kind: 'text' }>;
-type Wanted = Asked<z.infer<typeof query>, undefined>;
+type LogRequest = Asked<z.infer<typeof query>, undefined>;
 
-function follows({ query: { follow } }: Wanted): boolean {
+function follows({ query: { follow } }: LogRequest): boolean {
   return follow !== undefined && follow !== 'false';
 }
 
-function sourcesOf(asked: Wanted): LogSources {
+function buildSources(asked: LogRequest): LogSources {
   const { state, params } = asked;
   const { link, layout } = getSession(state.reeve);
   const token = () =>
@@ -72,18 +82,18 @@ function sourcesOf(asked: Wanted): LogSources {
 }
 
 function noSuchAttempt(started: number): ApiError {
-  const had = started === 0 ? 'no attempt yet' : `${started} ${started === 1 ? 'attempt' : 'attempts'}`;
-  return new ApiError({ code: 'not_found' }, `this task has had ${had}`);
+  const had = started === 0 ? 'no attempts yet' : `${started} ${started === 1 ? 'attempt' : 'attempts'}`;
+  return new ApiError({ code: 'not_found' }, `No such attempt. The task has had ${had}.`);
 }
 
-/** What was written, attempt by attempt. */
-async function* textOf(
-  asked: Wanted,
+/** Yields the output attempt by attempt. */
+async function* readOutput(
+  asked: LogRequest,
   { attempt: first, from }: { readonly attempt: number; readonly from: number | undefined },
 ): AsyncGenerator<Text, void> {
   const { query: wanted, signal, whileWaiting } = asked;
   const wait = (ms: number) => whileWaiting(() => sleep(ms, { signal }).catch(() => undefined));
-  const sources = sourcesOf(asked);
+  const sources = buildSources(asked);
   for (let attempt = first; ; attempt += 1) {
     const start = attempt === first && from !== undefined ? { from } : {};
     const until = follows(asked) ? 'to its end' : 'so far';
@@ -103,7 +113,7 @@ async function* onlyText(
   }
 }
 
-/** The bytes, up to the one that is not wanted any more. */
+/** Yields the bytes before offset `to`. */
 async function* upTo(
   to = Number.POSITIVE_INFINITY,
   parts: AsyncGenerator<Text, void>,

@@ -1,6 +1,6 @@
 import type { ApiRoute, Asked } from './route.ts';
 
-/** Keeps who has changed what, before it is answered. What workers do is their work, and too much. */
+/** Records a change in the audit log before the response is sent. Worker traffic is too frequent to record. */
 export async function noteChange(route: ApiRoute, asked: Asked<unknown, unknown>): Promise<void> {
   if (route.method === 'GET' || route.may === 'work') return;
   const about = route.about === undefined ? asked.params : route.about(asked as Asked<never, never>);

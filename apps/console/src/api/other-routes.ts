@@ -3,13 +3,13 @@ import * as answers from './answers.ts';
 import { fleetSpecFor } from './hidden.ts';
 import { type ApiRoute, route } from './route.ts';
 
-/** Who is there, and how all stands. */
 export const OTHER_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'GET',
     path: '/overview',
     may: 'read',
-    summary: 'Reeve at a glance: who decides, what waits and why, and what needs a person',
+    operationId: 'getOverview',
+    summary: 'Get cluster health, queues and current problems',
     answer: answers.overview,
     run: async ({ state }) => (await state.overview.get()).value,
   }),
@@ -17,7 +17,8 @@ export const OTHER_ROUTES: readonly ApiRoute[] = [
     method: 'GET',
     path: '/workers',
     may: 'read',
-    summary: 'The workers that live',
+    operationId: 'listWorkers',
+    summary: 'List connected workers',
     answer: answers.workers,
     run: async ({ state }) => {
       const { value, ...when } = await state.looks.surroundings.get();
@@ -28,7 +29,8 @@ export const OTHER_ROUTES: readonly ApiRoute[] = [
     method: 'GET',
     path: '/masters',
     may: 'read',
-    summary: 'The masters that live: the primary, and its backups',
+    operationId: 'listMasters',
+    summary: 'List the primary and standby masters',
     answer: answers.masters,
     run: async ({ state }) => {
       const { value, ...when } = await state.looks.surroundings.get();
@@ -39,7 +41,8 @@ export const OTHER_ROUTES: readonly ApiRoute[] = [
     method: 'GET',
     path: '/coordinators',
     may: 'read',
-    summary: 'The coordinators: who leads, who lags, and how much they hold',
+    operationId: 'listCoordinators',
+    summary: 'List coordinators with their role, lag and data size',
     answer: answers.coordinators,
     run: async ({ state }) => (await state.looks.coordinators.get()).value,
   }),
@@ -47,7 +50,8 @@ export const OTHER_ROUTES: readonly ApiRoute[] = [
     method: 'GET',
     path: '/fleets',
     may: 'read',
-    summary: 'Fleets of workers, and the hosts that they run on',
+    operationId: 'listFleets',
+    summary: 'List fleets and their hosts',
     answer: answers.fleets,
     run: async ({ state, caller }) => {
       const { fleets, hosts } = (await state.looks.fleets.get()).value;

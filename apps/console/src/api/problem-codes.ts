@@ -1,6 +1,6 @@
 import type { ReeveErrorCode } from '@reeve/sdk';
 
-/** What the API refuses by itself. */
+/** Error codes of the HTTP layer. */
 export type ApiErrorCode =
   | 'no_key'
   | 'not_allowed'
@@ -16,7 +16,7 @@ export type ApiErrorCode =
   | 'token_exists'
   | 'token_unknown';
 
-/** Codes without an entry would be told as faults of ours. */
+/** HTTP status for each error code. */
 export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   invalid_task: 400,
   invalid_argument: 400,
@@ -48,7 +48,7 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   unsupported_media_type: 415,
   host_refused: 421,
   too_many_requests: 429,
-  // Nobody reads it: who asked has gone.
+  // Only for metrics: the client has already disconnected.
   aborted: 499,
   refused: 502,
   unreachable: 503,
@@ -58,21 +58,21 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   deadline_exceeded: 504,
 };
 
-/** What each status means. */
+/** The `title` of problem details for each status. */
 export const TITLES: Readonly<Record<number, string>> = {
-  400: 'The request is not valid',
-  401: 'A key is needed',
-  403: 'This is not allowed',
-  404: 'There is no such thing',
-  405: 'This method is not known here',
-  409: 'The state of things forbids it',
-  410: 'It is gone',
-  413: 'The request is too large',
-  415: 'This type of content is not taken',
-  421: 'This host name is not ours',
+  400: 'Invalid request',
+  401: 'Authentication required',
+  403: 'Forbidden',
+  404: 'Not found',
+  405: 'Method not allowed',
+  409: 'Conflict',
+  410: 'Gone',
+  413: 'Request too large',
+  415: 'Unsupported media type',
+  421: 'Unknown host name',
   429: 'Too many requests',
-  499: 'Nobody waits for the answer any more',
-  502: 'The coordinator refused',
-  503: 'No coordinator answers',
-  504: 'It did not happen in time',
+  499: 'Client closed the request',
+  502: 'Rejected by the coordinator',
+  503: 'Service unavailable',
+  504: 'Timed out',
 };

@@ -4,24 +4,24 @@ import type { ConsoleState } from '../following/console-state.ts';
 import type { Caller } from './caller.ts';
 import type { Right } from './rights.ts';
 
-/** A request that was let in. */
+/** An authenticated request. */
 export interface Asked<Query, Body> {
   readonly state: ConsoleState;
   readonly caller: Caller;
   readonly params: Readonly<Record<string, string>>;
   readonly query: Query;
   readonly body: Body;
-  /** What the header `Idempotency-Key` says. */
+  /** Value of the `Idempotency-Key` header. */
   readonly idempotencyKey: string | undefined;
-  /** `recent`: what was read for somebody else a moment ago will do. */
+  /** `recent` allows a read shared with other requests. */
   readonly freshness: 'now' | 'recent';
-  /** Fires when nobody waits for the answer any more. */
+  /** Fires when the client disconnects. */
   readonly signal: AbortSignal;
-  /** Waits for something that may take long: meanwhile it does not count among the requests that are worked on. */
+  /** Runs a long wait without counting against the caller's concurrency limit. */
   readonly whileWaiting: <T>(wait: () => Promise<T>) => Promise<T>;
 }
 
-/** A text, as it comes. */
+/** A streamed plain-text response. */
 export class TextAnswer {
   readonly headers: Readonly<Record<string, string | number>>;
   readonly parts: AsyncIterable<Uint8Array>;
@@ -32,7 +32,7 @@ export class TextAnswer {
   }
 }
 
-/** That what was to be made is there already. */
+/** The response when the resource to create already exists. */
 export class FoundAnswer {
   readonly answer: object;
 
@@ -41,33 +41,37 @@ export class FoundAnswer {
   }
 }
 
-/** One call of the API: what it takes, what it gives, and who may do it. The same table checks requests and describes them. */
+/** One API operation. The same definition validates requests and generates the OpenAPI document. */
 export interface ApiRoute {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-  /** Below `/api/v1`, with `{names}`. */
+  /** Path below `/api/v1`, with `{name}` parameters. */
   readonly path: string;
   readonly may: Right;
-  /** `kept`: it knows keys that are limited to queues. Others refuse these keys. */
-  readonly queues?: 'kept';
+  /** Set when the route enforces queue restrictions itself. Other routes reject restricted API keys. */
+  readonly enforcesQueues?: boolean;
+  readonly operationId: string;
   readonly summary: string;
+  readonly description?: string;
   readonly query: z.ZodObject;
-  /** Headers that only this call knows, each with what it means. */
+  /** Request headers specific to this route, with their descriptions. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: z.ZodType | undefined;
-  /** The longest body; 1 MiB unless given. */
+  /** Maximum body size. Default: 1 MiB. */
   readonly bodyBytesMax?: number;
   readonly answer: z.ZodType;
-  /** What the answer is, where that is no JSON. */
+  /** Schema of each line, for a route that can respond with JSON lines. */
+  readonly lineAnswer?: z.ZodType;
+  /** Media type of a response that is not JSON. */
   readonly contentType?: 'text/plain';
-  /** Of an answer that is no failure; 200 unless given. */
+  /** Success status. Default: 200. */
   readonly status?: number;
-  /** The same for a `FoundAnswer`. */
+  /** Status for a `FoundAnswer`. */
   readonly statusIfFound?: number;
-  /** What a change is about, for those who ask later: the names in the path, unless it says more. `undefined`: it changes nothing. */
+  /** Details for the audit log. Default: the path parameters. Returning `undefined` skips the entry. */
   readonly about?: (asked: Asked<never, never>) => Readonly<Record<string, unknown>> | undefined;
-  /** JSON, one JSON value a line where it is an iterable, a text, or a `FoundAnswer`. */
+  /** Returns a JSON value, an async iterable of JSON lines, a `TextAnswer` or a `FoundAnswer`. */
   readonly run: (asked: Asked<never, never>) => Promise<unknown>;
-  /** Takes any number of JSON lines in place of one body. */
+  /** Handles a request body of JSON lines. */
   readonly lines?: (input: Readable, asked: Asked<unknown, undefined>) => AsyncIterable<object>;
 }
 
@@ -81,7 +85,7 @@ interface Definition<Query extends z.ZodObject, Body extends z.ZodType | undefin
   ) => Readonly<Record<string, unknown>> | undefined;
 }
 
-/** Declares a call, typed by its schemas. */
+/** Defines a route whose handler is typed by its schemas. */
 export function route<Query extends z.ZodObject = z.ZodObject, Body extends z.ZodType | undefined = undefined>(
   definition: Definition<Query, Body>,
 ): ApiRoute {

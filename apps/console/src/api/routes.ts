@@ -12,7 +12,7 @@ import { TASK_ROUTES } from './task-routes.ts';
 import { TOKEN_ROUTES } from './token-routes.ts';
 import { WORKFLOW_ROUTES } from './workflow-routes.ts';
 
-/** All calls with one answer, or one line by line. */
+/** All operations except sessions, server-sent events and the OpenAPI document. */
 export const ROUTES: readonly ApiRoute[] = [
   ...OTHER_ROUTES,
   ...SCHEDULE_ROUTES,

@@ -8,61 +8,63 @@ import { type ApiRoute, route } from './route.ts';
 import { taskRequest } from './task-request.ts';
 import { workOf } from './work-of.ts';
 
-const nameOf = (params: Readonly<Record<string, string>>) => params.name ?? '';
+const scheduleName = (params: Readonly<Record<string, string>>) => params.name ?? '';
 
-/** A year of days, and some more. */
+/** Covers more than a year of daily runs. */
 const TICKS_MAX = 1_000;
 
 const ms = z.int().min(0);
 const texts = z.union([z.string(), z.array(z.string())]);
 const moment = z.union([z.string(), ms]);
 
-/** A schedule in the words of the SDK, which checks what they say. */
+/** Mirrors the SDK's `ScheduleRequest`. The SDK validates the values. */
 const fields = {
-  cron: texts.exactOptional().meta({ examples: ['30 2 * * *'] }),
-  everyMs: ms.exactOptional(),
-  phaseMs: ms.exactOptional(),
-  timeZone: z.string().exactOptional().meta({ description: 'whose clocks "cron" means, such as Europe/Berlin' }),
-  spreadMs: ms.exactOptional(),
-  from: moment.exactOptional(),
-  until: moment.exactOptional(),
-  except: texts.exactOptional(),
-  times: z.int().exactOptional(),
-  overlap: z.enum(['skip', 'wait', 'replace', 'allow']).exactOptional(),
-  missed: z.enum(['latest', 'all']).exactOptional(),
-  lateMs: ms.exactOptional(),
-  pauseAfterFailures: z.int().exactOptional(),
+  cron: texts.exactOptional().meta({ description: 'One or more cron expressions.', examples: ['30 2 * * *'] }),
+  everyMs: ms.exactOptional().describe('Interval between runs, as an alternative to "cron".'),
+  phaseMs: ms.exactOptional().describe('Offset of the runs within the "everyMs" interval.'),
+  timeZone: z.string().exactOptional().describe('IANA time zone for "cron", such as Europe/Berlin. Default: UTC.'),
+  spreadMs: ms.exactOptional().describe('Window within which runs are delayed to spread the load.'),
+  from: moment.exactOptional().describe('No runs before this time.'),
+  until: moment.exactOptional().describe('No runs after this time.'),
+  except: texts.exactOptional().describe('Days or times on which runs are skipped.'),
+  times: z.int().exactOptional().describe('Maximum number of runs.'),
+  overlap: z
+    .enum(['skip', 'wait', 'replace', 'allow'])
+    .exactOptional()
+    .describe('What to do when the previous run has not finished.'),
+  missed: z.enum(['latest', 'all']).exactOptional().describe('Which missed runs to submit after an outage.'),
+  lateMs: ms.exactOptional().describe('Skip a run that is later than this.'),
+  pauseAfterFailures: z.int().exactOptional().describe('Pause the schedule after this many consecutive failures.'),
   task: taskRequest,
 } satisfies Readonly<Record<keyof ScheduleRequest, z.ZodType>>;
 
-const isOfSchedule = ({ task: { id, delayMs, retryOf, trace } }: { readonly task: z.infer<typeof taskRequest> }) =>
+const isSchedulable = ({ task: { id, delayMs, retryOf, trace } }: { readonly task: z.infer<typeof taskRequest> }) =>
   (id ?? delayMs ?? retryOf ?? trace) === undefined;
-const schedule = z.strictObject(fields).refine(isOfSchedule, {
+const schedule = z.strictObject(fields).refine(isSchedulable, {
   path: ['task'],
-  error: 'the schedule says when it starts, and each is new: leave out "id", "delayMs", "retryOf" and "trace"',
+  error: 'a scheduled task cannot set "id", "delayMs", "retryOf" or "trace"',
 });
 
-/** A time that is over, of which the ticks are wanted. */
-const span = z.strictObject({
+const backfillRequest = z.strictObject({
   from: moment.meta({
-    description: 'its beginning: without "Z" or "+01:00", what clocks in the zone of the schedule show',
+    description: 'Start of the range. A time without an offset is in the time zone of the schedule.',
     examples: ['2026-01-01'],
   }),
-  until: moment.meta({ description: 'its end, which does not count', examples: ['2026-01-08'] }),
+  until: moment.meta({ description: 'End of the range, exclusive.', examples: ['2026-01-08'] }),
   parallel: z.int().exactOptional().meta({
     description:
-      'so many of the tasks may run at the same time, at most 100: one unless given, or any number with overlap "allow"',
+      'Maximum number of concurrent backfill tasks, up to 100. Default: 1, or unlimited with overlap "allow".',
   }),
-  dryRun: z.boolean().exactOptional().meta({ description: 'only says how many they are' }),
+  dryRun: z.boolean().exactOptional().meta({ description: 'Count the runs without submitting them.' }),
 });
 
-/** Schedules: what the SDK offers for them. */
 export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'GET',
     path: '/schedules',
     may: 'read',
-    summary: 'All schedules, when they are due, and what came of their last ticks',
+    operationId: 'listSchedules',
+    summary: 'List schedules with their next and recent runs',
     answer: answers.schedules,
     run: async ({ state, caller }) => {
       const { value } = await state.looks.schedules.get();
@@ -73,20 +75,25 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     method: 'GET',
     path: '/schedules/{name}',
     may: 'read',
-    summary: 'One schedule',
+    operationId: 'getSchedule',
+    summary: 'Get a schedule',
     answer: answers.schedules.shape.schedules.element,
     run: async ({ state, caller, params, signal }) =>
-      scheduleFor(caller, await state.reeve.schedules.get(nameOf(params), { signal })),
+      scheduleFor(caller, await state.reeve.schedules.get(scheduleName(params), { signal })),
   }),
   route({
     method: 'GET',
     path: '/schedules/{name}/next',
     may: 'read',
-    summary: 'When a schedule is due next; no time while it is paused',
-    query: z.strictObject({ count: z.coerce.number().int().min(1).max(TICKS_MAX).default(10) }),
+    operationId: 'getNextRuns',
+    summary: 'List the next run times of a schedule',
+    description: 'The list is empty while the schedule is paused.',
+    query: z.strictObject({
+      count: z.coerce.number().int().min(1).max(TICKS_MAX).default(10).describe('Number of run times to return.'),
+    }),
     answer: answers.nextTicks,
     run: async ({ state, params, query: { count }, signal }) => {
-      const name = nameOf(params);
+      const name = scheduleName(params);
       return { name, next: await state.reeve.schedules.next(name, { count, signal }) };
     },
   }),
@@ -94,26 +101,29 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     method: 'POST',
     path: '/schedules/{name}/run',
     may: 'operate',
-    summary: 'Submits the task of a schedule now',
+    operationId: 'runSchedule',
+    summary: 'Run a schedule now',
     body: z.strictObject({}),
     answer: answers.submitted,
-    run: ({ state, params, signal }) => state.reeve.schedules.run(nameOf(params), { signal }),
+    run: ({ state, params, signal }) => state.reeve.schedules.run(scheduleName(params), { signal }),
   }),
   route({
     method: 'POST',
     path: '/schedules/{name}/backfill',
     may: 'operate',
-    summary: 'Submits the tasks of a time that is over, once; with "dryRun" it only counts them',
-    body: span,
+    operationId: 'backfillSchedule',
+    summary: 'Submit the past runs of a schedule',
+    description: 'Idempotent: repeating a backfill submits no duplicates.',
+    body: backfillRequest,
     answer: answers.backfill,
     about: ({ params: { name }, body: { dryRun, ...rest } }) =>
       dryRun === true ? undefined : { schedule: name, ...rest },
     run: async ({ state, params, body: { dryRun, ...rest }, signal }) => {
       const mode = dryRun === true ? 'dry' : 'submit';
-      const ticks = await state.reeve.schedules.backfill(nameOf(params), { ...rest, mode, signal });
+      const ticks = await state.reeve.schedules.backfill(scheduleName(params), { ...rest, mode, signal });
       const [first, last] = [ticks[0], ticks.at(-1)];
       return {
-        name: nameOf(params),
+        name: scheduleName(params),
         tasks: ticks.length,
         ...(first && last && { firstAt: first.at, lastAt: last.at }),
       };
@@ -123,11 +133,12 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     method: 'POST',
     path: '/schedules/{name}/pause',
     may: 'operate',
-    summary: 'Submits nothing for a schedule until it is resumed',
-    body: z.strictObject({ reason: z.string().optional() }),
+    operationId: 'pauseSchedule',
+    summary: 'Pause a schedule',
+    body: z.strictObject({ reason: z.string().optional().describe('Reason shown to other operators.') }),
     answer: answers.schedules.shape.schedules.element,
     run: async ({ state, caller, params, body: { reason }, signal }) => {
-      const report = await state.reeve.schedules.pause(nameOf(params), { signal, ...(reason && { reason }) });
+      const report = await state.reeve.schedules.pause(scheduleName(params), { signal, ...(reason && { reason }) });
       state.looks.schedules.expire();
       return scheduleFor(caller, report);
     },
@@ -136,11 +147,14 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     method: 'POST',
     path: '/schedules/{name}/resume',
     may: 'operate',
-    summary: 'Lets a schedule go on; with "missed": "submit" it makes up for the ticks of the pause',
-    body: z.strictObject({ missed: z.literal('submit').optional() }),
+    operationId: 'resumeSchedule',
+    summary: 'Resume a schedule',
+    body: z.strictObject({
+      missed: z.literal('submit').optional().describe('Submit the runs missed during the pause.'),
+    }),
     answer: answers.schedules.shape.schedules.element,
     run: async ({ state, caller, params, body: { missed }, signal }) => {
-      const report = await state.reeve.schedules.resume(nameOf(params), { signal, missed });
+      const report = await state.reeve.schedules.resume(scheduleName(params), { signal, missed });
       state.looks.schedules.expire();
       return scheduleFor(caller, report);
     },
@@ -149,7 +163,9 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     method: 'PUT',
     path: '/schedules/{name}',
     may: 'operate',
-    summary: 'Makes a schedule, or changes it, and says when it is due next. Its task takes the right to submit it',
+    operationId: 'putSchedule',
+    summary: 'Create or replace a schedule',
+    description: 'Also requires the rights needed to submit the task.',
     body: schedule,
     answer: answers.schedules.shape.schedules.element,
     about: ({ params: { name }, body: { task } }) => ({ schedule: name, ...workOf(task) }),
@@ -157,7 +173,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
       const { state, caller, params, body, signal } = asked;
       requireRight(caller, 'submit');
       await checkSubmit(asked, body.task as TaskRequest);
-      const report = await state.reeve.schedules.put(nameOf(params), body as ScheduleRequest, { signal });
+      const report = await state.reeve.schedules.put(scheduleName(params), body as ScheduleRequest, { signal });
       state.looks.schedules.expire();
       return scheduleFor(caller, report);
     },
@@ -166,12 +182,14 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     method: 'DELETE',
     path: '/schedules/{name}',
     may: 'operate',
-    summary: 'Deletes a schedule; its tasks stay',
+    operationId: 'deleteSchedule',
+    summary: 'Delete a schedule',
+    description: 'Tasks that the schedule has submitted are kept.',
     answer: answers.deleted,
     run: async ({ state, params, signal }) => {
-      await state.reeve.schedules.delete(nameOf(params), { signal });
+      await state.reeve.schedules.delete(scheduleName(params), { signal });
       state.looks.schedules.expire();
-      return { name: nameOf(params), done: 'deleted' };
+      return { name: scheduleName(params), done: 'deleted' };
     },
   }),
 ];

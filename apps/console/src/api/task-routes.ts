@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { readingOf, searchOf } from '../following/console-state.ts';
 import * as answers from './answers.ts';
 import { describe, idIn, taskToChange } from './asked-task.ts';
+import { authorField } from './author-field.ts';
 import { authorOf, within } from './caller.ts';
 import { checkSubmit } from './check-submit.ts';
 import { filterFields } from './filter.ts';
@@ -26,49 +27,48 @@ const GROUP_KEYS_MAX = 3;
 const IDS_MAX = 100;
 const DAY_MS = 24 * 3_600_000;
 
-const limit = z.coerce.number().int().min(1).max(PAGE_MAX).default(PAGE_DEFAULT);
+const limit = z.coerce.number().int().min(1).max(PAGE_MAX).default(PAGE_DEFAULT).describe('Page size.');
 
-/** Tasks that somebody knows already. */
 const ids = z
   .union([z.string(), z.array(z.string()).max(IDS_MAX)])
   .transform((given) => [given].flat().map(idIn))
   .optional()
-  .meta({ description: 'only these tasks, whatever else is asked for' });
+  .meta({ description: 'Return only these task ids. Other filters are ignored.' });
 
-/** Where a page begins: where the last one has ended, or at a time. */
-const place = z
+/** A pagination cursor or a time. */
+const cursor = z
   .string()
   .transform((text) => {
     const time = spanIn(text, { now: Date.now(), clocks: 'utc' })?.from;
     return time === undefined ? idIn(text) : newTaskId(time, new Uint8Array(TASK_ID_RANDOM_BYTES));
   })
   .optional()
-  .meta({ description: 'only tasks before this place, the "next" of the last page, or before this time' });
+  .meta({ description: 'Return tasks before this cursor (the "next" of the previous page) or before this time.' });
 
-/** Any of the words that tasks can be put together by, with commas between them. */
+/** A comma-separated list of fields to group by. */
 const groupKeys = z.string().transform((text, context) => {
   const keys = text.split(',') as GroupKey[];
   if (keys.length <= GROUP_KEYS_MAX && keys.every((key) => GROUP_KEYS.includes(key))) return keys;
-  const message = `must be one to ${GROUP_KEYS_MAX} of ${GROUP_KEYS.join(', ')}, with commas between them`;
+  const message = `must be a comma-separated list of up to ${GROUP_KEYS_MAX} of: ${GROUP_KEYS.join(', ')}`;
   context.issues.push({ code: 'custom', message, input: text });
   return z.NEVER;
 });
 
-/** Calls that look at tasks. */
-const LOOKING: readonly ApiRoute[] = [
+const READ_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'GET',
     path: '/tasks',
     may: 'read',
-    queues: 'kept',
-    summary: 'A page of the tasks that fit a filter, the newest first',
-    query: z.strictObject({ ...filterFields, id: ids, limit, before: place }),
+    enforcesQueues: true,
+    operationId: 'listTasks',
+    summary: 'List tasks, newest first',
+    query: z.strictObject({ ...filterFields, id: ids, limit, before: cursor }),
     answer: answers.taskPage,
     run: async ({ state, caller, query: { id, limit: size, before, ...filter } }) => {
       if (id !== undefined) {
         const found = id.map((taskId) => state.index.get(taskId)).filter((task) => task !== undefined);
-        const seen = found.filter(({ kind }) => caller.queues?.includes(kind?.queue ?? '') ?? true);
-        return { tasks: seen.map(summaryOf), omitted: OMITTED, ...readingOf(state) };
+        const visible = found.filter(({ kind }) => caller.queues?.includes(kind?.queue ?? '') ?? true);
+        return { tasks: visible.map(summaryOf), omitted: OMITTED, ...readingOf(state) };
       }
       const { tasks, next } = state.index.page(within(caller, filter), { limit: size, before });
       const found = { tasks: tasks.map(summaryOf), ...(next && { next }), omitted: OMITTED };
@@ -79,9 +79,15 @@ const LOOKING: readonly ApiRoute[] = [
     method: 'GET',
     path: '/tasks/groups',
     may: 'read',
-    queues: 'kept',
-    summary: 'How many tasks fit a filter, by one to three things',
-    query: z.strictObject({ ...filterFields, by: groupKeys.default(['state']) }),
+    enforcesQueues: true,
+    operationId: 'countTasks',
+    summary: 'Count tasks, grouped by up to three fields',
+    query: z.strictObject({
+      ...filterFields,
+      by: groupKeys
+        .default(['state'])
+        .describe(`Comma-separated fields to group by: ${GROUP_KEYS.join(', ')}. Default: state.`),
+    }),
     answer: answers.taskGroups,
     run: async ({ state, caller, query: { by, ...filter } }) => ({
       ...groupTasks(state.index.rows, within(caller, filter), by),
@@ -93,8 +99,10 @@ const LOOKING: readonly ApiRoute[] = [
     method: 'GET',
     path: '/failures',
     may: 'read',
-    queues: 'kept',
-    summary: 'Why tasks did not succeed, the most frequent cause first',
+    enforcesQueues: true,
+    operationId: 'listFailures',
+    summary: 'List failures by cause, most frequent first',
+    description: 'Covers the last 24 hours unless `finishedSince` is given.',
     query: z.strictObject(filterFields),
     answer: answers.failures,
     run: async ({ state, caller, query: { finishedSince, ...asked } }) => {
@@ -113,14 +121,23 @@ const LOOKING: readonly ApiRoute[] = [
     method: 'GET',
     path: '/tasks/{id}',
     may: 'read',
-    queues: 'kept',
-    summary: 'All that is known of a task; with "waitMs" as soon as it is finished',
-    query: z.strictObject({ waitMs: z.coerce.number().int().min(0).max(WAIT_MS_MAX).default(0) }),
+    enforcesQueues: true,
+    operationId: 'getTask',
+    summary: 'Get a task, optionally waiting for it to finish',
+    query: z.strictObject({
+      waitMs: z.coerce
+        .number()
+        .int()
+        .min(0)
+        .max(WAIT_MS_MAX)
+        .default(0)
+        .describe('Long polling: wait up to this long for the task to finish.'),
+    }),
     headers: SHARED_HEADER,
     answer: answers.taskReport,
     run: async (asked) => {
       const { caller, query, whileWaiting } = asked;
-      // One that does not exist is not waited for.
+      // Read first, so that an unknown task fails without waiting.
       const report = await describe(asked);
       if (query.waitMs === 0 || report.status !== undefined) return reportFor(caller, report);
       await whileWaiting(() => waitFor(asked, query.waitMs));
@@ -129,14 +146,16 @@ const LOOKING: readonly ApiRoute[] = [
   }),
 ];
 
-/** Calls that change one task, or make some. */
-const CHANGING: readonly ApiRoute[] = [
+const WRITE_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'POST',
     path: '/tasks',
     may: 'submit',
-    queues: 'kept',
-    summary: 'Submits a task; or one for each line of application/x-ndjson',
+    enforcesQueues: true,
+    operationId: 'submitTask',
+    summary: 'Submit a task or a batch',
+    description:
+      'To submit a batch, send one task per line as `application/x-ndjson`. The response then has status 200 and one line per task.',
     body: taskRequest,
     answer: answers.submitted,
     status: 201,
@@ -153,8 +172,10 @@ const CHANGING: readonly ApiRoute[] = [
     method: 'PUT',
     path: '/tasks/{id}',
     may: 'submit',
-    queues: 'kept',
-    summary: 'Submits a task under an id of yours: twice is once',
+    enforcesQueues: true,
+    operationId: 'putTask',
+    summary: 'Submit a task with a client-generated id',
+    description: 'Idempotent: repeating the request returns status 200 and creates no second task.',
     body: taskRequest,
     answer: answers.submitted,
     status: 201,
@@ -169,9 +190,10 @@ const CHANGING: readonly ApiRoute[] = [
     method: 'POST',
     path: '/tasks/{id}/cancel',
     may: 'operate',
-    queues: 'kept',
-    summary: 'Asks that a task be cancelled',
-    body: z.strictObject({ reason: z.string().optional(), by: z.string().optional() }),
+    enforcesQueues: true,
+    operationId: 'cancelTask',
+    summary: 'Request cancellation of a task',
+    body: z.strictObject({ reason: z.string().optional().describe('Cancellation reason.'), by: authorField }),
     answer: answers.changed,
     run: async (asked) => {
       const { caller, body, signal } = asked;
@@ -185,8 +207,10 @@ const CHANGING: readonly ApiRoute[] = [
     method: 'POST',
     path: '/tasks/{id}/start',
     may: 'operate',
-    queues: 'kept',
-    summary: 'Starts a task now that waits for its time, or for its next attempt',
+    enforcesQueues: true,
+    operationId: 'startTask',
+    summary: 'Run a delayed task now',
+    description: 'Skips the remaining delay or retry backoff.',
     body: z.strictObject({}),
     answer: answers.changed,
     run: async (asked) => {
@@ -199,9 +223,10 @@ const CHANGING: readonly ApiRoute[] = [
     method: 'POST',
     path: '/tasks/{id}/retry',
     may: 'operate',
-    queues: 'kept',
-    summary: 'Runs a finished task again, from the first attempt',
-    body: z.strictObject({ by: z.string().optional() }),
+    enforcesQueues: true,
+    operationId: 'retryTask',
+    summary: 'Retry a finished task from its first attempt',
+    body: z.strictObject({ by: authorField }),
     answer: answers.changed,
     run: async (asked) => {
       const task = await taskToChange(asked);
@@ -211,9 +236,9 @@ const CHANGING: readonly ApiRoute[] = [
   }),
 ];
 
-export const TASK_ROUTES = [...LOOKING, ...CHANGING];
+export const TASK_ROUTES = [...READ_ROUTES, ...WRITE_ROUTES];
 
-/** Until it is finished, or the time is up: then it is told as it is. */
+/** Resolves when the task finishes or the timeout expires. */
 async function waitFor(asked: Asked<unknown, unknown>, timeoutMs: number): Promise<void> {
   try {
     await asked.state.reeve.task(idIn(asked.params.id)).finished({ timeoutMs, signal: asked.signal });

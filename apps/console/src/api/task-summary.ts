@@ -1,10 +1,10 @@
 import type { IndexedTask } from '@reeve/task-index';
 import type { TaskSummary } from './answers.ts';
 
-/** What lists leave out: it may be large, or secret. */
+/** Lists omit these fields, which may be large or confidential. */
 export const OMITTED = ['payload', 'result'];
 
-/** A task of the index in the words of the SDK. */
+/** Converts an index entry to the shape of the SDK's task report. */
 export function summaryOf({
   taskId,
   state,

@@ -11,23 +11,27 @@ const YEARS_MAX_MS = 10 * 365 * 24 * 3_600_000;
 const QUEUES_MAX = 100;
 
 const newToken = z.strictObject({
-  name: z.string().refine(isTokenName, `must be ${TOKEN_NAME_RULE}`),
-  may: z.array(z.enum(RIGHTS)).min(1),
+  name: z
+    .string()
+    .refine(isTokenName, `must be ${TOKEN_NAME_RULE}`)
+    .describe('Unique name, recorded in the audit log.'),
+  may: z.array(z.enum(RIGHTS)).min(1).describe('Rights to grant. The caller must hold each of them.'),
   queues: z
     .array(z.string().refine(isQueueName, `must be ${QUEUE_NAME_RULE}`))
     .min(1)
     .max(QUEUES_MAX)
-    .optional(),
-  expiresInMs: z.int().min(1).max(YEARS_MAX_MS).optional(),
+    .optional()
+    .describe('Restrict the key to these queues.'),
+  expiresInMs: z.int().min(1).max(YEARS_MAX_MS).optional().describe('Lifetime of the key. Default: unlimited.'),
 });
 
-/** Keys for programs: who has one, and what it allows. */
 export const TOKEN_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'GET',
     path: '/tokens',
     may: 'admin',
-    summary: 'The tokens, without their keys: what each allows, and when it was used last',
+    operationId: 'listTokens',
+    summary: 'List API keys, without their secrets',
     answer: answers.tokens,
     run: async ({ state }) => ({ tokens: (await state.tokens.list()).map(withoutHash) }),
   }),
@@ -35,7 +39,8 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     method: 'GET',
     path: '/audit',
     may: 'admin',
-    summary: 'Who has changed what over HTTP, the newest first',
+    operationId: 'getAuditLog',
+    summary: 'List recent changes made over HTTP, newest first',
     headers: SHARED_HEADER,
     answer: answers.audit,
     run: async (asked) => ({ entries: await readFor(asked, 'audit', () => asked.state.audit.read()) }),
@@ -44,13 +49,15 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     method: 'POST',
     path: '/tokens',
     may: 'admin',
-    summary: 'Makes a token and tells its key, which nobody can find out later',
+    operationId: 'createToken',
+    summary: 'Create an API key',
+    description: 'Only a hash of the secret is stored. Save the `key` of the response.',
     body: newToken,
     answer: answers.newToken,
     status: 201,
     about: ({ body }) => body,
     run: async ({ state, caller, body: { expiresInMs, queues, ...rest } }) => {
-      // Nobody gives away what they do not have.
+      // Prevent privilege escalation.
       for (const right of rest.may) requireRight(caller, right);
       const key = newKey();
       const limits = { ...(queues && { queues }), ...(expiresInMs && { expiresAt: Date.now() + expiresInMs }) };
@@ -63,7 +70,9 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     method: 'DELETE',
     path: '/tokens/{name}',
     may: 'admin',
-    summary: 'Revokes a token: a second later at most, nobody gets in by it',
+    operationId: 'revokeToken',
+    summary: 'Revoke an API key',
+    description: 'Takes effect on all consoles within one second.',
     answer: answers.revoked,
     run: async ({ state, params: { name = '' } }) => {
       await state.tokens.change((store) => store.revoke(name));

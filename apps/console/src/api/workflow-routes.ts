@@ -8,6 +8,7 @@ import { workflowParts } from '../following/workflow-parts.ts';
 import { workflowRuns } from '../following/workflow-runs.ts';
 import * as answers from './answers.ts';
 import { describe, taskToChange } from './asked-task.ts';
+import { authorField } from './author-field.ts';
 import { authorOf, within } from './caller.ts';
 import { checked } from './checked.ts';
 import { SHARED_HEADER } from './freshness.ts';
@@ -17,37 +18,40 @@ import { KEY_HEADER, submitByKey } from './submit-task.ts';
 import { schemaOfTask, taskOptions } from './task-request.ts';
 import { summaryOf } from './task-summary.ts';
 
-/** It is the steps that are tried again. */
+/** Retry options belong to the steps, not to the workflow. */
 const { retries: _, backoffMs: __, backoffMaxMs: ___, repeat: ____, ...options } = taskOptions;
 
 const EXAMPLE = {
   steps: { first: { task: { argv: ['true'] } }, second: { task: { argv: ['true'] }, after: 'first' } },
 };
 
-/** A workflow to submit. The SDK checks what it says. */
+/** The SDK validates the workflow definition. */
 const request = z.strictObject({
-  name: z.string().meta({ description: 'what its runs are found by', examples: ['nightly'] }),
+  name: z.string().meta({ description: 'Name under which the runs are listed.', examples: ['nightly'] }),
   workflow: z
     .record(z.string(), z.unknown(), 'must be an object with "steps"')
-    .meta({ description: 'its "steps", and what becomes of them', examples: [EXAMPLE] }),
-  input: z.unknown().optional().meta({ description: 'what its steps may refer to' }),
+    .meta({ description: 'Workflow definition, with its "steps".', examples: [EXAMPLE] }),
+  input: z.unknown().optional().meta({ description: 'Input that the steps can reference.' }),
   ...options,
 });
 
-/** Files have other words, such as `timeout: 5m`: the SDK would pass over them, and the task run without a limit. */
-function checkWords(step: string, task: unknown): void {
+/**
+ * Rejects file-only fields such as `timeout: 5m`. The SDK would ignore them, and the task would run without a timeout.
+ */
+function checkStepFields(step: string, task: unknown): void {
   const known = z.object({ steps: z.object({ [step]: z.object({ task: schemaOfTask(task) }) }) });
   checked<unknown>(known, { steps: { [step]: { task } } }, []);
 }
 
-/** Workflows. Each run of one is a task: it is waited for, cancelled and found as such. */
+/** Each workflow run is a task, so the task routes wait for it, cancel it and find it. */
 export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'GET',
     path: '/workflows',
     may: 'read',
-    queues: 'kept',
-    summary: 'All workflows that have run or are to run, with the latest run of each',
+    enforcesQueues: true,
+    operationId: 'listWorkflows',
+    summary: 'List workflows with their latest run',
     answer: answers.workflows,
     run: async ({ state, caller }) => {
       const found = workflowRuns(state.index, within(caller, {}));
@@ -61,8 +65,10 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     method: 'POST',
     path: '/workflows',
     may: 'submit',
-    queues: 'kept',
-    summary: 'Submits a workflow: tasks that depend on each other',
+    enforcesQueues: true,
+    operationId: 'submitWorkflow',
+    summary: 'Submit a workflow',
+    description: 'Also requires the rights needed to submit each step.',
     body: request,
     answer: answers.submitted,
     status: 201,
@@ -71,7 +77,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     run: async (asked) => {
       const { name, workflow, input, ...rest } = asked.body;
       const payload = { workflow: await checkedWorkflow(name, workflow), ...(input !== undefined && { input }) };
-      for (const [step, { task }] of Object.entries(payload.workflow.steps)) checkWords(step, task);
+      for (const [step, { task }] of Object.entries(payload.workflow.steps)) checkStepFields(step, task);
       return submitByKey(asked, { ...rest, handler: workflowHandler(name), payload } as TaskRequest);
     },
   }),
@@ -79,8 +85,9 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     method: 'GET',
     path: '/workflows/{id}',
     may: 'read',
-    queues: 'kept',
-    summary: 'How a run of a workflow stands, and each of its steps',
+    enforcesQueues: true,
+    operationId: 'getWorkflow',
+    summary: 'Get a workflow run and the status of its steps',
     headers: SHARED_HEADER,
     answer: answers.workflowReport,
     run: async (asked) => {
@@ -94,11 +101,13 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     method: 'POST',
     path: '/workflows/{id}/retry',
     may: 'operate',
-    queues: 'kept',
-    summary: 'Runs again what has not succeeded of a finished workflow; or a step, and all that follows from it',
+    enforcesQueues: true,
+    operationId: 'retryWorkflow',
+    summary: 'Retry a finished workflow',
+    description: 'Reruns the steps that did not succeed or, with `from`, one step and all its dependents.',
     body: z.strictObject({
-      from: z.string().optional().meta({ description: 'the step, even if it had succeeded' }),
-      by: z.string().optional(),
+      from: z.string().optional().meta({ description: 'Step to rerun, even if it succeeded.' }),
+      by: authorField,
     }),
     answer: answers.changed,
     about: ({ params, body: { from } }) => ({ ...params, ...(from !== undefined && { from }) }),

@@ -3,27 +3,27 @@ import type { Coordination, TransactionPart } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
 import * as z from 'zod';
 
-/** What somebody has changed over HTTP. */
+/** A change made over HTTP. */
 export interface AuditEntry {
   readonly by: string;
-  /** The call, such as `POST /tasks/change`. */
+  /** The route, such as `POST /tasks/change`. */
   readonly call: string;
-  /** What it was about: names, and the filter. */
+  /** Details such as names and the filter. */
   readonly about: Readonly<Record<string, unknown>>;
   readonly firstAt: number;
   readonly lastAt: number;
-  /** How often, one after the other. */
+  /** Number of consecutive identical requests. */
   readonly times: number;
 }
 
-/** So many are kept, and so many bytes of them: they lie in one znode. */
+/** The log is one znode, so both its entries and its size are limited. */
 const ENTRIES_MAX = 500;
 const BYTES_MAX = 128 * 1024;
-/** So many consoles are remembered. */
+/** Maximum number of consoles whose last batch number is kept. */
 const CONSOLES_MAX = 20;
-/** How often the list is written anew that another console has changed meanwhile. */
-const TRIES = 20;
-/** So many batches are put into the list at a time. */
+/** Maximum compaction attempts when other consoles write concurrently. */
+const ATTEMPTS_MAX = 20;
+/** Maximum batches merged per transaction. */
 const BATCHES_MAX = 100;
 
 const time = z.int().min(0);
@@ -39,27 +39,27 @@ const entries = z.array(
 );
 const record = z.object({
   v: z.literal(1),
-  /** The last number of each console that has written: after a lost answer the same is not added twice. */
+  /** The last batch number of each console, which deduplicates batches resent after a lost reply. */
   last: z.record(z.string(), z.int()),
   entries,
 });
 const batchRecord = z.object({ console: z.string(), number: z.int().min(1), entries });
 
-/** What one console writes at a time; its batches are numbered from 1. */
+/** Entries written together. Each console numbers its batches from 1. */
 export interface AuditBatch {
   readonly console: string;
   readonly number: number;
   readonly entries: readonly AuditEntry[];
 }
 
-interface Written {
+interface AuditRecord {
   readonly last: Readonly<Record<string, number>>;
   readonly entries: readonly AuditEntry[];
 }
 
 /**
- * The last changes over HTTP: a list in one znode of the namespace, and below it what consoles have written since. That is short,
- * so that nobody waits long for it; it is put into the list later, by whichever console comes first.
+ * The audit log: a list in one znode, plus a child znode for each new batch. Appending a batch is a small write, so
+ * requests do not wait long. Any console later compacts the batches into the list.
  */
 export class AuditStore {
   readonly #client: Coordination;
@@ -70,12 +70,12 @@ export class AuditStore {
     this.#path = `${root}/audit`;
   }
 
-  /** The newest first. */
+  /** Returns the entries, newest first. */
   async read(): Promise<readonly AuditEntry[]> {
-    return (await this.#look()).written.entries;
+    return (await this.#readMerged()).written.entries;
   }
 
-  /** Keeps entries, the newest first. If the answer is lost, the same batch may be written again: it counts once. */
+  /** Appends a batch whose entries are newest first. Idempotent. */
   async add(batch: AuditBatch): Promise<void> {
     const data = Buffer.from(JSON.stringify(batch));
     const create = () => this.#client.create(`${this.#path}/batch-`, data, { mode: 'persistent_sequential' });
@@ -88,10 +88,10 @@ export class AuditStore {
     }
   }
 
-  /** Puts into the list what was written since. `more`: some is left. */
+  /** Compacts batches into the list. Returns `more` if batches remain. */
   async gather(): Promise<'more' | 'done'> {
     for (let tries = 1; ; tries += 1) {
-      const { written, batches, version, left } = await this.#look();
+      const { written, batches, version, left } = await this.#readMerged();
       if (batches.length === 0) return 'done';
       const parts: readonly TransactionPart[] = [
         { op: 'setData', path: this.#path, data: encode(written), version },
@@ -101,26 +101,26 @@ export class AuditStore {
         await this.#client.multi(parts);
         return left > 0 ? 'more' : 'done';
       } catch (error) {
-        const isBeaten = ['bad_version', 'no_node'].includes(codeOf(error) ?? '');
-        if (!isBeaten || tries === TRIES) throw error;
+        const isConflict = ['bad_version', 'no_node'].includes(codeOf(error) ?? '');
+        if (!isConflict || tries === ATTEMPTS_MAX) throw error;
       }
     }
   }
 
-  /** The list with the oldest batches before it. */
-  async #look() {
+  /** Reads the list, merged with the oldest batches. */
+  async #readMerged() {
     const names = await this.#client.getChildren(this.#path).catch((error: unknown) => {
       if (codeOf(error) === 'no_node') return [];
       throw error;
     });
-    // All have the same prefix, and numbers of the same length.
+    // Sequence numbers have a fixed width, so they sort as text.
     const batches = names.toSorted().slice(0, BATCHES_MAX);
     const paths = [this.#path, ...batches.map((name) => `${this.#path}/${name}`)];
     const [list, ...found] = await this.#client.multiRead(paths.map((path) => ({ op: 'getData', path })));
     const isThere = list !== undefined && 'data' in list;
-    const news = found.flatMap((one) => ('data' in one ? [batchOf(one.data)] : []));
+    const pending = found.flatMap((one) => ('data' in one ? [decodeBatch(one.data)] : []));
     return {
-      written: news.reduce(withBatch, decode(isThere ? list.data : null)),
+      written: pending.reduce(withBatch, decode(isThere ? list.data : null)),
       version: isThere ? list.stat.version : 0,
       batches: paths.slice(1),
       left: names.length - batches.length,
@@ -128,7 +128,7 @@ export class AuditStore {
   }
 }
 
-function withBatch({ last, entries }: Written, batch: AuditBatch | undefined): Written {
+function withBatch({ last, entries }: AuditRecord, batch: AuditBatch | undefined): AuditRecord {
   if (batch === undefined || (last[batch.console] ?? 0) >= batch.number) return { last, entries };
   const { [batch.console]: _, ...others } = last;
   const consoles = Object.entries(others).slice(0, CONSOLES_MAX - 1);
@@ -138,12 +138,12 @@ function withBatch({ last, entries }: Written, batch: AuditBatch | undefined): W
   };
 }
 
-/** The newest first; the same several times in a row is one entry. */
+/** Merges consecutive identical entries. Entries are newest first. */
 export function joined(entries: readonly AuditEntry[]): readonly AuditEntry[] {
   const all: AuditEntry[] = [];
   for (const entry of entries) {
     const later = all.at(-1);
-    if (later === undefined || keyOf(later) !== keyOf(entry)) {
+    if (later === undefined || entryKey(later) !== entryKey(entry)) {
       all.push(entry);
       continue;
     }
@@ -153,11 +153,11 @@ export function joined(entries: readonly AuditEntry[]): readonly AuditEntry[] {
   return all;
 }
 
-function keyOf({ by, call, about }: AuditEntry): string {
+function entryKey({ by, call, about }: AuditEntry): string {
   return JSON.stringify([by, call, about]);
 }
 
-function encode({ last, entries }: Written): Buffer {
+function encode({ last, entries }: AuditRecord): Buffer {
   let kept = entries.slice(0, ENTRIES_MAX);
   for (;;) {
     const bytes = Buffer.from(JSON.stringify({ v: 1, last, entries: kept }));
@@ -166,7 +166,7 @@ function encode({ last, entries }: Written): Buffer {
   }
 }
 
-function batchOf(data: Uint8Array | null): AuditBatch | undefined {
+function decodeBatch(data: Uint8Array | null): AuditBatch | undefined {
   try {
     return batchRecord.parse(JSON.parse(Buffer.from(data ?? []).toString()));
   } catch {
@@ -174,11 +174,11 @@ function batchOf(data: Uint8Array | null): AuditBatch | undefined {
   }
 }
 
-function decode(data: Uint8Array | null): Written {
+function decode(data: Uint8Array | null): AuditRecord {
   try {
     return record.parse(JSON.parse(Buffer.from(data ?? []).toString()));
   } catch {
-    // Empty, or of a release that writes it in another way: it begins anew.
+    // The znode is empty or has an unknown format, so start a new log.
     return { last: {}, entries: [] };
   }
 }

@@ -1,26 +1,26 @@
 import { randomUUID } from 'node:crypto';
-import { type Logger, messageOf } from '@reeve/base';
+import { chunk, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { type AuditEntry, AuditStore, joined } from './audit-store.ts';
 
-/** So long after something was written it is put into the list, milliseconds. */
-const GATHER_MS = 1_000;
+/** Delay between a write and its compaction. */
+const COMPACT_MS = 1_000;
 const WRITE_MS_MAX = 10_000;
-/** A change says so much of what it was about, characters: none is to push the others out of the list. */
+/** Maximum characters of details, so that one entry cannot push all others out of the log. */
 const ABOUT_MAX = 2_000;
-/** So many entries are written at a time. */
+/** Maximum entries per batch. */
 const BATCH_MAX = 50;
 
-/** Keeps who has changed what over HTTP: in the log of the console, and the last of it in the tree. */
+/** Records changes made over HTTP, in the process log and in the coordinator. */
 export class Audit {
   readonly #reeve: Reeve;
   readonly #logger: Logger;
-  /** The oldest first. */
+  /** Oldest first. */
   #waiting: AuditEntry[] = [];
   #timer: NodeJS.Timeout | undefined;
-  /** What is under way, and the write that takes along whatever comes until it begins. */
+  /** The write in flight, and the next write, which includes every entry added before it starts. */
   #writing: Promise<void> = Promise.resolve();
   #next: Promise<void> | undefined;
   readonly #console = randomUUID();
@@ -31,10 +31,10 @@ export class Audit {
     this.#logger = logger;
   }
 
-  /** Somebody has changed something. Resolves when that is kept, and never rejects. What happens together is written together. */
+  /** Records a change. Resolves when it is stored and never rejects. Concurrent changes share a write. */
   note({ by, call, about }: Pick<AuditEntry, 'by' | 'call' | 'about'>, now: number): Promise<void> {
-    const news = { by, call, about: inShort(about), firstAt: now, lastAt: now, times: 1 };
-    this.#waiting.push(...joined([news, ...this.#waiting.splice(-1)]).toReversed());
+    const entry = { by, call, about: truncateDetails(about), firstAt: now, lastAt: now, times: 1 };
+    this.#waiting.push(...joined([entry, ...this.#waiting.splice(-1)]).toReversed());
     this.#next ??= this.#writing.then(() => {
       this.#next = undefined;
       return this.#write();
@@ -43,62 +43,62 @@ export class Audit {
     return this.#next;
   }
 
-  /** The last changes, the newest first. */
+  /** Returns recent changes, newest first. */
   async read(): Promise<readonly AuditEntry[]> {
-    await this.#gather();
-    return this.#do((store) => store.read());
+    await this.#compact();
+    return this.#withStore((store) => store.read());
   }
 
-  /** Waits for what is being written, and puts it into the list. Never rejects. */
+  /** Waits for pending writes and compacts them. Never rejects. */
   async stop(): Promise<void> {
     await this.#writing;
-    if (this.#timer !== undefined) await this.#gather();
+    if (this.#timer !== undefined) await this.#compact();
   }
 
   async #write(): Promise<void> {
     const all = this.#waiting;
     this.#waiting = [];
     for (const { by, call, about, times } of all)
-      this.#logger.info({ event: 'console_changed', by, call, about, times }, 'somebody has changed something');
-    for (let from = 0; from < all.length; from += BATCH_MAX) await this.#add(all.slice(from, from + BATCH_MAX));
-    this.#gatherLater();
+      this.#logger.info({ event: 'console_changed', by, call, about, times }, 'change made over HTTP');
+    for (const entries of chunk(all, BATCH_MAX)) await this.#add(entries);
+    this.#scheduleCompaction();
   }
 
   async #add(entries: readonly AuditEntry[]): Promise<void> {
     this.#batches += 1;
     const batch = { console: this.#console, number: this.#batches, entries: entries.toReversed() };
     try {
-      await this.#do((store) => store.add(batch));
+      await this.#withStore((store) => store.add(batch));
     } catch (error) {
       this.#logger.warn(
         { event: 'console_audit_unwritten', entries: entries.length, reason: messageOf(error) },
-        'cannot keep who has changed what; the lines of the log before this one say it',
+        'cannot store audit entries; they appear only in the preceding log lines',
       );
     }
   }
 
-  #gatherLater(): void {
-    this.#timer ??= setTimeout(() => void this.#gather(), GATHER_MS);
+  #scheduleCompaction(): void {
+    this.#timer ??= setTimeout(() => void this.#compact(), COMPACT_MS);
   }
 
-  async #gather(): Promise<void> {
+  async #compact(): Promise<void> {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     try {
-      while ((await this.#do((store) => store.gather())) === 'more');
+      while ((await this.#withStore((store) => store.gather())) === 'more');
     } catch (error) {
-      // Nothing is lost: whoever comes next does it.
-      this.#logger.debug({ reason: messageOf(error) }, 'cannot put changes into the list of them');
+      // Nothing is lost: the next compaction picks the batches up.
+      this.#logger.debug({ reason: messageOf(error) }, 'cannot compact the audit log');
     }
   }
 
-  #do<T>(work: (store: AuditStore) => Promise<T>): Promise<T> {
+  #withStore<T>(work: (store: AuditStore) => Promise<T>): Promise<T> {
     const { link, layout } = getSession(this.#reeve);
     return link.run((client) => work(new AuditStore(client, layout.root)), { timeoutMs: WRITE_MS_MAX });
   }
 }
 
-function inShort(about: AuditEntry['about']): AuditEntry['about'] {
+function truncateDetails(about: AuditEntry['about']): AuditEntry['about'] {
   const text = JSON.stringify(about);
   return text.length <= ABOUT_MAX ? about : { start: `${text.slice(0, ABOUT_MAX)}…` };
 }

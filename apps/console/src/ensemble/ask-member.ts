@@ -4,20 +4,19 @@ import { setTimeout } from '@reeve/base/timers';
 import type { ClientTls } from '@reeve/client';
 import { type MemberView, memberView } from './member-view.ts';
 
-/** How long a member may take to answer: one that is slower is not fit to serve. */
-const ANSWER_MS_MAX = 3_000;
-/** The longest answer that is read, characters. */
+/** A member that responds more slowly counts as unreachable. */
+const TIMEOUT_MS = 3_000;
 const ANSWER_BYTES_MAX = 1024 * 1024;
 const DEFAULT_PORT = 2181;
 
-/** Where a coordinator's clients connect. */
-export interface ClientPlace {
+/** A coordinator's client address. */
+export interface ClientAddress {
   readonly host: string;
   readonly port: number;
 }
 
-/** The places that a connect string names. */
-export function placesOf(connectString: string): ClientPlace[] {
+/** Parses the addresses in a connect string. */
+export function placesOf(connectString: string): ClientAddress[] {
   const [hosts = ''] = connectString.split('/');
   return hosts.split(',').map((text) => {
     const [, bracketed, plain, port] = /^(?:\[([^\]]+)\]|([^:]*))(?::(\d+))?$/.exec(text.trim()) ?? [];
@@ -25,20 +24,20 @@ export function placesOf(connectString: string): ClientPlace[] {
   });
 }
 
-/** Asks a member what it is and how it is, by four-letter words: `srvr` for the least, `mntr` for more where it is allowed. */
-export async function askMember(place: ClientPlace, tls: ClientTls | undefined): Promise<MemberView> {
-  const address = `${place.host.includes(':') ? `[${place.host}]` : place.host}:${place.port}`;
-  const ask = (word: string) => answerTo(word, place, tls);
+/** Queries a member with the four-letter words `srvr` and, where it is allowed, `mntr`. */
+export async function askMember(target: ClientAddress, tls: ClientTls | undefined): Promise<MemberView> {
+  const address = `${target.host.includes(':') ? `[${target.host}]` : target.host}:${target.port}`;
+  const ask = (word: string) => sendWord(word, target, tls);
   const [srvr, mntr] = await Promise.all([ask('srvr'), ask('mntr')]);
   return memberView(address, srvr, mntr);
 }
 
-/** The answer to a four-letter word; `undefined` when there is none. */
-function answerTo(word: string, place: ClientPlace, tls: ClientTls | undefined): Promise<string | undefined> {
+/** Sends a four-letter word. Resolves to `undefined` if there is no response. */
+function sendWord(word: string, target: ClientAddress, tls: ClientTls | undefined): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const socket = tls === undefined ? connect(place) : secured(place, tls);
+    const socket = tls === undefined ? connect(target) : connectSecurely(target, tls);
     let answer = '';
-    const timer = setTimeout(() => socket.destroy(), ANSWER_MS_MAX);
+    const timer = setTimeout(() => socket.destroy(), TIMEOUT_MS);
     socket.setEncoding('utf8');
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => socket.write(word));
     socket.on('data', (text) => {
@@ -53,7 +52,7 @@ function answerTo(word: string, place: ClientPlace, tls: ClientTls | undefined):
   });
 }
 
-function secured({ host, port }: ClientPlace, { ca, cert, key, servername }: ClientTls): Socket {
+function connectSecurely({ host, port }: ClientAddress, { ca, cert, key, servername }: ClientTls): Socket {
   const pem = Object.entries({ ca, cert, key }).filter(([, text]) => text !== undefined);
   const secureContext = createSecureContext(
     Object.fromEntries(pem.map(([name, text]) => [name, Buffer.from(text ?? '')])),

@@ -1,40 +1,43 @@
 import type { LearnerView, MemberView } from './member-view.ts';
 
-/** A member with what is to be said of it in its ensemble. */
+/** A member with its replication status. */
 export interface StandingView extends MemberView {
-  /** Transactions that its leader has and it has not; undefined when that cannot be told. */
+  /** Transactions by which it lags the leader, if known. */
   readonly behind: number | undefined;
-  /** What is wrong with it; empty when nothing is. */
+  /** Description of its problem, or an empty string. */
   readonly problem: string;
 }
 
-/** How an ensemble is. */
+/** The health of an ensemble. */
 export interface EnsembleView {
-  /** `whole`: all that is known of is at work. `degraded`: it serves, and not all of it. `no_quorum`: nobody leads. */
+  /**
+   * `whole`: all known members are healthy. `degraded`: a leader exists, but some member is not. `no_quorum`: no
+   * leader.
+   */
   readonly status: 'whole' | 'degraded' | 'no_quorum';
-  /** The address of the leader, or of a coordinator that is alone. */
+  /** Address of the leader or of a standalone coordinator. */
   readonly leader: string | undefined;
   readonly epoch: number | undefined;
-  /** Voting members, and how many of them are at work; where the leader tells. */
+  /** Total and working voting members, if the leader reports them. */
   readonly participants: { readonly all: number; readonly working: number } | undefined;
   readonly members: readonly StandingView[];
 }
 
-/** A caught-up member is slow when it lacks more than this, or was not heard of for so long. */
+/** A caught-up member counts as unhealthy beyond this lag or this silence. */
 const BEHIND_MAX = 1_000;
 const SILENT_MS_MAX = 3_000;
 
-/** What the members' own words add up to. */
+/** Combines the members' own reports. */
 export function ensembleView(members: readonly MemberView[]): EnsembleView {
-  const leader = leaderOf(members);
-  const standings = members.map((member) => standingOf(member, leader));
+  const leader = findLeader(members);
+  const standings = members.map((member) => assessMember(member, leader));
   const leading = leader?.leading;
   const participants = leading && { all: leading.quorumSize, working: leading.syncedFollowers + 1 };
-  const isWhole =
+  const isHealthy =
     standings.every(({ problem }) => problem === '') &&
     (participants === undefined || participants.working >= participants.all) &&
-    (leading?.learners ?? []).every((learner) => slownessOf(learner) === '');
-  const served = isWhole ? 'whole' : 'degraded';
+    (leading?.learners ?? []).every((learner) => describeLag(learner) === '');
+  const served = isHealthy ? 'whole' : 'degraded';
   return {
     status: leader === undefined ? 'no_quorum' : served,
     leader: leader?.address,
@@ -44,39 +47,43 @@ export function ensembleView(members: readonly MemberView[]): EnsembleView {
   };
 }
 
-/** Of two that say so, the one in the later epoch. */
-function leaderOf(members: readonly MemberView[]): MemberView | undefined {
+/** If two members claim to lead, the later epoch wins. */
+function findLeader(members: readonly MemberView[]): MemberView | undefined {
   const leaders = members.filter(({ role }) => role === 'leader' || role === 'standalone');
   return leaders.sort((a, b) => (b.epoch ?? 0) - (a.epoch ?? 0))[0];
 }
 
-function standingOf(member: MemberView, leader: MemberView | undefined): StandingView {
+function assessMember(member: MemberView, leader: MemberView | undefined): StandingView {
   const learner = leader?.leading?.learners.find(({ id }) => id === member.id);
-  return { ...member, behind: behindOf(member, { leader, learner }), problem: problemOf(member, { leader, learner }) };
+  return {
+    ...member,
+    behind: computeLag(member, { leader, learner }),
+    problem: describeProblem(member, { leader, learner }),
+  };
 }
 
-interface SeenFrom {
+interface LeaderContext {
   readonly leader: MemberView | undefined;
   readonly learner: LearnerView | undefined;
 }
 
-function behindOf(member: MemberView, { leader, learner }: SeenFrom): number | undefined {
+function computeLag(member: MemberView, { leader, learner }: LeaderContext): number | undefined {
   if (member === leader) return 0;
   if (learner !== undefined) return learner.behind;
   if (leader?.zxid === undefined || member.zxid === undefined || leader.epoch !== member.epoch) return undefined;
   return Math.max(0, leader.zxid - member.zxid);
 }
 
-function problemOf(member: MemberView, { leader, learner }: SeenFrom): string {
-  if (member.state === 'unreachable') return 'does not answer';
-  if (member.state === 'not_serving') return learner === undefined ? 'follows nobody' : 'is catching up';
-  if (member.role === 'read-only') return 'takes no writes';
-  if (member.role === 'leader' && member !== leader) return 'leads an epoch that is over';
-  return learner === undefined ? '' : slownessOf(learner);
+function describeProblem(member: MemberView, { leader, learner }: LeaderContext): string {
+  if (member.state === 'unreachable') return 'is unreachable';
+  if (member.state === 'not_serving') return learner === undefined ? 'has no leader' : 'is catching up';
+  if (member.role === 'read-only') return 'is read-only';
+  if (member.role === 'leader' && member !== leader) return 'is a stale leader';
+  return learner === undefined ? '' : describeLag(learner);
 }
 
-function slownessOf({ phase, behind, silentMs }: LearnerView): string {
+function describeLag({ phase, behind, silentMs }: LearnerView): string {
   if (phase !== 'caught_up') return 'is catching up';
-  if (silentMs > SILENT_MS_MAX) return `was not heard of for ${Math.round(silentMs / 1_000)}s`;
-  return behind > BEHIND_MAX ? 'is slow' : '';
+  if (silentMs > SILENT_MS_MAX) return `has been silent for ${Math.round(silentMs / 1_000)}s`;
+  return behind > BEHIND_MAX ? 'is lagging' : '';
 }

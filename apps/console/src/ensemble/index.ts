@@ -1,4 +1,4 @@
-/** How coordinators are, by what they say of themselves. */
+/** Coordinator health, from four-letter words. */
 export { askMember, placesOf } from './ask-member.ts';
 export { type EnsembleView, ensembleView, type StandingView } from './ensemble-view.ts';
 export { type MemberView, memberView } from './member-view.ts';

@@ -2,27 +2,27 @@ import type { WatchedEvent } from '@reeve/client';
 import type { BucketStats } from '@reeve/sdk/following';
 import { bucketOf, type Layout } from '@reeve/tasks';
 
-/** What has happened in a bucket since it was made. */
+/** Change counters of one bucket. */
 interface BucketVersion {
-  /** How many tasks and statuses were created or deleted. */
+  /** Number of task and status znodes created or deleted. */
   changes: number;
-  /** The zxid of the last of these. With it, a tree from a backup is not taken for the one that is known. */
+  /** The zxid of the last change. It distinguishes a tree restored from a backup. */
   zxid: number;
-  /** How many more statuses than tasks were deleted: a task that is run again loses its status alone. */
+  /** Status deletions minus task deletions. A retry deletes only the status. */
   reruns: number;
 }
 
-/** The buckets in which something has happened that no event has told. */
+/** Buckets with changes for which no watch event arrived. */
 export interface MissedChanges {
   readonly changed: readonly string[];
-  /** Those of them in which a task may have been run again. */
+  /** The changed buckets in which a task may have been retried. */
   readonly rerun: readonly string[];
 }
 
 /**
- * Counts the events of each bucket as the coordinator counts in the stats of its folders. Where both agree after a gap in
- * the watch, nothing was missed, and the bucket need not be listed. A server that tells no zxid with its events (ZooKeeper
- * before 3.9) never agrees on a bucket that has had one.
+ * Counts each bucket's events the way the coordinator counts them in the parent znodes' stats. If both agree after a
+ * gap in the watch, nothing was missed and the bucket need not be listed. ZooKeeper before 3.9 sends no zxid with
+ * events, so there a bucket that had an event never agrees.
  */
 export class BucketVersions {
   readonly #layout: Layout;
@@ -34,25 +34,25 @@ export class BucketVersions {
 
   count({ type, path, zxid }: WatchedEvent): void {
     if (type !== 'created' && type !== 'deleted') return;
-    const place = this.#layout.locate(path);
-    if (place?.kind !== 'task' && place?.kind !== 'status') return;
-    const version = this.#known.get(bucketOf(place.taskId));
+    const location = this.#layout.locate(path);
+    if (location?.kind !== 'task' && location?.kind !== 'status') return;
+    const version = this.#known.get(bucketOf(location.taskId));
     if (version === undefined) return;
     version.changes += 1;
     version.zxid = zxid;
-    if (type === 'deleted') version.reruns += place.kind === 'status' ? 1 : -1;
+    if (type === 'deleted') version.reruns += location.kind === 'status' ? 1 : -1;
   }
 
-  /** Events that were counted have been dropped. */
+  /** Resets the counters after counted events were dropped. */
   forget(): void {
     this.#known.clear();
   }
 
-  /** Says what was missed, and counts on from these stats. */
+  /** Returns the missed changes and continues counting from these stats. */
   catchUp(stats: readonly BucketStats[]): MissedChanges {
     const [changed, rerun]: [string[], string[]] = [[], []];
     for (const bucket of stats) {
-      const [known, present] = [this.#known.get(bucket.name), versionOf(bucket)];
+      const [known, present] = [this.#known.get(bucket.name), toVersion(bucket)];
       this.#known.set(bucket.name, present);
       if (known?.changes === present.changes && known.zxid === present.zxid) continue;
       changed.push(bucket.name);
@@ -62,14 +62,14 @@ export class BucketVersions {
   }
 }
 
-function versionOf({ tasks, statuses }: BucketStats): BucketVersion {
+function toVersion({ tasks, statuses }: BucketStats): BucketVersion {
   return {
     changes: tasks.cversion + statuses.cversion,
     zxid: Math.max(tasks.pzxid, statuses.pzxid),
-    reruns: deletionsIn(statuses) - deletionsIn(tasks),
+    reruns: countDeletions(statuses) - countDeletions(tasks),
   };
 }
 
-function deletionsIn({ cversion, numChildren }: BucketStats['tasks']): number {
+function countDeletions({ cversion, numChildren }: BucketStats['tasks']): number {
   return (cversion - numChildren) / 2;
 }

@@ -9,29 +9,28 @@ import type { SharedReads } from './shared-reads.ts';
 import type { Looks } from './surroundings.ts';
 import type { TaskFollower } from './task-follower.ts';
 
-/** All that a console knows, and the way to Reeve. */
+/** The state shared by all routes. */
 export interface ConsoleState {
   readonly reeve: Reeve;
   readonly index: TaskIndex;
   readonly follower: TaskFollower;
   readonly looks: Looks;
-  /** What pages ask for again and again; a task has its id for a name. */
+  /** Reads shared by background refreshes. Tasks are keyed by id. */
   readonly shared: SharedReads;
   readonly tokens: TokenHolders;
   readonly audit: Audit;
-  /** Those that speak HTTP. */
+  /** Workers that connect over HTTP. */
   readonly turnWorkers: TurnWorkers;
-  /** Made once for all who look. */
   readonly overview: KeptValue<Overview>;
 }
 
-/** How far back a filter looks, for answers that may lack older tasks. */
+/** Response fields that report when older tasks were not searched or are not indexed. */
 export function searchOf({ index }: Pick<ConsoleState, 'index'>, filter: IndexFilter) {
   const [since, completeTo] = [searchedSince(index.rows, filter), index.completeTo(filter)];
   return { ...(since !== undefined && { searchedSince: since }), ...(completeTo !== undefined && { completeTo }) };
 }
 
-/** How much of the index is still to be read, for answers that may not be whole. */
+/** Response fields that report when the index is still loading. */
 export function readingOf({ index, follower }: Pick<ConsoleState, 'index' | 'follower'>) {
   return follower.phase === 'following' ? {} : { reading: { tasks: index.unreadTasks } };
 }

@@ -1,69 +1,69 @@
 import { messageOf } from '@reeve/base';
+import { withTimeout } from '@reeve/base/async';
 import { setTimeout } from '@reeve/base/timers';
 
-/** What was read last, and whether it can be read now. */
+/** The last value that was read successfully. */
 export interface Kept<T> {
   readonly value: T;
-  /** When it was read, milliseconds since the epoch. */
+  /** Start time of that read, in milliseconds since the epoch. */
   readonly at: number;
-  /** Present while it cannot be read anew. */
+  /** Present while refreshes fail. */
   readonly away?: { readonly since: number; readonly reason: string };
 }
 
-/** How to read a value, and how often. */
-export interface KeptOptions<T> {
+export interface CachedValueOptions<T> {
   readonly read: () => Promise<T>;
-  /** What is older is read again when somebody asks. */
+  /** An older value is refreshed on the next request. */
   readonly ageMsMax: number;
-  /** `steady`: read at this pace as long as people ask, so that many of them cost what one costs. */
-  readonly pace?: 'steady';
+  /** Refresh on a timer while requests keep coming, so that many clients cost as much as one. */
+  readonly keepWarm?: boolean;
 }
 
-/** So long after the last question nobody looks any more. */
-const ASKED_MS = 6_000;
-/** What cannot be read is tried again so soon. */
-const AWAY_MS = 500;
-/** Whoever asks gets what there is after so long, and the new value next time. */
-const PATIENCE_MS = 400;
+/** Timed refreshes stop this long after the last request. */
+const IDLE_MS = 6_000;
+/** Delay before a failed timed refresh is retried. */
+const RETRY_MS = 500;
+/** A request waits this long for a refresh, then gets the stale value. */
+const WAIT_MS_MAX = 400;
 
-/** A value that many ask for and that is read once for all of them. While it cannot be read, the last one stands. */
+/** A cache of one value with single-flight refresh. It serves the stale value while refreshes fail. */
 export class KeptValue<T> {
-  readonly #options: KeptOptions<T>;
-  #kept: Kept<T> | undefined;
+  readonly #options: CachedValueOptions<T>;
+  #cached: Kept<T> | undefined;
   #away: Kept<T>['away'];
   #error: unknown;
   #reading: Promise<void> | undefined;
   #readAt = 0;
-  /** Whether it has changed since the last read began. */
+  /** Whether the value was invalidated after the current read began. */
   #isExpired = false;
-  #askedAt = 0;
-  #next: NodeJS.Timeout | undefined;
+  #requestedAt = 0;
+  #timer: NodeJS.Timeout | undefined;
 
-  constructor(options: KeptOptions<T>) {
+  constructor(options: CachedValueOptions<T>) {
     this.#options = options;
   }
 
-  /** Rejects only when it could never be read. */
+  /** Rejects only if no read has ever succeeded. */
   async get(): Promise<Kept<T>> {
-    this.#askedAt = Date.now();
-    const isOld = this.#askedAt - this.#readAt > this.#options.ageMsMax;
-    if (this.#reading === undefined && this.#next === undefined && isOld) this.#reading = this.#read();
-    if (this.#kept === undefined) await this.#reading;
-    else if (this.#reading !== undefined) await Promise.race([this.#reading, pause(PATIENCE_MS)]);
-    if (this.#kept === undefined) throw this.#error;
-    return { ...this.#kept, ...(this.#away && { away: this.#away }) };
+    this.#requestedAt = Date.now();
+    const isStale = this.#requestedAt - this.#readAt > this.#options.ageMsMax;
+    if (this.#reading === undefined && this.#timer === undefined && isStale) this.#reading = this.#read();
+    if (this.#cached === undefined) await this.#reading;
+    else if (this.#reading !== undefined) await withTimeout(this.#reading, WAIT_MS_MAX);
+    if (this.#cached === undefined) throw this.#error;
+    return { ...this.#cached, ...(this.#away && { away: this.#away }) };
   }
 
-  /** What was read last, without waiting for more; it is read again as long as somebody asks. */
+  /** Returns the cached value without waiting, and starts a refresh if it is stale. */
   latest(): T | undefined {
     this.get().catch(() => {});
-    return this.#kept?.value;
+    return this.#cached?.value;
   }
 
-  /** What is asked for next is read anew, also where a read is under way: that may have come too early. */
+  /** Invalidates the value. A read in flight is repeated, because it may have started before the change. */
   expire(): void {
-    clearTimeout(this.#next);
-    this.#next = undefined;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
     this.#readAt = 0;
     this.#isExpired = true;
   }
@@ -73,14 +73,14 @@ export class KeptValue<T> {
     while (this.#isExpired && this.#away === undefined);
     this.#readAt = Date.now();
     this.#reading = undefined;
-    if (this.#options.pace === 'steady') this.#readLater();
+    if (this.#options.keepWarm === true) this.#scheduleRefresh();
   }
 
   async #readOnce(): Promise<void> {
     const startedAt = Date.now();
     this.#isExpired = false;
     try {
-      this.#kept = { value: await this.#options.read(), at: startedAt };
+      this.#cached = { value: await this.#options.read(), at: startedAt };
       this.#away = undefined;
     } catch (error) {
       this.#error = error;
@@ -88,18 +88,12 @@ export class KeptValue<T> {
     }
   }
 
-  #readLater(): void {
+  #scheduleRefresh(): void {
     const next = () => {
-      this.#next = undefined;
-      if (Date.now() - this.#askedAt < ASKED_MS) this.#reading ??= this.#read();
+      this.#timer = undefined;
+      if (Date.now() - this.#requestedAt < IDLE_MS) this.#reading ??= this.#read();
     };
-    this.#next = setTimeout(next, this.#away === undefined ? this.#options.ageMsMax : AWAY_MS);
-    this.#next.unref();
+    this.#timer = setTimeout(next, this.#away === undefined ? this.#options.ageMsMax : RETRY_MS);
+    this.#timer.unref();
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, ms).unref();
-  });
 }

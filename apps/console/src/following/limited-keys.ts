@@ -3,17 +3,17 @@ import { findKeyLimit, type KeyLimits, toLimitSetting } from '@reeve/tasks';
 import type { LimitedKeys } from '../api/answers.ts';
 
 const FAMILIES_MAX = 100;
-/** So many keys can be shown, the fullest. */
+/** Maximum number of keys returned, fullest first. */
 export const KEYS_SHOWN_MAX = 1_000;
 
 type LimitedKey = LimitedKeys['keys'][number];
 type Family = LimitedKeys['families'][number];
 
-/** How many tasks of each limited key run and wait, the fullest first; and which families of keys there are. */
+/** Summarizes running and ready tasks per limited concurrency key and per key family. */
 export function limitedKeysOf({ keys, uncounted }: KeyLoads, limits: KeyLimits): LimitedKeys {
   const limited = [...keys, ...idleExceptions(keys, limits)].flatMap((load) => withLimit(load, limits));
   return {
-    families: familiesOf(keys, limits),
+    families: summarizeFamilies(keys, limits),
     keys: fullestFirst(limited).slice(0, KEYS_SHOWN_MAX),
     limited: limited.length,
     ...(uncounted > 0 && { uncounted }),
@@ -24,14 +24,14 @@ function withLimit({ key, running, ready }: KeyLoad, limits: KeyLimits): readonl
   const limit = findKeyLimit(key, limits);
   if (limit === undefined) return [];
   const setting = toLimitSetting(key);
-  const [family, value] = partsOf(key);
+  const [family, value] = splitKey(key);
   const isException = limits.get(family)?.of?.[value]?.atOnce !== undefined;
   return [
     { key, limit, running, ready, ...(isException && { exception: true as const }), ...(setting && { setting }) },
   ];
 }
 
-/** Keys with a limit of their own that no open task names. */
+/** Returns the keys that have their own limit but no unfinished task. */
 function idleExceptions(keys: readonly KeyLoad[], limits: KeyLimits): readonly KeyLoad[] {
   const exceptions = [...limits].flatMap(([family, { of = {} }]) =>
     Object.keys(of).map((value) => `${family}:${value}`),
@@ -46,11 +46,11 @@ function fullestFirst(keys: readonly LimitedKey[]): LimitedKey[] {
   return keys.toSorted((a, b) => fullness(b) - fullness(a) || b.ready - a.ready || (a.key < b.key ? -1 : 1));
 }
 
-function familiesOf(keys: readonly KeyLoad[], limits: KeyLimits): Family[] {
+function summarizeFamilies(keys: readonly KeyLoad[], limits: KeyLimits): Family[] {
   const configured = [...limits].filter(([, { atOnce, of }]) => atOnce !== undefined || of !== undefined);
   const tallies = new Map(configured.map(([family]) => [family, { running: 0, ready: 0 }]));
   for (const { key, running, ready } of keys) {
-    const [family] = partsOf(key);
+    const [family] = splitKey(key);
     const known = tallies.get(family) ?? { running: 0, ready: 0 };
     tallies.set(family, { running: known.running + running, ready: known.ready + ready });
   }
@@ -62,7 +62,7 @@ function familiesOf(keys: readonly KeyLoad[], limits: KeyLimits): Family[] {
   return all.sort((a, b) => b.ready - a.ready || (a.family < b.family ? -1 : 1)).slice(0, FAMILIES_MAX);
 }
 
-function partsOf(key: string): readonly [family: string, value: string] {
+function splitKey(key: string): readonly [family: string, value: string] {
   const colon = key.indexOf(':');
   return [key.slice(0, colon), key.slice(colon + 1)];
 }

@@ -1,17 +1,17 @@
-/** A read is shared for so long at most, seconds. */
+/** Length of a sharing period. */
 export const SHARED_SECONDS = 2;
-/** So many things are kept at a time: a task may be half a megabyte. */
+/** Maximum cached reads. A task can take half a megabyte. */
 const READS_MAX = 100;
 
 /**
- * Reads each thing once in a period for all who ask. The periods are the clock's and not the first asker's, so that many who ask
- * at other moments cause no more reads than one.
+ * Performs each read at most once per period. Periods are aligned to the clock rather than to the first request, so any
+ * number of clients cause as many reads as one.
  */
 export class SharedReads {
   readonly #reads = new Map<string, Promise<unknown>>();
   #period = 0;
 
-  /** What `read` gives, or has given in this period under the same name; its failure, too. */
+  /** Returns this period's result for the name, including a failure, or starts the read. */
   get<T>(name: string, read: () => Promise<T>, now: number): Promise<T> {
     const period = Math.floor(now / (SHARED_SECONDS * 1_000));
     if (period !== this.#period) this.clear();
@@ -21,12 +21,10 @@ export class SharedReads {
     return reading;
   }
 
-  /** It has changed. */
   forget(name: string): void {
     this.#reads.delete(name);
   }
 
-  /** Anything may have changed. */
   clear(): void {
     this.#reads.clear();
   }

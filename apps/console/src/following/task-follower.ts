@@ -18,29 +18,28 @@ import { TaskReader } from './task-reader.ts';
 
 const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.2 };
 
-/** What follows tasks, and into what. */
 export interface FollowerOptions {
   readonly reeve: Reeve;
   readonly index: TaskIndex;
   readonly logger: Logger;
-  /** Told of each change, behind the index. */
+  /** Called for each change, after the index is updated. */
   readonly onChange: (change: TaskChange) => void;
-  /** Told when what is asked of a task has changed, such as its queue. */
+  /** Called when a task's spec changes, for example when it is moved to another queue. */
   readonly onRewritten: (taskId: TaskId) => void;
 }
 
 /**
- * Keeps an index like the tree. Each time the watch is armed, names are compared in the buckets that have changed unseen;
- * what happens meanwhile is told by the watch, and counts more than what was read.
+ * Keeps the task index in sync with the coordinator. Each time the watch is armed, it lists the buckets that changed
+ * unobserved. Watch events that arrive during the listing take precedence over it.
  */
 export class TaskFollower {
   readonly #options: FollowerOptions;
   readonly #reader: TaskReader;
   readonly #versions: BucketVersions;
-  /** Buckets that have changed unseen, until a comparison has come to its end. */
-  readonly #behind = new Set<string>();
+  /** Buckets with missed changes. Cleared when a comparison completes. */
+  readonly #staleBuckets = new Set<string>();
   readonly #stopping = new AbortController();
-  /** Tasks of which the watch told while names are compared. */
+  /** Tasks that had a watch event during the current comparison. */
   #touched: Set<TaskId> | undefined;
   #comparing: Promise<void> = Promise.resolve();
   #phase: 'comparing' | 'reading' | 'following' = 'comparing';
@@ -54,12 +53,12 @@ export class TaskFollower {
     this.#versions = new BucketVersions(getSession(options.reeve).layout);
   }
 
-  /** `reading`: not all tasks are known yet. */
+  /** `reading` while the index is incomplete. */
   get phase(): 'reading' | 'following' {
     return this.#phase === 'following' ? 'following' : 'reading';
   }
 
-  /** Follows until `stop`. Never rejects. */
+  /** Runs until `stop`. Never rejects. */
   async run(): Promise<void> {
     await Promise.all([this.#follow(), this.#reader.run(this.#stopping.signal)]);
   }
@@ -88,7 +87,7 @@ export class TaskFollower {
         this.#versions.forget();
         this.#options.logger.warn(
           { event: 'console_watch_lost', reason: messageOf(error) },
-          'lost track of the tasks; comparing all of them again',
+          'lost the task watch; resynchronizing the index',
         );
         await sleep(backoffMs(backoff, failures, Math.random), { signal }).catch(() => {});
       }
@@ -99,7 +98,7 @@ export class TaskFollower {
   #apply(change: TaskChange): void {
     const { index } = this.#options;
     if (change.kind === 'armed') {
-      // One at a time: the next begins anew.
+      // Comparisons run one at a time.
       this.#comparing = this.#comparing.then(() => this.#compare());
       return;
     }
@@ -127,14 +126,11 @@ export class TaskFollower {
     this.#touched = new Set();
     try {
       await getSession(reeve).link.run((client, request) => this.#readNames(client, request), { signal });
-      logger.debug({ tasks: index.size, bucketsListed: this.#behind.size }, 'knows the names of all tasks');
-      this.#behind.clear();
+      logger.debug({ tasks: index.size, bucketsListed: this.#staleBuckets.size }, 'listed all tasks');
+      this.#staleBuckets.clear();
     } catch (error) {
       if (signal.aborted) return;
-      logger.warn(
-        { event: 'console_comparison_failed', reason: messageOf(error) },
-        'cannot list the tasks; trying again',
-      );
+      logger.warn({ event: 'console_comparison_failed', reason: messageOf(error) }, 'cannot list tasks; retrying');
       await sleep(backoff.ceilingMs, { signal }).catch(() => {});
       if (!signal.aborted) await this.#compare();
     } finally {
@@ -151,16 +147,16 @@ export class TaskFollower {
     const { index, reeve } = this.#options;
     const { layout } = getSession(reeve);
     const { changed, rerun } = this.#versions.catchUp(await readBucketStats(client, { layout, request }));
-    for (const name of changed) this.#behind.add(name);
-    const names = [...this.#behind];
+    for (const name of changed) this.#staleBuckets.add(name);
+    const names = [...this.#staleBuckets];
     index.suspect(rerun);
     index.startComparison(names);
-    const hasRun = index.running();
+    const wasRunning = index.running();
     const running = await scanAssignments(client, { layout, request });
     for await (const bucket of scanBuckets(client, { layout, request }, names)) this.#compareBucket(bucket);
     for (const [taskId, workerId] of running)
       if (index.stateOf(taskId) === 'waiting' && !this.#isTouched(taskId)) index.assigned(taskId, { workerId }, 0);
-    for (const taskId of hasRun)
+    for (const taskId of wasRunning)
       if (!running.has(taskId) && index.stateOf(taskId) === 'running' && !this.#isTouched(taskId))
         index.released(taskId);
     const folders = buckets.map((bucket) => `${layout.retries}/${bucket}`);

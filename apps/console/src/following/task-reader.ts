@@ -5,33 +5,32 @@ import { readUnread } from '@reeve/sdk/changing';
 import { getSession } from '@reeve/sdk/following';
 import type { TaskIndex, UnreadTask } from '@reeve/task-index';
 
-/** How many tasks are read together. */
-const BATCH = 500;
-/** Changes that come close together are read together, milliseconds. */
-const GATHER_MS = 50;
-/** The most that it rests between two batches, milliseconds. */
+/** Tasks per read. */
+const BATCH_SIZE = 500;
+/** Changes within this time are read in one batch. */
+const BATCH_DELAY_MS = 50;
+/** Maximum pause between batches. */
 const REST_MS_MAX = 250;
 
 const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.2 };
 
-/** What a reader reads, and into what. */
 interface ReaderOptions {
   readonly reeve: Reeve;
   readonly index: TaskIndex;
   readonly logger: Logger;
-  /** Called when there is nothing left to read. */
+  /** Called when no unread task is left. */
   readonly onAllRead: () => void;
 }
 
 /**
- * The coordinator has others to serve: a reader rests for as long as a batch took. But one that took long has waited for a
- * coordinator that was away, and people wait for what has happened since.
+ * Pauses as long as the batch took, to leave the coordinator time for other clients. The pause is capped: a very slow
+ * batch means an outage, after which the index should catch up quickly.
  */
 export function restMsAfter(tookMs: number): number {
   return Math.min(tookMs, REST_MS_MAX);
 }
 
-/** Reads what an index does not know yet, the newest tasks first; when there is nothing else, what it suspects. */
+/** Reads the tasks that the index lacks, newest first. When idle, it rechecks entries that may be stale. */
 export class TaskReader {
   readonly #reeve: Reeve;
   readonly #index: TaskIndex;
@@ -46,7 +45,7 @@ export class TaskReader {
     this.#onAllRead = onAllRead;
   }
 
-  /** There may be something to read. */
+  /** Signals that there may be unread tasks. */
   wake(): void {
     this.#wake.resolve();
   }
@@ -57,18 +56,15 @@ export class TaskReader {
     for (let failures = 1; !signal.aborted; ) {
       await this.#wake.promise;
       this.#wake = deferred();
-      await sleep(GATHER_MS, { signal }).catch(() => {});
+      await sleep(BATCH_DELAY_MS, { signal }).catch(() => {});
       try {
         await this.#readAll(signal);
         failures = 1;
         this.#onAllRead();
-        if (this.#index.recheck(BATCH) > 0) this.wake();
+        if (this.#index.recheck(BATCH_SIZE) > 0) this.wake();
       } catch (error) {
         if (signal.aborted) return;
-        this.#logger.warn(
-          { event: 'console_read_failed', reason: messageOf(error) },
-          'cannot read tasks; trying again',
-        );
+        this.#logger.warn({ event: 'console_read_failed', reason: messageOf(error) }, 'cannot read tasks; retrying');
         await sleep(backoffMs(backoff, failures, Math.random), { signal }).catch(() => {});
         failures += 1;
         this.wake();
@@ -77,7 +73,11 @@ export class TaskReader {
   }
 
   async #readAll(signal: AbortSignal): Promise<void> {
-    for (let unread = this.#index.takeUnread(BATCH); unread.length > 0; unread = this.#index.takeUnread(BATCH)) {
+    for (
+      let unread = this.#index.takeUnread(BATCH_SIZE);
+      unread.length > 0;
+      unread = this.#index.takeUnread(BATCH_SIZE)
+    ) {
       const startedAt = performance.now();
       try {
         await this.#read(unread, signal);
@@ -85,7 +85,7 @@ export class TaskReader {
         this.#index.putBack(unread);
         throw error;
       }
-      if (unread.length === BATCH) await sleep(restMsAfter(performance.now() - startedAt), { signal });
+      if (unread.length === BATCH_SIZE) await sleep(restMsAfter(performance.now() - startedAt), { signal });
     }
   }
 

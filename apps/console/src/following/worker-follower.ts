@@ -5,49 +5,48 @@ import { type ChildrenEvent, ChildrenMirror } from '@reeve/recipes';
 import type { Reeve } from '@reeve/sdk';
 import { decodeWorkerAnnouncement, getSession, type WorkerChange } from '@reeve/sdk/following';
 
-/** More are not told one by one: who listens reads all again. */
+/** Above this rate, events are replaced by one `armed` event, and subscribers reread the workers. */
 const CHANGES_PER_SECOND = 100;
 const SECOND_MS = 1_000;
 
 const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.2 };
 const KINDS = { added: 'joined', changed: 'changed', removed: 'left' } as const;
 
-/** What is told of workers. `armed`: from here on all is; what was before is to be read again. */
+/** A worker event. After `armed`, all changes are reported, and earlier state must be reread. */
 export type WorkerNews = WorkerChange | { readonly kind: 'armed'; readonly at: number };
 
-/** Who follows workers for whom. */
 export interface WorkerFollowerOptions {
   readonly reeve: Reeve;
   readonly logger: Logger;
   readonly onNews: (news: WorkerNews) => void;
 }
 
-/** Tells who comes, changes and goes among the workers, while somebody wants to know. */
+/** Reports workers that join, change or leave, while there are subscribers. */
 export class WorkerFollower {
   readonly #options: WorkerFollowerOptions;
   #stopping: AbortController | undefined;
   #failures = 0;
-  /** The second in which changes are counted, and how many were told in it. */
-  #second = { startedAt: Number.NEGATIVE_INFINITY, told: 0 };
-  #armingAgain: NodeJS.Timeout | undefined;
+  /** The current rate-limit window. */
+  #window = { startedAt: Number.NEGATIVE_INFINITY, count: 0 };
+  #rearmTimer: NodeJS.Timeout | undefined;
 
   constructor(options: WorkerFollowerOptions) {
     this.#options = options;
   }
 
-  /** Somebody wants to know. Idempotent. */
+  /** Idempotent. */
   start(): void {
     if (this.#stopping !== undefined) return;
     this.#stopping = new AbortController();
     void this.#follow(this.#stopping.signal);
   }
 
-  /** Nobody wants to know any more. Idempotent. */
+  /** Idempotent. */
   stop(): void {
     this.#stopping?.abort();
     this.#stopping = undefined;
-    clearTimeout(this.#armingAgain);
-    this.#armingAgain = undefined;
+    clearTimeout(this.#rearmTimer);
+    this.#rearmTimer = undefined;
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
@@ -55,14 +54,14 @@ export class WorkerFollower {
     const call = link.call({ signal });
     while (!signal.aborted) {
       try {
-        // A mirror lasts as long as its session; the next one is the link's to make.
+        // A mirror lasts for one session. The reconnecting client supplies the next one.
         const client = await link.repeat(call, async (live) => live);
-        await this.#followOn(client, signal);
+        await this.#followSession(client, signal);
       } catch (error) {
         if (signal.aborted) break;
         this.#options.logger.warn(
           { event: 'console_workers_lost', reason: messageOf(error) },
-          'lost track of the workers; following them anew',
+          'lost the worker watch; retrying',
         );
         this.#failures += 1;
         await sleep(backoffMs(backoff, this.#failures, Math.random), { signal }).catch(() => {});
@@ -71,44 +70,44 @@ export class WorkerFollower {
     call.dispose();
   }
 
-  /** Follows as long as the session lasts. */
-  async #followOn(client: Coordination, signal: AbortSignal): Promise<void> {
+  /** Follows the workers until the session ends. */
+  async #followSession(client: Coordination, signal: AbortSignal): Promise<void> {
     const path = getSession(this.#options.reeve).layout.workers;
     const mirror = new ChildrenMirror(client, { path, data: 'kept' });
-    const over = deferred();
-    const stop = () => over.resolve();
+    const ended = deferred();
+    const stop = () => ended.resolve();
     signal.addEventListener('abort', stop, { once: true });
     let isKnown = false;
     mirror.events.subscribe((event) => {
-      if (event.kind === 'lost') over.reject(event.cause);
+      if (event.kind === 'lost') ended.reject(event.cause);
       else if (event.kind === 'ready') {
         isKnown = true;
         this.#failures = 0;
         this.#options.onNews({ kind: 'armed', at: Date.now() });
-      } else if (event.kind !== 'stale' && isKnown) this.#tell(event);
+      } else if (event.kind !== 'stale' && isKnown) this.#emit(event);
     });
     try {
-      // What it fails with, `lost` has told.
+      // A failure also arrives as a `lost` event.
       mirror.start().catch(() => undefined);
-      await over.promise;
+      await ended.promise;
     } finally {
       signal.removeEventListener('abort', stop);
       await mirror.stop();
     }
   }
 
-  #tell(event: Extract<ChildrenEvent<'kept'>, { readonly name: string }>): void {
+  #emit(event: Extract<ChildrenEvent<'kept'>, { readonly name: string }>): void {
     const now = performance.now();
-    if (now >= this.#second.startedAt + SECOND_MS) this.#second = { startedAt: now, told: 0 };
-    if (this.#second.told === CHANGES_PER_SECOND) return this.#armAgain(this.#second.startedAt + SECOND_MS - now);
-    this.#second.told += 1;
-    const said = event.kind === 'removed' ? {} : decodeWorkerAnnouncement(event.znode.data);
-    this.#options.onNews({ kind: KINDS[event.kind], workerId: event.name, at: Date.now(), ...said });
+    if (now >= this.#window.startedAt + SECOND_MS) this.#window = { startedAt: now, count: 0 };
+    if (this.#window.count === CHANGES_PER_SECOND) return this.#scheduleRearm(this.#window.startedAt + SECOND_MS - now);
+    this.#window.count += 1;
+    const announcement = event.kind === 'removed' ? {} : decodeWorkerAnnouncement(event.znode.data);
+    this.#options.onNews({ kind: KINDS[event.kind], workerId: event.name, at: Date.now(), ...announcement });
   }
 
-  #armAgain(afterMs: number): void {
-    this.#armingAgain ??= setTimeout(() => {
-      this.#armingAgain = undefined;
+  #scheduleRearm(afterMs: number): void {
+    this.#rearmTimer ??= setTimeout(() => {
+      this.#rearmTimer = undefined;
       this.#options.onNews({ kind: 'armed', at: Date.now() });
     }, afterMs);
   }

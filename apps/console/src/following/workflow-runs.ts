@@ -1,20 +1,19 @@
 import { groupTasks, type IndexedState, type IndexedTask, type IndexFilter, type TaskIndex } from '@reeve/task-index';
 import { parseWorkflowName } from '@reeve/tasks';
 
-/** All runs of a workflow. */
 export interface WorkflowRuns {
   readonly name: string;
-  /** How many there are, by where they stand. */
+  /** Number of runs by state. */
   readonly runs: Readonly<Partial<Record<IndexedState, number>>>;
   readonly latest: IndexedTask;
 }
 
-/** The workflows of which there are runs that fit; the one that was submitted last comes first. */
+/** Lists the workflows that have matching runs, most recently submitted first. */
 export function workflowRuns(index: TaskIndex, filter: IndexFilter): readonly WorkflowRuns[] {
   const handler = workflowHandlers(index);
   if (handler.length === 0) return [];
   const { groups } = groupTasks(index.rows, { ...filter, handler }, ['handler', 'state']);
-  // Ids are in order of time.
+  // Task ids sort by time.
   const newestFirst = groups.toSorted((a, b) => (a.latest < b.latest ? 1 : -1));
   const found = new Map<string, WorkflowRuns>();
   for (const { handler: name = '', state = 'waiting', tasks, latest } of newestFirst) {
@@ -30,7 +29,7 @@ export function workflowRuns(index: TaskIndex, filter: IndexFilter): readonly Wo
   return [...found.values()];
 }
 
-/** The handlers that stand for a workflow. */
+/** Returns the handler names that denote workflows. */
 function workflowHandlers({ rows: { kinds } }: TaskIndex): readonly string[] {
   const handlers = Array.from({ length: kinds.size }, (_, at) => kinds.at(at)?.handler ?? '');
   return [...new Set(handlers)].filter((handler) => parseWorkflowName(handler) !== undefined);

@@ -117,7 +117,7 @@ function addRoute(app: FastifyInstance, route: ApiRoute, { state, guard, working
     bodyLimit: route.bodyBytesMax ?? BODY_BYTES_MAX,
     onRequest: async (request, reply) => {
       const caller = await guard.admit(request, route.may, Date.now());
-      if (route.queues !== 'kept') requireAllQueues(caller);
+      if (route.enforcesQueues !== true) requireAllQueues(caller);
       const place = new RequestPlace(working.of(caller.name), waiting);
       admitted.set(request, { caller, place });
       endWithKey(reply, () => guard.admit(request, route.may, Date.now()));

@@ -3,7 +3,7 @@ import { setTimeout } from '@reeve/base/timers';
 
 const ARRIVAL_MS_MAX = 60_000;
 
-/** Ends a request that takes too long to arrive. Lines may take any time, as long as something moves. */
+/** Closes a request whose body arrives too slowly. A stream of JSON lines only has an idle timeout. */
 export function limitArrival(request: IncomingMessage, msMax = ARRIVAL_MS_MAX): void {
   if (request.complete) return;
   if (request.headers['content-type']?.startsWith('application/x-ndjson') === true) {

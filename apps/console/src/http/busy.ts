@@ -1,13 +1,15 @@
 import { ApiError } from '../api/api-error.ts';
 
-/** Counts what goes on at the same time. It protects the coordinators, and never slows who asks one thing after the other. */
+/**
+ * Limits concurrent operations to protect the coordinators. Unlike a rate limit, it never slows a sequential client.
+ */
 export class Busy {
   readonly #max: number;
-  readonly #what: string;
+  readonly #label: string;
   #count = 0;
 
-  constructor(what: string, max: number) {
-    this.#what = what;
+  constructor(label: string, max: number) {
+    this.#label = label;
     this.#max = max;
   }
 
@@ -15,93 +17,93 @@ export class Busy {
     return this.#count === 0;
   }
 
-  /** One more begins; call what it returns at its end. @throws ApiError `too_many_requests` */
-  enter(): () => void {
+  /** Acquires a slot and returns the function that releases it. @throws ApiError `too_many_requests` */
+  acquire(): () => void {
     if (this.#count >= this.#max)
       throw new ApiError(
         { code: 'too_many_requests', retryAfter: 1 },
-        `more than ${this.#max} ${this.#what} at a time`,
+        `Too many concurrent ${this.#label}. The limit is ${this.#max}.`,
       );
-    return this.#begin();
+    return this.#take();
   }
 
-  /** Goes on with one that was let in before, however many there are. */
-  goOn(): () => void {
-    return this.#begin();
+  /** Takes a slot for an operation that was already admitted, even above the limit. */
+  reacquire(): () => void {
+    return this.#take();
   }
 
-  #begin(): () => void {
+  #take(): () => void {
     this.#count += 1;
-    let isOver = false;
+    let isReleased = false;
     return () => {
-      if (!isOver) this.#count -= 1;
-      isOver = true;
+      if (!isReleased) this.#count -= 1;
+      isReleased = true;
     };
   }
 }
 
-/** Counts for each name apart: whoever has much under way takes no place from others. */
+/** One limiter per name, so that a busy client cannot starve the others. */
 export class BusyByName {
   readonly #max: number;
-  readonly #what: string;
+  readonly #label: string;
   readonly #active = new Map<string, Busy>();
 
-  constructor(what: string, max: number) {
-    this.#what = what;
+  constructor(label: string, max: number) {
+    this.#label = label;
     this.#max = max;
   }
 
   of(name: string): Busy {
-    for (const [known, busy] of this.#active) if (busy.isIdle) this.#active.delete(known);
-    const busy = this.#active.get(name) ?? new Busy(this.#what, this.#max);
-    this.#active.set(name, busy);
-    return busy;
+    for (const [known, limiter] of this.#active) if (limiter.isIdle) this.#active.delete(known);
+    const limiter = this.#active.get(name) ?? new Busy(this.#label, this.#max);
+    this.#active.set(name, limiter);
+    return limiter;
   }
 }
 
-/** Takes a place in each, or in none; call what it returns at the end. @throws ApiError `too_many_requests` */
-export function enterEach(places: readonly Busy[]): () => void {
-  const entered: (() => void)[] = [];
-  const leave = () => {
-    for (const end of entered) end();
+/** Acquires a slot in all limiters or in none. Returns the release function. @throws ApiError `too_many_requests` */
+export function enterEach(limiters: readonly Busy[]): () => void {
+  const releases: (() => void)[] = [];
+  const releaseAll = () => {
+    for (const end of releases) end();
   };
   try {
-    for (const place of places) entered.push(place.enter());
+    for (const limiter of limiters) releases.push(limiter.acquire());
   } catch (error) {
-    leave();
+    releaseAll();
     throw error;
   }
-  return leave;
+  return releaseAll;
 }
 
-/** The place of one request among those that are worked on. While it waits for something to happen, another has it. */
+/** The slot of one request. The request gives it up while it waits, for example during a long poll. */
 export class RequestPlace {
   readonly #working: Busy;
   readonly #waiting: Busy;
-  #leave: () => void;
-  #isOver = false;
+  #release: () => void;
+  #isEnded = false;
 
   /** @throws ApiError `too_many_requests` */
   constructor(working: Busy, waiting: Busy) {
     this.#working = working;
     this.#waiting = waiting;
-    this.#leave = working.enter();
+    this.#release = working.acquire();
   }
 
   /** @throws ApiError `too_many_requests` */
   async whileWaiting<T>(wait: () => Promise<T>): Promise<T> {
-    const endWait = this.#waiting.enter();
-    this.#leave();
+    const endWait = this.#waiting.acquire();
+    this.#release();
     try {
       return await wait();
     } finally {
       endWait();
-      if (!this.#isOver) this.#leave = this.#working.goOn();
+      if (!this.#isEnded) this.#release = this.#working.reacquire();
     }
   }
 
   end(): void {
-    this.#isOver = true;
-    this.#leave();
+    this.#isEnded = true;
+    this.#release();
   }
 }

@@ -8,7 +8,7 @@ import { endWithKey } from './end-with-key.ts';
 import { TOPICS, type Topic } from './live.ts';
 import type { ServerParts } from './server-parts.ts';
 
-/** Of one key: as many pages as people with the same link may have open. */
+/** Everyone who signed in with the same kind of link shares this limit. */
 const STREAMS_PER_KEY = 20;
 const STREAMS_MAX = 100;
 const TASKS_MAX = 100;
@@ -16,7 +16,7 @@ const TASKS_MAX = 100;
 const about = z.string().transform((text, context) => {
   const topics = text.split(',') as Topic[];
   if (topics.every((topic) => TOPICS.includes(topic))) return new Set(topics);
-  const message = `must be one or more of ${TOPICS.join(', ')}, with commas between them`;
+  const message = `must be a comma-separated list of: ${TOPICS.join(', ')}`;
   context.issues.push({ code: 'custom', message, input: text });
   return z.NEVER;
 });
@@ -26,19 +26,19 @@ const query = z.strictObject({
   task: z.union([z.string(), z.array(z.string()).max(TASKS_MAX)]).default([]),
 });
 
-/** `GET /events`: server-sent events, which need no library and survive proxies. */
+/** Serves `GET /events` as server-sent events, which need no client library and pass through proxies. */
 export function addLive(app: FastifyInstance, { guard, live }: ServerParts): void {
-  const ofKeys = new BusyByName('event streams of one key', STREAMS_PER_KEY);
+  const perKey = new BusyByName('event streams for one API key', STREAMS_PER_KEY);
   const all = new Busy('event streams', STREAMS_MAX);
   app.get('/api/v1/events', async (request, reply) => {
     const caller = await guard.admit(request, 'read', Date.now());
     requireAllQueues(caller);
     const { about: topics, task } = checked(query, request.query, Object.keys(query.shape));
     const taskIds = new Set([task].flat().map(taskIdOf));
-    const leave = enterEach([ofKeys.of(caller.name), all]);
+    const release = enterEach([perKey.of(caller.name), all]);
     reply.hijack();
     endWithKey(reply, () => guard.admit(request, 'read', Date.now()));
-    const sees = caller.may.includes('payloads') ? 'all' : 'no payloads';
-    live.add({ response: reply.raw, taskIds, about: topics, sees }, leave);
+    const seesPayloads = caller.may.includes('payloads');
+    live.add({ response: reply.raw, taskIds, about: topics, seesPayloads }, release);
   });
 }

@@ -8,126 +8,129 @@ import type { ConsoleState } from '../following/console-state.ts';
 import { WorkerFollower, type WorkerNews } from '../following/worker-follower.ts';
 import { changesOf } from '../overview/overview-changes.ts';
 
-/** News are gathered for so long, milliseconds. */
+/** Overview changes are batched for this long. */
 const TICK_MS = 500;
-/** Without news, the time that passes is told so often: in ticks. */
+/** Ticks between overview updates when no task changes. */
 const QUIET_TICKS = 4;
-/** Proxies close what says nothing for long. */
-const COMMENT_TICKS = 30;
-/** Who is so far behind does not read any more, bytes. */
-const UNREAD_MAX = 1024 * 1024;
+/** Ticks between keep-alive comments. Proxies close idle connections. */
+const KEEP_ALIVE_TICKS = 30;
+/** A client with this many unsent bytes is disconnected. */
+const BUFFERED_BYTES_MAX = 1024 * 1024;
 
-/** What is told beside the tasks that somebody names. */
+/** Event topics, in addition to individual tasks. */
 export const TOPICS = ['overview', 'workers'] as const;
-/** One of them. */
 export type Topic = (typeof TOPICS)[number];
 
-interface Reader {
+interface Subscriber {
   readonly response: ServerResponse;
   readonly taskIds: ReadonlySet<TaskId>;
   readonly about: ReadonlySet<Topic>;
-  /** Whether it is told what came out of tasks. */
-  readonly sees: 'all' | 'no payloads';
+  readonly seesPayloads: boolean;
 }
 
-/** Tells all who listen what changes; what is told to all is made once. */
+/** Broadcasts server-sent events. Each event is serialized once for all subscribers. */
 export class Live {
   readonly #state: ConsoleState;
   readonly #workers: WorkerFollower;
-  readonly #readers = new Set<Reader>();
+  readonly #subscribers = new Set<Subscriber>();
   #timer: NodeJS.Timeout | undefined;
   #version = -1;
   #ticks = 0;
-  /** What was told last. */
-  #told: Overview | undefined;
-  /** They have not been told all yet. */
-  readonly #newcomers = new Set<Reader>();
+  /** The last overview sent. */
+  #lastOverview: Overview | undefined;
+  /** Subscribers that have not received a full overview yet. */
+  readonly #newcomers = new Set<Subscriber>();
 
   constructor(state: ConsoleState, logger: Logger) {
     this.#state = state;
-    this.#workers = new WorkerFollower({ reeve: state.reeve, logger, onNews: (news) => this.#tellOfWorkers(news) });
+    this.#workers = new WorkerFollower({
+      reeve: state.reeve,
+      logger,
+      onNews: (news) => this.#publishWorkerEvent(news),
+    });
   }
 
-  /** Tells somebody from now on, until the connection ends; then it calls `onEnd`. */
-  add(reader: Reader, onEnd: () => void): void {
-    const { response } = reader;
-    // Gone while it was found out who it is: that is not told a second time.
+  /** Adds a subscriber. Calls `onEnd` when its connection closes. */
+  add(subscriber: Subscriber, onEnd: () => void): void {
+    const { response } = subscriber;
+    // The client disconnected during authentication, so no `close` event will follow.
     if (response.closed) return onEnd();
     response.writeHead(200, {
       'content-type': 'text/event-stream; charset=utf-8',
       'cache-control': 'no-store, no-transform',
       'x-accel-buffering': 'no',
     });
-    this.#readers.add(reader);
-    if (reader.about.has('overview')) this.#newcomers.add(reader);
+    this.#subscribers.add(subscriber);
+    if (subscriber.about.has('overview')) this.#newcomers.add(subscriber);
     response.on('error', () => {});
     response.on('close', () => {
-      this.#readers.delete(reader);
-      this.#newcomers.delete(reader);
-      if (this.#about('workers').length === 0) this.#workers.stop();
-      if (this.#readers.size === 0) this.#rest();
+      this.#subscribers.delete(subscriber);
+      this.#newcomers.delete(subscriber);
+      if (this.#subscribersOf('workers').length === 0) this.#workers.stop();
+      if (this.#subscribers.size === 0) this.#stopTimer();
       onEnd();
     });
-    this.#send(reader, eventText('armed', { at: Date.now() }));
-    if (reader.about.has('workers')) this.#workers.start();
+    this.#send(subscriber, eventText('armed', { at: Date.now() }));
+    if (subscriber.about.has('workers')) this.#workers.start();
     this.#version = -1;
     this.#timer ??= setInterval(() => void this.#tick(), TICK_MS);
   }
 
-  /** A task has changed. */
+  /** Sends a task event to the subscribers of that task. */
   tell(change: TaskChange): void {
-    if (this.#readers.size === 0) return;
+    if (this.#subscribers.size === 0) return;
     if (change.kind === 'armed') return this.#sendAll(eventText('armed', { at: change.at }));
-    const concerned = [...this.#readers].filter(({ taskIds }) => taskIds.has(change.taskId));
+    const concerned = [...this.#subscribers].filter(({ taskIds }) => taskIds.has(change.taskId));
     if (concerned.length === 0) return;
-    const texts = { all: eventText('task', change), 'no payloads': eventText('task', withoutPayloads(change)) };
-    for (const reader of concerned) this.#send(reader, texts[reader.sees]);
+    const [full, redacted] = [eventText('task', change), eventText('task', withoutPayloads(change))];
+    for (const subscriber of concerned) this.#send(subscriber, subscriber.seesPayloads ? full : redacted);
   }
 
   stop(): void {
-    this.#rest();
+    this.#stopTimer();
     this.#workers.stop();
-    for (const { response } of this.#readers) response.end();
+    for (const { response } of this.#subscribers) response.end();
   }
 
-  #rest(): void {
+  #stopTimer(): void {
     clearInterval(this.#timer);
     this.#timer = undefined;
   }
 
   async #tick(): Promise<void> {
     this.#ticks += 1;
-    if (this.#ticks % COMMENT_TICKS === 0) this.#sendAll(': still here\n\n');
-    if (this.#about('overview').length === 0) return;
+    if (this.#ticks % KEEP_ALIVE_TICKS === 0) this.#sendAll(': keep-alive\n\n');
+    if (this.#subscribersOf('overview').length === 0) return;
     const { version } = this.#state.index;
     if (version === this.#version && this.#ticks % QUIET_TICKS !== 0) return;
     this.#version = version;
     const overview = await this.#state.overview.get().catch(() => undefined);
     if (overview === undefined) return;
     const { value } = overview;
-    const changes = this.#told && changesOf(this.#told, value);
-    this.#told = value;
-    // Pages show more than the overview: they are told that time goes by, and ask for what they show.
+    const changes = this.#lastOverview && changesOf(this.#lastOverview, value);
+    this.#lastOverview = value;
+    // Send an event even without changes: it prompts the pages to refresh their other data.
     const news = changes === undefined ? eventText('news', { at: value.at }) : eventText('changes', changes);
     const all = this.#newcomers.size === 0 ? '' : eventText('overview', value);
-    for (const reader of this.#about('overview')) this.#send(reader, this.#newcomers.delete(reader) ? all : news);
+    for (const subscriber of this.#subscribersOf('overview'))
+      this.#send(subscriber, this.#newcomers.delete(subscriber) ? all : news);
   }
 
-  #tellOfWorkers(news: WorkerNews): void {
+  #publishWorkerEvent(news: WorkerNews): void {
     const text = eventText(news.kind === 'armed' ? 'armed' : 'worker', news.kind === 'armed' ? { at: news.at } : news);
-    for (const reader of this.#about('workers')) this.#send(reader, text);
+    for (const subscriber of this.#subscribersOf('workers')) this.#send(subscriber, text);
   }
 
-  #about(topic: Topic): readonly Reader[] {
-    return [...this.#readers].filter(({ about }) => about.has(topic));
+  #subscribersOf(topic: Topic): readonly Subscriber[] {
+    return [...this.#subscribers].filter(({ about }) => about.has(topic));
   }
 
   #sendAll(text: string): void {
-    for (const reader of this.#readers) this.#send(reader, text);
+    for (const subscriber of this.#subscribers) this.#send(subscriber, text);
   }
 
-  #send({ response }: Reader, text: string): void {
-    if (response.writableLength > UNREAD_MAX) response.destroy();
+  #send({ response }: Subscriber, text: string): void {
+    if (response.writableLength > BUFFERED_BYTES_MAX) response.destroy();
     else response.write(text);
   }
 }

@@ -6,7 +6,7 @@ import type { ServerParts } from './server-parts.ts';
 
 const BUCKETS_SECONDS = [0.005, 0.05, 0.25, 1, 5, 30];
 
-/** Serves `/metrics` to whoever may look: how the console is, and what needs a person. */
+/** Serves `/metrics` to callers with the "read" right. */
 export function addMetrics(app: FastifyInstance, { state, guard, registry }: ServerParts): void {
   collectDefaultMetrics({ register: registry });
   countRequests(app, registry);
@@ -18,18 +18,18 @@ export function addMetrics(app: FastifyInstance, { state, guard, registry }: Ser
   });
 }
 
-/** Routes as they are declared: what stands in their place in an address is nobody's label. */
+/** Labels requests by route template rather than by URL, to bound the number of series. */
 function countRequests(app: FastifyInstance, registry: Registry): void {
   const registers = [registry];
   const requests = new Counter({
     name: 'reeve_console_requests_total',
-    help: 'Requests that were answered',
+    help: 'HTTP requests answered, by route template and status code',
     labelNames: ['route', 'status'],
     registers,
   });
   const seconds = new Histogram({
     name: 'reeve_console_request_seconds',
-    help: 'How long answers took',
+    help: 'HTTP response time in seconds, by route template',
     labelNames: ['route'],
     buckets: BUCKETS_SECONDS,
     registers,
@@ -41,18 +41,18 @@ function countRequests(app: FastifyInstance, registry: Registry): void {
   });
 }
 
-/** What the front page shows. While it cannot be read, nothing is told of it. */
+/** Gauges from the overview. They have no series while the overview is unavailable. */
 function overviewGauges(registry: Registry, state: ConsoleState): () => Promise<void> {
   const registers = [registry];
   const tasks = new Gauge({
     name: 'reeve_console_tasks',
-    help: 'Tasks that the console knows, finished ones too',
+    help: 'Tasks in the index of the console, by state, including finished tasks',
     labelNames: ['state'],
     registers,
   });
   const problems = new Gauge({
     name: 'reeve_console_problems',
-    help: 'What needs a person, as the front page says it',
+    help: 'Current problems on the overview page, by code and severity (error or warning)',
     labelNames: ['code', 'severity'],
     registers,
   });

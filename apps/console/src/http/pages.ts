@@ -4,7 +4,7 @@ import { extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 
-/** A file of the pages, as it is sent. */
+/** A static file, ready to send. */
 export interface PageFile {
   readonly contentType: string;
   readonly body: Buffer;
@@ -21,7 +21,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.go': 'text/plain; charset=utf-8',
 };
 
-/** What a page may do: run and show what comes from here, and nothing else. */
+/** Security headers. Pages may load resources only from the console itself. */
 export const PAGE_HEADERS = {
   'content-security-policy': [
     "default-src 'none'",
@@ -41,17 +41,17 @@ export const PAGE_HEADERS = {
   'x-frame-options': 'DENY',
 };
 
-/** The files that the build has made, by name; none in a checkout whose pages are not built. */
+/** Loads the built files by name. Returns none in a checkout whose pages are not built. */
 export function loadPages(): ReadonlyMap<string, PageFile> {
   try {
-    const folder = fileURLToPath(new URL('.', import.meta.resolve('#console-pages/index.html')));
-    return new Map(readdirSync(folder).map((name) => [name, fileOf(join(folder, name))]));
+    const directory = fileURLToPath(new URL('.', import.meta.resolve('#console-pages/index.html')));
+    return new Map(readdirSync(directory).map((name) => [name, loadFile(join(directory, name))]));
   } catch {
     return new Map();
   }
 }
 
-function fileOf(path: string): PageFile {
+function loadFile(path: string): PageFile {
   const body = readFileSync(path);
   return {
     contentType: TYPES[extname(path)] ?? 'application/octet-stream',

@@ -1,17 +1,17 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Networks } from './networks.ts';
 
-/** A proxy that logs people in, and says in a header who they are. */
+/** An authenticating reverse proxy that passes the user's name in a header. */
 export interface ProxyOptions {
-  /** Addresses and networks that it comes from. */
+  /** The proxy's IP addresses or networks. */
   readonly addresses: readonly string[];
   readonly header: string;
 }
 
-/** Of a name that was said twice, nobody knows which is the proxy's. */
+/** Rejects commas: if the header was sent twice, it is unclear which value is the proxy's. */
 const NAME = /^(?=.*\S)[^,\p{Cc}]{1,256}$/u;
 
-/** Knows people by what a proxy says of them. */
+/** Reads the user's name from a trusted proxy. */
 export class ProxyLogin {
   readonly #proxies: Networks;
   readonly #header: string;
@@ -21,12 +21,12 @@ export class ProxyLogin {
     this.#header = header.toLowerCase();
   }
 
-  /** Who has sent a request; nobody where it does not come from the proxy, whatever it says. */
+  /** Returns the user's name. The header is ignored unless the request comes from the proxy. */
   personIn({ headers, ip = '' }: { readonly headers: IncomingHttpHeaders; readonly ip?: string }): string | undefined {
-    const said = headers[this.#header];
-    if (typeof said !== 'string' || !this.#proxies.has(ip)) return undefined;
-    // Node reads headers as Latin-1, and proxies write UTF-8.
-    const name = Buffer.from(said, 'latin1').toString().trim();
+    const value = headers[this.#header];
+    if (typeof value !== 'string' || !this.#proxies.has(ip)) return undefined;
+    // Node.js decodes headers as Latin-1, but proxies send UTF-8.
+    const name = Buffer.from(value, 'latin1').toString().trim();
     return NAME.test(name) ? name : undefined;
   }
 }

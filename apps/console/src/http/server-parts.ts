@@ -4,12 +4,11 @@ import type { ConsoleState } from '../following/console-state.ts';
 import type { Guard } from './guard.ts';
 import type { Live } from './live.ts';
 
-/** What the server is made of. */
 export interface ServerParts {
   readonly state: ConsoleState;
   readonly guard: Guard;
   readonly live: Live;
-  /** What `/metrics` tells: the server adds its own figures. */
+  /** Registry served at `/metrics`. The server adds its own metrics. */
   readonly registry: Registry;
   readonly logger: Logger;
 }

@@ -6,7 +6,7 @@ import type { ServerParts } from './server-parts.ts';
 
 const body = z.strictObject({ key: z.string().min(1).max(200) });
 
-/** A page gives the key of its link once, and has a cookie from then on that no script can read. */
+/** Exchanges a key for an HttpOnly session cookie, so that page scripts need not keep the key. */
 export function addSession(app: FastifyInstance, { guard }: ServerParts): void {
   app.post('/api/v1/session', async (request, reply) => {
     const { key } = checked(body, request.body, ['key']);

@@ -7,20 +7,20 @@ import { getSession } from '@reeve/sdk/following';
 import { LinkStore } from './link-store.ts';
 import { type Link, type LinkKey, newLinkKey, type Opened, openLink, withLinks } from './links.ts';
 
-/** How often it is looked whether others know of this console, milliseconds. */
+/** Interval at which the console re-creates its announcement if it is missing. */
 const ANNOUNCE_MS = 10_000;
-const ANSWER_MS_MAX = 5_000;
-/** All keys that come within this time are looked up together, milliseconds. */
-const GATHER_MS = 100;
+const TIMEOUT_MS = 5_000;
+/** Key lookups within this time share one read. */
+const BATCH_DELAY_MS = 100;
 
-/** The links of a console that runs, and its place among the others. */
+/** Creates and redeems a console's sign-in links, and announces its URL. */
 export class ConsoleLinks {
   readonly #reeve: Reeve;
   readonly #logger: Logger;
   readonly #name = randomUUID();
-  /** Those of a console that may write nothing, by its role or a quota: they hold here alone. */
-  #own: readonly Link[] = [];
-  #looking: Promise<readonly Link[]> | undefined;
+  /** Links kept in memory because a role or quota forbids the console to write. They work only on this console. */
+  #localLinks: readonly Link[] = [];
+  #pendingRead: Promise<readonly Link[]> | undefined;
   #announcing: NodeJS.Timeout | undefined;
 
   constructor(reeve: Reeve, logger: Logger) {
@@ -28,54 +28,54 @@ export class ConsoleLinks {
     this.#logger = logger;
   }
 
-  /** Makes a link for those who may change things, and one for those who may only look. */
+  /** Creates a full-access link and a read-only link. */
   async make(now: number): Promise<{ readonly operate: LinkKey; readonly read: LinkKey }> {
     const keys = { operate: newLinkKey('operate'), read: newLinkKey('read') };
     try {
-      await this.#do((store) => store.add(Object.values(keys), now));
+      await this.#withStore((store) => store.add(Object.values(keys), now));
     } catch (error) {
       if (!(error instanceof ReeveError) || error.code !== 'refused') throw error;
-      this.#own = withLinks(this.#own, Object.values(keys), now);
+      this.#localLinks = withLinks(this.#localLinks, Object.values(keys), now);
     }
     return keys;
   }
 
-  /** Opens a link, which lets in one request. */
+  /** Redeems a single-use link. */
   async open(key: string, now: number): Promise<Opened> {
     const opening = { key, now, request: randomUUID() };
-    const { opened, links } = openLink(this.#own, opening);
-    this.#own = links;
+    const { opened, links } = openLink(this.#localLinks, opening);
+    this.#localLinks = links;
     if (opened.is !== 'unknown') return opened;
-    const found = openLink(await this.#look(), opening).opened;
-    return found.is === 'open' ? this.#do((store) => store.open(opening)) : found;
+    const found = openLink(await this.#readLinks(), opening).opened;
+    return found.is === 'open' ? this.#withStore((store) => store.open(opening)) : found;
   }
 
-  /** All links, as they are a moment from now. Whoever guesses keys does not have the coordinators asked for each. */
-  #look(): Promise<readonly Link[]> {
-    this.#looking ??= sleep(GATHER_MS).then(() => {
-      this.#looking = undefined;
-      return this.#do((store) => store.links());
+  /** Reads all links after a short delay, so that guessed keys do not each cause a coordinator read. */
+  #readLinks(): Promise<readonly Link[]> {
+    this.#pendingRead ??= sleep(BATCH_DELAY_MS).then(() => {
+      this.#pendingRead = undefined;
+      return this.#withStore((store) => store.links());
     });
-    return this.#looking;
+    return this.#pendingRead;
   }
 
-  /** Tells `reeve console link` where this console is, as long as it runs. */
+  /** Publishes the console's URL for `reeve console link` while it runs. */
   async announce(url: string): Promise<void> {
-    const place = { url, host: hostname() };
-    const tell = () =>
-      this.#do((store) => store.announce(this.#name, place)).catch((error: unknown) => {
-        this.#logger.debug({ reason: messageOf(error) }, 'cannot tell others where this console is');
+    const address = { url, host: hostname() };
+    const publish = () =>
+      this.#withStore((store) => store.announce(this.#name, address)).catch((error: unknown) => {
+        this.#logger.debug({ reason: messageOf(error) }, 'cannot announce the URL of the console');
       });
-    this.#announcing = setInterval(() => void tell(), ANNOUNCE_MS);
-    await tell();
+    this.#announcing = setInterval(() => void publish(), ANNOUNCE_MS);
+    await publish();
   }
 
   stop(): void {
     clearInterval(this.#announcing);
   }
 
-  #do<T>(work: (store: LinkStore) => Promise<T>): Promise<T> {
+  #withStore<T>(work: (store: LinkStore) => Promise<T>): Promise<T> {
     const { link, layout } = getSession(this.#reeve);
-    return link.run((client) => work(new LinkStore(client, layout.root)), { timeoutMs: ANSWER_MS_MAX });
+    return link.run((client) => work(new LinkStore(client, layout.root)), { timeoutMs: TIMEOUT_MS });
   }
 }

@@ -1,4 +1,4 @@
-/** Links to consoles: each lets in one browser. */
+/** Single-use sign-in links. */
 
 export { type ConsolePlace, LinkStore } from './link-store.ts';
 export { LINK_MS, type LinkKey, type LinkKind, linkTo, newLinkKey } from './links.ts';

@@ -4,21 +4,19 @@ import { ensurePath } from '@reeve/recipes';
 import * as z from 'zod';
 import { type Link, type LinkKey, linksSchema, type Opened, type Opening, openLink, withLinks } from './links.ts';
 
-/** A console that runs. */
+/** A running console. */
 export interface ConsolePlace {
-  /** Where people find it. */
   readonly url: string;
-  /** The name of its machine. */
   readonly host: string;
 }
 
-/** How often the list is written anew that somebody else has changed meanwhile. */
-const TRIES = 20;
+/** Maximum write attempts when concurrent changes conflict. */
+const ATTEMPTS_MAX = 20;
 
 const record = z.object({ v: z.literal(1), links: linksSchema });
-const placeRecord = z.object({ url: z.string(), host: z.string() });
+const addressRecord = z.object({ url: z.string(), host: z.string() });
 
-/** The links of a namespace in one znode, and below it an ephemeral for each console that runs. */
+/** Stores a namespace's links in one znode, with an ephemeral child for each running console. */
 export class LinkStore {
   readonly #client: Coordination;
   readonly #path: string;
@@ -28,18 +26,17 @@ export class LinkStore {
     this.#path = `${root}/consoles`;
   }
 
-  /** Keeps new links. The same again, after an answer that was lost, changes nothing. */
+  /** Adds links. Idempotent. */
   async add(keys: readonly LinkKey[], now: number): Promise<void> {
     await ensurePath(this.#client, this.#path);
     await this.#change((links) => withLinks(links, keys, now));
   }
 
-  /** All links that are remembered, as they are now. */
   async links(): Promise<readonly Link[]> {
     return (await this.#read()).links;
   }
 
-  /** Opens a link, which lets in one request, whichever console is asked. */
+  /** Redeems a link atomically across all consoles. */
   async open(opening: Opening): Promise<Opened> {
     let opened: Opened = { is: 'unknown' };
     await this.#change((known) => {
@@ -50,14 +47,14 @@ export class LinkStore {
     return opened;
   }
 
-  /** Says that a console runs, unless that is known. Makes no folder: its namespace may have been deleted. */
-  async announce(name: string, place: ConsolePlace): Promise<void> {
+  /** Announces a console. Does not create the parent, because the namespace may have been deleted. */
+  async announce(name: string, address: ConsolePlace): Promise<void> {
     const path = `${this.#path}/${name}`;
     if ((await this.#client.exists(path)) !== undefined) return;
-    await this.#client.create(path, Buffer.from(JSON.stringify(place)), { mode: 'ephemeral' });
+    await this.#client.create(path, Buffer.from(JSON.stringify(address)), { mode: 'ephemeral' });
   }
 
-  /** The consoles that run, the newest first. */
+  /** Returns the running consoles, newest first. */
   async consoles(): Promise<readonly ConsolePlace[]> {
     const [folder] = await this.#client.multiRead([{ op: 'getChildren', path: this.#path }]);
     const names = folder !== undefined && 'children' in folder ? folder.children : [];
@@ -67,8 +64,8 @@ export class LinkStore {
       .flatMap((one) => ('data' in one ? [one] : []))
       .toSorted((a, b) => b.stat.czxid - a.stat.czxid)
       .flatMap(({ data }) => {
-        const place = placeRecord.safeParse(jsonOf(data));
-        return place.success ? [place.data] : [];
+        const address = addressRecord.safeParse(parseJson(data));
+        return address.success ? [address.data] : [];
       });
   }
 
@@ -81,17 +78,17 @@ export class LinkStore {
         await this.#client.setData(this.#path, Buffer.from(JSON.stringify({ v: 1, links: changed })), { version });
         return;
       } catch (error) {
-        if (codeOf(error) !== 'bad_version' || tries === TRIES) throw error;
+        if (codeOf(error) !== 'bad_version' || tries === ATTEMPTS_MAX) throw error;
       }
     }
   }
 
   async #read(): Promise<{ readonly links: readonly Link[]; readonly version: number }> {
-    // Another console may have opened a link by way of another coordinator.
+    // Another console may have redeemed a link through another coordinator.
     await this.#client.sync(this.#path);
     try {
       const { data, stat } = await this.#client.getData(this.#path);
-      const parsed = record.safeParse(jsonOf(data));
+      const parsed = record.safeParse(parseJson(data));
       return { links: parsed.success ? parsed.data.links : [], version: stat.version };
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
@@ -100,7 +97,7 @@ export class LinkStore {
   }
 }
 
-function jsonOf(data: Uint8Array | null): unknown {
+function parseJson(data: Uint8Array | null): unknown {
   try {
     return JSON.parse(Buffer.from(data ?? []).toString());
   } catch {

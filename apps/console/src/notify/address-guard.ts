@@ -4,10 +4,10 @@ import { promisify } from 'node:util';
 import { CodedError } from '@reeve/base';
 import { Networks } from '../http/networks.ts';
 
-/** Finds the addresses of a name. */
+/** Resolves a host name to its IP addresses. */
 export type Resolve = (host: string) => Promise<readonly LookupAddress[]>;
 
-/** Somebody wants a message sent to where consoles send none. */
+/** A webhook URL points to a private address that is not allowed. */
 export class AddressRefusedError extends CodedError<{
   readonly code: 'address_refused';
   readonly host: string;
@@ -15,8 +15,8 @@ export class AddressRefusedError extends CodedError<{
 }> {}
 
 /**
- * What is no address of the public internet (the registries of IANA): this machine, its networks, services that clouds offer
- * to their machines, and forms of IPv6 that hide an address of IPv4.
+ * Non-public ranges from the IANA registries: loopback, private networks, cloud metadata services, and IPv6 forms that
+ * embed an IPv4 address.
  */
 const NOT_PUBLIC = [
   ...['0.0.0.0/8', '10.0.0.0/8', '100.64.0.0/10', '127.0.0.0/8', '169.254.0.0/16', '172.16.0.0/12', '192.0.0.0/24'],
@@ -37,8 +37,8 @@ const NOT_PUBLIC = [
 const resolveAll = promisify(lookup);
 
 /**
- * Decides where messages may go. Whoever may submit a task names an address, and the console may reach more than they do: so
- * only the public internet, and what `--notify-to` names.
+ * Guards against server-side request forgery. Any submitter can set a webhook URL, and the console may reach networks
+ * that the submitter cannot. So only public addresses and those in `--notify-to` are allowed.
  */
 export class AddressGuard {
   readonly #names: ReadonlySet<string>;
@@ -46,7 +46,7 @@ export class AddressGuard {
   readonly #notPublic = new Networks(NOT_PUBLIC);
   readonly #resolve: Resolve;
 
-  /** @param allowed names of hosts, addresses, and networks such as `10.0.0.0/8` */
+  /** @param allowed host names, IP addresses, and networks such as `10.0.0.0/8` */
   constructor(allowed: readonly string[], resolve: Resolve = (host) => resolveAll(host, { all: true })) {
     this.#names = new Set(allowed.map((host) => host.toLowerCase()));
     this.#allowed = new Networks(allowed.filter((host) => isIP(host.split('/')[0] ?? '') !== 0));
@@ -54,7 +54,7 @@ export class AddressGuard {
   }
 
   /**
-   * The addresses of the host of a URL. Connect to one of these and no other: a second look-up may say something else.
+   * Resolves and checks the host of a URL. Connect only to the returned addresses: a second lookup could differ.
    *
    * @throws AddressRefusedError
    */
@@ -66,7 +66,7 @@ export class AddressGuard {
     if (refused === undefined) return found;
     const { address } = refused;
     const which = address === host ? host : `${host} (${address})`;
-    const message = `${which} is no address of the public internet: start the console with --notify-to ${host}`;
+    const message = `Webhook host ${which} is not a public address. To allow it, start the console with --notify-to ${host}`;
     throw new AddressRefusedError({ code: 'address_refused', host, address }, message);
   }
 

@@ -8,12 +8,11 @@ import { type AddressGuard, AddressRefusedError } from './address-guard.ts';
 import { postMessage } from './post-message.ts';
 import { signedHeaders } from './signature.ts';
 
-/** Whoever takes a message answers within this time, milliseconds. */
-const ANSWER_MS_MAX = 15_000;
-/** The receiver wants no more of this kind. */
+const TIMEOUT_MS = 15_000;
+/** The receiver has unsubscribed. */
 const GONE = 410;
 
-/** Whoever was to take a message did not. */
+/** The receiver responded with a status other than 2xx. */
 class DeliveryError extends CodedError<{ readonly code: 'not_taken'; readonly status: number }> {}
 
 const notice = z.object({
@@ -21,32 +20,31 @@ const notice = z.object({
   event: z.looseObject({ type: z.string(), timestamp: z.string() }),
 });
 
-/** What messages are sent with. */
 export interface Sender {
   readonly guard: AddressGuard;
   readonly secrets: () => Promise<readonly string[]>;
 }
 
-/** A message for one receiver. */
+/** One webhook delivery. */
 export interface Message {
   readonly to: string;
   readonly event: Pick<NoticeEvent, 'type' | 'timestamp'>;
-  /** The same each time it is sent. */
+  /** Stays the same across retries, so that receivers can deduplicate. */
   readonly id: string;
   readonly signal: AbortSignal;
 }
 
-/** The message that the payload of a task describes. @throws DoNotRetry */
+/** Parses the payload of a notification task. @throws DoNotRetry */
 export function messageIn(payload: unknown): Pick<Message, 'to' | 'event'> {
   const parsed = notice.safeParse(payload);
   if (parsed.success) return parsed.data;
-  throw new DoNotRetry(`this is no notice: ${z.prettifyError(parsed.error)}`);
+  throw new DoNotRetry(`Invalid notification payload: ${z.prettifyError(parsed.error)}`);
 }
 
 /**
- * Sends a message and waits for the answer. The address itself may hold a secret, so that only its host is told.
+ * Delivers a webhook. Errors name only the host, because the URL may contain a secret.
  *
- * @throws DoNotRetry where trying again cannot help
+ * @throws DoNotRetry if a retry cannot succeed
  */
 export async function deliver(
   sender: Sender,
@@ -57,13 +55,16 @@ export async function deliver(
   const body = JSON.stringify(event);
   const timestamp = Math.floor(Date.now() / 1_000);
   const headers = signedHeaders({ id, timestamp, body }, await sender.secrets());
-  const until = AbortSignal.any([signal, timeoutSignal(ANSWER_MS_MAX)]);
+  const until = AbortSignal.any([signal, timeoutSignal(TIMEOUT_MS)]);
   const status = await postMessage({ url, addresses, headers, body, signal: until });
   if (status >= 200 && status < 300) return { status };
-  const says = `${url.host} has answered with status ${status}`;
-  if (status === GONE) throw new DoNotRetry(`${says}: it wants no more of these`);
+  const message = `${url.host} responded with status ${status}`;
+  if (status === GONE) throw new DoNotRetry(`${message}: the webhook no longer exists`);
   const isRedirect = status >= 300 && status < 400;
-  throw new DeliveryError({ code: 'not_taken', status }, isRedirect ? `${says}: redirects are not followed` : says);
+  throw new DeliveryError(
+    { code: 'not_taken', status },
+    isRedirect ? `${message}: redirects are not followed` : message,
+  );
 }
 
 async function addressesOf(guard: AddressGuard, url: URL) {

@@ -1,2 +1,2 @@
-/** Telling others: who is told of problems, and by which secret they know the sender. */
+/** Webhook targets for problem notifications, and the signing secret. */
 export { isTargetName, NotifyStore, type NotifyTarget, TARGET_NAME_RULE } from './notify-store.ts';

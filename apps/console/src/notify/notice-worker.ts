@@ -7,13 +7,12 @@ import type { TaskIndex } from '@reeve/task-index';
 import { NOTICE_HANDLER, NOTICE_QUEUE } from '@reeve/tasks';
 import { deliver, messageIn, type Sender } from './deliver.ts';
 
-const LOOK_MS = 500;
-/** After a failure to register it is tried again so much later, milliseconds. */
-const AGAIN_MS = 10_000;
-const AT_ONCE = 20;
+const POLL_MS = 500;
+/** Delay before another attempt to register the worker. */
+const RETRY_MS = 10_000;
+const CONCURRENCY = 20;
 const NAME_MAX = 50;
 
-/** What a worker for notices is made of. */
 export interface NoticeWorkerParts {
   readonly index: TaskIndex;
   readonly sender: Sender;
@@ -22,56 +21,56 @@ export interface NoticeWorkerParts {
 }
 
 /**
- * Runs the tasks that tell others of something. It is a worker from when there is such a task: where nobody is to be told of
- * anything, nobody sees one.
+ * Runs the webhook delivery tasks. It registers as a worker only once such a task exists, so clusters without webhooks
+ * show no extra worker.
  */
 export class NoticeWorker {
-  readonly #parts: NoticeWorkerParts;
-  readonly #looking: NodeJS.Timeout;
-  #seen = -1;
+  readonly #options: NoticeWorkerParts;
+  readonly #timer: NodeJS.Timeout;
+  #checkedVersion = -1;
   #notBefore = 0;
   #starting: Promise<RunningWorker | undefined> | undefined;
 
-  constructor(parts: NoticeWorkerParts) {
-    this.#parts = parts;
-    this.#looking = setInterval(() => this.#look(), LOOK_MS);
+  constructor(options: NoticeWorkerParts) {
+    this.#options = options;
+    this.#timer = setInterval(() => this.#startIfNeeded(), POLL_MS);
   }
 
   async stop(): Promise<void> {
-    clearInterval(this.#looking);
+    clearInterval(this.#timer);
     await (await this.#starting)?.stop();
   }
 
-  #look(): void {
-    const { index } = this.#parts;
-    if (this.#starting !== undefined || index.version === this.#seen || Date.now() < this.#notBefore) return;
-    this.#seen = index.version;
+  #startIfNeeded(): void {
+    const { index } = this.#options;
+    if (this.#starting !== undefined || index.version === this.#checkedVersion || Date.now() < this.#notBefore) return;
+    this.#checkedVersion = index.version;
     if (!index.rows.kinds.fitting(({ queue }) => queue === NOTICE_QUEUE).includes(1)) return;
     this.#starting = this.#start().catch((error: unknown) => {
       this.#starting = undefined;
-      this.#seen = -1;
-      this.#notBefore = Date.now() + AGAIN_MS;
-      this.#parts.logger.warn(
+      this.#checkedVersion = -1;
+      this.#notBefore = Date.now() + RETRY_MS;
+      this.#options.logger.warn(
         { event: 'notices_not_delivered', reason: messageOf(error) },
-        'cannot take the tasks that tell others of something; trying again',
+        'cannot start the webhook delivery worker; retrying',
       );
       return undefined;
     });
   }
 
   async #start(): Promise<RunningWorker> {
-    const { place, sender, logger } = this.#parts;
-    // Most consoles never need it.
+    const { place, sender, logger } = this.#options;
+    // Loaded lazily: most consoles never need it.
     const { runInProcess } = await import('@reeve/execution/in-process');
-    const tell = (payload: unknown, { taskId, signal }: { readonly taskId: string; readonly signal: AbortSignal }) =>
+    const handler = (payload: unknown, { taskId, signal }: { readonly taskId: string; readonly signal: AbortSignal }) =>
       deliver(sender, { ...messageIn(payload), id: `msg_${taskId}`, signal });
     return runInProcess({
       ...place,
       logger,
       name: `console-${hostname()}`.slice(0, NAME_MAX),
-      handlers: { [NOTICE_HANDLER]: tell },
+      handlers: { [NOTICE_HANDLER]: handler },
       queues: [NOTICE_QUEUE],
-      concurrency: AT_ONCE,
+      concurrency: CONCURRENCY,
       signals: [],
     });
   }

@@ -9,38 +9,37 @@ import { NoticeWorker, type NoticeWorkerParts } from './notice-worker.ts';
 import { NotifyStore, type Secrets } from './notify-store.ts';
 import { ProblemTeller } from './problem-teller.ts';
 
-/** A changed secret is in use after so long, milliseconds. */
+/** A rotated secret takes effect within this time. */
 const SECRET_MS_MAX = 10_000;
 
-/** What a console tells others with. */
 export interface NotifierOptions {
   readonly state: Pick<ConsoleState, 'reeve' | 'index' | 'overview'>;
   readonly place: NoticeWorkerParts['place'];
-  /** Hosts and networks that may be told though they are not of the public internet. */
+  /** Private hosts or networks that webhooks may call. */
   readonly notifyTo: readonly string[];
   readonly logger: Logger;
 }
 
-/** Tells others what they want to know, until it is stopped. */
+/** Starts webhook delivery and problem notifications. */
 export function startNotifier({ state, place, notifyTo, logger }: NotifierOptions): { stop(): Promise<void> } {
   const { reeve, index, overview } = state;
-  const sender: Sender = { guard: new AddressGuard(notifyTo), secrets: secretsOf(reeve) };
+  const sender: Sender = { guard: new AddressGuard(notifyTo), secrets: cacheSecrets(reeve) };
   const worker = new NoticeWorker({ index, sender, place, logger });
-  const teller = new ProblemTeller({ reeve, overview, sender, logger });
+  const alerts = new ProblemTeller({ reeve, overview, sender, logger });
   return {
     stop: async () => {
-      teller.stop();
+      alerts.stop();
       await worker.stop();
     },
   };
 }
 
-function secretsOf(reeve: Reeve): Sender['secrets'] {
+function cacheSecrets(reeve: Reeve): Sender['secrets'] {
   const { link, layout } = getSession(reeve);
   const read = () => link.run((client) => new NotifyStore(client, layout.root).secrets());
-  const kept = new KeptValue<Secrets>({ ageMsMax: SECRET_MS_MAX, read });
+  const cache = new KeptValue<Secrets>({ ageMsMax: SECRET_MS_MAX, read });
   return async () => {
-    const { secret, before } = (await kept.get()).value;
+    const { secret, before } = (await cache.get()).value;
     return before === undefined || before.until < Date.now() ? [secret] : [secret, before.secret];
   };
 }

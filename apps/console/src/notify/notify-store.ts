@@ -4,7 +4,7 @@ import { createUnder } from '@reeve/recipes';
 import * as z from 'zod';
 import { newSecret } from './signature.ts';
 
-/** Somebody who is told of problems. */
+/** A webhook that receives problem notifications. */
 export interface NotifyTarget {
   readonly name: string;
   readonly url: string;
@@ -13,7 +13,7 @@ export interface NotifyTarget {
   readonly createdBy?: string;
 }
 
-/** A problem that was told, and is not over as far as they know. */
+/** A problem that was reported and has not been reported as resolved. */
 export interface ToldProblem {
   readonly key: string;
   readonly code: string;
@@ -21,14 +21,14 @@ export interface ToldProblem {
   readonly since?: number;
 }
 
-/** What the receivers of problems know. */
+/** The problems last reported to the targets. */
 export interface Told {
-  /** When they were told last, milliseconds since the epoch. */
+  /** Time of the last notification, in milliseconds since the epoch. */
   readonly at: number;
   readonly problems: readonly ToldProblem[];
 }
 
-/** What signs messages: after a change, both for a while. */
+/** The signing secret and, after a rotation, the previous one. */
 export interface Secrets {
   readonly secret: string;
   readonly before?: { readonly secret: string; readonly until: number };
@@ -36,7 +36,7 @@ export interface Secrets {
 
 export const TARGET_NAME_RULE = '1 to 64 letters, digits, ".", "_" and "-"';
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
-/** Receivers have so long to learn a new secret. */
+/** How long the previous secret stays in use, so that receivers can switch. */
 const OVERLAP_MS = 24 * 3_600_000;
 
 const time = z.number();
@@ -59,7 +59,7 @@ export function isTargetName(text: string): boolean {
   return NAME.test(text);
 }
 
-/** Who is told of problems, what they know, and what signs messages, as znodes of a namespace that only operators read. */
+/** Stores notification targets, reported problems and the signing secret, in znodes that only operators can read. */
 export class NotifyStore {
   readonly #client: Coordination;
   readonly #folder: string;
@@ -69,7 +69,7 @@ export class NotifyStore {
     this.#folder = `${root}/notify`;
   }
 
-  /** What signs messages; made when somebody asks for the first time. */
+  /** Returns the signing secrets, creating one on first use. */
   async secrets(): Promise<Secrets> {
     for (;;) {
       const known = await this.#read('secret', secrets);
@@ -78,7 +78,7 @@ export class NotifyStore {
     }
   }
 
-  /** Makes another secret. Messages are signed with both for a day. */
+  /** Rotates the secret. Messages are signed with both secrets for a day. */
   async renewSecret(): Promise<Secrets> {
     const { secret: old } = await this.secrets();
     const renewed = { secret: newSecret(), before: { secret: old, until: Date.now() + OVERLAP_MS } };
@@ -87,19 +87,19 @@ export class NotifyStore {
   }
 
   async targets(): Promise<readonly NotifyTarget[]> {
-    const folder = await found(this.#client.getChildren(`${this.#folder}/targets`));
+    const folder = await orUndefined(this.#client.getChildren(`${this.#folder}/targets`));
     const names = (folder ?? []).toSorted();
     const all = await Promise.all(names.map((name) => this.#read(`targets/${name}`, target)));
     return all.flatMap((one, at) => (one === undefined ? [] : [{ name: names[at] as string, ...one.value }]));
   }
 
-  /** Adds somebody, or changes who is known by that name. */
+  /** Adds or replaces a target. */
   async put({ name, ...record }: NotifyTarget): Promise<void> {
     if (await this.#create(`targets/${name}`, record)) return;
     await this.#client.setData(`${this.#folder}/targets/${name}`, encode(record));
   }
 
-  /** Says whether there was one of that name. */
+  /** Returns whether the target existed. */
   async remove(name: string): Promise<boolean> {
     try {
       await this.#client.delete(`${this.#folder}/targets/${name}`);
@@ -110,7 +110,7 @@ export class NotifyStore {
     }
   }
 
-  /** What was told last, and its version; made where nothing was told yet. */
+  /** Returns the reported problems and their znode version, creating the record on first use. */
   async told(): Promise<{ readonly value: Told; readonly version: number }> {
     for (;;) {
       const known = await this.#read('told', told);
@@ -119,7 +119,9 @@ export class NotifyStore {
     }
   }
 
-  /** Writes what is told together with what tells it. Refused when another console was faster. */
+  /**
+   * Writes the reported problems and the notification tasks in one transaction. Refused if another console was first.
+   */
   async tell(next: Told, version: number, parts: readonly TransactionPart[]): Promise<'written' | 'refused'> {
     try {
       const record = { op: 'setData', path: `${this.#folder}/told`, data: encode(next), version } as const;
@@ -132,12 +134,12 @@ export class NotifyStore {
   }
 
   async #read<T>(name: string, schema: z.ZodType<T>) {
-    const znode = await found(this.#client.getData(`${this.#folder}/${name}`));
+    const znode = await orUndefined(this.#client.getData(`${this.#folder}/${name}`));
     if (znode === undefined) return undefined;
     return { value: schema.parse(JSON.parse(Buffer.from(znode.data ?? []).toString())), version: znode.stat.version };
   }
 
-  /** Says whether it was made. */
+  /** Returns whether the znode was created. */
   async #create(name: string, record: object): Promise<boolean> {
     try {
       await createUnder(this.#client, `${this.#folder}/${name}`, { data: encode(record), mode: 'persistent' });
@@ -149,8 +151,8 @@ export class NotifyStore {
   }
 }
 
-/** What was read; undefined where it is not there. Who may not read it is told so, and not that there is nothing. */
-async function found<T>(reading: Promise<T>): Promise<T | undefined> {
+/** Maps a missing znode to `undefined`. Access errors must still propagate. */
+async function orUndefined<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;
   } catch (error) {

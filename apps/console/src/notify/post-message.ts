@@ -3,17 +3,16 @@ import { request as requestPlain } from 'node:http';
 import { request as requestSecure } from 'node:https';
 import type { LookupFunction } from 'node:net';
 
-/** A message, and where it goes. */
 export interface Post {
   readonly url: URL;
-  /** Those of its host: nobody is asked again. */
+  /** The checked addresses of the host. No second DNS lookup is made. */
   readonly addresses: readonly LookupAddress[];
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
   readonly signal: AbortSignal;
 }
 
-/** Sends a message and gives the status of the answer, whose body nobody reads. Follows no redirect. */
+/** Posts a webhook without following redirects. The response body is discarded. */
 export function postMessage({ url, addresses, headers, body, signal }: Post): Promise<number> {
   const request = url.protocol === 'https:' ? requestSecure : requestPlain;
   const lookup: LookupFunction = (_host, { all }, answer) => {

@@ -9,15 +9,14 @@ import { deliver, type Message, type Sender } from './deliver.ts';
 import { NotifyStore, type NotifyTarget } from './notify-store.ts';
 import { eventOf, newsOf } from './problem-news.ts';
 
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 const READ_MS_MAX = 3_000;
-/** A coordinator that is restarted is nobody's business. */
-const AWAY_MS = 30_000;
-const TRIES = 5;
+/** Shorter outages, such as a coordinator restart, are not reported. */
+const OUTAGE_MS_MIN = 30_000;
+const ATTEMPTS_MAX = 5;
 const backoff: Backoff = { baseMs: 2_000, factor: 2, ceilingMs: 30_000, jitter: 0.5 };
 
-/** What tells of problems. */
-export interface TellerParts {
+export interface AlertNotifierOptions {
   readonly reeve: Reeve;
   readonly overview: KeptValue<Overview>;
   readonly sender: Sender;
@@ -25,45 +24,45 @@ export interface TellerParts {
 }
 
 /**
- * Tells those who want it of the problems of the front page. The message is a task like any other, made in the write that
- * notes what was told: of several consoles one tells, and a crash neither loses nor repeats it.
+ * Notifies the webhook targets of the overview's problems. Each notification is a task, created in the same transaction
+ * that records what was reported. So only one console sends it, and a crash neither loses nor repeats it.
  */
 export class ProblemTeller {
-  readonly #parts: TellerParts;
+  readonly #options: AlertNotifierOptions;
   readonly #stopping = new AbortController();
-  readonly #looking: NodeJS.Timeout;
+  readonly #timer: NodeJS.Timeout;
   #isBusy = false;
-  /** As they were when a coordinator answered last. */
+  /** The targets as last read from the coordinator. */
   #targets: readonly NotifyTarget[] = [];
-  /** The problems that were told when no coordinator answered any more. */
-  #away: readonly Problem[] | undefined;
-  /** Why problems cannot be told, as it was reported last. */
-  #obstacle = '';
+  /** The problems reported for the current coordinator outage. */
+  #outage: readonly Problem[] | undefined;
+  /** The last error logged, to avoid repeating it. */
+  #lastError = '';
 
-  constructor(parts: TellerParts) {
-    this.#parts = parts;
-    this.#looking = setInterval(() => void this.#look(), LOOK_MS);
+  constructor(options: AlertNotifierOptions) {
+    this.#options = options;
+    this.#timer = setInterval(() => void this.#check(), POLL_MS);
   }
 
   stop(): void {
-    clearInterval(this.#looking);
+    clearInterval(this.#timer);
     this.#stopping.abort();
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     if (this.#isBusy) return;
     this.#isBusy = true;
     try {
       await this.#readTargets();
-      this.#obstacle = '';
+      this.#lastError = '';
       if (this.#targets.length === 0) return;
-      // Read while a coordinator answers: that none does is told by a signed message, too.
-      await this.#parts.sender.secrets();
+      // Cache the secrets now: the notification about a coordinator outage must be signed too.
+      await this.#options.sender.secrets();
       await this.#compare();
     } catch (error) {
       const reason = messageOf(error);
-      if (reason !== this.#obstacle) this.#report({ reason });
-      this.#obstacle = reason;
+      if (reason !== this.#lastError) this.#logFailure({ reason });
+      this.#lastError = reason;
     } finally {
       this.#isBusy = false;
     }
@@ -71,24 +70,24 @@ export class ProblemTeller {
 
   async #readTargets(): Promise<void> {
     const known = this.#targets;
-    this.#targets = await this.#do((store) => store.targets()).catch((error: unknown) => {
-      // Otherwise nobody could be told that no coordinator answers.
+    this.#targets = await this.#withStore((store) => store.targets()).catch((error: unknown) => {
+      // Keep the known targets, so that they can be notified of a coordinator outage.
       if (known.length > 0) return known;
       throw error;
     });
   }
 
   async #compare(): Promise<void> {
-    const { away, reading, problems } = (await this.#parts.overview.get()).value;
+    const { away, reading, problems } = (await this.#options.overview.get()).value;
     if (away !== undefined) {
       const began = problems.filter(({ code }) => code === 'no_coordinator');
-      return this.#coordinatorsAway(away.since, began);
+      return this.#reportOutage(away.since, began);
     }
-    this.#coordinatorsBack();
-    // What is not read yet would count as over.
+    this.#reportRecovery();
+    // While the index is loading, problems of unread tasks would appear resolved.
     if (reading !== undefined) return;
-    const { layout } = getSession(this.#parts.reeve);
-    await this.#do(async (store) => {
+    const { layout } = getSession(this.#options.reeve);
+    await this.#withStore(async (store) => {
       const { value: before, version } = await store.told();
       const now = Date.now();
       const news = newsOf(problems, before, now);
@@ -104,47 +103,49 @@ export class ProblemTeller {
     });
   }
 
-  /** There is nobody who could keep a task: each console tries by itself. */
-  #coordinatorsAway(since: number, began: readonly Problem[]): void {
-    if (this.#away !== undefined || Date.now() - since < AWAY_MS) return;
-    this.#away = began;
-    this.#tellAtOnce(eventOf({ began, ended: [], open: began.length }, Date.now()));
+  /** No task can be stored during an outage, so each console delivers this notification directly. */
+  #reportOutage(since: number, began: readonly Problem[]): void {
+    if (this.#outage !== undefined || Date.now() - since < OUTAGE_MS_MIN) return;
+    this.#outage = began;
+    this.#sendDirectly(eventOf({ began, ended: [], open: began.length }, Date.now()));
   }
 
-  #coordinatorsBack(): void {
-    const ended = this.#away;
+  #reportRecovery(): void {
+    const ended = this.#outage;
     if (ended === undefined) return;
-    this.#away = undefined;
-    this.#tellAtOnce(eventOf({ began: [], ended, open: 0 }, Date.now()));
+    this.#outage = undefined;
+    this.#sendDirectly(eventOf({ began: [], ended, open: 0 }, Date.now()));
   }
 
-  #tellAtOnce(event: NoticeEvent): void {
+  #sendDirectly(event: NoticeEvent): void {
     for (const { url, name } of this.#targets) {
-      this.#try({ to: url, event, id: `msg_${newTaskId()}`, signal: this.#stopping.signal }).catch((error: unknown) => {
-        this.#report({ target: name, reason: messageOf(error) });
-      });
+      this.#deliverWithRetry({ to: url, event, id: `msg_${newTaskId()}`, signal: this.#stopping.signal }).catch(
+        (error: unknown) => {
+          this.#logFailure({ target: name, reason: messageOf(error) });
+        },
+      );
     }
   }
 
-  async #try(message: Message): Promise<void> {
+  async #deliverWithRetry(message: Message): Promise<void> {
     for (let failures = 1; ; failures += 1) {
       try {
-        await deliver(this.#parts.sender, message);
+        await deliver(this.#options.sender, message);
         return;
       } catch (error) {
-        if (failures === TRIES || codeOf(error) === 'do_not_retry') throw error;
+        if (failures === ATTEMPTS_MAX || codeOf(error) === 'do_not_retry') throw error;
         await sleep(backoffMs(backoff, failures, Math.random), { signal: message.signal });
       }
     }
   }
 
-  #report(facts: object): void {
+  #logFailure(facts: object): void {
     if (this.#stopping.signal.aborted) return;
-    this.#parts.logger.warn({ event: 'problems_not_told', ...facts }, 'cannot tell somebody of problems');
+    this.#options.logger.warn({ event: 'problems_not_told', ...facts }, 'cannot send a problem notification');
   }
 
-  #do<T>(work: (store: NotifyStore) => Promise<T>): Promise<T> {
-    const { link, layout } = getSession(this.#parts.reeve);
+  #withStore<T>(work: (store: NotifyStore) => Promise<T>): Promise<T> {
+    const { link, layout } = getSession(this.#options.reeve);
     return link.run((client) => work(new NotifyStore(client, layout.root)), { timeoutMs: READ_MS_MAX });
   }
 }

@@ -3,7 +3,6 @@ import { createHmac, randomBytes } from 'node:crypto';
 const PREFIX = 'whsec_';
 const SECRET_BYTES = 32;
 
-/** A message as it is signed. */
 export interface SignedMessage {
   readonly id: string;
   /** Seconds since the epoch. */
@@ -11,12 +10,12 @@ export interface SignedMessage {
   readonly body: string;
 }
 
-/** A secret as Standard Webhooks 1.0 writes it: `whsec_` and base64. */
+/** Generates a secret in the Standard Webhooks 1.0 format: `whsec_` and base64. */
 export function newSecret(): string {
   return `${PREFIX}${randomBytes(SECRET_BYTES).toString('base64')}`;
 }
 
-/** The headers by which a receiver knows the sender, as Standard Webhooks 1.0 has them: a signature for each secret. */
+/** Builds the Standard Webhooks 1.0 headers, with one signature per secret. */
 export function signedHeaders(
   { id, timestamp, body }: SignedMessage,
   secrets: readonly string[],

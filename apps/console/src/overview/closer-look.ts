@@ -6,19 +6,19 @@ import type { WaitingReason } from '@reeve/tasks';
 import type { Surroundings } from '../following/surroundings.ts';
 import { explainKinds, type WaitingKind } from './waiting.ts';
 
-/** Behind these may be reasons that the index does not know: full keys, and slots that are held by who has submitted tasks. */
-const ON_THE_SURFACE: ReadonlySet<string> = new Set(['next_in_line', 'slots_busy', 'queue_limited']);
-const BEHIND: ReadonlySet<string> = new Set(['key_limited', 'slots_held_by_parents']);
-/** What waits for less is about to start. */
+/** Reasons that can hide a cause unknown to the index: a concurrency limit, or slots held by parent tasks. */
+const GENERAL_REASONS: ReadonlySet<string> = new Set(['next_in_line', 'slots_busy', 'queue_limited']);
+const DETAILED_REASONS: ReadonlySet<string> = new Set(['key_limited', 'slots_held_by_parents']);
+/** Tasks that have waited less than this are probably about to start. */
 const WAITED_MS = 5_000;
-/** So many kinds of tasks are looked at, those that have waited longest. */
+/** Maximum task kinds to inspect, longest waiting first. */
 const KINDS_MAX = 5;
 const READ_MS_MAX = 3_000;
 
-/** Why tasks of a kind wait, as the oldest of them says. */
+/** The waiting reason of the oldest task of each kind. */
 export type CloserReasons = ReadonlyMap<TaskKind, WaitingReason>;
 
-/** Asks the oldest of those tasks that have waited long although some worker could run them. */
+/** Reads why tasks have waited long although a worker could run them, using the oldest task of each kind. */
 export async function lookClosely(
   reeve: Reeve,
   open: readonly OpenTasks[],
@@ -26,7 +26,7 @@ export async function lookClosely(
 ): Promise<CloserReasons> {
   const now = Date.now();
   const stuck = explainKinds(open, around, now)
-    .filter(({ reason, readySince = now }) => ON_THE_SURFACE.has(reason.code) && now - readySince >= WAITED_MS)
+    .filter(({ reason, readySince = now }) => GENERAL_REASONS.has(reason.code) && now - readySince >= WAITED_MS)
     .sort((a, b) => (a.readySince ?? now) - (b.readySince ?? now))
     .flatMap(({ kind, oldest }) => (oldest === undefined ? [] : [{ kind, oldest }]))
     .slice(0, KINDS_MAX);
@@ -38,30 +38,30 @@ export async function lookClosely(
       const store = new TaskStore(client, layout);
       const found = await Promise.all(stuck.map(({ oldest }) => store.describe(oldest, request)));
       const waiting = found.flatMap((task) => (task?.state === 'waiting' ? [task] : []));
-      const told = await explainTasks(client, { layout, request }, waiting);
-      return new Map(told.map((reason, at) => [waiting[at]?.taskId, reason] as const));
+      const explained = await explainTasks(client, { layout, request }, waiting);
+      return new Map(explained.map((reason, at) => [waiting[at]?.taskId, reason] as const));
     },
     { timeoutMs: READ_MS_MAX },
   );
   for (const { kind, oldest } of stuck) {
     const reason = reasons.get(oldest);
-    if (reason !== undefined && isBehind(reason)) closer.set(kind, reason);
+    if (reason !== undefined && isDetailed(reason)) closer.set(kind, reason);
   }
   return closer;
 }
 
-function isBehind(reason: WaitingKind['reason']): reason is WaitingReason {
-  return BEHIND.has(reason.code);
+function isDetailed(reason: WaitingKind['reason']): reason is WaitingReason {
+  return DETAILED_REASONS.has(reason.code);
 }
 
-/** The same kinds of tasks, with what a closer look has found. */
+/** Replaces general waiting reasons with the detailed ones. */
 export function seenClosely(waiting: readonly WaitingKind[], closer: CloserReasons): readonly WaitingKind[] {
   return waiting.map((tasks) => {
-    const reason = ON_THE_SURFACE.has(tasks.reason.code) ? closer.get(tasks.kind) : undefined;
+    const reason = GENERAL_REASONS.has(tasks.reason.code) ? closer.get(tasks.kind) : undefined;
     if (reason === undefined) return tasks;
-    // Each may have keys of its own.
+    // Tasks of one kind can have different concurrency keys.
     const isFirstOfMany = reason.code === 'key_limited' && tasks.ready > 1;
-    const message = isFirstOfMany ? `their keys are full; the first of them: ${reason.message}` : reason.message;
+    const message = isFirstOfMany ? `blocked by a concurrency limit; oldest task: ${reason.message}` : reason.message;
     return { ...tasks, reason: { code: reason.code, message } };
   });
 }

@@ -1,16 +1,16 @@
 import type { Overview, QueueSummary } from '../api/answers.ts';
 
-/** What has become of an overview: fields that are others, but of the queues only those that have changed. */
+/** A delta between two overviews: changed fields in full, and only the changed queues. */
 export interface OverviewChanges {
   readonly at: number;
   readonly changed: Partial<Overview>;
-  /** Names of fields that are there no more. */
+  /** Names of removed fields. */
   readonly gone: readonly string[];
   readonly queues: readonly QueueSummary[];
   readonly goneQueues: readonly string[];
 }
 
-/** What makes one overview of another; undefined when nothing but time has gone by. */
+/** Computes the delta. Returns `undefined` if only the time has changed. */
 export function changesOf(before: Overview, after: Overview): OverviewChanges | undefined {
   const { at, queues: _, ...fields } = after;
   const old = before as Readonly<Record<string, unknown>>;
@@ -24,7 +24,7 @@ export function changesOf(before: Overview, after: Overview): OverviewChanges | 
   return { at, changed: Object.fromEntries(changed), gone, queues, goneQueues };
 }
 
-/** The overview that came of another one. */
+/** Applies a delta. */
 export function withChanges(before: Overview, { at, changed, gone, queues, goneQueues }: OverviewChanges): Overview {
   const rest = Object.fromEntries(Object.entries(before).filter(([name]) => !gone.includes(name))) as Overview;
   const all = byName(before.queues);
@@ -33,7 +33,7 @@ export function withChanges(before: Overview, { at, changed, gone, queues, goneQ
   return { ...rest, ...changed, at, queues: [...all.values()].sort(longestFirst) };
 }
 
-/** The order in which queues are told: where most waits comes first. */
+/** Sorts queues by waiting tasks, descending. */
 export function longestFirst(a: QueueSummary, b: QueueSummary): number {
   return b.waiting - a.waiting || (a.queue < b.queue ? -1 : 1);
 }

@@ -9,38 +9,37 @@ import { explainKinds, type WaitingKind } from './waiting.ts';
 
 const REASONS_MAX = 100;
 
-/** What an overview is made of. */
 export interface OverviewSources {
   readonly index: TaskIndex;
   readonly survey: Survey;
   readonly around: Kept<Surroundings>;
-  /** Missing while they have not been asked yet. */
+  /** Missing until the first read. */
   readonly coordinators: Ensemble | undefined;
   readonly schedules: readonly ScheduleTold[];
-  /** Of tasks whose reasons the index does not know. */
+  /** Waiting reasons that the index cannot determine. */
   readonly closer: CloserReasons;
   readonly now: number;
 }
 
-/** Reeve at a glance, from what is known already. */
+/** Builds the overview from cached state, without I/O. */
 export function overviewOf(sources: OverviewSources): Overview {
   const { index, around, coordinators, closer, now } = sources;
   const { workers, masters, primary } = around.value;
   const { counts, open } = sources.survey;
   const waiting = seenClosely(explainKinds(open, around.value, now), closer);
   const { rates } = index;
-  const queues = queuesOf(open, sources);
+  const queues = summarizeQueues(open, sources);
   return {
     at: now,
     ...(around.away && { away: around.away }),
     ...(primary && { primary: { ...primary } }),
     masters: masters.length,
     workers: workers.length,
-    ...(coordinators && { coordinators: standOf(coordinators) }),
+    ...(coordinators && { coordinators: summarizeEnsemble(coordinators) }),
     slots: workers.reduce((sum, { record }) => sum + (record?.slots ?? 0), 0),
     tasks: counts,
     queues,
-    reasons: reasonsOf(waiting),
+    reasons: summarizeReasons(waiting),
     problems: problemsOf({ ...sources, waiting }),
     perMinute: {
       submitted: [...rates.perMinute('submitted', now)],
@@ -50,15 +49,15 @@ export function overviewOf(sources: OverviewSources): Overview {
   };
 }
 
-function standOf({ status, participants, members }: Ensemble): Overview['coordinators'] {
+function summarizeEnsemble({ status, participants, members }: Ensemble): Overview['coordinators'] {
   return { status, known: participants?.all ?? members.length };
 }
 
-/** The queues with open tasks, and those that somebody has set something for. */
-function queuesOf(open: readonly OpenTasks[], { index, around, now }: OverviewSources): QueueSummary[] {
+/** Summarizes the queues that have unfinished tasks or settings. */
+function summarizeQueues(open: readonly OpenTasks[], { index, around, now }: OverviewSources): QueueSummary[] {
   const { limits, pauses, lateness } = around.value;
-  const settled = [...pauses.keys(), ...limits.keys(), ...lateness.keys()];
-  const tallies = new Map<string, QueueTally>(settled.map((queue) => [queue, NO_TASKS]));
+  const configured = [...pauses.keys(), ...limits.keys(), ...lateness.keys()];
+  const tallies = new Map<string, QueueTally>(configured.map((queue) => [queue, NO_TASKS]));
   for (const { kind, ready, delayed, running, readySince = Number.POSITIVE_INFINITY } of open) {
     const known = tallies.get(kind.queue) ?? NO_TASKS;
     tallies.set(kind.queue, {
@@ -91,7 +90,7 @@ function queuesOf(open: readonly OpenTasks[], { index, around, now }: OverviewSo
 type QueueTally = Required<Pick<OpenTasks, 'ready' | 'delayed' | 'running' | 'readySince'>>;
 const NO_TASKS: QueueTally = { ready: 0, delayed: 0, running: 0, readySince: Number.POSITIVE_INFINITY };
 
-function reasonsOf(waiting: readonly WaitingKind[]): Overview['reasons'] {
+function summarizeReasons(waiting: readonly WaitingKind[]): Overview['reasons'] {
   const reasons = new Map<string, Overview['reasons'][number]>();
   for (const { reason, ready } of waiting) {
     const tasks = (reasons.get(reason.message)?.tasks ?? 0) + ready;

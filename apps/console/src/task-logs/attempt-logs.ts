@@ -1,34 +1,34 @@
 import { timeoutSignal } from '@reeve/base/timers';
 import type { TaskReport, WorkerSummary } from '@reeve/sdk';
 
-const ASK_MS_MAX = 5_000;
-/** So many workers of a host are asked. */
+const TIMEOUT_MS = 5_000;
+/** Maximum workers to query on one host. */
 const WORKERS_MAX = 20;
 
-/** An attempt of a task, and who runs it or has run it. */
+/** An attempt and the worker that runs or ran it. */
 export interface AttemptPlace {
   readonly attempt: number;
-  /** Missing when nobody knows any more. */
+  /** Missing if the task's history does not include the attempt. */
   readonly workerId?: string;
   readonly host?: string;
   readonly state: 'waiting' | 'running' | 'over';
 }
 
-/** A piece of a log. */
+/** A byte range of a log. */
 export interface LogPiece {
-  /** Its first byte: later than asked for, where what is between is not kept. */
+  /** Offset of the first byte. It is later than requested if the bytes in between were discarded. */
   readonly from: number;
   readonly bytes: Buffer;
-  /** How long the log is, bytes. */
+  /** Total size of the log in bytes. */
   readonly total: number;
 }
 
-/** How many attempts of a task have started. */
+/** Returns the number of attempts that have started. */
 export function startedOf({ status, assignment, retry }: TaskReport): number {
   return status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
 }
 
-/** Where an attempt runs or ran, as far as the task remembers. */
+/** Finds the worker of an attempt in the task's history. */
 export function placeOf(task: TaskReport, attempt: number): AttemptPlace {
   const { status, assignment, attempts } = task;
   if (assignment?.attempt === attempt) return { attempt, workerId: assignment.workerId, state: 'running' };
@@ -38,19 +38,18 @@ export function placeOf(task: TaskReport, attempt: number): AttemptPlace {
   return { attempt, state: 'over', ...(workerId !== undefined && { workerId }), ...(host !== undefined && { host }) };
 }
 
-/** What workers are asked with. */
 export interface LogAccess {
   readonly workers: () => Promise<readonly WorkerSummary[]>;
-  /** What workers want to hear from whoever asks them for logs. */
+  /** Returns the token that workers require for log requests. */
   readonly token: () => Promise<string>;
 }
 
-/** Asks workers for what attempts of a task have written. */
+/** Fetches the logs of a task's attempts from workers. */
 export class AttemptLogs {
   readonly #access: LogAccess;
   readonly #taskId: string;
   #token: string | undefined;
-  /** Who has answered last, and about which attempt. */
+  /** The worker that last served a log, and for which attempt. */
   #source: { readonly attempt: number; readonly address: string } | undefined;
 
   constructor(access: LogAccess, taskId: string) {
@@ -58,14 +57,14 @@ export class AttemptLogs {
     this.#taskId = taskId;
   }
 
-  /** What an attempt has written from the byte `from` on, or a part of it; undefined when no worker has it. */
-  async read(place: AttemptPlace, from: number): Promise<LogPiece | undefined> {
-    const { attempt, workerId } = place;
+  /** Reads a range starting at byte `from`. Returns `undefined` if no worker has the log. */
+  async read(location: AttemptPlace, from: number): Promise<LogPiece | undefined> {
+    const { attempt, workerId } = location;
     if (workerId === undefined) return undefined;
     const known = this.#source?.attempt === attempt ? [this.#source.address] : [];
-    for (const address of known.length > 0 ? known : await this.#addressesFor(place)) {
+    for (const address of known.length > 0 ? known : await this.#addressesFor(location)) {
       const url = `${address}/tasks/${this.#taskId}/${attempt}?worker=${encodeURIComponent(workerId)}&from=${from}`;
-      const piece = await this.#ask(url).catch(() => undefined);
+      const piece = await this.#fetch(url).catch(() => undefined);
       if (piece === undefined) continue;
       this.#source = { attempt, address };
       return piece;
@@ -74,22 +73,22 @@ export class AttemptLogs {
     return undefined;
   }
 
-  /** First the worker itself; it may also have another id by now, as it has after a lost session. */
+  /** Tries the worker first, then others on its host: after a lost session it has a new id. */
   async #addressesFor({ workerId, host }: AttemptPlace): Promise<readonly string[]> {
     const workers = await this.#access.workers();
     const isItself = (worker: WorkerSummary) => worker.workerId === workerId;
     const others = workers.filter((worker) => !isItself(worker) && host !== undefined && worker.record?.host === host);
-    const asked = [...workers.filter(isItself), ...others].flatMap(({ record }) => record?.logs ?? []);
-    return asked.slice(0, WORKERS_MAX);
+    const addresses = [...workers.filter(isItself), ...others].flatMap(({ record }) => record?.logs ?? []);
+    return addresses.slice(0, WORKERS_MAX);
   }
 
-  async #ask(url: string): Promise<LogPiece | undefined> {
+  async #fetch(url: string): Promise<LogPiece | undefined> {
     this.#token ??= await this.#access.token();
     const headers = { authorization: `Bearer ${this.#token}` };
-    const answer = await fetch(url, { headers, signal: timeoutSignal(ASK_MS_MAX) });
+    const answer = await fetch(url, { headers, signal: timeoutSignal(TIMEOUT_MS) });
     if (!answer.ok) return undefined;
     const bytes = Buffer.from(await answer.arrayBuffer());
-    const numberIn = (header: string) => Number(answer.headers.get(header));
-    return { from: numberIn('x-log-from'), bytes, total: numberIn('x-log-bytes') };
+    const readNumber = (header: string) => Number(answer.headers.get(header));
+    return { from: readNumber('x-log-from'), bytes, total: readNumber('x-log-bytes') };
   }
 }

@@ -3,65 +3,66 @@ import type { TaskHandle, TaskReport } from '@reeve/sdk';
 import { type AttemptLogs, type AttemptPlace, placeOf } from './attempt-logs.ts';
 import { keptLog } from './kept-log.ts';
 
-/** How often it is looked whether more was written, and whether an attempt has started. */
-const LOOK_MS = { running: 500, waiting: 1_000, over: 0 };
+/** Poll interval by attempt state. */
+const POLL_MS = { running: 500, waiting: 1_000, over: 0 };
 
-/** What comes of a log, in its order. */
+/** An item in a log stream. */
 export type LogPart =
   | { readonly kind: 'text'; readonly from: number; readonly bytes: Buffer; readonly total: number }
-  /** So many bytes are not kept. */
+  /** This many bytes were discarded. */
   | { readonly kind: 'gap'; readonly bytes: number }
-  /** What follows is the end of a longer text, of which nothing else is kept. */
+  /** Only the tail of the log was kept, and it follows. */
   | { readonly kind: 'end_only' };
 
-/** Which part of what is wanted. */
-export interface LogWanted {
+export interface LogReadOptions {
   readonly attempt: number;
-  /** The first byte; below zero counted from the end of what there is. */
+  /** Offset of the first byte. A negative offset counts from the end. */
   readonly from?: number;
   readonly until: 'so far' | 'to its end';
   readonly signal: AbortSignal;
-  /** Waits until it is worth another look. */
+  /** Waits between polls. */
   readonly wait?: (ms: number) => Promise<void>;
 }
 
-/** Where a log comes from. */
 export interface LogSources {
   readonly task: Pick<TaskHandle, 'taskId' | 'describe'>;
   readonly logs: AttemptLogs;
 }
 
 /**
- * What an attempt writes: of its worker as long as that has it, else what the record of the task keeps. Returns how the task
- * stood before the last look; undefined when it was called off.
+ * Streams an attempt's output from its worker or, if the worker no longer has it, from the task record. Returns the
+ * task's state before the last read, or `undefined` if aborted.
  */
 export async function* attemptText(
   { task, logs }: LogSources,
-  wanted: LogWanted,
+  options: LogReadOptions,
 ): AsyncGenerator<LogPart, TaskReport | undefined> {
-  const { attempt, until, signal } = wanted;
-  const wait = wanted.wait ?? ((ms) => sleep(ms, { signal }).catch(() => undefined));
-  for (let from = wanted.from ?? 0; !signal.aborted; ) {
-    // Read before the log is: what an attempt wrote that is over then is all there.
+  const { attempt, until, signal } = options;
+  const wait = options.wait ?? ((ms) => sleep(ms, { signal }).catch(() => undefined));
+  for (let from = options.from ?? 0; !signal.aborted; ) {
+    // Read the state first: if the attempt is over by now, the following log read is complete.
     const report = await task.describe();
     const place = placeOf(report, attempt);
     const next = place.state === 'waiting' ? from : yield* copy(logs, { place, from, signal });
-    if (next === undefined && place.state === 'over') yield* kept(report, attempt, from);
+    if (next === undefined && place.state === 'over') yield* readStored(report, attempt, from);
     from = next ?? from;
     if (place.state === 'over' || until === 'so far') return report;
-    await wait(LOOK_MS[place.state]);
+    await wait(POLL_MS[place.state]);
   }
   return undefined;
 }
 
-interface Copying {
+interface CopyOptions {
   readonly place: AttemptPlace;
   readonly from: number;
   readonly signal: AbortSignal;
 }
 
-/** All that is there behind the byte `from`; says where that ends, and undefined when no worker has it. */
-async function* copy(logs: AttemptLogs, { place, from, signal }: Copying): AsyncGenerator<LogPart, number | undefined> {
+/** Yields everything from byte `from` on. Returns the end offset, or `undefined` if no worker has the log. */
+async function* copy(
+  logs: AttemptLogs,
+  { place, from, signal }: CopyOptions,
+): AsyncGenerator<LogPart, number | undefined> {
   const end = from < 0 ? await logs.read(place, Number.MAX_SAFE_INTEGER) : undefined;
   if (from < 0 && end === undefined) return undefined;
   for (let at = end === undefined ? from : Math.max(0, end.total + from); ; ) {
@@ -74,8 +75,8 @@ async function* copy(logs: AttemptLogs, { place, from, signal }: Copying): Async
   }
 }
 
-/** What the record of the task has of the log that no worker has any more. */
-function* kept(report: TaskReport, attempt: number, from: number): Generator<LogPart> {
+/** Yields the part of the log stored in the task record. */
+function* readStored(report: TaskReport, attempt: number, from: number): Generator<LogPart> {
   const found = keptLog(report);
   if (found?.attempt !== attempt) return;
   const { bytes, part } = found;

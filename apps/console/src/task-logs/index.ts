@@ -1,3 +1,3 @@
-/** What attempts of tasks write, from wherever it is kept. */
+/** Reads task output from workers or from task records. */
 export { AttemptLogs, placeOf, startedOf } from './attempt-logs.ts';
 export { attemptText, type LogPart, type LogSources } from './attempt-text.ts';

@@ -1,14 +1,14 @@
 import type { TaskReport } from '@reeve/sdk';
 
-/** What the record of a task keeps of what an attempt wrote. */
+/** The output stored in a task record. */
 export interface KeptLog {
   readonly attempt: number;
   readonly bytes: Buffer;
-  /** `end`: it wrote more. */
+  /** `end` if the output was truncated to its tail. */
   readonly part: 'all' | 'end';
 }
 
-/** What the last attempt that has ended left; undefined where it wrote nothing. */
+/** Returns the stored output of the last finished attempt, if any. */
 export function keptLog({ status, retry }: Pick<TaskReport, 'status' | 'retry'>): KeptLog | undefined {
   const text =
     status === undefined
@@ -19,7 +19,7 @@ export function keptLog({ status, retry }: Pick<TaskReport, 'status' | 'retry'>)
   return { attempt, bytes: Buffer.from(text), part: text.startsWith('…') ? 'end' : 'all' };
 }
 
-/** A command leaves its output with its result, or with its error. */
+/** A command's output is stored in its result or its error. */
 function outputOf(left: unknown): string | undefined {
   if (typeof left !== 'object' || left === null || !('stdout' in left || 'stderr' in left)) return undefined;
   const { stdout, stderr } = left as { readonly stdout?: unknown; readonly stderr?: unknown };

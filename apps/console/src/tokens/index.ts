@@ -1,4 +1,4 @@
-/** Tokens: keys for programs, with what each of them allows. */
+/** API keys (called tokens in commands and routes) and the audit log. */
 
 export type { Right } from '../api/rights.ts';
 export { type AuditEntry, AuditStore } from '../audit/audit-store.ts';

@@ -6,31 +6,30 @@ import { readAll } from '@reeve/task-store';
 import * as z from 'zod';
 import { RIGHTS, type Right } from '../api/rights.ts';
 
-/** What a token allows. */
+/** The permissions of a token. */
 export interface TokenGrant {
   readonly may: readonly Right[];
-  /** Only tasks of these queues; of all where it is missing. */
+  /** Restricts the token to these queues. Absent means all queues. */
   readonly queues?: readonly string[];
   readonly expiresAt?: number;
 }
 
-/** A key for a program, as it is kept: the key itself is not. */
+/** A stored API key. The secret itself is not stored. */
 export interface Token extends TokenGrant {
   readonly name: string;
   /** SHA-256 of the key. */
   readonly hash: string;
   readonly createdAt: number;
   readonly createdBy?: string;
-  /** When it was used last, to a quarter of an hour. */
+  /** Time of last use, accurate to 15 minutes. */
   readonly usedAt?: number;
 }
 
-/** A token to make, for a key that `newKey` has made. */
+/** A token to create, with a secret from `newKey`. */
 export interface NewToken extends TokenGrant, Pick<Token, 'name' | 'createdBy'> {
   readonly key: string;
 }
 
-/** Why there is no such token, or no second one. */
 export class TokenError extends CodedError<{
   readonly code: 'token_exists' | 'token_unknown';
   readonly name: string;
@@ -56,7 +55,7 @@ export function isTokenName(text: string): boolean {
   return NAME.test(text);
 }
 
-/** A key that nobody can guess, and that nobody can find out later. */
+/** Generates the secret of an API key. */
 export function newKey(): string {
   return `reeve_${randomBytes(KEY_BYTES).toString('base64url')}`;
 }
@@ -65,7 +64,7 @@ export function hashOf(key: string): string {
   return createHash('sha256').update(key).digest('hex');
 }
 
-/** Tokens as znodes of a namespace. */
+/** Stores a namespace's tokens, one znode each. */
 export class TokenStore {
   readonly #client: Coordination;
   readonly #folder: string;
@@ -76,14 +75,13 @@ export class TokenStore {
   }
 
   /**
-   * Makes a token for a key, also in place of one whose time is over. The same again, after an answer that was lost, makes
-   * no other.
+   * Creates a token, replacing an expired one of the same name. Idempotent for the same key.
    *
    * @throws TokenError `token_exists`
    */
   async create({ name, key, ...grant }: NewToken): Promise<Token> {
     const token: Token = { name, hash: hashOf(key), createdAt: Date.now(), ...grant };
-    const path = this.#pathOf(name);
+    const path = this.#path(name);
     try {
       await createUnder(this.#client, path, { data: encode(token), mode: 'persistent' });
     } catch (error) {
@@ -91,9 +89,9 @@ export class TokenStore {
       const { data, stat } = await this.#client.getData(path);
       const [known] = decode(name, data);
       if (known?.hash === token.hash) return known;
-      const isOver = known?.expiresAt !== undefined && known.expiresAt <= token.createdAt;
-      if (!isOver) {
-        const message = `there is a token ${name} already: revoke it first, or choose another name`;
+      const isExpired = known?.expiresAt !== undefined && known.expiresAt <= token.createdAt;
+      if (!isExpired) {
+        const message = `An API key named "${name}" already exists. Revoke it first, or choose another name.`;
         throw new TokenError({ code: 'token_exists', name }, message);
       }
       await this.#client.setData(path, encode(token), { version: stat.version });
@@ -101,30 +99,33 @@ export class TokenStore {
     return token;
   }
 
-  /** All tokens, by name. One that cannot be read lets nobody in. */
+  /** Returns all readable tokens, sorted by name. */
   async list(): Promise<readonly Token[]> {
     const [folder] = await this.#client.multiRead([{ op: 'getChildren', path: this.#folder }]);
     const names = folder !== undefined && 'children' in folder ? folder.children.toSorted() : [];
     const found = await readAll(
       this.#client,
-      names.map((name) => this.#pathOf(name)),
+      names.map((name) => this.#path(name)),
     );
     return found.flatMap((one, at) => ('data' in one ? decode(names[at] as string, one.data) : []));
   }
 
-  /** Nobody gets in by it any more. @throws TokenError `token_unknown` */
+  /** @throws TokenError `token_unknown` */
   async revoke(name: string): Promise<void> {
     try {
-      await this.#client.delete(this.#pathOf(name));
+      await this.#client.delete(this.#path(name));
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
-      throw new TokenError({ code: 'token_unknown', name }, `there is no token ${name}: see "reeve token list"`);
+      throw new TokenError(
+        { code: 'token_unknown', name },
+        `No API key is named "${name.slice(0, 200)}". Run "reeve token list" to see the names.`,
+      );
     }
   }
 
-  /** Removes a token whose time was over before `before`, unless it has been made anew. Says whether it has. */
+  /** Removes a token that expired before `before`, unless it was re-created. Returns whether it was removed. */
   async removeOver(name: string, before: number): Promise<boolean> {
-    const path = this.#pathOf(name);
+    const path = this.#path(name);
     try {
       const { data, stat } = await this.#client.getData(path);
       const [token] = decode(name, data);
@@ -132,31 +133,31 @@ export class TokenStore {
       await this.#client.delete(path, { version: stat.version });
       return true;
     } catch (error) {
-      // Another console was faster.
-      if (isChanged(error)) return false;
+      // Another console was first.
+      if (isConflict(error)) return false;
       throw error;
     }
   }
 
-  /** Keeps when it was used, unless it has changed meanwhile. */
+  /** Records the last use, unless the token has changed. */
   async markUsed(name: string, hash: string, usedAt: number): Promise<void> {
     try {
-      const { data, stat } = await this.#client.getData(this.#pathOf(name));
+      const { data, stat } = await this.#client.getData(this.#path(name));
       const [token] = decode(name, data);
       if (token?.hash !== hash) return;
-      await this.#client.setData(this.#pathOf(name), encode({ ...token, usedAt }), { version: stat.version });
+      await this.#client.setData(this.#path(name), encode({ ...token, usedAt }), { version: stat.version });
     } catch (error) {
-      // Another console was faster, or somebody has revoked it.
-      if (!isChanged(error)) throw error;
+      // Another console was first, or the token was revoked.
+      if (!isConflict(error)) throw error;
     }
   }
 
-  #pathOf(name: string): string {
+  #path(name: string): string {
     return `${this.#folder}/${name}`;
   }
 }
 
-function isChanged(error: unknown): boolean {
+function isConflict(error: unknown): boolean {
   return ['bad_version', 'no_node'].includes(codeOf(error) ?? '');
 }
 
@@ -165,14 +166,14 @@ function encode({ name: _, ...token }: Token): Buffer {
 }
 
 function decode(name: string, data: Uint8Array | null): readonly Token[] {
-  const parsed = record.safeParse(jsonOf(data));
+  const parsed = record.safeParse(parseJson(data));
   if (!parsed.success) return [];
   const { v: _, may, ...rest } = parsed.data;
-  // A newer release may know more rights.
+  // Ignore rights added by a newer release.
   return [{ name, ...rest, may: RIGHTS.filter((right) => may.includes(right)) }];
 }
 
-function jsonOf(data: Uint8Array | null): unknown {
+function parseJson(data: Uint8Array | null): unknown {
   try {
     return JSON.parse(Buffer.from(data ?? []).toString());
   } catch {

@@ -18,7 +18,7 @@ test('whoever has gone before anything is told takes no place', async () => {
   const live = new Live({ index: { version: 0 } } as never, silent);
   atTestEnd(() => live.stop());
   let ends = 0;
-  live.add({ response, taskIds: new Set(), about: new Set(['overview']), sees: 'all' }, () => {
+  live.add({ response, taskIds: new Set(), about: new Set(['overview']), seesPayloads: true }, () => {
     ends += 1;
   });
   expect(ends).toBe(1);

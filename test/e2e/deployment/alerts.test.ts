@@ -148,7 +148,7 @@ async function expectEventually(expectation: Expectation): Promise<void> {
     await reeve.schedules.put('overlapping', { everyMs: 1_000, overlap: 'skip', task: { argv: ['sleep', '3'] } });
     const fleet = join(temporaryDirectory(), 'fleet.yaml');
     writeFileSync(fleet, JSON.stringify({ fleet: 'unplaced', commands: true, count: 2 }));
-    await new TestProcess(command('fleet', 'apply', fleet, '--no-wait', '--connect', ensemble.connect)).exited;
+    await new TestProcess(command('fleet', 'apply', fleet, '--no-wait', '--connect', ensemble.connect), {}).exited;
     await expectEventually({
       alerts: ['ReeveHandlerFails', 'ReeveTaskLost', 'ReeveTicksSkipped', 'ReeveFleetNeedsMachines'],
       redPanels: ['Lost tasks (last hour)', 'Skipped runs (last hour)'],

@@ -22,12 +22,9 @@ const query = z.strictObject({
     .meta({ description: 'Attempt number. Default: the latest attempt.' }),
   from: byte.optional().meta({ description: 'Offset of the first byte. A negative offset counts from the end.' }),
   to: byte.min(0).optional().meta({ description: 'Offset after the last byte.' }),
-  follow: z
-    .enum(['', 'true', 'false'])
-    .optional()
-    .meta({
-      description: 'Keep streaming new output until "attempt" ends or, without "attempt", until the task finishes.',
-    }),
+  follow: z.enum(['', 'true', 'false']).optional().meta({
+    description: 'Keep streaming new output until "attempt" ends or, without "attempt", until the task finishes.',
+  }),
 });
 
 export const LOG_ROUTES: readonly ApiRoute[] = [

@@ -16,7 +16,7 @@ const NAME_MAX = 50;
 export interface NoticeWorkerParts {
   readonly index: TaskIndex;
   readonly sender: Sender;
-  readonly place: Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls'>;
+  readonly connection: Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls'>;
   readonly logger: Logger;
 }
 
@@ -59,13 +59,13 @@ export class NoticeWorker {
   }
 
   async #start(): Promise<RunningWorker> {
-    const { place, sender, logger } = this.#options;
+    const { connection, sender, logger } = this.#options;
     // Loaded lazily: most consoles never need it.
     const { runInProcess } = await import('@reeve/execution/in-process');
     const handler = (payload: unknown, { taskId, signal }: { readonly taskId: string; readonly signal: AbortSignal }) =>
       deliver(sender, { ...messageIn(payload), id: `msg_${taskId}`, signal });
     return runInProcess({
-      ...place,
+      ...connection,
       logger,
       name: `console-${hostname()}`.slice(0, NAME_MAX),
       handlers: { [NOTICE_HANDLER]: handler },

@@ -14,17 +14,17 @@ const SECRET_MS_MAX = 10_000;
 
 export interface NotifierOptions {
   readonly state: Pick<ConsoleState, 'reeve' | 'index' | 'overview'>;
-  readonly place: NoticeWorkerParts['place'];
+  readonly connection: NoticeWorkerParts['connection'];
   /** Private hosts or networks that webhooks may call. */
   readonly notifyTo: readonly string[];
   readonly logger: Logger;
 }
 
 /** Starts webhook delivery and problem notifications. */
-export function startNotifier({ state, place, notifyTo, logger }: NotifierOptions): { stop(): Promise<void> } {
+export function startNotifier({ state, connection, notifyTo, logger }: NotifierOptions): { stop(): Promise<void> } {
   const { reeve, index, overview } = state;
   const sender: Sender = { guard: new AddressGuard(notifyTo), secrets: cacheSecrets(reeve) };
-  const worker = new NoticeWorker({ index, sender, place, logger });
+  const worker = new NoticeWorker({ index, sender, connection, logger });
   const alerts = new ProblemTeller({ reeve, overview, sender, logger });
   return {
     stop: async () => {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { AccessRules } from '@reeve/access';
-import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
-import { setTimeout, sleep } from '@reeve/base/timers';
+import { type Backoff, codeOf, type Logger, messageOf } from '@reeve/base';
+import { retry, withTimeout } from '@reeve/base/async';
 import { type Client, createClient } from '@reeve/client';
 import { initialise, requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { Layout } from '@reeve/tasks';
@@ -14,6 +14,20 @@ import { SelfCheck } from './self-check.ts';
 import type { WorkerSettings } from './worker-options.ts';
 
 const reconnectBackoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 10_000, jitter: 0.5 };
+
+/** Errors of a session that was established and then interrupted. Other errors at startup need an operator. */
+const INTERRUPTED_CODES: ReadonlySet<string | undefined> = new Set([
+  'connection_loss',
+  'deadline_exceeded',
+  'operation_timeout',
+  'request_timeout',
+  'session_expired',
+  'session_lost',
+  'session_moved',
+  'session_over',
+  'throttled_op',
+]);
+const START_ATTEMPTS_MAX = 10;
 
 /** Endings that are left after a drain are written within this time, milliseconds, or not at all. */
 const FLUSH_MS_MAX = 5_000;
@@ -100,7 +114,13 @@ class Worker implements RunningWorker {
       const [handlers] = await Promise.all([this.#pool.start(), this.#settings.taskLogs?.served]);
       this.#handlers = handlers;
       await this.#check?.run(this.#pool);
-      await this.#open();
+      await retry(() => this.#open(), {
+        backoff: reconnectBackoff,
+        onError: (error, { failures, waitMs }) => {
+          if (!INTERRUPTED_CODES.has(codeOf(error)) || failures >= START_ATTEMPTS_MAX) throw error;
+          this.#logRegistrationFailure(error, waitMs);
+        },
+      });
     } catch (error) {
       await this.#pool.stop();
       throw error;
@@ -163,6 +183,8 @@ class Worker implements RunningWorker {
     } catch (error) {
       session.end();
       this.#session = undefined;
+      // The session may have received tasks before it failed.
+      await this.#pool.abortAll('session_lost');
       throw error;
     }
     const { workerId } = store;
@@ -175,40 +197,31 @@ class Worker implements RunningWorker {
     await this.#pool.abortAll('session_lost');
     await this.#children?.close();
     lost.close().catch(() => undefined);
-    const { signal } = this.#leaving;
-    for (let failures = 1; !signal.aborted; failures += 1) {
-      try {
-        return await this.#open();
-      } catch (error) {
-        const waitMs = backoffMs(reconnectBackoff, failures, Math.random);
-        const facts = { code: codeOf(error), reason: messageOf(error), waitMs };
-        this.#logger.warn({ event: 'registration_failed', ...facts }, 'cannot register the worker again; retrying');
-        await sleep(waitMs, { signal }).catch(() => undefined);
-      }
-    }
+    // Rejects only when the worker is stopped.
+    await retry(() => this.#open(), {
+      backoff: reconnectBackoff,
+      signal: this.#leaving.signal,
+      onError: (error, { waitMs }) => this.#logRegistrationFailure(error, waitMs),
+    }).catch(() => undefined);
+  }
+
+  #logRegistrationFailure(error: unknown, waitMs: number): void {
+    const facts = { code: codeOf(error), reason: messageOf(error), waitMs };
+    this.#logger.warn({ event: 'registration_failed', ...facts }, 'cannot register the worker; retrying');
   }
 
   async #leave(waitMs: number, once: WorkerSettings['once']): Promise<void> {
     this.#leaving.abort();
     this.#logger.info({ event: 'worker_stopping', workerId: this.#workerId, waitMs }, 'worker stopping');
     const session = this.#session;
-    if (session !== undefined) await within(waitMs, session.drain());
+    if (session !== undefined) await withTimeout(session.drain(), waitMs);
     if (session !== undefined && once === 'finished') await session.drainOnce();
     await this.#pool.abortAll('draining');
-    if (session !== undefined) await within(FLUSH_MS_MAX, session.flushed());
+    if (session !== undefined) await withTimeout(session.flushed(), FLUSH_MS_MAX);
     session?.end();
     await this.#children?.close();
     await this.#client?.close();
     await this.#pool.stop();
     this.#logger.info({ event: 'worker_stopped', workerId: this.#workerId }, 'worker stopped');
   }
-}
-
-/** Waits for `promise`, but no longer than `waitMs`. */
-async function within(waitMs: number, promise: Promise<void>): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  const deadline = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, waitMs);
-  });
-  await Promise.race([promise, deadline]).finally(() => clearTimeout(timer));
 }

@@ -1,0 +1,51 @@
+import { afterEach, beforeAll, expect, jest, test } from '@jest/globals';
+import { CodedError } from '@reeve/base';
+import { connect } from '@reeve/client';
+import { WorkerStore } from '@reeve/task-store';
+import { atTestEnd, type Engine, startReeveCoordinator } from '@reeve/testkit';
+import { runInProcess } from '../src/in-process/run-in-process.ts';
+
+class InjectedError extends CodedError<{ readonly code: string }> {}
+
+let coordinator: Engine;
+
+beforeAll(async () => {
+  coordinator = await startReeveCoordinator();
+});
+
+afterEach(() => {
+  jest.restoreAllMocks();
+});
+
+/** Lets the next call of `method` reach the coordinator, and replaces its reply with an error. */
+function loseReply(method: 'register' | 'announcedAt', code: string): void {
+  const original = WorkerStore.prototype[method] as (...args: unknown[]) => Promise<unknown>;
+  jest.spyOn(WorkerStore.prototype, method).mockImplementationOnce(async function (this: WorkerStore, ...args) {
+    await original.apply(this, args);
+    throw new InjectedError({ code }, 'injected');
+  });
+}
+
+const start = (root: string) =>
+  runInProcess({ connect: coordinator.address, root, handlers: { noop() {} }, signals: [] });
+
+test.each([
+  ['register', 'connection_loss'],
+  ['register', 'session_expired'],
+  ['announcedAt', 'connection_loss'],
+] as const)('a starting worker registers exactly once although %s() fails with %s', async (method, code) => {
+  const root = `/${method}-${code}`;
+  loseReply(method, code);
+  const worker = await start(root);
+  const client = await connect({ servers: coordinator.address });
+  atTestEnd(() => client.close());
+  expect(await client.getChildren(`${root}/workers`)).toEqual([worker.workerId]);
+  expect(worker.report().state).toBe('working');
+  await worker.stop();
+});
+
+test('a starting worker gives up when it is not authorized to register', async () => {
+  loseReply('register', 'no_auth');
+  await expect(start('/refused')).rejects.toBeInstanceOf(Error);
+  expect(WorkerStore.prototype.register).toHaveBeenCalledTimes(1);
+});

@@ -223,7 +223,13 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       const taskId = ids[0] as TaskId;
       const attempt = { taskId, workerId: 'w', assignment: REPEATABLE };
       const result = 'x'.repeat(RECORD_BYTES_MAX);
-      await worker.finish([completeAttempt(attempt, { kind: 'succeeded', result }, { now: 5, random: () => 0 })]);
+      await worker.finish([
+        completeAttempt(
+          attempt,
+          { kind: 'succeeded', result },
+          { now: 5, random: () => 0, policy: SPEC_DEFAULTS.retry },
+        ),
+      ]);
       expect(await store.describe(taskId)).toMatchObject({
         state: 'failed',
         status: { error: { code: 'result_invalid' } },

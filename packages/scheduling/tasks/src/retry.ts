@@ -46,29 +46,33 @@ export interface Attempt {
   readonly parent?: TaskId | undefined;
 }
 
-/** What came of an attempt. */
-export type AttemptResult =
+/**
+ * Whether to run a failed task again. `policy`: as its retry policy allows. `never`: another attempt cannot help.
+ * `reassign`: the worker is shutting down, so the task moves to another worker without using up a retry.
+ */
+export type RetryDecision = 'policy' | 'never' | 'reassign';
+
+/** The result of one attempt, from the handler's return to the stored record. A cancellation is the error `cancelled`. */
+export type AttemptResult = (
   | { readonly kind: 'succeeded'; readonly result: unknown }
   | {
       readonly kind: 'failed';
       readonly error: TaskError;
-      /**
-       * `never` when another attempt cannot help, whatever the policy allows; `elsewhere` when the attempt fell victim to
-       * the end of its worker, which does not use up the policy.
-       */
-      readonly again: 'by policy' | 'never' | 'elsewhere';
-      /** When it may be tried again, milliseconds from now, in place of what the policy says. */
+      readonly retry: RetryDecision;
+      /** Overrides the backoff of the retry policy. */
       readonly tryAfterMs?: number | undefined;
-      /** The task's `repeat` decides too: what may run once does not run again after a failure. */
-      readonly retry: RetryPolicy;
     }
-  | { readonly kind: 'cancelled'; readonly error?: TaskError };
+) & {
+  /** Set by the executor, in epoch milliseconds. Missing if the attempt never started. */
+  readonly startedAt?: number;
+};
 
 /** When something ended, and the chance that spreads the next try. */
 export interface CompletionContext {
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly random: Random;
+  readonly policy: RetryPolicy;
 }
 
 /** What an attempt's worker writes when the attempt has ended. */
@@ -76,13 +80,12 @@ export function completeAttempt(attempt: Attempt, result: AttemptResult, moment:
   switch (result.kind) {
     case 'succeeded':
       return finalEnding(attempt, 'succeeded', { result: result.result, now: moment.now });
-    case 'cancelled':
-      return cancelledEnding(attempt, result.error, moment.now);
     case 'failed':
-      if (result.again === 'elsewhere' && attempt.assignment.repeat === 'repeatable') {
+      if (result.error.code === 'cancelled') return cancelledEnding(attempt, result.error, moment.now);
+      if (result.retry === 'reassign' && attempt.assignment.repeat === 'repeatable') {
         return endOfStoppedWorker(attempt, moment.now);
       }
-      return mayRunAgain(attempt, result)
+      return mayRunAgain(attempt, result, moment.policy)
         ? retryEnding(attempt, result, moment)
         : finalEnding(attempt, 'failed', { error: result.error, now: moment.now });
     default:
@@ -133,8 +136,8 @@ export function completeLostAttempt(attempt: Attempt, now: number): Completion {
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
-function mayRunAgain({ assignment }: Attempt, { again, retry }: Failed): boolean {
-  return again === 'by policy' && assignment.repeat === 'repeatable' && ownFailures(assignment) < retry.attemptsMax;
+function mayRunAgain({ assignment }: Attempt, { retry }: Failed, policy: RetryPolicy): boolean {
+  return retry === 'policy' && assignment.repeat === 'repeatable' && ownFailures(assignment) < policy.attemptsMax;
 }
 
 /** Failed attempts, this one included; those that ended with their worker do not use up the policy. */
@@ -144,11 +147,11 @@ function ownFailures({ attempt, workersLost }: Assignment): number {
 
 function retryEnding(
   ended: Attempt,
-  { error, retry, tryAfterMs }: Failed,
-  { now, random }: CompletionContext,
+  { error, tryAfterMs }: Failed,
+  { now, random, policy }: CompletionContext,
 ): Completion {
   const { taskId, assignment } = ended;
-  const backoff = { baseMs: retry.backoffMs, factor: 2, ceilingMs: retry.backoffMaxMs, jitter: RETRY_JITTER };
+  const backoff = { baseMs: policy.backoffMs, factor: 2, ceilingMs: policy.backoffMaxMs, jitter: RETRY_JITTER };
   const notBefore = now + (tryAfterMs ?? backoffMs(backoff, ownFailures(assignment), random));
   const { attempt, workersLost, workersStopped } = assignment;
   const counts = { attempts: attempt, workersLost, ...(workersStopped !== undefined && { workersStopped }) };
@@ -157,9 +160,9 @@ function retryEnding(
   return { kind: 'retry', taskId, record, batch: ended.batch };
 }
 
-function cancelledEnding(attempt: Attempt, error: TaskError | undefined, now: number): Completion {
+function cancelledEnding(attempt: Attempt, error: TaskError, now: number): Completion {
   const { cancellation } = attempt.assignment;
-  if (error === undefined || cancellation === undefined) return finalEnding(attempt, 'cancelled', { error, now });
+  if (cancellation === undefined) return finalEnding(attempt, 'cancelled', { error, now });
   const told = { ...error, message: `${error.message}${describeCanceller(cancellation)}` };
   return finalEnding(attempt, 'cancelled', { error: told, cancellation, now });
 }

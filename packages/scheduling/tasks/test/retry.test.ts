@@ -13,8 +13,8 @@ import { idOf } from './fixtures.ts';
 
 const policy = { attemptsMax: 3, backoffMs: 100, backoffMaxMs: 300 };
 const error = { code: 'handler_failed', message: 'no' };
-const failed: AttemptResult = { kind: 'failed', error, again: 'by policy', retry: policy };
-const moment = { now: 1_000, random: () => 0 };
+const failed: AttemptResult = { kind: 'failed', error, retry: 'policy' };
+const moment = { now: 1_000, random: () => 0, policy };
 
 function attemptOf(attempt: number, workersLost = 0, repeat: 'repeatable' | 'once' = 'repeatable'): Attempt {
   return { taskId: idOf(1), workerId: 'w', assignment: { attempt, workersLost, repeat }, startedAt: 900 };
@@ -47,16 +47,16 @@ describe('an attempt that failed', () => {
   });
 
   test('waits no longer than the longest wait, and half of it is left to chance', () => {
-    const result: AttemptResult = { ...failed, retry: { ...policy, attemptsMax: 99 } };
-    expect(completeAttempt(attemptOf(20), result, moment)).toMatchObject({ record: { notBefore: 1_300 } });
-    const late = { now: 1_000, random: () => 0.999_999 };
-    expect(completeAttempt(attemptOf(20), result, late)).toMatchObject({ record: { notBefore: 1_150 } });
+    const many = { ...moment, policy: { ...policy, attemptsMax: 99 } };
+    expect(completeAttempt(attemptOf(20), failed, many)).toMatchObject({ record: { notBefore: 1_300 } });
+    const late = { ...many, random: () => 0.999_999 };
+    expect(completeAttempt(attemptOf(20), failed, late)).toMatchObject({ record: { notBefore: 1_150 } });
   });
 
   test.each<[string, Attempt, AttemptResult]>([
     ['the task may run only once', attemptOf(1, 0, 'once'), failed],
-    ['another cannot help', attemptOf(1), { ...failed, again: 'never' }],
-    ['it may run only once, and its worker was stopped', attemptOf(1, 0, 'once'), { ...failed, again: 'elsewhere' }],
+    ['another cannot help', attemptOf(1), { ...failed, retry: 'never' }],
+    ['it may run only once, and its worker was stopped', attemptOf(1, 0, 'once'), { ...failed, retry: 'reassign' }],
   ])('is the last when %s', (_, attempt, result) => {
     expect(completeAttempt(attempt, result, moment)).toMatchObject({ kind: 'final', status: { outcome: 'failed' } });
   });
@@ -65,7 +65,7 @@ describe('an attempt that failed', () => {
 test('an attempt that returned leaves its result, and a cancelled one its outcome', () => {
   const succeeded = completeAttempt(attemptOf(1), { kind: 'succeeded', result: { n: 1 } }, moment);
   expect(succeeded).toMatchObject({ kind: 'final', status: { outcome: 'succeeded', result: { n: 1 } } });
-  const cancelled = completeAttempt(attemptOf(1), { kind: 'cancelled' }, moment);
+  const cancelled = completeAttempt(attemptOf(1), { ...failed, error: { code: 'cancelled', message: '' } }, moment);
   expect(cancelled).toMatchObject({ kind: 'final', status: { outcome: 'cancelled' } });
 });
 
@@ -76,7 +76,7 @@ test('what has come of a child names its parent', () => {
 
 describe('an attempt whose worker is gone', () => {
   test('runs again however often workers are stopped on purpose, and no policy is used up', () => {
-    const victim: AttemptResult = { ...failed, again: 'elsewhere' };
+    const victim: AttemptResult = { ...failed, retry: 'reassign' };
     let assignment: Assignment = attemptOf(1).assignment;
     for (let stops = 1; stops <= 3 * WORKERS_LOST_MAX; stops += 1) {
       const ending = completeAttempt({ ...attemptOf(1), assignment }, victim, moment);
@@ -116,7 +116,7 @@ describe('what is remembered of attempts', () => {
       const ended = { ...attemptOf(attempt, 0), host: 'h'.repeat(64), release: '4f2a8c9d1e2f', history };
       const ending =
         attempt % 2 === 0
-          ? completeAttempt(ended, { ...failed, error: long, retry: { ...policy, attemptsMax: 99 } }, moment)
+          ? completeAttempt(ended, { ...failed, error: long }, { ...moment, policy: { ...policy, attemptsMax: 99 } })
           : completeLostAttempt(ended, 1_000);
       history = ending.kind === 'retry' ? ending.record.history : undefined;
     }
@@ -147,7 +147,7 @@ describe('what is remembered of attempts', () => {
 
 test('a cancelled attempt says who did not want it, and why', () => {
   const assignment = { ...attemptOf(1).assignment, cancellation: { by: 'ada@box', reason: 'disk full' } };
-  const result: AttemptResult = { kind: 'cancelled', error: { code: 'cancelled', message: 'the task was cancelled' } };
+  const result: AttemptResult = { ...failed, error: { code: 'cancelled', message: 'the task was cancelled' } };
   expect(completeAttempt({ ...attemptOf(1), assignment }, result, moment)).toMatchObject({
     status: {
       cancellation: { by: 'ada@box', reason: 'disk full' },

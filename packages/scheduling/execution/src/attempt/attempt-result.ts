@@ -1,29 +1,9 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
-import type { TaskError, Work } from '@reeve/tasks';
+import type { AttemptResult, RetryDecision, TaskError, Work } from '@reeve/tasks';
 import type { AbortReason } from './messages.ts';
 
-/**
- * Whether to run a failed task again. `policy`: as its retry policy allows. `never`: another attempt cannot help.
- * `reassign`: the worker is shutting down, so the task moves to another worker without using up a retry.
- */
-export type RetryDecision = 'policy' | 'never' | 'reassign';
+export type { AttemptResult, RetryDecision };
 
-/** The result of one attempt, from the handler's return to the worker session. */
-export type AttemptResult = (
-  | { readonly kind: 'succeeded'; readonly result: unknown }
-  | {
-      readonly kind: 'failed';
-      readonly error: TaskError;
-      readonly retry: RetryDecision;
-      /** Overrides the backoff of the retry policy. */
-      readonly tryAfterMs?: number | undefined;
-    }
-) & {
-  /** Set by the executor, in epoch milliseconds. Missing if the attempt never started. */
-  readonly startedAt?: number;
-};
-
-/** How an attempt fails. */
 export type Failure = Extract<AttemptResult, { kind: 'failed' }>;
 
 type Encoded = { readonly kind: 'json'; readonly json: string | undefined } | Failure;

@@ -3,7 +3,7 @@ import type { AssignedTask } from '@reeve/task-store';
 import {
   type Assignment,
   type Attempt,
-  type AttemptResult as AttemptVerdict,
+  type AttemptResult,
   LOG_BYTES_MAX,
   type PastAttempt,
   parseWorkflowName,
@@ -13,7 +13,6 @@ import {
   type TaskId,
   type WorkerOrigin,
 } from '@reeve/tasks';
-import type { AttemptResult } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { OutputTail } from '../attempt/output-tail.ts';
 import type { AttemptReport } from '../worker/worker-options.ts';
@@ -112,7 +111,7 @@ function executionOf({ taskId, spec, batch, checkpoint }: AssignedTask, given: G
 /** An attempt that came to `result`; `startedAt` is by the coordinators' clock. */
 export function attemptOf(
   { taskId, assignment, history, parent, batch, output }: ActiveAssignment,
-  result: AttemptVerdict,
+  result: AttemptResult,
   { workerId, place, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly place: WorkerOrigin },
 ): Attempt {
   const log = output?.text(result.kind === 'succeeded' ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
@@ -128,12 +127,13 @@ export function reportOf(
 ): AttemptReport {
   const { attempt, result, ending } = ended;
   const { startedAt } = attempt;
+  const error = result.kind === 'succeeded' ? undefined : result.error.code;
   const isFirst = assignment.attempt === 1 && dueAt > 0;
   return {
     queue: execution?.queue ?? '',
     handler: execution?.work.kind === 'handler' ? execution.work.handler : undefined,
-    result: result.kind,
-    error: result.kind === 'succeeded' ? undefined : (result.error?.code ?? result.kind),
+    result: error === 'cancelled' ? error : result.kind,
+    error,
     outcome: ending.kind === 'final' ? ending.status.outcome : undefined,
     ranMs: startedAt === undefined ? undefined : Math.max(0, now - startedAt),
     waitedMs: startedAt === undefined || !isFirst ? undefined : Math.max(0, startedAt - dueAt),
@@ -157,14 +157,3 @@ export function isBegunWorkflow({ assignment, execution }: ActiveAssignment): bo
   const work = execution?.work;
   return assignment.attempt > 1 && work?.kind === 'handler' && parseWorkflowName(work.handler) !== undefined;
 }
-
-/** What an execution's end means for its task; `abandoned`: it was ended with its worker, or for want of a lease. */
-export function resultOf(holding: ActiveAssignment, end: AttemptResult): AttemptVerdict | 'abandoned' {
-  if (end.kind === 'succeeded') return { kind: 'succeeded', result: end.result };
-  const { error, tryAfterMs } = end;
-  if (error.code === 'worker_lost') return 'abandoned';
-  if (error.code === 'cancelled') return { kind: 'cancelled', error };
-  return { kind: 'failed', error, again: AGAIN[end.retry], retry: holding.retry, tryAfterMs };
-}
-
-const AGAIN = { policy: 'by policy', never: 'never', reassign: 'elsewhere' } as const;

@@ -1,11 +1,12 @@
 import { hostname } from 'node:os';
 import { type Backoff, backoffMs, type Clock, CodedError, codeOf, type Logger, messageOf } from '@reeve/base';
+import { retry } from '@reeve/base/async';
 import { setInterval, setTimeout, sleep } from '@reeve/base/timers';
 import { type Coordination, monotonicClock } from '@reeve/client';
 import type { AssignedTask, CompletionResult, WorkerStore } from '@reeve/task-store';
 import {
   type Assignment,
-  type AttemptResult as AttemptVerdict,
+  type AttemptResult,
   completeAttempt,
   coordinatorClock,
   LOG_BYTES_MAX,
@@ -16,7 +17,7 @@ import {
   type WorkerOrigin,
   type WorkerRecord,
 } from '@reeve/tasks';
-import { type AttemptResult, abortError } from '../attempt/attempt-result.ts';
+import { abortError, type Failure, toFailure } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { OutputPiece, SaveAnswer } from '../attempt/messages.ts';
 import { monotonicMs } from '../attempt/monotonic-clock.ts';
@@ -29,7 +30,6 @@ import {
   attemptOf,
   isBegunWorkflow,
   reportOf,
-  resultOf,
   toActiveAssignment,
   validateAssignment,
 } from './active-assignment.ts';
@@ -156,7 +156,7 @@ export class WorkerSession {
     await this.#intake.open();
     await this.#live.start();
     this.#announced = 'all';
-    await (remote === undefined ? store.register(this.#record()) : store.update(this.#record()));
+    await (remote === undefined ? this.#register() : store.update(this.#record()));
     const ownMs = monotonicClock.now();
     const theirMs = await store.announcedAt();
     if (theirMs !== undefined) this.#clock = coordinatorClock({ theirMs, ownMs }, monotonicClock);
@@ -171,6 +171,20 @@ export class WorkerSession {
       { event: 'worker_registered', workerId: this.workerId, slots, queues, fleet: settings.fleet },
       'worker registered',
     );
+  }
+
+  /** After a lost reply the registration may exist. The worker id is random, so an existing registration is this one. */
+  #register(): Promise<void> {
+    const register = () =>
+      this.#parts.store.register(this.#record()).catch((error: unknown) => {
+        if (codeOf(error) !== 'node_exists') throw error;
+      });
+    return retry(register, {
+      backoff: retryBackoff,
+      onError: (error) => {
+        if (codeOf(error) !== 'connection_loss' || this.#phase === 'over') throw error;
+      },
+    });
   }
 
   /** Announces a start for as long as it takes; one of an earlier session is withheld. */
@@ -231,9 +245,8 @@ export class WorkerSession {
   ended(execution: AttemptSpec, end: AttemptResult): void {
     const holding = this.#holdings.get(execution.taskId);
     if (holding === undefined || holding.execution !== execution || holding.phase !== 'open') return;
-    const result = resultOf(holding, end);
-    if (result === 'abandoned') return this.#abandoned(holding, end);
-    this.#finish(holding, result, end.startedAt);
+    if (end.kind === 'failed' && end.error.code === 'worker_lost') this.#abandoned(holding, end);
+    else this.#finish(holding, end);
   }
 
   /** Takes nothing new, hands back what has not started, and waits until what runs has ended and is written. */
@@ -369,18 +382,19 @@ export class WorkerSession {
   }
 
   #cancelUnstarted(holding: ActiveAssignment): void {
-    this.#finish(holding, { kind: 'cancelled', error: abortError('cancelled') });
+    this.#finish(holding, toFailure(abortError('cancelled')));
   }
 
   #failUnstarted(holding: ActiveAssignment, error: TaskError): void {
-    this.#finish(holding, { kind: 'failed', error, again: 'never', retry: holding.retry });
+    this.#finish(holding, toFailure(error, 'never'));
   }
 
-  #finish(holding: ActiveAssignment, result: AttemptVerdict, startedAt?: number): void {
+  #finish(holding: ActiveAssignment, result: AttemptResult): void {
+    const { startedAt } = result;
     const now = this.#clock.now();
     const started = startedAt === undefined ? undefined : now - Math.max(0, Date.now() - startedAt);
     const attempt = attemptOf(holding, result, { workerId: this.workerId, place: this.#place, startedAt: started });
-    const ending = completeAttempt(attempt, result, { now, random: Math.random });
+    const ending = completeAttempt(attempt, result, { now, random: Math.random, policy: holding.retry });
     holding.phase = 'ending';
     holding.report = reportOf(holding, { attempt, result, ending }, now);
     this.#writer.finish(ending);
@@ -392,11 +406,9 @@ export class WorkerSession {
    * attempt was ended because its lease had run out otherwise, and nothing may be written of it. While the session goes
    * on, its assignment would stay for ever: so the session ends too.
    */
-  #abandoned(holding: ActiveAssignment, end: AttemptResult): void {
-    const isStopped = this.#phase === 'draining' && end.kind === 'failed';
-    if (isStopped && holding.assignment.repeat === 'repeatable') {
-      const { retry } = holding;
-      return this.#finish(holding, { kind: 'failed', error: end.error, again: 'elsewhere', retry }, end.startedAt);
+  #abandoned(holding: ActiveAssignment, end: Failure): void {
+    if (this.#phase === 'draining' && holding.assignment.repeat === 'repeatable') {
+      return this.#finish(holding, { ...end, retry: 'reassign' });
     }
     this.#holdings.delete(holding.taskId);
     if (this.#phase === 'accepting') this.#lose('an attempt was ended for want of a lease');

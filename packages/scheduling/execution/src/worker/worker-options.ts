@@ -12,7 +12,7 @@ export interface AttemptReport {
   readonly queue: string;
   /** The handler; undefined for a command. */
   readonly handler?: string | undefined;
-  readonly result: AttemptResult['kind'] | 'cancelled';
+  readonly result: 'succeeded' | 'failed' | 'cancelled';
   /** The code of its error. */
   readonly error?: string | undefined;
   /** How its task has ended with it; none when the task runs again. */

@@ -5,53 +5,58 @@ import { withPlace } from './settings.ts';
 
 const EXIT_CODES_HELP = `
 Exit codes:
-  0  done                       5    understood and refused
-  1  a task did not succeed     6    what was held was lost
-  2  wrong usage                124  not in time
-  3  there is no such thing     130  interrupted
-  4  no coordinator answers     126, 127  a command behind "--" cannot be run
+  0         Success
+  1         A task or check failed
+  2         Invalid usage or input
+  3         Not found
+  4         Coordinator unreachable
+  5         Request refused
+  6         Lock, lease or session lost
+  124       Timed out
+  126, 127  The command after "--" is not executable, or was not found
+  130       Interrupted
 `;
 
-/** The program, and what it is to parse. */
+/** The commander program and the arguments for it to parse. */
 export interface Built {
   readonly program: Command;
-  /** The command line without the user's own behind "--", which its command has already. */
+  /** The arguments without the user's command after "--", which the action already holds. */
   readonly own: readonly string[];
-  /** Whose words stand there beside options: a command line of the user's may be among them, its "--" forgotten. */
-  readonly words: 'of Reeve' | 'of both';
+  /** Whether the command accepts a user command. If so, the operands may include one whose "--" was forgotten. */
+  readonly acceptsUserCommand: boolean;
 }
 
-/** What the program is built with. */
-interface Surroundings {
+interface ProgramOptions {
   readonly act: Act;
   readonly version: string;
 }
 
-/** The program for a command line: with the one command that it names, or with all when it names none that is known. */
-export async function buildProgram(words: readonly string[], { act, version }: Surroundings): Promise<Built> {
+/** Builds the program with only the command that `words` names, or with all commands if it names no known one. */
+export async function buildProgram(words: readonly string[], { act, version }: ProgramOptions): Promise<Built> {
   const program = new Command('reeve')
-    .description('Runs tasks on many machines: none is lost, each is finished once.')
+    .description('Reeve is a distributed task scheduler with a built-in, ZooKeeper-compatible coordinator.')
     .configureOutput({ writeErr: () => {} })
     .exitOverride()
     .showSuggestionAfterError()
+    .helpOption('-h, --help', 'Show help')
     .addHelpText('after', examples('reeve up', 'reeve submit --wait -- echo hello', 'reeve status') + EXIT_CODES_HELP);
   withPlace(program);
-  const argv = spelledOut(program, words);
-  const [name = '', part = ''] = operandsOf(program, argv);
+  const argv = expandNamespaceFlag(program, words);
+  const [name = '', part = ''] = findOperands(program, argv);
   const isKnown = groups.some(({ rows }) => rows.some(({ names }) => names.includes(name)));
-  // Behind a command it is the command's: `reeve znode set --version 3`.
-  if (!isKnown) program.version(version, '-V, --version');
-  const isBeforeLine = takesLine([name, part]);
-  const { own, line } = isBeforeLine ? splitLine(argv) : { own: argv };
+  // After a command, the flag belongs to that command: `reeve znode set --version 3`.
+  if (!isKnown) program.version(version, '-V, --version', 'Show the version');
+  const acceptsUserCommand = takesUserCommand([name, part]);
+  const { own, line } = acceptsUserCommand ? splitLine(argv) : { own: argv };
   for (const { heading, rows } of groups) {
     program.commandsGroup(heading);
     for (const { names, load } of rows) if (!isKnown || names.includes(name)) (await load())(program, act, line);
   }
-  return { program, own, words: isBeforeLine ? 'of both' : 'of Reeve' };
+  return { program, own, acceptsUserCommand };
 }
 
-/** The same line with the long name of the namespace's option where `-n` stands before the command. */
-function spelledOut({ options }: Command, argv: readonly string[]): readonly string[] {
+/** Rewrites `-n` to `--namespace` where it precedes the command name. */
+function expandNamespaceFlag({ options }: Command, argv: readonly string[]): readonly string[] {
   const line = [...argv];
   for (let at = 0; line[at]?.startsWith('-') === true && line[at] !== '--'; at += 1) {
     const [, value] = /^-n(.*)$/s.exec(line[at] as string) ?? [];
@@ -62,14 +67,14 @@ function spelledOut({ options }: Command, argv: readonly string[]): readonly str
   return line;
 }
 
-/** Whether a command line of the user's own stands behind the "--" of a command, named by its words. */
-function takesLine([name = '', part = '']: readonly string[]): boolean {
+/** Whether the named command accepts a user command after "--". */
+function takesUserCommand([name = '', part = '']: readonly string[]): boolean {
   const lines = groups.flatMap(({ rows }) => rows.flatMap((row) => row.lines ?? []));
   return lines.includes(name) || lines.includes(`${name} ${part}`);
 }
 
-/** The words before "--" that are no options, as far as the program itself knows options. */
-function operandsOf({ options }: Command, argv: readonly string[]): readonly string[] {
+/** The arguments before "--" that are neither global options nor their values. */
+function findOperands({ options }: Command, argv: readonly string[]): readonly string[] {
   const { own } = splitLine(argv);
   const takingValues = options.filter(({ required }) => required).flatMap(({ long, short }) => [long, short]);
   return own.filter((word, at) => !word.startsWith('-') && (at === 0 || !takingValues.includes(own[at - 1])));

@@ -1,7 +1,7 @@
 import { CodedError } from '@reeve/base';
 import { EXIT_CODES, type ExitCode } from './exit-codes.ts';
 
-/** What can go wrong with a command before, or beside, anything that the SDK reports. */
+/** Error codes raised by the CLI itself rather than by the SDK. */
 type CliErrorCode =
   | 'usage'
   | 'input_invalid'
@@ -20,20 +20,19 @@ type CliErrorCode =
   | 'no_auth'
   | 'refused';
 
-/** Facts of a failed command. */
 export interface CliFacts {
   readonly code: CliErrorCode;
   readonly exitCode: ExitCode;
-  /** The second line for a person: what to do about it. */
+  /** How to fix the problem. Printed on the second line. */
   readonly advice?: string;
-  /** The task that it is about. */
+  /** The affected task. */
   readonly taskId?: string;
 }
 
-/** A failure of the command itself; its message is the first line that a person reads. */
+/** An error raised by the CLI. Its message is the first line of the error output. */
 export class CliError extends CodedError<CliFacts> {}
 
-/** The command line is wrong. */
+/** Creates the error for invalid arguments or input. */
 export function usageError(message: string, advice?: string): CliError {
   return new CliError(
     { code: 'usage', exitCode: EXIT_CODES.usage, ...(advice === undefined ? {} : { advice }) },
@@ -41,7 +40,14 @@ export function usageError(message: string, advice?: string): CliError {
   );
 }
 
-/** Ctrl-C came before the end. @param besides what there is to know about what was given up */
-export function interrupted(besides: Pick<CliFacts, 'advice' | 'taskId'> = {}): CliError {
-  return new CliError({ code: 'interrupted', exitCode: EXIT_CODES.interrupted, ...besides }, 'interrupted');
+/** Creates the error for a command that Ctrl-C interrupted. */
+export function interrupted(details: Pick<CliFacts, 'advice' | 'taskId'> = {}): CliError {
+  return new CliError({ code: 'interrupted', exitCode: EXIT_CODES.interrupted, ...details }, 'Interrupted');
+}
+
+const QUOTED_MAX = 200;
+
+/** Quotes user input for an error message, truncated to 200 characters. */
+export function quote(text: string): string {
+  return JSON.stringify(text.length > QUOTED_MAX ? `${text.slice(0, QUOTED_MAX)}…` : text);
 }

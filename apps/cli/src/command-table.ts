@@ -1,26 +1,26 @@
 import type { Command } from 'commander';
 import type { Act } from './commands/action.ts';
 
-/** Adds commands to the program. `line` is what stands after "--", where a command takes a command line. */
-type Add = (program: Command, act: Act, line?: readonly string[]) => void;
+/** Registers commands on the program. `line` holds the arguments after "--", for commands that run a user command. */
+type RegisterCommands = (program: Command, act: Act, line?: readonly string[]) => void;
 
 /** Commands that are loaded together. */
-interface Row {
+interface CommandModule {
   readonly names: readonly string[];
-  readonly load: () => Promise<Add>;
-  /** Those, sub-commands by their whole name, behind whose "--" stands a command line whose options are none of ours. */
+  readonly load: () => Promise<RegisterCommands>;
+  /** Full names of the commands that accept a user command after "--". Reeve does not parse its options. */
   readonly lines?: readonly string[];
 }
 
 interface Group {
   readonly heading: string;
-  readonly rows: readonly Row[];
+  readonly rows: readonly CommandModule[];
 }
 
-/** Every command. Each is loaded when it is asked for: a process that starts is not to wait for the others. */
+/** All commands. Each is imported on demand to keep start-up fast. */
 export const groups: readonly Group[] = [
   {
-    heading: 'Run Reeve:',
+    heading: 'Server commands:',
     rows: [
       { names: ['up'], load: async () => (await import('./commands/cluster/up-command.ts')).addUp },
       { names: ['coordinator'], load: async () => (await import('./commands/coordinator/command.ts')).addCoordinator },
@@ -33,7 +33,7 @@ export const groups: readonly Group[] = [
     ],
   },
   {
-    heading: 'Use it:',
+    heading: 'Task and cluster commands:',
     rows: [
       {
         names: ['submit'],
@@ -67,7 +67,7 @@ export const groups: readonly Group[] = [
     ],
   },
   {
-    heading: 'Coordinate:',
+    heading: 'Coordination commands:',
     rows: [
       {
         names: ['lock'],
@@ -112,7 +112,7 @@ export const groups: readonly Group[] = [
     ],
   },
   {
-    heading: 'See it survive:',
+    heading: 'Other commands:',
     rows: [{ names: ['demo'], load: async () => (await import('./commands/cluster/demo-command.ts')).addDemo }],
   },
 ];

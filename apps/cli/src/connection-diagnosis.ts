@@ -2,58 +2,65 @@ import { askMember, type MemberView, placesOf } from '@reeve/console/ensemble';
 import { clientTls } from './input/tls-files.ts';
 import type { Settings } from './settings.ts';
 
-/** Why coordinators open no session. */
+/** Why a session could not be opened. */
 export interface NoSession {
   readonly cause: 'nobody_answers' | 'no_quorum' | 'no_writes' | 'too_busy';
   readonly message: string;
-  /** What to do about it. */
   readonly advice: string;
 }
 
-/** Asks the coordinators themselves why they open no session; `reason` is what the last attempt at a connection met. */
-export async function whyNoSession({ connect, tls }: Place, reason: string): Promise<NoSession> {
+/** Queries the coordinators to explain a failed connection. `reason` is the error of the last attempt. */
+export async function whyNoSession({ connect, tls }: Target, reason: string): Promise<NoSession> {
   const secured = clientTls(tls).tls;
   const members = await Promise.all(placesOf(connect).map((place) => askMember(place, secured)));
   return noSession(connect, { members, reason });
 }
 
-type Place = Pick<Settings, 'connect' | 'tls'>;
+type Target = Pick<Settings, 'connect' | 'tls'>;
 
-/** What was found out about coordinators that open no session. */
+/** The state of each coordinator, and the connection error. */
 export interface Findings {
   readonly members: readonly Pick<MemberView, 'state' | 'role'>[];
   readonly reason: string;
 }
 
-/** Why coordinators open no session, by what they say of themselves. */
+/** Derives the cause from the state that the coordinators report. */
 export function noSession(connect: string, { members, reason }: Findings): NoSession {
-  const there = members.filter(({ state }) => state !== 'unreachable');
-  if (there.length === 0) return nobodyAnswers(connect, reason);
-  if (there.some(({ role }) => role === 'read-only')) {
+  const reachable = members.filter(({ state }) => state !== 'unreachable');
+  if (reachable.length === 0) return unreachable(connect, reason);
+  if (reachable.some(({ role }) => role === 'read-only')) {
     const advice =
-      'Its disk is full or has failed, or it has no quorum; its log says which. With space on the disk it goes on by itself.';
-    return { cause: 'no_writes', message: `the coordinator at ${connect} takes no writes, and so no sessions`, advice };
+      'Its disk is full or has failed, or it has no quorum; check its log. It recovers automatically once disk ' +
+      'space is available.';
+    return {
+      cause: 'no_writes',
+      message: `The coordinator at ${connect} is read-only and cannot open sessions`,
+      advice,
+    };
   }
-  if (there.some(({ state }) => state === 'serving')) {
-    const advice = 'Try again; if that does not help, look for many connections or a slow disk in its log.';
-    return { cause: 'too_busy', message: `the coordinator at ${connect} opened no session in time: ${reason}`, advice };
+  if (reachable.some(({ state }) => state === 'serving')) {
+    const advice = 'Try again. If the problem persists, check its log for connection limits or a slow disk.';
+    return {
+      cause: 'too_busy',
+      message: `The coordinator at ${connect} did not open a session in time: ${reason}`,
+      advice,
+    };
   }
-  const advice =
-    'Most members of an ensemble must run and reach each other; "reeve coordinator status" shows how they are.';
-  return { cause: 'no_quorum', message: `the coordinators at ${connect} have no quorum`, advice };
+  const advice = 'A majority of the coordinators must be running and connected. Check with "reeve coordinator status".';
+  return { cause: 'no_quorum', message: `The coordinators at ${connect} have no quorum`, advice };
 }
 
-function nobodyAnswers(connect: string, reason: string): NoSession {
-  const message = `no coordinator answers at ${connect}`;
-  return { cause: 'nobody_answers', message, advice: adviceOn(reason) };
+function unreachable(connect: string, reason: string): NoSession {
+  const message = `Cannot reach a coordinator at ${connect}`;
+  return { cause: 'nobody_answers', message, advice: adviceFor(reason) };
 }
 
-function adviceOn(reason: string): string {
-  if (reason.startsWith('TLS')) return `One is there, but ${reason}.`;
+function adviceFor(reason: string): string {
+  if (reason.startsWith('TLS')) return `The server is reachable, but ${reason}.`;
   const [, name] = /\b(?:ENOTFOUND|EAI_AGAIN) (\S+)/.exec(reason) ?? [];
-  if (name !== undefined) return `No address is known for the name "${name}": check --connect or REEVE_CONNECT.`;
+  if (name !== undefined) return `Cannot resolve host name "${name}". Check --connect or REEVE_CONNECT.`;
   if (/closed the connection|ECONNRESET|frame/.test(reason)) {
-    return 'Something answers there, but not as a coordinator does: check the port, --tls and --tls-cert.';
+    return 'The server accepted the connection but did not respond as a coordinator. Check the port, --tls and --tls-cert.';
   }
-  return 'Start one with "reeve up" or "reeve coordinator", or say where it is with --connect or REEVE_CONNECT.';
+  return 'Start one with "reeve up" or "reeve coordinator", or set its address with --connect or REEVE_CONNECT.';
 }

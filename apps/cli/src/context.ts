@@ -9,17 +9,16 @@ import { interruptible } from './processes/interruptible.ts';
 import { type Reach, reach } from './processes/wait-for-coordinator.ts';
 import { type RawSettings, type Settings, settingsOf } from './settings.ts';
 
-/** What a command works with: what it was told, where it writes, and what calls it off. */
+/** The settings, output and abort signals of a running command. */
 export interface Context {
   readonly settings: Settings;
   readonly output: Output;
-  /** Fires at Ctrl-C and SIGTERM. */
+  /** Aborted on Ctrl-C and SIGTERM. */
   readonly stop: AbortSignal;
-  /** Fires at `stop`, and when nobody reads the output any more. */
+  /** Aborted with `stop`, and when the reader closes standard output. */
   readonly signal: AbortSignal;
 }
 
-/** Gives a command its context. `stop` fires at the first signal to stop. */
 export function contextOf(raw: RawSettings, stop: AbortSignal): Context {
   const { stdout, stderr, env } = process;
   const settings = settingsOf(raw, env);
@@ -32,27 +31,27 @@ export function contextOf(raw: RawSettings, stop: AbortSignal): Context {
     columns: isTTY ? stdout.columns : undefined,
   });
   const signal = AbortSignal.any([stop, output.gone]);
-  // Some commands have hundreds of requests under way that listen to it.
+  // Some commands have hundreds of in-flight requests that listen to this signal.
   setMaxListeners(0, signal);
   return { settings, output, stop, signal };
 }
 
-/** How long a command may wait for a connection. */
+/** How long a command waits for a connection. */
 export interface Patience extends Pick<Reach, 'election'> {
   readonly connectTimeoutMs?: number;
 }
 
-/** Connects, does `work`, and disconnects. */
+/** Runs `work` with an SDK connection and closes it afterwards. */
 export async function withReeve<T>(
   { settings, stop }: Context,
   work: (reeve: Reeve) => Promise<T>,
-  { connectTimeoutMs, ...patience }: Patience = {},
+  { connectTimeoutMs, ...wait }: Patience = {},
 ): Promise<T> {
   const { connect } = await import('@reeve/sdk/reeve');
   const { connect: servers, place, auth, tls } = settings;
   const options = { connect: servers, ...place, auth, connectTimeoutMs, ...clientTls(tls) };
   const reeve = await interruptible(
-    reach({ ...settings, ...patience }, () => connect(options)),
+    reach({ ...settings, ...wait }, () => connect(options)),
     stop,
   );
   try {
@@ -62,7 +61,7 @@ export async function withReeve<T>(
   }
 }
 
-/** Opens a session, which its owner closes. */
+/** Opens a session. The caller must close it. */
 export async function openClient({ settings, stop }: Context, options: SessionOptions = {}): Promise<Client> {
   const [{ connect }, { openAt }] = await Promise.all([import('@reeve/client'), import('@reeve/access')]);
   const { connect: servers, root, auth, tls } = settings;
@@ -79,28 +78,28 @@ export async function openClient({ settings, stop }: Context, options: SessionOp
   }
 }
 
-/** Whoever mistypes a name is told so, and makes nothing below it. @throws ScheduleError `namespace_unknown` */
+/** Fails for an unknown namespace, so that a typo creates no znodes. The error code is `namespace_unknown`. */
 export async function requireNamespace(client: Coordination, { place }: Settings): Promise<void> {
   if (place.namespace === NAMESPACE_DEFAULT) return;
   const { NamespaceStore } = await import('@reeve/task-store');
   await new NamespaceStore(client, place.root).existing(place.namespace);
 }
 
-/** The same for a process that connects by itself. */
+/** Like `requireNamespace`, for a server process that opens its own session. */
 export async function checkNamespace(context: Context): Promise<void> {
   if (context.settings.place.namespace !== NAMESPACE_DEFAULT) await withClient(context, async () => {});
 }
 
-/** The same context for what concerns the whole platform, whichever namespace the command or the environment names. */
+/** Returns a context for cluster-wide operations, which ignore the selected namespace. */
 export function atPlatform(context: Context): Context {
   const { root } = context.settings.place;
   return { ...context, settings: { ...context.settings, root, place: { root, namespace: NAMESPACE_DEFAULT } } };
 }
 
-/** What a command may choose for its session. */
+/** Session options that a command can set. */
 export type SessionOptions = Omit<ClientOptions, 'servers' | 'auth' | 'tls'>;
 
-/** Opens a session, does `work`, and closes the session. */
+/** Runs `work` in a new session and closes it afterwards. */
 export async function withClient<T>(
   context: Context,
   work: (client: Client) => Promise<T>,

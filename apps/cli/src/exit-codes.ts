@@ -1,30 +1,27 @@
-/** What a command tells the shell that started it. `docs/reference/cli.md` has the same table. */
+/** Process exit codes. They are part of the public interface. */
 export const EXIT_CODES = {
   ok: 0,
-  /** A task did not succeed, or the demo counted a difference. */
+  /** A task did not succeed, or a check failed. */
   failed: 1,
-  /** The command line, a payload or a file of tasks is wrong. */
+  /** Invalid arguments, payload or input file. */
   usage: 2,
-  /** There is no such task. */
+  /** The task or other resource does not exist. */
   notFound: 3,
-  /** No coordinator answered. */
+  /** No coordinator is reachable. */
   unreachable: 4,
-  /** It was understood and refused: the task is finished already, the id is taken, the port is in use. */
+  /** The request was valid but refused: the task has already finished, or the id or port is in use. */
   refused: 5,
-  /** What the command held was lost before it had ended: a lock, an election. */
+  /** A lock, lease or session was lost before the command finished. */
   lost: 6,
-  /** What was waited for did not happen in time. */
+  /** A wait timed out. */
   timedOut: 124,
-  /** A command that it was to run is there, and cannot be run; as shells have it. */
+  /** The user command is not executable, as in shells. */
   notExecutable: 126,
-  /** There is no such command to run; as shells have it. */
+  /** The user command was not found, as in shells. */
   commandNotFound: 127,
   /** Ctrl-C. */
   interrupted: 130,
 } as const;
 
-/**
- * What a command can end with: one of these codes, or whatever a command line has ended with that it ran on somebody's
- * behalf.
- */
+/** One of `EXIT_CODES`, or the exit code of a user command. */
 export type ExitCode = number;

@@ -5,7 +5,6 @@ import type { LogLevel } from './settings.ts';
 
 const STDERR = 2;
 
-/** What a logger is called, and how much it says. */
 export interface LoggerOptions {
   /** The process, such as `worker`. */
   readonly name: string;
@@ -16,8 +15,8 @@ export interface LoggerOptions {
 export type LeveledLogger = Logger & { level: string };
 
 /**
- * A logger to standard error: lines for people on a terminal, JSON for everything else. What others wrote stays text in
- * both: JSON that is piped may be read at a terminal as well.
+ * Creates a logger on standard error: readable lines on a terminal, JSON otherwise. Control characters are escaped in
+ * both, because piped JSON may also end up on a terminal.
  */
 export async function createLogger({ name, level }: LoggerOptions): Promise<LeveledLogger> {
   const { default: pino } = await import('pino');
@@ -27,17 +26,19 @@ export async function createLogger({ name, level }: LoggerOptions): Promise<Leve
     return pino(options, { write: (line) => void stderr.write(terminalJson(line)) });
   }
   const { default: pretty } = await import('pino-pretty');
-  const people = pretty({
+  const prettyStream = pretty({
     destination: STDERR,
     sync: true,
     ignore: 'pid,hostname',
     translateTime: 'SYS:HH:MM:ss.l',
     singleLine: true,
   });
-  return pino(options, { write: (line) => void people.write(`${JSON.stringify(JSON.parse(line, asText))}\n`) });
+  return pino(options, { write: (line) => void prettyStream.write(`${JSON.stringify(JSON.parse(line, asText))}\n`) });
 }
 
-/** A field of a line as a terminal may have it. Nothing but a stack has lines that could pass for those of the log. */
+/**
+ * Escapes a field for a terminal. Continuation lines are indented, except in stacks, so they cannot pose as log lines.
+ */
 function asText(key: string, value: unknown): unknown {
   if (typeof value !== 'string') return value;
   return key === 'stack' ? plainText(value) : plainText(value).replaceAll('\n', '\n    ');

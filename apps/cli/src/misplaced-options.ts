@@ -1,19 +1,19 @@
 import type { Command, Option } from 'commander';
 import type { Built } from './build-program.ts';
 
-/** An option of Reeve on a command line. */
+/** One of Reeve's options on a command line. */
 interface OwnOption {
   readonly name: string;
   readonly value: string | undefined;
-  /** How many words that are no options, nor names of commands, stand before it. */
+  /** The number of operands before the option, not counting command names. */
   readonly wordsBefore: number;
 }
 
 /**
- * The long options of Reeve on a command line, with their values, whether or not the line is right. The value of an
- * option is none, however it looks, nor is an option of a command of the user's.
+ * Finds Reeve's long options and their values, even on an invalid command line. Option values and the options of a user
+ * command are not mistaken for them.
  */
-export function ownOptions({ program, own, words }: Built): ReadonlyMap<string, string | undefined> {
+export function ownOptions({ program, own, acceptsUserCommand }: Built): ReadonlyMap<string, string | undefined> {
   const found: OwnOption[] = [];
   let command = program;
   let wordsBefore = 0;
@@ -26,30 +26,30 @@ export function ownOptions({ program, own, words }: Built): ReadonlyMap<string, 
     else if (!word.startsWith('-')) wordsBefore += 1;
     else {
       const [name = '', value] = word.split('=', 2);
-      const option = optionOf(command, name);
+      const option = findOption(command, name);
       const values = value === undefined ? valuesAt(line.slice(at + 1), option) : [value];
       found.push({ name: option?.long ?? name, value: values[0], wordsBefore });
       if (value === undefined) at += values.length;
     }
   }
-  const most = words === 'of both' ? wordsOfReeve(command, wordsBefore) : wordsBefore;
+  const most = acceptsUserCommand ? countOwnOperands(command, wordsBefore) : wordsBefore;
   return new Map(found.filter((option) => option.wordsBefore <= most).map(({ name, value }) => [name, value]));
 }
 
-/** The words that an option takes of those behind it. */
+/** Returns the following arguments that are values of the option. */
 function valuesAt(line: readonly string[], option: Option | undefined): readonly string[] {
   if (option?.required !== true) return [];
   const next = line.findIndex((word, at) => at > 0 && (!option.variadic || word.startsWith('-')));
   return next < 0 ? line : line.slice(0, next);
 }
 
-function optionOf(command: Command, name: string): Option | undefined {
+function findOption(command: Command, name: string): Option | undefined {
   const option = command.options.find(({ long, short }) => long === name || short === name);
-  return option ?? (command.parent === null ? undefined : optionOf(command.parent, name));
+  return option ?? (command.parent === null ? undefined : findOption(command.parent, name));
 }
 
-/** After how many words a command of the user's begins that stands there without its "--". */
-function wordsOfReeve({ registeredArguments }: Command, words: number): number {
+/** Returns the number of operands before a user command whose "--" is missing. */
+function countOwnOperands({ registeredArguments }: Command, words: number): number {
   const isHandler = registeredArguments[0]?.name() === 'handler';
   if (isHandler) return words > 1 ? 0 : 1;
   return registeredArguments.some(({ variadic }) => variadic) ? words : registeredArguments.length;

@@ -13,15 +13,14 @@ import { speaksForUs, tellParent } from './processes/parent.ts';
 import { besides, formatReport, reportOf } from './report-error.ts';
 import { namingRole } from './role-hint.ts';
 
-/** What the program is told beside its arguments. */
-export interface Surroundings {
+export interface RunOptions {
   readonly version: string;
-  /** Fires at the first signal to stop. */
+  /** Aborted on the first stop signal. */
   readonly stop: AbortSignal;
 }
 
-/** Runs `reeve` with these arguments and says what to exit with. */
-export async function run(argv: readonly string[], { version, stop }: Surroundings): Promise<ExitCode> {
+/** Runs `reeve` with the arguments and returns the exit code. */
+export async function run(argv: readonly string[], { version, stop }: RunOptions): Promise<ExitCode> {
   let exitCode: ExitCode = EXIT_CODES.ok;
   const act: Act = async (command: Command, work: Work) => {
     const context = contextOf(command.optsWithGlobals(), stop);
@@ -41,13 +40,13 @@ export async function run(argv: readonly string[], { version, stop }: Surroundin
     else await parse(program, own);
     return exitCode;
   } catch (error) {
-    // Who has given up waiting was told to.
-    const isToldTo = stop.aborted && codeOf(error) === 'aborted';
-    return fail(isToldTo ? interrupted(error instanceof CodedError ? besides(error.facts) : {}) : error, options);
+    // An abort after a stop signal is an interrupt, not a failure.
+    const isInterrupt = stop.aborted && codeOf(error) === 'aborted';
+    return fail(isInterrupt ? interrupted(error instanceof CodedError ? besides(error.facts) : {}) : error, options);
   }
 }
 
-/** Says what went wrong: to the parent process, to a program, or to a person. */
+/** Reports an error to the parent process or on standard error. */
 async function fail(error: unknown, options: ReadonlyMap<string, string | undefined>): Promise<ExitCode> {
   const report = reportOf(error);
   await tellParent({ kind: 'failed', report });
@@ -63,42 +62,42 @@ async function fail(error: unknown, options: ReadonlyMap<string, string | undefi
   return exitCode;
 }
 
-/** Parses a line and does what it asks for. */
+/** Parses the arguments and runs the command. */
 async function parse(program: Command, own: readonly string[]): Promise<void> {
   try {
     await program.parseAsync(own, { from: 'user' });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    if (error.exitCode !== 0) throw usageOf(error, program, own);
+    if (error.exitCode !== 0) throw toUsageError(error, program, own);
   }
 }
 
-/** What commander found wrong, in our words. Its message may hold a suggestion on a second line. */
-function usageOf(error: CommanderError, program: Command, own: readonly string[]): CliError {
+/** Converts a commander error. Its message may have a suggestion on the second line. */
+function toUsageError(error: CommanderError, program: Command, own: readonly string[]): CliError {
   const [message = '', suggestion = ''] = withoutValues(error.message.replace(/^error: /, '')).split('\n');
-  const command = commandIn(program, own);
+  const command = findCommandPath(program, own);
   const help = `See "${[program.name(), ...command, '--help'].join(' ')}".`;
   if (error.code !== 'commander.help') {
     return usageError(message, suggestion === '' ? help : `${suggestion.replace(/^\(|\)$/g, '')} ${help}`);
   }
   const isKnown = command.length > 0;
-  return usageError(isKnown ? `"${command.join(' ')}" is not a whole command` : 'there is no such command', help);
+  return usageError(isKnown ? `"${command.join(' ')}" requires a subcommand` : 'Unknown command', help);
 }
 
-/** The message without the value of the option that it names: that may be a password. */
+/** Removes the option value from a message, because it may be a password. */
 function withoutValues(message: string): string {
   return message
     .replace(/^(option '[^']*') argument '.*' is invalid\./s, '$1 is invalid.')
     .replace(/^(unknown option '[^'=]*)=.*'/s, "$1'");
 }
 
-/** The words of a line that name a command, as far as it is known. */
-function commandIn(command: Command, line: readonly string[]): readonly string[] {
+/** Returns the leading arguments that name a known command. */
+function findCommandPath(command: Command, line: readonly string[]): readonly string[] {
   const [word = '', ...more] = line;
   if (word.startsWith('-')) {
     const option = command.options.find(({ long, short }) => long === word || short === word);
-    return commandIn(command, option?.required === true ? more.slice(1) : more);
+    return findCommandPath(command, option?.required === true ? more.slice(1) : more);
   }
   const next = command.commands.find((one) => one.name() === word || one.aliases().includes(word));
-  return next === undefined ? [] : [next.name(), ...commandIn(next, more)];
+  return next === undefined ? [] : [next.name(), ...findCommandPath(next, more)];
 }

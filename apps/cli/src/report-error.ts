@@ -7,17 +7,17 @@ import { CliError } from './cli-error.ts';
 import { EXIT_CODES, type ExitCode } from './exit-codes.ts';
 import type { Colors } from './output/colors.ts';
 
-/** What a failed command ends with: its exit code, and what it says for people and for programs. */
+/** The exit code and error output of a failed command. */
 export interface Report {
   readonly exitCode: ExitCode;
   readonly code: string;
   readonly message: string;
   readonly advice?: string;
-  /** The task that it is about, where there is one. */
+  /** The affected task, if any. */
   readonly taskId?: string;
 }
 
-/** Codes of the platform. */
+/** SDK error codes. */
 const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
   invalid_task: EXIT_CODES.usage,
   invalid_schedule: EXIT_CODES.usage,
@@ -46,7 +46,7 @@ const REEVE_CODES: Readonly<Record<ReeveErrorCode, ExitCode>> = {
   watch_overflow: EXIT_CODES.failed,
 };
 
-/** Codes of the processes that a command runs: client, server, journal, coordinator, master, worker. */
+/** Error codes of the client, server, journal, coordinator, master and worker. */
 const PROCESS_CODES: Readonly<Record<string, ExitCode>> = {
   config_invalid: EXIT_CODES.usage,
   config_unreadable: EXIT_CODES.usage,
@@ -60,7 +60,7 @@ const PROCESS_CODES: Readonly<Record<string, ExitCode>> = {
   connection_loss: EXIT_CODES.unreachable,
 };
 
-/** Codes of the coordination services. */
+/** Recipe error codes. */
 const RECIPE_CODES: Readonly<Record<RecipeFacts['code'], ExitCode>> = {
   session_over: EXIT_CODES.lost,
   lost: EXIT_CODES.lost,
@@ -76,14 +76,14 @@ const RECIPE_CODES: Readonly<Record<RecipeFacts['code'], ExitCode>> = {
   events_overflow: EXIT_CODES.failed,
 };
 
-/** Codes of service discovery. */
+/** Service discovery error codes. */
 const DISCOVERY_CODES: Readonly<Record<DiscoveryFacts['code'], ExitCode>> = {
   invalid_instance: EXIT_CODES.usage,
   no_instance: EXIT_CODES.notFound,
   probe_failed: EXIT_CODES.failed,
 };
 
-/** Codes of the configuration centre. */
+/** Configuration error codes. */
 const CONFIG_CODES: Readonly<Record<ConfigFacts['code'], ExitCode>> = {
   key_invalid: EXIT_CODES.usage,
   key_unknown: EXIT_CODES.notFound,
@@ -102,7 +102,7 @@ const CONFIG_CODES: Readonly<Record<ConfigFacts['code'], ExitCode>> = {
   record_unreadable: EXIT_CODES.refused,
 };
 
-const exitCodeOf: Readonly<Record<string, ExitCode>> = {
+const EXIT_CODE_BY_ERROR: Readonly<Record<string, ExitCode>> = {
   ...PROCESS_CODES,
   ...RECIPE_CODES,
   ...CONFIG_CODES,
@@ -110,29 +110,29 @@ const exitCodeOf: Readonly<Record<string, ExitCode>> = {
   ...REEVE_CODES,
 };
 
-/** What to say about whatever a command failed with. */
+/** Converts any error to a report. */
 export function reportOf(error: unknown): Report {
-  // Where a message quotes an error of user code, its stack is nothing to report.
+  // Drop a stack trace from user code that is quoted in the message.
   const [message = ''] = withoutPasswords(messageOf(error)).split(/\n\s+at /, 1);
   if (error instanceof CliError) {
     return { exitCode: error.facts.exitCode, code: error.code, message, ...besides(error.facts) };
   }
-  // Whatever a process refuses with a code is refused; the message of such an error says what to do, or its advice.
+  // Other coded errors count as refusals. Their message or advice explains the fix.
   if (error instanceof CodedError) {
     const { code, facts } = error;
-    return { exitCode: exitCodeOf[code] ?? EXIT_CODES.refused, code, message, ...besides(facts) };
+    return { exitCode: EXIT_CODE_BY_ERROR[code] ?? EXIT_CODES.refused, code, message, ...besides(facts) };
   }
-  const advice = 'This should not happen: please report it, with what --log-level debug prints.';
+  const advice = 'This is a bug in Reeve. Please report it with the output of --log-level debug.';
   return { exitCode: EXIT_CODES.failed, code: codeOf(error) ?? 'internal_error', message, advice };
 }
 
-/** The report as people read it: one or two lines. */
+/** Formats the message, and the advice on a second line. */
 export function formatReport(report: Report, colors: Colors): string {
   const first = `${colors.red('reeve:')} ${report.message}`;
   return report.advice === undefined ? first : `${first}\n${colors.dim(report.advice)}`;
 }
 
-/** What a report says beside code and message, where the facts of an error have it. */
+/** Extracts the advice and task id from the facts of an error. */
 export function besides(facts: object): Pick<Report, 'advice' | 'taskId'> {
   return {
     ...('advice' in facts && typeof facts.advice === 'string' ? { advice: facts.advice } : {}),

@@ -4,10 +4,10 @@ import { CliError } from './cli-error.ts';
 import type { Context } from './context.ts';
 import { EXIT_CODES } from './exit-codes.ts';
 
-/** Without which role a process is of no use, by its command: that of a viewer would let it in, and no further. */
+/** The role that each server command needs. The viewer role would allow connecting but nothing else. */
 const ROLES_OF_PROCESSES: Readonly<Record<string, string>> = { master: 'master', worker: 'worker', agent: 'worker' };
 
-/** The same error, or, where a coordinator refused it for want of a right, one that names the role. */
+/** Replaces a `no_auth` error with one that names the missing role. Returns other errors unchanged. */
 export async function namingRole(error: unknown, root: string, command = ''): Promise<unknown> {
   if (codeOf(error) !== 'no_auth') return error;
   const { missingRole } = await import('@reeve/access');
@@ -17,14 +17,14 @@ export async function namingRole(error: unknown, root: string, command = ''): Pr
   return new CliError(facts, missing.message, { cause: error });
 }
 
-/** What was tried with a znode, among others, and why it was not done. */
-interface Tried extends Refused {
+/** A failed operation on one of several znodes. */
+interface FailedOperation extends Refused {
   readonly code: string;
 }
 
-/** Says which role is missing where some of many znodes were refused for want of one. */
-export async function noteRole({ output, settings }: Context, tried: readonly Tried[]): Promise<void> {
-  const refused = tried.find(({ code }) => code === 'no_auth');
+/** Prints the missing role if any operation failed with `no_auth`. */
+export async function noteRole({ output, settings }: Context, failures: readonly FailedOperation[]): Promise<void> {
+  const refused = failures.find(({ code }) => code === 'no_auth');
   if (refused === undefined) return;
   const { missingRoleFor } = await import('@reeve/access');
   const missing = missingRoleFor(refused, settings.root);

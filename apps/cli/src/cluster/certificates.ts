@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { promisify } from 'node:util';
 import forge from 'node-forge';
 
-/** A certificate and its key, PEM. */
+/** A certificate and its private key, both PEM-encoded. */
 export interface Certificate {
   readonly certificate: string;
   readonly key: string;
@@ -11,18 +11,18 @@ export interface Certificate {
 
 const YEARS = 10;
 const KEY_BITS = 2_048;
-/** Clocks of machines differ: a certificate is valid for those that are behind. */
-const CLOCKS_DIFFER_MS = 86_400_000;
+/** Certificates are backdated, so that hosts whose clocks are behind accept them. */
+const CLOCK_SKEW_MS = 86_400_000;
 const DNS = 2;
 const IP = 7;
 
-/** A new authority, which nothing trusts but what is given its certificate. */
+/** Creates a self-signed certificate authority. */
 export function makeAuthority(name: string): Promise<Certificate> {
   const use = { name: 'keyUsage', critical: true, keyCertSign: true, cRLSign: true };
-  return make({ name, extensions: [{ name: 'basicConstraints', critical: true, cA: true }, use] });
+  return createCertificate({ name, extensions: [{ name: 'basicConstraints', critical: true, cA: true }, use] });
 }
 
-/** A certificate by which a machine shows that it has this name or address, as a server and as a client. */
+/** Issues a server and client certificate for a host name or IP address. */
 export function certify(host: string, authority: Certificate): Promise<Certificate> {
   const altName = isIP(host) === 0 ? { type: DNS, value: host } : { type: IP, ip: host };
   const extensions = [
@@ -30,17 +30,17 @@ export function certify(host: string, authority: Certificate): Promise<Certifica
     { name: 'extKeyUsage', serverAuth: true, clientAuth: true },
     { name: 'subjectAltName', altNames: [altName] },
   ];
-  return make({ name: host, extensions, authority });
+  return createCertificate({ name: host, extensions, authority });
 }
 
-interface Wanted {
+interface CertificateRequest {
   readonly name: string;
   readonly extensions: object[];
-  /** Who signs it; itself unless given. */
+  /** The issuer. Without one, the certificate is self-signed. */
   readonly authority?: Certificate;
 }
 
-async function make({ name, extensions, authority }: Wanted): Promise<Certificate> {
+async function createCertificate({ name, extensions, authority }: CertificateRequest): Promise<Certificate> {
   const { pki, md } = forge;
   const { publicKey, privateKey: key } = await promisify(generateKeyPair)('rsa', {
     modulusLength: KEY_BITS,
@@ -49,10 +49,10 @@ async function make({ name, extensions, authority }: Wanted): Promise<Certificat
   });
   const certificate = pki.createCertificate();
   certificate.publicKey = pki.publicKeyFromPem(publicKey);
-  // Positive, as the standard wants it, and without leading zeros, for which OpenSSL refuses a certificate.
+  // RFC 5280 requires a positive serial number, and OpenSSL rejects leading zeros.
   certificate.serialNumber = `01${randomBytes(16).toString('hex')}`;
   const { notBefore, notAfter } = certificate.validity;
-  notBefore.setTime(Date.now() - CLOCKS_DIFFER_MS);
+  notBefore.setTime(Date.now() - CLOCK_SKEW_MS);
   notAfter.setFullYear(notBefore.getFullYear() + YEARS);
   certificate.setSubject([{ name: 'commonName', value: name }]);
   const issuer = authority === undefined ? certificate : pki.certificateFromPem(authority.certificate);

@@ -2,18 +2,18 @@ import { randomBytes } from 'node:crypto';
 import { ROLES, type Role } from '@reeve/access';
 import { certify, makeAuthority } from './certificates.ts';
 
-/** The port on which coordinators serve with TLS. */
+/** The TLS client port of the coordinators. */
 const CLIENT_PORT = 2281;
 const PASSWORD_BYTES = 16;
 
-/** A file by its path below the folder of the cluster. */
+/** File contents by path, relative to the output directory. */
 export type ClusterFiles = ReadonlyMap<string, string>;
 
 /**
- * All that machines need so that nothing of their Reeve is open: certificates, a login for each role, and what services
- * read. The folder of each machine goes to its /etc/reeve.
+ * Generates the files for a secured cluster: certificates, credentials for each role, and service settings. Each host's
+ * directory is meant to be copied to its /etc/reeve.
  *
- * @param directory where the files will lie, for the settings of the terminal that reads them there
+ * @param directory where the files will be written; the client settings refer to it
  */
 export async function clusterFiles(hosts: readonly string[], directory: string): Promise<ClusterFiles> {
   const authority = await makeAuthority('Reeve');

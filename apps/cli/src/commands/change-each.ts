@@ -3,28 +3,28 @@ import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
 import { formatReport, reportOf } from '../report-error.ts';
 import { namingRole } from '../role-hint.ts';
 
-/** What came of a change: for programs, and in a line for people. */
-export interface Changed {
+/** The result of one change, as a JSON value and as a line of text. */
+export interface ChangeResult {
   readonly value: object;
   readonly text: string;
 }
 
-/** Changes one thing after the other, and says of each what came of it. The first failure decides the exit code. */
+/** Applies a change to each item in turn and prints each result. The first failure sets the exit code. */
 export async function changeEach<T>(
   { output, signal, settings }: Context,
-  things: readonly T[],
-  { change, about }: { readonly change: (thing: T) => Promise<Changed>; readonly about: (thing: T) => object },
+  items: readonly T[],
+  { change, about }: { readonly change: (item: T) => Promise<ChangeResult>; readonly about: (item: T) => object },
 ): Promise<ExitCode> {
   let exitCode: ExitCode = EXIT_CODES.ok;
-  for (const thing of things) {
+  for (const item of items) {
     if (signal.aborted) return EXIT_CODES.interrupted;
     try {
-      const { value, text } = await change(thing);
+      const { value, text } = await change(item);
       await output.show(value, () => text);
     } catch (error) {
       const report = reportOf(await namingRole(error, settings.root));
       const { exitCode: own, ...facts } = report;
-      if (output.format === 'json') await output.json({ ...about(thing), error: facts });
+      if (output.format === 'json') await output.json({ ...about(item), error: facts });
       else output.note(formatReport(report, output.colors));
       if (exitCode === EXIT_CODES.ok) exitCode = own;
     }

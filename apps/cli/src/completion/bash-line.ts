@@ -1,23 +1,25 @@
-/** A command line of bash up to the cursor. */
+/** A bash command line up to the cursor. */
 export interface BashLine {
-  /** Its finished words, without quotes; the first is the command. */
+  /** The complete words, unquoted. The first is the command. */
   readonly words: readonly string[];
-  /** The word at the cursor, without quotes. */
+  /** The word at the cursor, unquoted. */
   readonly current: string;
-  /** How much of `current` stays: bash replaces what is behind an open quote, or behind the last word break. */
+  /**
+   * Length of the prefix of `current` that bash keeps. It replaces the text after an open quote or the last word break.
+   */
   readonly kept: number;
   /** The quote that is open at the cursor. */
   readonly quote: '"' | "'" | undefined;
 }
 
-/** A backslash with what is behind it, text in quotes, blanks, any other character. */
+/** Matches one token: an escape, a quoted string, whitespace, or any other character. */
 const PIECE = /\\(?<escaped>.?)|"(?<double>(?:\\.|[^"\\])*)(?<end2>"?)|'(?<single>[^']*)(?<end1>'?)|(?<blank>\s+)|./gsu;
-/** What means only itself wherever it stands in a word. */
+/** Characters that never need escaping. */
 const PLAIN = /[\p{L}\p{N}_@%+=:,./-]/u;
-/** What means something else within quotes. `!` recalls the history there, which no backslash prevents. */
+/** Characters that are special inside quotes. `!` triggers history expansion, which a backslash cannot prevent. */
 const SPECIAL_IN = { '"': /["$`\\!]/, "'": /'/ } as const;
 
-/** Reads a command line of bash up to the cursor. `wordBreaks` are bash's `COMP_WORDBREAKS`. */
+/** Parses a bash command line up to the cursor. `wordBreaks` is `COMP_WORDBREAKS`. */
 export function readBashLine(line: string, wordBreaks: string): BashLine {
   const words: string[] = [];
   let current: string | undefined;
@@ -40,8 +42,7 @@ export function readBashLine(line: string, wordBreaks: string): BashLine {
 }
 
 /**
- * What bash is to put in the place of the current word: those of `names` that begin with it, so that bash reads each as
- * it is written here. In open quotes, names are left out that cannot stand there.
+ * Returns the escaped completions for the current word. Inside an open quote, omits names that cannot be written there.
  */
 export function bashReplies({ current, kept, quote }: BashLine, names: readonly string[]): readonly string[] {
   const rests = names.filter((name) => name.startsWith(current)).map((name) => name.slice(kept));

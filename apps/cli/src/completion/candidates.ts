@@ -7,29 +7,29 @@ import { type RawSettings, withSettings } from '../settings.ts';
 import { type Candidate, type Place, placeOf } from './cursor.ts';
 import { type NameKind, nameKindOf } from './name-kinds.ts';
 
-/** Who presses a key waits no longer for names. */
-const ASKING_MS_MAX = 500;
-/** What is completed to the beginning of a word. */
+/** Maximum time that completion waits for names from the cluster. */
+const LOOKUP_MS_MAX = 500;
+/** Kinds whose completions are prefixes, so no space follows them. */
 const OPEN_KINDS: readonly NameKind[] = ['config_assignment', 'znode'];
-/** Values and arguments that are called so are names of files. */
+/** Arguments and option values with these names are completed as files. */
 const FILE_NAME = /^(file|files|directory)$/;
 
-/** A line up to the cursor. */
+/** A command line up to the cursor. */
 export interface Line {
-  /** Its finished words, without `reeve` itself. */
+  /** The complete words, without `reeve` itself. */
   readonly words: readonly string[];
   readonly current: string;
 }
 
-/** What a shell can do at the cursor. */
-export interface Answer {
-  /** `open`: the word may go on, so no blank comes behind it. `files`: the shell completes names of files. */
+/** The completions at the cursor. */
+export interface Completions {
+  /** `open`: add no trailing space. `files`: let the shell complete file names. */
   readonly mode: 'words' | 'open' | 'files';
   readonly candidates: readonly Candidate[];
 }
 
-/** Says what can stand at the end of a line. Names that cannot be had, or not in time, are left out in silence. */
-export async function answerTo({ words, current }: Line, stop: AbortSignal): Promise<Answer> {
+/** Finds the completions at the end of a line. Names that cannot be fetched in time are omitted. */
+export async function answerTo({ words, current }: Line, stop: AbortSignal): Promise<Completions> {
   const { program, own } = await buildProgram(words, { act: async () => {}, version: '' });
   if (own.length < words.length) return { mode: 'files', candidates: [] };
   const place = placeOf(program, own, current);
@@ -41,7 +41,7 @@ export async function answerTo({ words, current }: Line, stop: AbortSignal): Pro
     return { mode: 'words', candidates: values(of.argChoices.map((word) => ({ word }))) };
   const kind = nameKindOf(of);
   if (kind === undefined) return { mode: isFile(of) ? 'files' : 'words', candidates: [] };
-  const names = await askInTime({ kind, typed: current.slice(before.length), words: own }, stop);
+  const names = await lookUpNames({ kind, typed: current.slice(before.length), words: own }, stop);
   return { mode: OPEN_KINDS.includes(kind) ? 'open' : 'words', candidates: values(names) };
 }
 
@@ -50,23 +50,23 @@ function isFile(of: Extract<Place, { kind: 'value' }>['of']): boolean {
   return FILE_NAME.test(name);
 }
 
-interface Question {
+interface NameQuery {
   readonly kind: NameKind;
   readonly typed: string;
-  /** Say where Reeve is, and who asks. */
+  /** The words typed so far, which may include connection options and credentials. */
   readonly words: readonly string[];
 }
 
-async function askInTime({ kind, typed, words }: Question, stop: AbortSignal): Promise<readonly Candidate[]> {
+async function lookUpNames({ kind, typed, words }: NameQuery, stop: AbortSignal): Promise<readonly Candidate[]> {
   const { askerOf } = await import('./name-lookup.ts');
-  const ask = await askerOf(kind);
-  const inTime = AbortSignal.any([stop, timeoutSignal(ASKING_MS_MAX)]);
-  const asking = async () => ask(contextOf(settingsIn(words), inTime), typed);
-  return interruptible(asking(), inTime).catch(() => []);
+  const lookup = await askerOf(kind);
+  const deadline = AbortSignal.any([stop, timeoutSignal(LOOKUP_MS_MAX)]);
+  const run = async () => lookup(contextOf(parseConnectionOptions(words), deadline), typed);
+  return interruptible(run(), deadline).catch(() => []);
 }
 
-/** What a line says of where Reeve is, and who asks; the line need not be whole. */
-function settingsIn(words: readonly string[]): RawSettings {
+/** Extracts the connection options from a possibly incomplete command line. */
+function parseConnectionOptions(words: readonly string[]): RawSettings {
   const command = withSettings(new Command())
     .exitOverride()
     .configureOutput({ writeErr: () => {} });

@@ -2,13 +2,13 @@ import { Argument, type Command } from 'commander';
 import { type Act, examples } from '../commands/action.ts';
 import { COMPLETION_SCRIPTS } from './scripts.ts';
 
-/** `reeve completion`: what a shell reads to complete our words. */
+/** `reeve completion`. */
 export function addCompletion(program: Command, act: Act): void {
   program
     .command('completion')
-    .summary('complete commands, options and names in your shell')
-    .description('Prints a script by which a shell completes commands, options, and the names that Reeve knows.')
-    .addArgument(new Argument('<shell>').choices(Object.keys(COMPLETION_SCRIPTS)))
+    .summary('Generate a shell completion script')
+    .description('Print a script that completes commands, options, and names from the cluster.')
+    .addArgument(new Argument('<shell>', 'Shell to generate the script for').choices(Object.keys(COMPLETION_SCRIPTS)))
     .addHelpText(
       'after',
       examples(

@@ -1,15 +1,15 @@
 import type { Argument, Command, Option } from 'commander';
 
-/** A word that can be completed to, and what it is. */
+/** A completion and its description. */
 export interface Candidate {
   readonly word: string;
   readonly about?: string;
 }
 
-/** What can stand at the cursor. */
+/** What the command line expects at the cursor. */
 export type Place =
   | { readonly kind: 'words'; readonly words: readonly Candidate[] }
-  /** A value, behind `before` in the same word. */
+  /** A value, which follows `before` in the same word. */
   | {
       readonly kind: 'value';
       readonly of: Argument | Option;
@@ -19,17 +19,17 @@ export type Place =
 
 const NOTHING: Place = { kind: 'words', words: [] };
 
-/** Says what can stand in the place of `current`, behind `words`, as the commands are defined. */
+/** Determines from the command definitions what is expected at `current`, after `words`. */
 export function placeOf(program: Command, words: readonly string[], current: string): Place {
   let command = program;
   let given: string[] = [];
-  /** Whose value comes next. */
+  /** The option that expects a value next. */
   let open: Option | undefined;
   let isOperand = false;
   for (const word of words) {
     if (!isOperand && word.startsWith('-') && word !== '-') {
       isOperand = word === '--';
-      open = awaiting(command, word);
+      open = findValueOption(command, word);
       continue;
     }
     const next = command.commands.find((one) => one.name() === word || one.aliases().includes(word));
@@ -42,17 +42,17 @@ export function placeOf(program: Command, words: readonly string[], current: str
   }
   if (open !== undefined && !(open.variadic && current.startsWith('-')))
     return { kind: 'value', of: open, before: '', given: [] };
-  if (!isOperand && current.startsWith('-')) return optionPlace(command, current);
-  return operandPlace(command, given);
+  if (!isOperand && current.startsWith('-')) return expectOption(command, current);
+  return expectOperand(command, given);
 }
 
-/** The option that takes the word behind `word` as its value. */
-function awaiting(command: Command, word: string): Option | undefined {
-  return optionsOf(command).find((option) => option.required && (option.long === word || option.short === word));
+/** Returns the option named by `word` if it takes a value. */
+function findValueOption(command: Command, word: string): Option | undefined {
+  return visibleOptions(command).find((option) => option.required && (option.long === word || option.short === word));
 }
 
-function optionPlace(command: Command, current: string): Place {
-  const options = optionsOf(command);
+function expectOption(command: Command, current: string): Place {
+  const options = visibleOptions(command);
   const [name = '', value] = current.split('=', 2);
   if (value === undefined)
     return {
@@ -63,7 +63,7 @@ function optionPlace(command: Command, current: string): Place {
   return option === undefined ? NOTHING : { kind: 'value', of: option, before: `${name}=`, given: [] };
 }
 
-function operandPlace(command: Command, given: readonly string[]): Place {
+function expectOperand(command: Command, given: readonly string[]): Place {
   if (command.commands.length > 0) {
     if (given.some((word) => word !== 'help')) return NOTHING;
     const commands = command.createHelp().visibleCommands(command);
@@ -78,7 +78,7 @@ function operandPlace(command: Command, given: readonly string[]): Place {
   return argument === undefined ? NOTHING : { kind: 'value', of: argument, before: '', given };
 }
 
-/** The options of a command, those for help and for the version among them. */
-function optionsOf(command: Command): readonly Option[] {
+/** Includes `--help` and `--version`. */
+function visibleOptions(command: Command): readonly Option[] {
   return command.createHelp().visibleOptions(command);
 }

@@ -1,6 +1,6 @@
 import { Argument, Option } from 'commander';
 
-/** Things, most of them of a running Reeve, that an argument or an option can name. */
+/** Kinds of names that the shell can complete, mostly by querying the cluster. */
 export type NameKind =
   | 'task'
   | 'task_queue'
@@ -22,21 +22,21 @@ export type NameKind =
 
 const kinds = new WeakMap<Argument | Option, NameKind>();
 
-/** An argument that names such a thing, so that a shell can complete it. */
+/** Creates an argument whose values the shell can complete. */
 export function nameArgument(kind: NameKind, flags: string, description?: string): Argument {
   const argument = new Argument(flags, description);
   kinds.set(argument, kind);
   return argument;
 }
 
-/** An option whose value names such a thing, so that a shell can complete it. */
+/** Creates an option whose values the shell can complete. */
 export function nameOption(kind: NameKind, flags: string, description?: string): Option {
   const option = new Option(flags, description);
   kinds.set(option, kind);
   return option;
 }
 
-/** What an argument or the value of an option names, if anything that Reeve knows. */
+/** Returns the kind of name that an argument or option takes, if any. */
 export function nameKindOf(named: Argument | Option): NameKind | undefined {
   return kinds.get(named);
 }

@@ -6,60 +6,62 @@ import { describeWork } from '../output/format.ts';
 import type { Candidate } from './cursor.ts';
 import type { NameKind } from './name-kinds.ts';
 
-/** Nobody chooses among more tasks than these, the newest. */
+/** Only the newest tasks are offered. */
 const TASKS_MAX = 100;
 
-/** Asks the running Reeve for names. `typed` is how the name begins. */
-type Ask = (context: Context, typed: string) => Promise<readonly Candidate[]>;
+/** Fetches names from the cluster. `typed` is the prefix entered so far. */
+type NameLookup = (context: Context, typed: string) => Promise<readonly Candidate[]>;
 
-const askers: Readonly<Record<NameKind, () => Promise<Ask>>> = {
-  task: () => askReeve(tasksOf),
-  task_queue: () => askReeve(taskQueuesOf),
-  handler: () => askReeve(handlersOf),
-  schedule: () => askReeve(schedulesOf),
+const lookups: Readonly<Record<NameKind, () => Promise<NameLookup>>> = {
+  task: () => viaSdk(listTasks),
+  task_queue: () => viaSdk(listTaskQueues),
+  handler: () => viaSdk(listHandlers),
+  schedule: () => viaSdk(listSchedules),
   time_zone: async () => async () => asCandidates(['UTC', ...Intl.supportedValuesOf('timeZone')]),
-  fleet: () => askFolder('fleets'),
-  host: () => askHosts(),
-  namespace: () => askNamespaces(),
-  config_key: () => askConfiguration((key) => key),
-  config_assignment: () => askConfiguration((key) => `${key}=`),
-  znode: () => askClient(znodesBeside),
-  locks: () => askFolder('locks'),
-  semaphores: () => askFolder('semaphores'),
-  elections: () => askFolder('elections'),
-  barriers: () => askFolder('barriers'),
-  queues: () => askFolder('queues'),
-  services: () => askFolder('services'),
+  fleet: () => childNames('fleets'),
+  host: () => hostNames(),
+  namespace: () => namespaceNames(),
+  config_key: () => configKeys((key) => key),
+  config_assignment: () => configKeys((key) => `${key}=`),
+  znode: () => viaClient(listSiblingZnodes),
+  locks: () => childNames('locks'),
+  semaphores: () => childNames('semaphores'),
+  elections: () => childNames('elections'),
+  barriers: () => childNames('barriers'),
+  queues: () => childNames('queues'),
+  services: () => childNames('services'),
 };
 
-/** Loads what it takes to ask for names of a kind: that is slow on a busy machine, and no waiting for Reeve. */
-export function askerOf(kind: NameKind): Promise<Ask> {
-  return askers[kind]();
+/**
+ * Loads the lookup for a kind of name. Imports are slow on a busy machine, so they do not count towards the timeout.
+ */
+export function askerOf(kind: NameKind): Promise<NameLookup> {
+  return lookups[kind]();
 }
 
-async function askReeve(read: (reeve: Reeve) => Promise<readonly Candidate[]>): Promise<Ask> {
+async function viaSdk(read: (reeve: Reeve) => Promise<readonly Candidate[]>): Promise<NameLookup> {
   await import('@reeve/sdk/reeve');
   return (context) => withReeve(context, read);
 }
 
-async function askClient(read: (client: Client, typed: string) => Promise<readonly Candidate[]>): Promise<Ask> {
+async function viaClient(read: (client: Client, typed: string) => Promise<readonly Candidate[]>): Promise<NameLookup> {
   await import('@reeve/client');
   return (context, typed) => withClient(context, (client) => read(client, typed));
 }
 
-async function askFolder(name: string): Promise<Ask> {
+async function childNames(name: string): Promise<NameLookup> {
   await import('@reeve/client');
   return (context) =>
     withClient(context, async (client) => asCandidates(await client.getChildren(`${context.settings.root}/${name}`)));
 }
 
-async function askHosts(): Promise<Ask> {
+async function hostNames(): Promise<NameLookup> {
   const [{ hostsOf }] = await Promise.all([import('../commands/fleets/hosts-actions.ts'), import('@reeve/client')]);
   return (context) =>
     withClient(context, async (client) => asCandidates((await hostsOf(context, client)).map(({ host }) => host)));
 }
 
-async function askNamespaces(): Promise<Ask> {
+async function namespaceNames(): Promise<NameLookup> {
   const [{ NamespaceStore }] = await Promise.all([import('@reeve/task-store'), import('@reeve/client')]);
   return (context) =>
     withClient(atPlatform(context), async (client) =>
@@ -67,16 +69,16 @@ async function askNamespaces(): Promise<Ask> {
     );
 }
 
-async function askConfiguration(wordOf: (key: string) => string): Promise<Ask> {
+async function configKeys(toWord: (key: string) => string): Promise<NameLookup> {
   const [{ ConfigReader }] = await Promise.all([import('@reeve/configuration'), import('@reeve/client')]);
   return (context) =>
     withClient(context, async (client) => {
       const values = await new ConfigReader(client, { path: configPath(context.settings) }).read();
-      return asCandidates(values.map(({ key }) => wordOf(key)));
+      return asCandidates(values.map(({ key }) => toWord(key)));
     });
 }
 
-async function tasksOf(reeve: Reeve): Promise<readonly Candidate[]> {
+async function listTasks(reeve: Reeve): Promise<readonly Candidate[]> {
   const { tasks } = await reeve.list({ limit: TASKS_MAX });
   return tasks.map(({ taskId, state, spec }) => ({
     word: taskId,
@@ -84,8 +86,8 @@ async function tasksOf(reeve: Reeve): Promise<readonly Candidate[]> {
   }));
 }
 
-/** Queues that workers take from, or that tasks were submitted to. */
-async function taskQueuesOf(reeve: Reeve): Promise<readonly Candidate[]> {
+/** Queues that workers take from or that recent tasks were submitted to. */
+async function listTaskQueues(reeve: Reeve): Promise<readonly Candidate[]> {
   const [workers, { tasks }] = await Promise.all([reeve.workers(), reeve.list({ limit: TASKS_MAX })]);
   return asCandidates([
     ...workers.flatMap(({ record }) => record?.queues ?? []),
@@ -93,20 +95,20 @@ async function taskQueuesOf(reeve: Reeve): Promise<readonly Candidate[]> {
   ]);
 }
 
-async function handlersOf(reeve: Reeve): Promise<readonly Candidate[]> {
+async function listHandlers(reeve: Reeve): Promise<readonly Candidate[]> {
   return asCandidates((await reeve.workers()).flatMap(({ record }) => record?.handlers ?? []));
 }
 
-async function schedulesOf(reeve: Reeve): Promise<readonly Candidate[]> {
+async function listSchedules(reeve: Reeve): Promise<readonly Candidate[]> {
   return asCandidates(await reeve.schedules.names());
 }
 
-/** The znodes in the folder that a path has come to. */
-async function znodesBeside(client: Client, typed: string): Promise<readonly Candidate[]> {
-  const folder = typed.slice(0, typed.lastIndexOf('/') + 1);
-  if (folder === '') return [{ word: '/' }];
-  const names = await client.getChildren(folder === '/' ? folder : folder.slice(0, -1));
-  return asCandidates(names.map((name) => folder + name));
+/** Lists the children of the parent path typed so far. */
+async function listSiblingZnodes(client: Client, typed: string): Promise<readonly Candidate[]> {
+  const parent = typed.slice(0, typed.lastIndexOf('/') + 1);
+  if (parent === '') return [{ word: '/' }];
+  const names = await client.getChildren(parent === '/' ? parent : parent.slice(0, -1));
+  return asCandidates(names.map((name) => parent + name));
 }
 
 function asCandidates(words: readonly string[]): readonly Candidate[] {

@@ -1,7 +1,7 @@
-/** The word behind `reeve` by which the scripts ask what can stand at the cursor. */
+/** The hidden command that completion scripts call. */
 export const COMPLETE = '__complete';
 
-const BASH = `# Completes the words of reeve in bash.
+const BASH = `# bash completion for reeve
 _reeve() {
   local mode reply
   COMPREPLY=()
@@ -18,7 +18,7 @@ complete -F _reeve reeve
 `;
 
 const ZSH = `#compdef reeve
-# Completes the words of reeve in zsh.
+# zsh completion for reeve
 _reeve() {
   local -a answer names shown
   local row name about
@@ -42,7 +42,7 @@ _reeve() {
 compdef _reeve reeve
 `;
 
-const FISH = `# Completes the words of reeve in fish.
+const FISH = `# fish completion for reeve
 function __reeve_complete
   set -l words (commandline -opc)
   set -l current (commandline -ct)
@@ -58,5 +58,5 @@ end
 complete -c reeve -f -a '(__reeve_complete)'
 `;
 
-/** What each shell reads to complete the words of `reeve`. */
+/** The completion script for each shell. */
 export const COMPLETION_SCRIPTS = { bash: BASH, zsh: ZSH, fish: FISH } as const;

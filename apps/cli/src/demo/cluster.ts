@@ -5,29 +5,28 @@ import { Child } from '../processes/child.ts';
 import { identityEnvironment } from '../settings.ts';
 import { Coordinators } from './coordinators.ts';
 
-/** How long a dead master or worker is waited for, as the demo sets it; a coordinator grants 2 to 20 ticks. */
+/** The session timeout of masters and workers. A coordinator grants 2 to 20 ticks. */
 export const SESSION_TIMEOUT_MS = 2_000;
 const TICK_MS = SESSION_TIMEOUT_MS / 20;
 
-/** A process of the demo: what it says of itself, and its process. */
+/** A master or worker. */
 export interface Member {
   /** `masterId` or `workerId`. */
   readonly id: string;
   readonly child: Child;
 }
 
-/** What a cluster is made of. */
 export interface ClusterOptions {
   readonly directory: string;
-  /** Of each worker. */
+  /** Slots per worker. */
   readonly slots: number;
-  /** How many coordinators: one alone, or the members of an ensemble. */
+  /** The number of coordinators. */
   readonly coordinators: number;
-  /** Fires when the demo is called off. */
+  /** Aborted when the demo is interrupted. */
   readonly stop: AbortSignal;
 }
 
-/** The processes of the demo, each a `reeve` of its own, all below one temporary directory. */
+/** The `reeve` processes of the demo. All their files are in one temporary directory. */
 export class Cluster {
   readonly coordinators: Coordinators;
   readonly #directory: string;
@@ -36,7 +35,7 @@ export class Cluster {
   readonly #stop: AbortSignal;
   readonly #children = new Set<Child>();
   #workers = 0;
-  #isOver = false;
+  #isStopped = false;
 
   constructor({ directory, slots, coordinators: count, stop }: ClusterOptions) {
     this.#directory = directory;
@@ -65,20 +64,20 @@ export class Cluster {
     return { id: String((await child.ready).workerId), child };
   }
 
-  /** Ends everything at once. */
+  /** Kills all processes and waits for them to exit. */
   async end(): Promise<void> {
     this.kill();
     await Promise.all([...this.#children].map((child) => child.exited));
     closeSync(this.#log);
   }
 
-  /** Sends SIGKILL to all that is left. */
+  /** Sends SIGKILL to all remaining processes. */
   kill(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     for (const child of this.#children) child.kill();
   }
 
-  /** The last lines that the processes logged, for when something goes wrong. */
+  /** The last log lines of all processes, for error reports. */
   logTail(): string {
     return readFileSync(join(this.#directory, 'processes.log'), 'utf8').split('\n').slice(-20).join('\n');
   }
@@ -95,11 +94,11 @@ export class Cluster {
     return child;
   }
 
-  /** Whoever is killed is missed at once, as it is wherever `reeve up` or a watcher looks after a process. */
+  /** Expires the session of a killed process immediately, as `reeve up` and the crash watcher do. */
   async #endLife({ life }: Child): Promise<void> {
-    if (life === undefined || this.#isOver) return;
+    if (life === undefined || this.#isStopped) return;
     const { endLife } = await import('@reeve/agent/end-life');
-    // Where that fails, its session expires.
+    // If this fails, the session expires on its own.
     await endLife(life, { servers: this.connect }).catch(() => undefined);
   }
 }

@@ -8,21 +8,20 @@ import { freePorts } from './free-ports.ts';
 
 const HOST = '127.0.0.1';
 const PORTS_EACH = 3;
-/** How long a member may take to answer who it is, and how often it is asked. */
+/** Timeout and retries for finding the leader. */
 const ANSWER_TIMEOUT_MS = 1_000;
-const LOOKS_MAX = 100;
-const LOOK_PAUSE_MS = 50;
+const POLLS_MAX = 100;
+const POLL_MS = 50;
 
-/** What coordinators are started with. */
 export interface CoordinatorsOptions {
   readonly directory: string;
-  /** How many: one alone, or the members of an ensemble. */
+  /** The ensemble size. */
   readonly count: number;
   readonly tickMs: number;
   readonly start: (name: string, args: readonly string[]) => Child;
 }
 
-/** One coordinator, dead or alive. */
+/** A coordinator, running or not. */
 interface Coordinator {
   readonly name: string;
   readonly port: number;
@@ -30,7 +29,7 @@ interface Coordinator {
   child: Child | undefined;
 }
 
-/** The coordinators of the demo: always at the same places, with the same data. */
+/** The coordinators of the demo. Each keeps its ports and data across restarts. */
 export class Coordinators {
   readonly #options: CoordinatorsOptions;
   #coordinators: readonly Coordinator[] = [];
@@ -39,12 +38,10 @@ export class Coordinators {
     this.#options = options;
   }
 
-  /** Where clients find them. */
   get connect(): string {
     return this.#coordinators.map(({ port }) => `${HOST}:${port}`).join(',');
   }
 
-  /** Starts all of them. */
   async start(): Promise<void> {
     const ports = await freePorts(HOST, this.#options.count * PORTS_EACH);
     const members = Array.from({ length: this.#options.count }, (_, at) => ports.slice(at * PORTS_EACH));
@@ -52,20 +49,20 @@ export class Coordinators {
     await Promise.all(this.#coordinators.map((coordinator) => this.#run(coordinator)));
   }
 
-  /** The one that everything hangs on: the only one, or the leader. */
+  /** Returns the leader, or the only coordinator. */
   async leader(): Promise<{ readonly what: string; readonly child: Child | undefined }> {
     const [only] = this.#coordinators;
     if (this.#coordinators.length === 1) return { what: 'the coordinator', child: only?.child };
-    for (let looks = 0; looks < LOOKS_MAX; looks += 1) {
+    for (let polls = 0; polls < POLLS_MAX; polls += 1) {
       for (const { child, name, port } of this.#coordinators) {
-        if ((await answer(port, 'srvr')).includes('Mode: leader')) return { what: `${name}, the leader`, child };
+        if ((await sendCommand(port, 'srvr')).includes('Mode: leader')) return { what: `${name}, the leader`, child };
       }
-      await sleep(LOOK_PAUSE_MS);
+      await sleep(POLL_MS);
     }
     return { what: 'a coordinator', child: only?.child };
   }
 
-  /** Starts again the one that was killed. */
+  /** Restarts a killed coordinator. */
   async restart(child: Child | undefined): Promise<void> {
     const coordinator = this.#coordinators.find((one) => one.child === child);
     await child?.exited;
@@ -97,8 +94,8 @@ export class Coordinators {
   }
 }
 
-/** What a member answers to a four-letter word; nothing from one that is gone. */
-async function answer(port: number, word: string): Promise<string> {
+/** Sends a four-letter command. Returns an empty string if the member is down. */
+async function sendCommand(port: number, word: string): Promise<string> {
   const socket = connect({ host: HOST, port });
   socket.setTimeout(ANSWER_TIMEOUT_MS, () => socket.destroy());
   socket.write(word);

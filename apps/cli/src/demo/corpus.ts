@@ -2,11 +2,11 @@ import { opendir, stat } from 'node:fs/promises';
 import { dirname, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Text files to work on. */
+/** The text files that the demo processes. */
 export interface Corpus {
   readonly files: readonly string[];
   readonly bytes: number;
-  /** Where they were found. */
+  /** The directories they were found in. */
   readonly roots: readonly string[];
 }
 
@@ -24,16 +24,17 @@ const extensions: ReadonlySet<string> = new Set([
 const FILES_MAX = 600;
 const FILE_BYTES_MIN = 512;
 const FILE_BYTES_MAX = 256 * 1024;
-/** How many folders are looked into, at most: a tree without text should not keep anybody waiting. */
-const FOLDERS_MAX = 20_000;
+/** Bounds the search, so that a large tree without text files does not stall the demo. */
+const DIRECTORIES_MAX = 20_000;
 const skipped: ReadonlySet<string> = new Set(['.git', '.turbo', 'reeve-data']);
 
-/** Where this program is installed. */
-const here = () => fileURLToPath(new URL('..', import.meta.resolve('#reeve')));
+/** The installation directory of Reeve. */
+const installDirectory = () => fileURLToPath(new URL('..', import.meta.resolve('#reeve')));
 
-/** Finds up to 600 text files: of `directory` where one is named, else of what is installed here: Reeve, then Node. */
+/** Finds up to 600 text files in `directory`, or by default in the installations of Reeve and then Node.js. */
 export async function findCorpus(directory: string | undefined): Promise<Corpus> {
-  const roots = directory === undefined ? [here(), join(dirname(process.execPath), '..', 'lib')] : [directory];
+  const roots =
+    directory === undefined ? [installDirectory(), join(dirname(process.execPath), '..', 'lib')] : [directory];
   const found: { readonly file: string; readonly size: number }[] = [];
   const used: string[] = [];
   for (const root of roots) {
@@ -49,14 +50,14 @@ export async function findCorpus(directory: string | undefined): Promise<Corpus>
   return { files: found.map(({ file }) => file), bytes, roots: used };
 }
 
-/** Text files below a directory, folder by folder, those near the top first; follows no links. */
+/** Yields text files breadth first. Does not follow symbolic links. */
 async function* textFiles(root: string): AsyncGenerator<{ readonly file: string; readonly size: number }> {
-  const folders = [root];
-  for (let at = 0; at < Math.min(folders.length, FOLDERS_MAX); at += 1) {
-    const { files, subfolders } = await list(folders[at] as string);
-    folders.push(...subfolders);
+  const directories = [root];
+  for (let at = 0; at < Math.min(directories.length, DIRECTORIES_MAX); at += 1) {
+    const { files, subdirectories } = await list(directories[at] as string);
+    directories.push(...subdirectories);
     for (const file of files) {
-      const size = await sizeOf(file);
+      const size = await fileSize(file);
       if (size >= FILE_BYTES_MIN && size <= FILE_BYTES_MAX) yield { file, size };
     }
   }
@@ -64,26 +65,26 @@ async function* textFiles(root: string): AsyncGenerator<{ readonly file: string;
 
 interface Listing {
   readonly files: readonly string[];
-  readonly subfolders: readonly string[];
+  readonly subdirectories: readonly string[];
 }
 
-async function list(folder: string): Promise<Listing> {
+async function list(directory: string): Promise<Listing> {
   const files: string[] = [];
-  const subfolders: string[] = [];
+  const subdirectories: string[] = [];
   try {
-    for await (const entry of await opendir(folder)) {
-      const path = join(folder, entry.name);
-      if (entry.isDirectory() && !skipped.has(entry.name)) subfolders.push(path);
+    for await (const entry of await opendir(directory)) {
+      const path = join(directory, entry.name);
+      if (entry.isDirectory() && !skipped.has(entry.name)) subdirectories.push(path);
       if (entry.isFile() && extensions.has(extname(entry.name))) files.push(path);
     }
   } catch {
-    // Not ours to read: there is enough elsewhere.
+    // Skip unreadable directories.
   }
-  return { files: files.sort(), subfolders: subfolders.sort() };
+  return { files: files.sort(), subdirectories: subdirectories.sort() };
 }
 
-/** The size of a file; 0 when it is gone. */
-async function sizeOf(file: string): Promise<number> {
+/** Returns 0 if the file no longer exists. */
+async function fileSize(file: string): Promise<number> {
   try {
     return (await stat(file)).size;
   } catch {

@@ -9,39 +9,36 @@ import { hashedBytesPerMs } from './measure.ts';
 import { type DemoEvent, type Recovery, Story } from './scenario.ts';
 import { type Evidence, gatherEvidence } from './verification.ts';
 
-/** What the demo is told. */
 export interface DemoOptions {
-  /** Where to look for text files; the repository of this program unless given. */
+  /** Where to find text files. Defaults to Reeve's own installation. */
   readonly directory: string | undefined;
-  /** How many coordinators: one alone, or the members of an ensemble. */
+  /** The number of coordinators. */
   readonly coordinators: number;
   readonly signal: AbortSignal;
-  /** Called once it is known what to work on. */
+  /** Called once the files have been found. */
   readonly begin: (plan: Plan) => void;
   readonly tell: (event: DemoEvent) => void;
 }
 
-/** What the demo is about to do. */
 export interface Plan {
   readonly corpus: Corpus;
   readonly coordinators: number;
-  /** How long a task works, about, milliseconds. */
+  /** Approximate duration of each task. */
   readonly taskMs: number;
 }
 
-/** What the demo has shown. */
 export interface DemoResult {
   readonly evidence: Evidence;
   readonly recovery: Recovery;
   readonly tookMs: number;
 }
 
-/** The processor time that all tasks together take, about, per processor: enough to be struck three times. */
+/** Approximate total CPU time of the tasks per core: long enough for three kills. */
 const WORK_MS = 9_000;
 const SLOTS = 2;
 const PARALLEL_MAX = 8;
 
-/** Runs the demo below a temporary directory, and leaves nothing behind, whatever happens. */
+/** Runs the demo in a temporary directory, and always cleans up. */
 export async function runDemo({ directory, coordinators, signal, begin, tell }: DemoOptions): Promise<DemoResult> {
   const startedAt = Date.now();
   const corpus = await findCorpus(directory);
@@ -49,26 +46,26 @@ export async function runDemo({ directory, coordinators, signal, begin, tell }: 
   begin({ corpus, coordinators, taskMs });
   const work = makeTemporaryDirectory('reeve-demo-');
   const cluster = new Cluster({ directory: work, slots: SLOTS, coordinators, stop: signal });
-  // Should this process end before it has cleaned up.
+  // Kill the children even if this process exits before the cleanup below.
   const killAll = () => cluster.kill();
   process.once('exit', killAll);
   try {
     const files = await copyFiles(corpus, join(work, 'files'));
     const ledger = join(work, 'ledger.ndjson');
     const hashedBytes = Math.round(hashedBytesPerMs() * taskMs);
-    const story = Story.tell({ cluster, coordinators, files, hashedBytes, ledger, signal, tell });
-    const ending = await interruptible(story, signal);
-    const evidence = await gatherEvidence(ending, { files, ledger });
-    return { evidence, recovery: ending.recovery, tookMs: Date.now() - startedAt };
+    const scenario = Story.tell({ cluster, coordinators, files, hashedBytes, ledger, signal, tell });
+    const outcome = await interruptible(scenario, signal);
+    const evidence = await gatherEvidence(outcome, { files, ledger });
+    return { evidence, recovery: outcome.recovery, tookMs: Date.now() - startedAt };
   } finally {
     await cluster.end();
     process.off('exit', killAll);
-    // The last attempts end a moment after their workers, and may still write.
+    // Attempts exit shortly after their workers and may still be writing.
     await rm(work, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
   }
 }
 
-/** Copies the files, so that nobody changes one between a task and the comparison. */
+/** Copies the files, so that they cannot change between a task and the verification. */
 async function copyFiles({ files }: Corpus, directory: string): Promise<readonly string[]> {
   await mkdir(directory);
   const copies = files.map((file, at) => join(directory, `${String(at).padStart(4, '0')}${extname(file)}`));

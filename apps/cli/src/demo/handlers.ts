@@ -4,8 +4,8 @@ import * as z from 'zod';
 import { hashOver, measureBytes } from './measure.ts';
 
 /**
- * Measures one text file, and notes in a ledger that an attempt has started and that it is about to end. To last long
- * enough to be killed, it hashes the file over and over: real work, done for its duration alone.
+ * Measures one text file, and records the start and end of each attempt in a ledger. Hashes the file repeatedly so that
+ * it runs long enough to be killed.
  */
 export const measureText = handler({
   name: 'measure-text',

@@ -1,19 +1,18 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 
-/** What is measured of a text file. */
 export interface TextMeasure {
   readonly lines: number;
   readonly words: number;
   readonly sha256: string;
 }
 
-/** Measures a file: its lines, its words, and the SHA-256 of its bytes. */
+/** Counts the lines and words of a file and computes its SHA-256. */
 export async function measureFile(file: string): Promise<TextMeasure> {
   return measureBytes(await readFile(file));
 }
 
-/** Measures the bytes of a text in UTF-8. A last line without a line break counts. */
+/** Measures UTF-8 text. A last line without a line break counts. */
 export function measureBytes(bytes: Buffer): TextMeasure {
   const text = bytes.toString('utf8');
   const breaks = text.split('\n').length - 1;
@@ -24,14 +23,14 @@ export function measureBytes(bytes: Buffer): TextMeasure {
   };
 }
 
-/** Hashes bytes over and over, until `total` bytes have gone through: work that only takes time. */
+/** Burns CPU time by hashing `bytes` repeatedly until `total` bytes are processed. */
 export function hashOver(bytes: Buffer, total: number): string {
   const hash = createHash('sha256');
   for (let hashed = 0; hashed < total; hashed += bytes.length) hash.update(bytes);
   return hash.digest('hex');
 }
 
-/** How many bytes this machine hashes in a millisecond of processor time, however busy it is. */
+/** Measures hashing speed against CPU time, so that other load does not affect the result. */
 export function hashedBytesPerMs(): number {
   const bytes = Buffer.alloc(4 * 1024, 'reeve');
   hashOver(bytes, CALIBRATION_BYTES);

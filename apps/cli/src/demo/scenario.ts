@@ -7,7 +7,6 @@ import type { Cluster, Member } from './cluster.ts';
 import { measureText } from './handlers.ts';
 import { Chronicle } from './timeline.ts';
 
-/** One thing that happened. */
 export type DemoEvent =
   | { readonly kind: 'starting'; readonly processes: number }
   | { readonly kind: 'serving'; readonly primary: string; readonly connect: string }
@@ -16,32 +15,31 @@ export type DemoEvent =
   | { readonly kind: 'killed'; readonly what: string; readonly pid: number | undefined }
   | { readonly kind: 'recovered'; readonly what: string; readonly ms: number };
 
-/** What the demo works with. */
 export interface StoryOptions {
   readonly cluster: Cluster;
   readonly coordinators: number;
-  /** The files, one task for each. */
+  /** One task is submitted per file. */
   readonly files: readonly string[];
-  /** How many bytes each task hashes, to last. */
+  /** The number of bytes that each task hashes, which sets its duration. */
   readonly hashedBytes: number;
   readonly ledger: string;
   readonly signal: AbortSignal;
   readonly tell: (event: DemoEvent) => void;
 }
 
-/** How long it took to recover, milliseconds. */
+/** Recovery times. */
 export interface Recovery {
-  /** From the kill of the primary to the first assignment by the next. */
+  /** From killing the primary to the first assignment by its successor. */
   readonly failoverMs: number;
-  /** From the kill of a worker until the last of its tasks was assigned to another. */
+  /** From killing a worker until its last task is reassigned. */
   readonly reassignmentMs: number;
-  /** How many tasks that were. */
+  /** The number of reassigned tasks. */
   readonly reassigned: number;
-  /** From the kill of the coordinator to the first answered request. */
+  /** From killing the coordinator to the first successful request. */
   readonly outageMs: number;
 }
 
-/** How the story ended. */
+/** The outcome of the scenario. */
 export interface Ending {
   readonly taskIds: readonly TaskId[];
   /** The final status of each task, in the order of the files. */
@@ -53,33 +51,33 @@ export interface Ending {
 
 const MASTERS = 3;
 const WORKERS = 4;
-/** At which share of the work each blow falls. */
-const blows = { primary: 0.12, worker: 0.4, coordinator: 0.7 };
-/** Tasks that are submitted together. Small, so that there are older and newer ones: those taken from a worker go first. */
+/** The fraction of finished tasks at which each process is killed. */
+const killAt = { primary: 0.12, worker: 0.4, coordinator: 0.7 };
+/** Small batches give tasks different submit times, so that requeued tasks, being older, run first. */
 const BATCH = 20;
-/** How often, and with which pauses in milliseconds, a busy worker is looked for. */
-const LOOKS_MAX = 200;
-const LOOK_PAUSE_MS = 20;
-/** When to give up on a step. A small machine needs a tenth of it. */
+/** Polling limits for finding a busy worker. */
+const POLLS_MAX = 200;
+const POLL_MS = 20;
+/** Timeout per step. A small machine needs a tenth of it. */
 const STEP_TIMEOUT_MS = 60_000;
 
-/** The story of the demo: real processes at work on real files, and what is done to them. */
+/** The demo scenario: submits tasks and kills a master, a worker and a coordinator. */
 export class Story {
   readonly #options: StoryOptions;
   readonly #workers: Member[] = [];
   readonly #masters: Member[] = [];
   readonly #reeve: Reeve;
-  readonly #chronicle: Chronicle;
+  readonly #timeline: Chronicle;
   #finished = 0;
 
-  private constructor(options: StoryOptions, parts: { readonly reeve: Reeve; readonly chronicle: Chronicle }) {
+  private constructor(options: StoryOptions, parts: { readonly reeve: Reeve; readonly timeline: Chronicle }) {
     this.#options = options;
     this.#reeve = parts.reeve;
-    this.#chronicle = parts.chronicle;
+    this.#timeline = parts.timeline;
   }
 
-  /** Starts coordinator, masters and workers, and tells the story to its end. */
-  static async tell(options: StoryOptions): Promise<Ending> {
+  /** Starts the cluster and runs the scenario. */
+  static async run(options: StoryOptions): Promise<Ending> {
     const { cluster } = options;
     options.tell({ kind: 'starting', processes: options.coordinators + MASTERS + WORKERS });
     await cluster.coordinators.start();
@@ -88,33 +86,33 @@ export class Story {
     );
     const workers = await Promise.all(Array.from({ length: WORKERS }, () => cluster.startWorker()));
     const reeve = await connect({ connect: cluster.connect });
-    const chronicle = await Chronicle.open(cluster.connect);
-    const story = new Story(options, { reeve, chronicle });
-    story.#masters.push(...masters);
-    story.#workers.push(...workers);
+    const timeline = await Chronicle.open(cluster.connect);
+    const scenario = new Story(options, { reeve, timeline });
+    scenario.#masters.push(...masters);
+    scenario.#workers.push(...workers);
     try {
-      return await story.#tell();
+      return await scenario.#run();
     } finally {
-      await Promise.all([reeve.close(), chronicle.close()]);
+      await Promise.all([reeve.close(), timeline.close()]);
     }
   }
 
-  async #tell(): Promise<Ending> {
+  async #run(): Promise<Ending> {
     const { cluster, tell } = this.#options;
     tell({ kind: 'serving', primary: await this.#primary(), connect: cluster.connect });
     const tasks = await this.#submit();
     const finishing = Promise.all(tasks.map((task) => this.#finish(task, tasks.length)));
-    // A step that fails ends the story; what is still waited for then fails as well, unheard.
+    // If a step fails, the pending waits reject too. Ignore those rejections.
     finishing.catch(() => {});
-    await this.#untilShare(blows.primary, tasks.length);
+    await this.#untilShare(killAt.primary, tasks.length);
     const failoverMs = await this.#killPrimary();
-    await this.#untilShare(blows.worker, tasks.length);
+    await this.#untilShare(killAt.worker, tasks.length);
     const moved = await this.#killWorker();
-    await this.#untilShare(blows.coordinator, tasks.length);
+    await this.#untilShare(killAt.coordinator, tasks.length);
     const outageMs = await this.#killCoordinator();
     const statuses = await finishing;
     const taskIds = tasks.map(({ taskId }) => taskId);
-    const finishedTwice = this.#chronicle.finishedTwice + (await this.#chronicle.overwritten(taskIds));
+    const finishedTwice = this.#timeline.finishedTwice + (await this.#timeline.overwritten(taskIds));
     return { taskIds, statuses, recovery: { failoverMs, ...moved, outageMs }, finishedTwice };
   }
 
@@ -134,47 +132,49 @@ export class Story {
     return status;
   }
 
-  /** kill -9 the primary, and wait until another one assigns tasks. */
+  /** Kills the primary and waits until another master assigns tasks. */
   async #killPrimary(): Promise<number> {
     const primary = await this.#primary();
-    const { terms } = this.#chronicle;
+    const { terms } = this.#timeline;
     const killedAt = this.#kill(`${primary}, the primary`, this.#masters.find(({ id }) => id === primary)?.child);
-    // Events come in the order of the writes, and a deposed primary writes nothing: what follows is the next one's.
-    const first = () => this.#chronicle.firstAssigned(({ term }) => term > terms);
-    await this.#until(() => first() !== undefined, 'another master assigns tasks');
+    // Events arrive in write order and a deposed primary cannot write, so later terms belong to the successor.
+    const first = () => this.#timeline.firstAssigned(({ term }) => term > terms);
+    await this.#until(() => first() !== undefined, 'another master to assign tasks');
     const failoverMs = (first()?.at ?? killedAt) - killedAt;
-    this.#options.tell({ kind: 'recovered', what: `${await this.#primary()} decides`, ms: failoverMs });
+    this.#options.tell({ kind: 'recovered', what: `${await this.#primary()} is primary`, ms: failoverMs });
     return failoverMs;
   }
 
-  /** kill -9 the busiest worker, start another, and wait until its tasks are assigned to others. */
+  /** Kills the busiest worker, starts a replacement, and waits until its tasks are reassigned. */
   async #killWorker(): Promise<{ readonly reassignmentMs: number; readonly reassigned: number }> {
-    const chronicle = this.#chronicle;
+    const timeline = this.#timeline;
     const { victim, count } = await this.#busiestWorker();
-    const killedAt = this.#kill(`${victim.id}, which has ${count} tasks`, victim.child);
-    const taskIds = await chronicle.assignmentsOf(victim.id);
+    const killedAt = this.#kill(`${victim.id}, running ${count} tasks`, victim.child);
+    const taskIds = await timeline.assignmentsOf(victim.id);
     this.#workers.push(await this.#options.cluster.startWorker());
     const movedAt = (taskId: TaskId) =>
-      chronicle.firstAssigned((one) => one.taskId === taskId && one.workerId !== victim.id && one.at >= killedAt)?.at;
-    // The last words of the dead worker may still have been on their way: such a task is finished, not moved.
-    const isSettled = (taskId: TaskId) => movedAt(taskId) !== undefined || chronicle.hasFinished(taskId);
-    await this.#until(() => taskIds.every(isSettled), 'the tasks of the dead worker move on');
+      timeline.firstAssigned((one) => one.taskId === taskId && one.workerId !== victim.id && one.at >= killedAt)?.at;
+    // A result from the killed worker may still be in flight. That task finishes instead of being reassigned.
+    const isSettled = (taskId: TaskId) => movedAt(taskId) !== undefined || timeline.hasFinished(taskId);
+    await this.#until(() => taskIds.every(isSettled), 'the tasks of the killed worker to be reassigned');
     const moved = taskIds.map(movedAt).filter((at) => at !== undefined);
     const reassignmentMs = Math.max(0, ...moved.map((at) => at - killedAt));
-    this.#options.tell({ kind: 'recovered', what: `${moved.length} tasks are with other workers`, ms: reassignmentMs });
+    this.#options.tell({ kind: 'recovered', what: `${moved.length} tasks reassigned`, ms: reassignmentMs });
     return { reassignmentMs, reassigned: moved.length };
   }
 
-  /** kill -9 the coordinator, or the leader of several, and start it again on its data: the others do not wait for it. */
+  /**
+   * Kills the only coordinator or the leader, and restarts it. An ensemble recovers without waiting for the restart.
+   */
   async #killCoordinator(): Promise<number> {
     const { cluster, coordinators, tell, signal } = this.#options;
     const { what, child } = await cluster.coordinators.leader();
     const killedAt = this.#kill(what, child);
     if (coordinators === 1) await cluster.coordinators.restart(child);
     await this.#reeve.masters({ signal });
-    await this.#chronicle.reachQuorum();
+    await this.#timeline.reachQuorum();
     const outageMs = Date.now() - killedAt;
-    const how = coordinators === 1 ? 'the coordinator answers again, from its log' : 'the other coordinators answer';
+    const how = coordinators === 1 ? 'the coordinator restarted from its log' : 'the other coordinators took over';
     tell({ kind: 'recovered', what: how, ms: outageMs });
     if (coordinators > 1) await cluster.coordinators.restart(child);
     return outageMs;
@@ -187,34 +187,34 @@ export class Story {
     return killedAt;
   }
 
-  /** The worker with the most tasks; waits until one has any. */
+  /** Waits until a worker has tasks, and returns the one with the most. */
   async #busiestWorker(): Promise<{ readonly victim: Member; readonly count: number }> {
-    for (let looks = 0; looks < LOOKS_MAX; looks += 1) {
+    for (let polls = 0; polls < POLLS_MAX; polls += 1) {
       const busy = new Map((await this.#reeve.workers()).map(({ workerId, assigned }) => [workerId, assigned]));
       const [victim] = this.#workers.toSorted((a, b) => (busy.get(b.id) ?? 0) - (busy.get(a.id) ?? 0));
       const count = victim === undefined ? 0 : (busy.get(victim.id) ?? 0);
       if (victim !== undefined && count > 0) return { victim, count };
-      await sleep(LOOK_PAUSE_MS);
+      await sleep(POLL_MS);
     }
     throw new CliError(
       { code: 'different', exitCode: EXIT_CODES.failed },
-      'no worker has a task: the files are done too soon',
+      'No worker has a task to interrupt: the files were processed too quickly',
     );
   }
 
   async #primary(): Promise<string> {
     const { primary } = await this.#reeve.status({ signal: this.#options.signal });
     if (primary !== undefined) return primary.masterId;
-    const { terms } = this.#chronicle;
-    await this.#until(() => this.#chronicle.terms > terms, 'a master becomes primary');
+    const { terms } = this.#timeline;
+    await this.#until(() => this.#timeline.terms > terms, 'a master to become primary');
     return this.#primary();
   }
 
   #untilShare(share: number, tasks: number): Promise<void> {
-    return this.#until(() => this.#finished >= share * tasks, `${share * 100} % of the tasks are finished`);
+    return this.#until(() => this.#finished >= share * tasks, `${share * 100}% of the tasks to finish`);
   }
 
   #until(condition: () => boolean, what: string): Promise<void> {
-    return this.#chronicle.until(condition, { what, timeoutMs: STEP_TIMEOUT_MS, signal: this.#options.signal });
+    return this.#timeline.until(condition, { what, timeoutMs: STEP_TIMEOUT_MS, signal: this.#options.signal });
   }
 }

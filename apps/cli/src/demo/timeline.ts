@@ -4,21 +4,21 @@ import { Layout, type TaskId } from '@reeve/tasks';
 import { CliError, interrupted } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 
-/** An assignment, as it was announced. */
+/** An observed assignment. */
 export interface Assigned {
   readonly taskId: TaskId;
   readonly workerId: string;
   readonly at: number;
-  /** How many times a master had taken over by then: events come in the order of the writes. */
+  /** The number of failovers seen so far. Events arrive in write order. */
   readonly term: number;
 }
 
-/** What happens in the tree, written down with the time, by a client that does nothing else. */
+/** Records timestamped cluster events, using a dedicated client. */
 export class Chronicle {
   readonly #client: Client;
   readonly #layout = new Layout();
   readonly #assigned: Assigned[] = [];
-  /** How often a final status was announced, by task. */
+  /** The number of final statuses observed per task. */
   readonly #finished = new Map<TaskId, number>();
   #terms = 0;
   #changed: () => void = () => {};
@@ -29,22 +29,21 @@ export class Chronicle {
 
   static async open(servers: string): Promise<Chronicle> {
     const client = await connect({ servers });
-    const chronicle = new Chronicle(client);
-    await client.watch(chronicle.#layout.root, 'persistent_recursive', (event) => chronicle.#note(event));
-    return chronicle;
+    const timeline = new Chronicle(client);
+    await client.watch(timeline.#layout.root, 'persistent_recursive', (event) => timeline.#record(event));
+    return timeline;
   }
 
-  /** How many times a master has taken over. */
+  /** The number of times that a master has become primary. */
   get terms(): number {
     return this.#terms;
   }
 
-  /** The tasks whose final status was announced more than once. */
+  /** The number of tasks with more than one final status. */
   get finishedTwice(): number {
     return [...this.#finished.values()].filter((times) => times > 1).length;
   }
 
-  /** The first assignment that fits. */
   firstAssigned(fits: (assigned: Assigned) => boolean): Assigned | undefined {
     return this.#assigned.find(fits);
   }
@@ -53,25 +52,25 @@ export class Chronicle {
     return this.#finished.has(taskId);
   }
 
-  /** The tasks that are assigned to a worker now. */
+  /** The tasks currently assigned to a worker. */
   async assignmentsOf(workerId: string): Promise<readonly TaskId[]> {
     return (await this.#client.getChildren(this.#layout.assignmentsOf(workerId))) as readonly TaskId[];
   }
 
-  /** How many of the final statuses have been written over: none may have. */
+  /** Counts final statuses that were overwritten, which must never happen. */
   async overwritten(taskIds: readonly TaskId[]): Promise<number> {
     const parts = taskIds.map((taskId) => ({ op: 'getData', path: this.#layout.status(taskId) }) as const);
     const results = await this.#client.multiRead(parts);
     return results.filter((result) => 'stat' in result && result.stat.version > 0).length;
   }
 
-  /** Waits until what has been written down fulfils a condition. */
+  /** Waits until the recorded events satisfy a condition. */
   async until(condition: () => boolean, { what, timeoutMs, signal }: Deadline): Promise<void> {
     const deadline = Date.now() + timeoutMs;
     while (!condition()) {
       const leftMs = deadline - Date.now();
       if (signal.aborted) throw interrupted();
-      if (leftMs <= 0) throw tooLate(what, timeoutMs);
+      if (leftMs <= 0) throw timeoutError(what, timeoutMs);
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, Math.min(leftMs, POLL_MS));
         this.#changed = () => {
@@ -82,7 +81,7 @@ export class Chronicle {
     }
   }
 
-  /** Resolves when a coordinator has answered that a quorum follows; to read would not need one. */
+  /** Resolves once a quorum is available. A plain read would not prove that. */
   reachQuorum(): Promise<void> {
     return this.#client.sync(this.#layout.root);
   }
@@ -91,7 +90,7 @@ export class Chronicle {
     return this.#client.close();
   }
 
-  #note({ type, path }: WatchedEvent): void {
+  #record({ type, path }: WatchedEvent): void {
     if (path === this.#layout.primary && type === 'data_changed') this.#terms += 1;
     const place = type === 'created' ? this.#layout.locate(path) : undefined;
     if (place?.kind === 'assignment') {
@@ -103,17 +102,17 @@ export class Chronicle {
   }
 }
 
-/** Until when, and what did not happen if not by then. */
+/** A timeout, and a description of the awaited event for the error message. */
 export interface Deadline {
   readonly what: string;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
-/** Conditions are looked at again after this time, whatever happens. */
+/** Conditions are rechecked at this interval even without events. */
 const POLL_MS = 100;
 
-function tooLate(what: string, timeoutMs: number): CliError {
-  const message = `it did not happen within ${timeoutMs / 1000} s: ${what}`;
+function timeoutError(what: string, timeoutMs: number): CliError {
+  const message = `Timed out after ${timeoutMs / 1000} s waiting for ${what}`;
   return new CliError({ code: 'different', exitCode: EXIT_CODES.failed }, message);
 }

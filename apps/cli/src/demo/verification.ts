@@ -4,22 +4,22 @@ import * as z from 'zod';
 import { measureFile, type TextMeasure } from './measure.ts';
 import type { Ending } from './scenario.ts';
 
-/** What was counted at the end: the tasks against a direct computation, and the attempts by their ledger. */
+/** Compares task results with a direct computation, and counts attempts from the ledger. */
 export interface Evidence {
   readonly asked: number;
   readonly done: number;
-  /** Tasks without a final status of success. */
+  /** Tasks that did not succeed. */
   readonly lost: number;
   readonly finishedTwice: number;
-  /** Tasks whose result is not what this process computes of the same file. */
+  /** Tasks whose result differs from the direct computation. */
   readonly wrong: number;
-  /** Lines and words of all files, by the tasks and computed directly. */
+  /** Total lines and words, from the tasks and from the direct computation. */
   readonly totals: { readonly tasks: Totals; readonly direct: Totals };
-  /** Attempts that were started, by the lines that they wrote themselves. */
+  /** Started attempts, according to the ledger. */
   readonly attempts: number;
-  /** Attempts beyond the first of a task. */
+  /** Attempts after the first of each task. */
   readonly repeated: number;
-  /** Tasks whose attempts started out of the order of their fencing tokens. */
+  /** Tasks whose attempts did not start in fencing-token order. */
   readonly fencesBroken: number;
 }
 
@@ -32,7 +32,6 @@ const measureSchema = z.object({ lines: z.number(), words: z.number(), sha256: z
 const entrySchema = z.object({ what: z.enum(['started', 'ending']), taskId: z.string(), fence: z.number() });
 type Entry = z.infer<typeof entrySchema>;
 
-/** Counts what came of the story. */
 export async function gatherEvidence(
   { taskIds, statuses, finishedTwice }: Ending,
   { files, ledger }: { readonly files: readonly string[]; readonly ledger: string },
@@ -47,14 +46,14 @@ export async function gatherEvidence(
     lost: files.length - done,
     finishedTwice,
     wrong: direct.filter((measure, at) => !isSame(measure, measured[at])).length,
-    totals: { tasks: totalsOf(measured), direct: totalsOf(direct) },
+    totals: { tasks: sumMeasures(measured), direct: sumMeasures(direct) },
     attempts: started.length,
     repeated: started.length - new Set(started.map(({ taskId }) => taskId)).size,
-    fencesBroken: taskIds.filter((taskId) => !growsFence(started, taskId)).length,
+    fencesBroken: taskIds.filter((taskId) => !hasIncreasingFences(started, taskId)).length,
   };
 }
 
-/** Whether all is as it must be. */
+/** Whether all guarantees held. */
 export function holds(evidence: Evidence): boolean {
   const { asked, done, lost, finishedTwice, wrong, fencesBroken } = evidence;
   return asked > 0 && done === asked && lost + finishedTwice + wrong + fencesBroken === 0;
@@ -65,7 +64,7 @@ async function readLedger(ledger: string): Promise<readonly Entry[]> {
   return lines.map((line) => entrySchema.parse(JSON.parse(line)));
 }
 
-function growsFence(started: readonly Entry[], taskId: TaskId): boolean {
+function hasIncreasingFences(started: readonly Entry[], taskId: TaskId): boolean {
   const fences = started.filter((entry) => entry.taskId === taskId).map(({ fence }) => fence);
   return fences.every((fence, at) => at === 0 || fence > (fences[at - 1] as number));
 }
@@ -74,7 +73,7 @@ function isSame(a: TextMeasure, b: TextMeasure | undefined): boolean {
   return a.lines === b?.lines && a.words === b.words && a.sha256 === b.sha256;
 }
 
-function totalsOf(measures: readonly (TextMeasure | undefined)[]): Totals {
+function sumMeasures(measures: readonly (TextMeasure | undefined)[]): Totals {
   const sum = (of: (measure: TextMeasure) => number) =>
     measures.reduce((total, measure) => total + (measure === undefined ? 0 : of(measure)), 0);
   return { lines: sum(({ lines }) => lines), words: sum(({ words }) => words) };

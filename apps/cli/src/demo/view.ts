@@ -7,12 +7,12 @@ import type { DemoResult, Plan } from './demo.ts';
 import type { DemoEvent } from './scenario.ts';
 import { holds } from './verification.ts';
 
-/** What recovery may take: the session time-out, and this much to notice its end and to act on it. */
+/** The recovery bound: the session timeout plus time to detect the expiry and react. */
 const BOUND_MS = SESSION_TIMEOUT_MS + 300;
-/** Where there is no bar, progress is a line per so many percent. */
+/** Without a progress bar, print a line at each multiple of this percentage. */
 const PERCENT_PER_LINE = 20;
 
-/** Shows the demo as it happens: a bar below a list of events on a terminal, lines elsewhere. */
+/** Prints demo events, with a progress bar on a terminal. */
 export class DemoView {
   readonly #output: Output;
   readonly #startedAt = Date.now();
@@ -20,7 +20,7 @@ export class DemoView {
   #bar: SingleBar | undefined;
   #percentShown = 0;
 
-  /** @param terminal where to draw a bar; none unless a person looks at it */
+  /** @param terminal the stream for the progress bar, if output is interactive */
   constructor(output: Output, terminal: NodeJS.WriteStream | undefined) {
     this.#output = output;
     if (terminal === undefined) return;
@@ -36,24 +36,24 @@ export class DemoView {
     const coordinators = plan.coordinators === 1 ? '1 coordinator' : `${plan.coordinators} coordinators`;
     const details = renderDetails(
       [
-        ['files', `${files} text files, ${megabytes} MB, found below ${roots.join(' and ')}`],
-        ['tasks', `one for each: lines, words and SHA-256; it hashes its file for about ${taskMs} ms, to last`],
+        ['files', `${files} text files, ${megabytes} MB, from ${roots.join(' and ')}`],
+        ['tasks', `one per file: count lines and words, compute the SHA-256 (about ${taskMs} ms each)`],
         ['processes', `${coordinators}, 3 masters, 4 workers with 2 slots each, all on this machine`],
-        ['time-out', `${SESSION_TIMEOUT_MS / 1_000} s: so long is a silent master or worker waited for`],
+        ['timeout', `${SESSION_TIMEOUT_MS / 1_000} s without a heartbeat before a master or worker is replaced`],
       ],
       output,
     );
-    void output.line(`${output.colors.bold('Reeve at work while its processes are killed')}\n\n${details}\n`);
+    void output.line(`${output.colors.bold('Reeve demo: running tasks while killing processes')}\n\n${details}\n`);
   }
 
   show(event: DemoEvent): void {
     if (event.kind === 'progress') return this.#progress(event);
     if (this.#output.format === 'json') return void this.#output.json({ at: Date.now(), ...event });
     const elapsed = `${((Date.now() - this.#startedAt) / 1_000).toFixed(1)} s`;
-    this.#line(`${this.#output.colors.dim(elapsed.padStart(7))}  ${this.#words(event)}`);
+    this.#line(`${this.#output.colors.dim(elapsed.padStart(7))}  ${this.#formatEvent(event)}`);
   }
 
-  /** Takes the bar away. */
+  /** Removes the progress bar. */
   end(): void {
     this.#bars?.stop();
   }
@@ -82,17 +82,17 @@ export class DemoView {
     else void this.#output.line(text);
   }
 
-  #words(event: Exclude<DemoEvent, { readonly kind: 'progress' }>): string {
+  #formatEvent(event: Exclude<DemoEvent, { readonly kind: 'progress' }>): string {
     const { bold, red, green } = this.#output.colors;
     switch (event.kind) {
       case 'starting':
-        return `starting ${event.processes} processes, and those that run the handlers`;
+        return `starting ${event.processes} processes`;
       case 'serving':
-        return `all processes serve at ${event.connect}; ${event.primary} is primary`;
+        return `cluster ready at ${event.connect}; ${event.primary} is primary`;
       case 'submitted':
         return `submitted ${event.tasks} tasks in ${event.ms} ms`;
       case 'killed':
-        return `${red(bold('kill -9'))}  ${event.what} (process ${event.pid})`;
+        return `${red(bold('kill -9'))}  ${event.what} (pid ${event.pid})`;
       case 'recovered':
         return `${green('recovered')}  ${event.what}, ${bold(formatMs(event.ms))} after the kill`;
     }
@@ -104,13 +104,13 @@ function planFacts({ corpus, taskMs }: Plan) {
   return { files: corpus.files.length, megabytes, roots: corpus.roots, taskMs: Math.round(taskMs) };
 }
 
-/** What was shown, for people. What is not as it must be is marked. */
+/** Formats the result and highlights violations. */
 export function renderResult({ evidence, recovery, tookMs }: DemoResult, output: Pick<Output, 'colors'>): string {
   const { green, red, yellow, bold } = output.colors;
   const { asked, done, lost, finishedTwice, wrong, totals, attempts, repeated, fencesBroken } = evidence;
   const mustBeNone = (count: number) => (count === 0 ? green('0') : red(bold(String(count))));
   const bounded = (ms: number) =>
-    `${ms <= BOUND_MS ? green(formatMs(ms)) : yellow(formatMs(ms))}  (bound: ${formatMs(BOUND_MS)}, time-out + 300 ms)`;
+    `${ms <= BOUND_MS ? green(formatMs(ms)) : yellow(formatMs(ms))}  (bound: ${formatMs(BOUND_MS)}, timeout + 300 ms)`;
   const sums = ({ lines, words }: { lines: number; words: number }) =>
     `${lines.toLocaleString('en')} lines, ${words.toLocaleString('en')} words`;
   const details = renderDetails(
@@ -122,17 +122,17 @@ export function renderResult({ evidence, recovery, tookMs }: DemoResult, output:
         'wrong results',
         `${mustBeNone(wrong)}  (tasks: ${sums(totals.tasks)}; computed directly: ${sums(totals.direct)})`,
       ],
-      ['attempts', `${attempts} started; ${repeated} because a kill had ended the one before`],
-      ['fences broken', mustBeNone(fencesBroken)],
-      ['fail-over', bounded(recovery.failoverMs)],
+      ['attempts', `${attempts} started, ${repeated} of them retries after a kill`],
+      ['fencing errors', mustBeNone(fencesBroken)],
+      ['failover', bounded(recovery.failoverMs)],
       ['reassignment', `${bounded(recovery.reassignmentMs)}  of ${recovery.reassigned} tasks`],
-      ['coordinator', `away for ${formatMs(recovery.outageMs)}`],
+      ['coordinator', `unavailable for ${formatMs(recovery.outageMs)}`],
     ],
     output,
   );
   const verdict = holds(evidence)
-    ? green(bold(`Nothing was lost, and nothing was done twice. (${formatDuration(tookMs)})`))
-    : red(bold('Something is different from what it must be.'));
+    ? green(bold(`No task was lost, and none finished twice. (${formatDuration(tookMs)})`))
+    : red(bold('Verification failed.'));
   return `${details}\n\n${verdict}`;
 }
 

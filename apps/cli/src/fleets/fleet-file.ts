@@ -2,15 +2,15 @@ import { dirname, isAbsolute, posix, resolve } from 'node:path';
 import type { FleetSpec } from '@reeve/fleets';
 import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
-import { usageError } from '../cli-error.ts';
+import { quote, usageError } from '../cli-error.ts';
 import { durationIn, memoryIn, type Reading, readAs } from '../input/task-object.ts';
 import { readYaml } from '../input/yaml.ts';
 
-/** A fleet as its file has it: what it is called, what it is, and the folder or archive that is to be shipped. */
+/** A fleet as defined in a fleet file. */
 export interface FleetFile {
   readonly name: string;
   readonly spec: FleetSpec;
-  /** A folder or an archive of this machine; none when the release is known already. */
+  /** The local directory or archive to upload. Absent if the release is given by digest or URL. */
   readonly ships?: string;
 }
 
@@ -26,17 +26,22 @@ const count = z.int().min(0).max(10_000);
 const text = z.string().min(1);
 const list = z.union([text.transform((one) => [one]), z.array(text)]);
 const texts = z.record(z.string(), z.string());
-const queue = z.string().refine(isQueueName, `a queue has ${QUEUE_NAME_RULE}`);
+const queue = z.string().refine(isQueueName, `expected a queue name of ${QUEUE_NAME_RULE}`);
 const share = z
-  .union([z.number().min(0).max(1), z.string().regex(/^(\d{1,2}|100) ?%$/, 'say it like 50%')], 'say it like 50%')
+  .union(
+    [z.number().min(0).max(1), z.string().regex(/^(\d{1,2}|100) ?%$/, 'expected a percentage such as 50%')],
+    'expected a percentage such as 50%',
+  )
   .transform((value) => (typeof value === 'number' ? value : Number.parseInt(value, 10) / 100));
-const secret = z.strictObject({ file: text.refine(isAbsolute, 'name the file as each host has it, from /') });
+const secret = z.strictObject({
+  file: text.refine(isAbsolute, 'expected an absolute path on the hosts, such as /etc/reeve/token'),
+});
 const DIGEST = /^(?:sha256:)?([0-9a-f]{64})$/i;
 
 const fleet = z.strictObject({
-  fleet: z.string().regex(NAME, 'a name has 1 to 40 of A-Z a-z 0-9 . _ -, and begins with a letter or a digit'),
+  fleet: z.string().regex(NAME, 'expected 1 to 40 of A-Z a-z 0-9 . _ -, starting with a letter or digit'),
   release: text.optional(),
-  sha256: z.string().regex(DIGEST, 'this is no SHA-256').optional(),
+  sha256: z.string().regex(DIGEST, 'expected a SHA-256 of 64 hexadecimal digits').optional(),
   handlers: list.optional(),
   offers: list.optional(),
   check: text.optional(),
@@ -47,7 +52,7 @@ const fleet = z.strictObject({
   slots: z.int().min(1).max(10_000).optional(),
   concurrency: z.int().min(1).max(10_000).optional(),
   queues: z
-    .union([queue.transform((one) => [one]), z.array(queue).min(1)], `a queue has ${QUEUE_NAME_RULE}`)
+    .union([queue.transform((one) => [one]), z.array(queue).min(1)], `expected a queue name of ${QUEUE_NAME_RULE}`)
     .optional(),
   labels: texts.optional(),
   env: texts.optional(),
@@ -69,55 +74,55 @@ const fleet = z.strictObject({
 
 type Raw = z.infer<typeof fleet>;
 
-/** The fleets in a file of YAML or JSON. @throws CliError `usage` */
+/** Parses the fleets in a YAML or JSON file. @throws CliError `usage` */
 export function readFleets(content: string, file: string): readonly FleetFile[] {
   const read = readYaml(content, { texts: ['env', 'labels', 'hosts'], data: [] });
   const found =
     'problem' in read
       ? read
-      : fleetsOf(
+      : parseFleets(
           read.value.filter((value) => value !== null),
           file,
         );
-  if ('problem' in found) throw usageError(`${file} ${found.problem}`, `A file looks like this:\n${EXAMPLE}`);
+  if ('problem' in found) throw usageError(`${file} ${found.problem}`, `Example:\n${EXAMPLE}`);
   return found.value;
 }
 
-function fleetsOf(documents: readonly unknown[], file: string): Reading<readonly FleetFile[]> {
-  if (documents.length === 0) return { problem: 'holds no fleet' };
+function parseFleets(documents: readonly unknown[], file: string): Reading<readonly FleetFile[]> {
+  if (documents.length === 0) return { problem: 'defines no fleet' };
   const fleets: FleetFile[] = [];
   for (const document of documents) {
     const raw = readAs(fleet, document);
     if ('problem' in raw) return raw;
-    const problem = contradictionIn(raw.value);
+    const problem = findConflict(raw.value);
     if (problem !== undefined) return { problem };
-    fleets.push(fleetOf(raw.value, dirname(resolve(file))));
+    fleets.push(toFleetFile(raw.value, dirname(resolve(file))));
   }
   const names = fleets.map(({ name }) => name);
   const twice = names.find((name, at) => names.indexOf(name) !== at);
-  return twice === undefined ? { value: fleets } : { problem: `has the fleet ${twice} twice` };
+  return twice === undefined ? { value: fleets } : { problem: `defines fleet ${twice} twice` };
 }
 
-function contradictionIn(raw: Raw): string | undefined {
-  return contradictionInNumbers(raw) ?? contradictionInRelease(raw);
+function findConflict(raw: Raw): string | undefined {
+  return findSizeConflict(raw) ?? findReleaseConflict(raw);
 }
 
-function contradictionInRelease({ handlers = [], check, commands, release, sha256 }: Raw): string | undefined {
-  if (handlers.length === 0 && commands !== true) return 'has nothing to run: it needs "handlers", or "commands: true"';
-  if (handlers.length === 0 && check !== undefined) return 'has a "check", which is a handler, and no "handlers"';
-  if (isUrl(release) && sha256 === undefined)
-    return 'has a release with an address, and no "sha256" that says what it is';
+function findReleaseConflict({ handlers = [], check, commands, release, sha256 }: Raw): string | undefined {
+  if (handlers.length === 0 && commands !== true) return 'has nothing to run: set "handlers" or "commands: true"';
+  if (handlers.length === 0 && check !== undefined)
+    return 'sets "check" without "handlers"; the check must be a handler';
+  if (isUrl(release) && sha256 === undefined) return 'has a release URL but no "sha256" to verify it';
   if (release?.startsWith('sha256:') === true && !DIGEST.test(release))
-    return `has the release ${release}, which is no SHA-256: that has 64 hexadecimal digits`;
+    return `has an invalid release digest ${quote(release)}: expected 64 hexadecimal digits`;
   const outside = release === undefined ? undefined : handlers.find((file) => !isInside(file));
-  return outside === undefined ? undefined : `has the handlers ${outside}, which are not in the release`;
+  return outside === undefined ? undefined : `lists handler file ${outside}, which is outside the release`;
 }
 
 function isInside(file: string): boolean {
   return !isAbsolute(file) && !posix.normalize(file).startsWith('..');
 }
 
-function contradictionInNumbers({
+function findSizeConflict({
   count: all,
   perHost,
   scale,
@@ -125,24 +130,24 @@ function contradictionInNumbers({
   concurrency,
   roll: { healthyMs = HEALTHY_MS, deadlineMs = DEADLINE_MS } = {},
 }: Raw): string | undefined {
-  if (all !== undefined && perHost !== undefined) return 'has both "count" and "perHost": choose one';
-  if (slots !== undefined && concurrency !== undefined) return 'has both "slots" and "concurrency": choose one';
-  if (scale !== undefined && perHost !== undefined) return 'has both "scale" and "perHost": choose one';
-  if (scale !== undefined && scale.min > scale.max) return 'has a "scale" whose "min" is above its "max"';
-  if (healthyMs >= deadlineMs) return 'has a roll in which no worker can be healthy ("healthyMs") by its "deadlineMs"';
+  if (all !== undefined && perHost !== undefined) return 'sets both "count" and "perHost"; choose one';
+  if (slots !== undefined && concurrency !== undefined) return 'sets both "slots" and "concurrency"; choose one';
+  if (scale !== undefined && perHost !== undefined) return 'sets both "scale" and "perHost"; choose one';
+  if (scale !== undefined && scale.min > scale.max) return 'sets "scale.min" higher than "scale.max"';
+  if (healthyMs >= deadlineMs) return 'must set "roll.healthyMs" lower than "roll.deadlineMs"';
   return undefined;
 }
 
-function fleetOf(raw: Raw, folder: string): FleetFile {
+function toFleetFile(raw: Raw, directory: string): FleetFile {
   const { release, handlers = [], scale } = raw;
   const isKnown = release === undefined || isUrl(release) || DIGEST.test(release);
   const digest = DIGEST.exec(raw.sha256 ?? release ?? '')?.[1]?.toLowerCase();
-  const ships = isKnown ? undefined : resolve(folder, release);
+  const ships = isKnown ? undefined : resolve(directory, release);
   const spec: FleetSpec = {
     ...(digest !== undefined && { release: digest }),
     ...(isUrl(release) && { url: release }),
-    // Without a release they are files of each host.
-    handlers: release === undefined ? handlers.map((file) => resolve(folder, file)) : handlers,
+    // Without a release, handlers are absolute paths on each host.
+    handlers: release === undefined ? handlers.map((file) => resolve(directory, file)) : handlers,
     offers: raw.offers ?? [],
     ...(raw.check !== undefined && { check: raw.check }),
     commands: raw.commands === true ? 'allowed' : 'refused',

@@ -12,19 +12,18 @@ import { interrupted } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
 
-/** How often it is looked how far a roll has come. */
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
-/** How a fleet fares, for people and programs. */
+/** The progress of a rolling deployment. */
 export interface FleetProgress {
-  /** Workers as the latest revision wants them that are healthy. */
+  /** Healthy workers of the latest revision. */
   readonly healthy: number;
   readonly wanted: number;
   /** Workers of earlier revisions that still take tasks. */
   readonly old: number;
 }
 
-/** How far a fleet is on its way to its latest revision. */
+/** Computes the progress of a fleet towards its latest revision. */
 export function progressOf(
   { name, record, state }: StoredFleet,
   hosts: readonly StoredHost[],
@@ -47,27 +46,29 @@ export function progressOf(
   };
 }
 
-/** Follows fleets until they are what they should be. The exit code says whether all of them have come to that. */
+/** Prints progress until each rollout finishes. Returns a failure exit code if any of them fails. */
 export async function followRoll(
   { output, signal }: Context,
   store: FleetStore,
   names: readonly string[],
 ): Promise<ExitCode> {
   const revisions = new Map<string, number>();
-  const told = new Map<string, string>();
+  const lastPrinted = new Map<string, string>();
   let exitCode: ExitCode = EXIT_CODES.ok;
-  for (const open = new Set(names); open.size > 0; await sleep(LOOK_MS, { signal }).catch(() => undefined)) {
-    if (signal.aborted) throw interrupted({ advice: 'The roll goes on: reeve fleet list shows how far it has come.' });
+  for (const open = new Set(names); open.size > 0; await sleep(POLL_MS, { signal }).catch(() => undefined)) {
+    if (signal.aborted)
+      throw interrupted({ advice: 'The rollout continues. Check its progress with "reeve fleet list".' });
     const hosts = await store.hosts();
     for (const name of open) {
       const fleet = await store.fleet(name);
-      const end = fleet === undefined ? { text: 'was deleted', isGood: false } : endOf(fleet, { hosts, revisions });
+      const end =
+        fleet === undefined ? { text: 'was deleted', succeeded: false } : rolloutOutcome(fleet, { hosts, revisions });
       const text = end?.text ?? progressText(fleet as StoredFleet, hosts);
-      if (told.get(name) !== text) output.note(`${name}  ${text}`);
-      told.set(name, text);
+      if (lastPrinted.get(name) !== text) output.note(`${name}  ${text}`);
+      lastPrinted.set(name, text);
       if (end === undefined) continue;
       open.delete(name);
-      if (!end.isGood) exitCode = EXIT_CODES.failed;
+      if (!end.succeeded) exitCode = EXIT_CODES.failed;
     }
   }
   return exitCode;
@@ -80,33 +81,33 @@ function progressText(fleet: StoredFleet, hosts: readonly StoredHost[]): string 
   return `${healthy} of ${wanted} healthy${rest}${problem === undefined ? '' : `: ${problem}`}`;
 }
 
-/** Whether nothing is to run, and nothing does. */
+/** Whether the fleet is scaled to zero and has no workers left. */
 export function isEmpty({ healthy, wanted, old }: FleetProgress): boolean {
   return wanted + healthy + old === 0;
 }
 
-interface Following {
+interface RolloutState {
   readonly hosts: readonly StoredHost[];
-  /** Which one was applied. */
+  /** The applied revision of each fleet. */
   readonly revisions: Map<string, number>;
 }
 
-/** What a roll has come to; undefined while it goes on. */
-function endOf(
+/** Returns the outcome of a rollout, or undefined while it is in progress. */
+function rolloutOutcome(
   fleet: StoredFleet,
-  { hosts, revisions }: Following,
-): { readonly text: string; readonly isGood: boolean } | undefined {
+  { hosts, revisions }: RolloutState,
+): { readonly text: string; readonly succeeded: boolean } | undefined {
   const { name, record, state } = fleet;
   const latest = latestOf(record);
   const applied = revisions.get(name) ?? latest.revision;
   revisions.set(name, applied);
   if (latest.revision !== applied)
-    return { text: latest.comment ?? `revision ${latest.revision} has replaced it`, isGood: false };
-  if (state.good === applied) return { text: `revision ${applied} is healthy`, isGood: true };
+    return { text: latest.comment ?? `superseded by revision ${latest.revision}`, succeeded: false };
+  if (state.good === applied) return { text: `revision ${applied} is healthy`, succeeded: true };
   if (latest.spec.per === 'fleet' && isEmpty(progressOf(fleet, hosts)))
-    return { text: `revision ${applied} has no workers, as none are wanted now`, isGood: true };
-  const isLeft = latest.spec.roll.onFailure === 'stop' || state.good === undefined;
-  if (state.failed?.revision === applied && isLeft)
-    return { text: state.problem ?? state.failed.reason, isGood: false };
+    return { text: `revision ${applied} is scaled to zero`, succeeded: true };
+  const staysFailed = latest.spec.roll.onFailure === 'stop' || state.good === undefined;
+  if (state.failed?.revision === applied && staysFailed)
+    return { text: state.problem ?? state.failed.reason, succeeded: false };
   return undefined;
 }

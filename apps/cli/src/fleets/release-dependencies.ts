@@ -2,9 +2,9 @@ import type { AgentRecord } from '@reeve/fleets';
 import semver from 'semver';
 import * as z from 'zod';
 
-/** What the `package.json` of a release asks of the machines that run it; what it says otherwise is npm's business. */
+/** The host requirements in a release's `package.json`. Other fields are ignored. */
 export interface ReleaseNeeds {
-  /** Versions of Node, such as `>=22`. */
+  /** A Node.js version range, such as `>=22`. */
   readonly node?: string | undefined;
   /** Such as `linux`, or `!win32`. */
   readonly os: readonly string[];
@@ -19,7 +19,7 @@ const manifest = z.object({
   cpu: list,
 });
 
-/** Reads them; a file that is no `package.json` asks for nothing. */
+/** Parses the requirements. An invalid `package.json` has none. */
 export function needsIn(packageJson: string): ReleaseNeeds | undefined {
   try {
     const { engines, os, cpu } = manifest.parse(JSON.parse(packageJson));
@@ -29,7 +29,7 @@ export function needsIn(packageJson: string): ReleaseNeeds | undefined {
   }
 }
 
-/** What a host lacks, in words; undefined when it can run the release. */
+/** Describes an unmet requirement, or returns undefined if the host can run the release. */
 export function lackOf(
   { node, os, cpu }: ReleaseNeeds,
   host: Pick<AgentRecord, 'node' | 'platform'>,
@@ -39,11 +39,11 @@ export function lackOf(
   if (isRange && !semver.satisfies(host.node, node, { includePrerelease: true }))
     return `has Node ${host.node}, not ${node}`;
   if (!allows(os, system)) return `runs ${system}, not ${os.join(' or ')}`;
-  if (!allows(cpu, processor.join('-'))) return `has a processor ${processor.join('-')}, not ${cpu.join(' or ')}`;
+  if (!allows(cpu, processor.join('-'))) return `has CPU ${processor.join('-')}, not ${cpu.join(' or ')}`;
   return undefined;
 }
 
-/** As npm reads such a list: names that will do, or those with `!` that will not. */
+/** Follows npm: the list names allowed values, and `!` marks excluded ones. */
 function allows(names: readonly string[], own: string): boolean {
   if (names.includes(`!${own}`)) return false;
   const wanted = names.filter((name) => !name.startsWith('!'));

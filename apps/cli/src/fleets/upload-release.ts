@@ -7,20 +7,20 @@ import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { PackedRelease } from './pack.ts';
 
-/** A release is safe when so many hosts have it, where there are so many. */
+/** The number of hosts to upload to, if that many exist. */
 const COPIES = 2;
-const ASK_MS_MAX = 10_000;
+const REQUEST_MS_MAX = 10_000;
 const SEND_MS_MAX = 10 * 60_000;
 
-/** Gives a release to hosts, from which all others have it. Those that have it already are not sent anything. */
+/** Uploads a release to a few agents, from which the others download it. Skips agents that already have it. */
 export async function shipRelease(store: FleetStore, release: PackedRelease): Promise<void> {
   const token = (await store.token()) ?? '';
   const agents = (await store.hosts()).flatMap(({ agent }) => agent ?? []);
   if (agents.length === 0) {
-    const advice = 'Start one on each machine that is to run workers: reeve agent. `reeve up` contains one.';
+    const advice = 'Run "reeve agent" on each machine that should run workers. "reeve up" includes an agent.';
     throw new CliError(
       { code: 'refused', exitCode: EXIT_CODES.refused, advice },
-      'no agent is there to take the release',
+      'Cannot upload the release: no agent is running',
     );
   }
   const problems: string[] = [];
@@ -32,15 +32,15 @@ export async function shipRelease(store: FleetStore, release: PackedRelease): Pr
     if (copies >= Math.min(COPIES, agents.length)) return;
   }
   if (copies > 0) return;
-  const advice = 'Agents serve releases over HTTP: see whether their addresses can be reached from here.';
+  const advice = "Releases are uploaded over HTTP. Check that the agents' addresses are reachable from this machine.";
   const facts = { code: 'unreachable', exitCode: EXIT_CODES.unreachable, advice } as const;
-  throw new CliError(facts, `no agent has taken the release\n${problems.join('\n')}`);
+  throw new CliError(facts, `Failed to upload the release to any agent:\n${problems.join('\n')}`);
 }
 
-/** What went wrong; undefined when the agent has the release. */
+/** Returns the error text, or undefined once the agent has the release. */
 async function send(url: string, token: string, { file, bytes }: PackedRelease): Promise<string | undefined> {
   const headers = { authorization: `Bearer ${token}` };
-  const there = await fetch(url, { method: 'HEAD', headers, signal: timeoutSignal(ASK_MS_MAX) });
+  const there = await fetch(url, { method: 'HEAD', headers, signal: timeoutSignal(REQUEST_MS_MAX) });
   if (there.ok) return undefined;
   const answer = await fetch(url, {
     method: 'PUT',

@@ -4,14 +4,14 @@ import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import { readTask } from './task-object.ts';
 
-/** Where a line came from. */
+/** The location of a line, for error messages. */
 export interface LinePlace {
   readonly source: string;
-  /** Counted from 1. */
+  /** Starts at 1. */
   readonly line: number;
 }
 
-/** The task that one line of a file of tasks asks for (`readTask`). Throws `input_invalid`, naming the place. */
+/** Parses one line of a task file. @throws CliError `input_invalid` with the line number */
 export function parseBulkLine(text: string, place: LinePlace): TaskRequest {
   const json = readJson(text);
   const read = 'problem' in json ? json : readTask(json.value);
@@ -19,8 +19,8 @@ export function parseBulkLine(text: string, place: LinePlace): TaskRequest {
   throw wrongTasks(`${place.source}: line ${place.line} ${read.problem}`);
 }
 
-/** Tasks in a file that cannot be submitted. */
+/** Creates the error for an invalid task file. */
 export function wrongTasks(message: string): CliError {
-  const advice = 'Each line is one task: {"handler": "resize", "payload": {…}} or {"argv": ["ls", "-l"]}.';
+  const advice = 'Write one task per line, such as {"handler": "resize", "payload": {…}} or {"argv": ["ls", "-l"]}.';
   return new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice }, message);
 }

@@ -5,10 +5,9 @@ import { interrupted, usageError } from '../cli-error.ts';
 import { contents } from './contents.ts';
 
 /**
- * Bytes given on the command line: text as it stands, `@file`, or `-` for standard input, which is read until `signal`
- * fires.
+ * Reads a data argument: literal text, `@file`, or `-` for standard input.
  *
- * @throws CliError `usage` where there is no such file; `interrupted`
+ * @throws CliError `usage` if the file cannot be read, or `interrupted`
  */
 export async function readBytes(argument: string, stdin: Readable, signal: AbortSignal): Promise<Buffer> {
   if (argument === '-') return readAll(stdin, signal);
@@ -16,8 +15,8 @@ export async function readBytes(argument: string, stdin: Readable, signal: Abort
   try {
     return await contents(argument.slice(1));
   } catch (error) {
-    const advice = 'After @ comes the name of a file. Text that begins with @ goes through standard input: "-".';
-    throw usageError(`cannot read the data: ${messageOf(error)}`, advice);
+    const advice = 'A leading @ names a file. To pass text that starts with @, use - and standard input.';
+    throw usageError(`Cannot read the data: ${messageOf(error)}`, advice);
   }
 }
 

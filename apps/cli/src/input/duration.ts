@@ -1,18 +1,19 @@
-import { usageError } from '../cli-error.ts';
+import { quote, usageError } from '../cli-error.ts';
 import { optionValue } from './option-value.ts';
 
 const UNITS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 type Unit = keyof typeof UNITS;
 
 const PART = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/gy;
-/** Whoever says more has made a mistake. */
+/** Longer durations are almost certainly typos. */
 export const DURATION_MS_MAX = 3650 * UNITS.d;
 
-/** The milliseconds that `text` says: `500ms`, `10s`, `5m`, `2h`, `1d`, parts together as in `1h30m`, or `0`. */
+/** Parses a duration to milliseconds: `500ms`, `10s`, `5m`, `2h`, `1d`, a combination such as `1h30m`, or `0`. */
 export function parseDuration(text: string): number {
   const ms = text === '0' ? 0 : sumOfParts(text);
-  if (ms === undefined) throw usageError(`"${text}" is not a duration`, 'Say it like 500ms, 10s, 5m, 2h or 1h30m.');
-  if (ms > DURATION_MS_MAX) throw usageError(`"${text}" is longer than ten years`, 'Choose a shorter time.');
+  if (ms === undefined) throw usageError(`Invalid duration ${quote(text)}`, 'Examples: 500ms, 10s, 5m, 2h, 1h30m.');
+  if (ms > DURATION_MS_MAX)
+    throw usageError(`Duration ${quote(text)} exceeds the maximum of ten years`, 'Use a shorter duration.');
   return Math.round(ms);
 }
 
@@ -27,7 +28,7 @@ function sumOfParts(text: string): number | undefined {
   return end === text.length && end > 0 ? ms : undefined;
 }
 
-/** A duration for people, in at most two units: `12 ms`, `3.4 s`, `2m 05s`, `5h 20m`, `3d 4h`. */
+/** Formats a duration with at most two units: `12 ms`, `3.4 s`, `2m 05s`, `5h 20m`, `3d 4h`. */
 export function formatDuration(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
   if (ms < UNITS.m - 50) return `${(ms / 1_000).toFixed(1)} s`;
@@ -43,18 +44,18 @@ function pad(count: number): string {
   return String(count).padStart(2, '0');
 }
 
-/** The value of an option that takes a duration. */
+/** Parser for a duration option. */
 export const duration = optionValue(parseDuration);
 
-/** No server hears from a client more often, and no client can be heard in less. */
+/** Heartbeats cannot keep a shorter session alive. */
 const SESSION_MS_MIN = 100;
 
-/** The value of an option that says how long a session lasts without a sign of life. */
+/** Parser for a session timeout option. */
 export const sessionDuration = optionValue((text) => {
   const ms = parseDuration(text);
   if (ms >= SESSION_MS_MIN) return ms;
   throw usageError(
-    `"${text}" is too short for a session`,
-    `It lasts at least ${SESSION_MS_MIN}ms, better some seconds.`,
+    `Session timeout ${quote(text)} is too short`,
+    `The minimum is ${SESSION_MS_MIN}ms; several seconds are recommended.`,
   );
 });

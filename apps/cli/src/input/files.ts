@@ -3,14 +3,14 @@ import { resolve } from 'node:path';
 import { messageOf } from '@reeve/base';
 import { usageError } from '../cli-error.ts';
 
-/** The absolute paths of files that must be readable, such as modules of handlers. */
+/** Checks that the files are readable and returns their absolute paths. */
 export function readableFiles(files: readonly string[]): readonly string[] {
   return files.map((file) => {
     try {
       accessSync(file, constants.R_OK);
       return resolve(file);
     } catch (error) {
-      throw usageError(`cannot read ${file}: ${messageOf(error)}`);
+      throw usageError(`Cannot read ${file}: ${messageOf(error)}`);
     }
   });
 }

@@ -5,15 +5,15 @@ import { optionValue } from './option-value.ts';
 import { readTextSync } from './text-input.ts';
 
 const parse = optionValue((text: string): readonly AuthInfo[] =>
-  text.startsWith('@') ? linesOf(text.slice(1)).map(identity) : [identity(text)],
+  text.startsWith('@') ? readLines(text.slice(1)).map(identity) : [identity(text)],
 );
 
-/** Adds `SCHEME:CREDENTIALS`, or those in the lines of `@FILE`, to the identities that an option had before. */
+/** Parser for the repeatable `--auth` option: `SCHEME:CREDENTIALS`, or `@FILE` with one such entry per line. */
 export function addIdentity(text: string, before: readonly AuthInfo[] = []): readonly AuthInfo[] {
   return [...before, ...parse(text)];
 }
 
-/** The identities in lines of `SCHEME:CREDENTIALS` that the environment variable `name` holds. @throws CliError `usage` */
+/** Parses the `SCHEME:CREDENTIALS` lines of the environment variable `name`. @throws CliError `usage` */
 export function identitiesIn(text: string, name: string): readonly AuthInfo[] {
   try {
     return text.split('\n').flatMap((line) => (line.trim() === '' ? [] : parse(line.trim())));
@@ -25,10 +25,10 @@ export function identitiesIn(text: string, name: string): readonly AuthInfo[] {
 function identity(text: string): AuthInfo {
   const colon = text.indexOf(':');
   if (colon > 0) return { scheme: text.slice(0, colon), auth: Buffer.from(text.slice(colon + 1)) };
-  throw usageError('It has no scheme', 'Say it like digest:user:password, or @FILE with such lines.');
+  throw usageError('The credentials have no scheme', 'Use digest:user:password, or @FILE with one entry per line.');
 }
 
-function linesOf(file: string): readonly string[] {
+function readLines(file: string): readonly string[] {
   const lines = readTextSync(file).split(/[\r\n]+/);
   return lines.map((line) => line.trim()).filter((line) => line !== '');
 }

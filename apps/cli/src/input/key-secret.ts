@@ -5,18 +5,18 @@ import { usageError } from '../cli-error.ts';
 
 const SECRET_BYTES = 32;
 
-/** What keys are made of: as it stands in a file, which is made when it is missing; without a file a new one each time. */
+/** Reads the console's signing secret, creating the file if it is missing. Without a file, returns a random secret. */
 export function keySecret(file: string | undefined): Buffer {
   if (file === undefined) return randomBytes(SECRET_BYTES);
   try {
-    // Only its owner may read it, from its first moment on.
+    // Create the file with owner-only permissions from the start.
     writeFileSync(file, `${randomBytes(SECRET_BYTES).toString('hex')}\n`, { flag: 'wx', mode: 0o600 });
   } catch (error) {
     if (codeOf(error) !== 'EEXIST') throw unusable(file, messageOf(error));
   }
   const secret = Buffer.from(readText(file).trim(), 'hex');
   if (secret.length >= SECRET_BYTES) return secret;
-  throw unusable(file, 'it holds no secret of a console');
+  throw unusable(file, 'it does not contain a console secret');
 }
 
 function readText(file: string): string {
@@ -29,7 +29,7 @@ function readText(file: string): string {
 
 function unusable(file: string, reason: string) {
   return usageError(
-    `--key-file ${file} cannot be used: ${reason}`,
-    'Name another file, or delete it: it is made anew.',
+    `Cannot use --key-file ${file}: ${reason}`,
+    'Choose another file, or delete this one to generate a new secret.',
   );
 }

@@ -6,29 +6,29 @@ import { type LinePlace, parseBulkLine, wrongTasks } from './bulk-line.ts';
 import type { RepeatableInput } from './repeatable-input.ts';
 import { textLines } from './text-lines.ts';
 
-/** So many wrong lines are named. */
-const NAMED_MAX = 20;
+/** Maximum number of invalid lines to list. */
+const LISTED_MAX = 20;
 
-/** The tasks of a file: one per line, empty lines left out. */
+/** Yields one task per non-empty line. */
 export async function* readTasks(input: RepeatableInput): AsyncGenerator<TaskRequest> {
-  for await (const { text, place } of tasksIn(input)) yield parseBulkLine(text, place);
+  for await (const { text, place } of taskLines(input)) yield parseBulkLine(text, place);
 }
 
-/** Reads all tasks of a file and says how many there are. @throws CliError `input_invalid` that names each wrong line */
+/** Validates all tasks and returns their count. @throws CliError `input_invalid` listing the invalid lines */
 export async function countTasks(input: RepeatableInput): Promise<number> {
-  const wrong: string[] = [];
+  const problems: string[] = [];
   let tasks = 0;
-  for await (const { text, place } of tasksIn(input)) {
-    const problem = problemOf(text, place);
-    if (problem !== undefined) wrong.push(problem);
+  for await (const { text, place } of taskLines(input)) {
+    const problem = validateLine(text, place);
+    if (problem !== undefined) problems.push(problem);
     tasks += 1;
   }
-  if (wrong.length === 0) return tasks;
-  const more = wrong.length > NAMED_MAX ? [`and ${wrong.length - NAMED_MAX} more wrong lines`] : [];
-  throw wrongTasks([...wrong.slice(0, NAMED_MAX), ...more].join('\n'));
+  if (problems.length === 0) return tasks;
+  const more = problems.length > LISTED_MAX ? [`and ${problems.length - LISTED_MAX} more invalid lines`] : [];
+  throw wrongTasks([...problems.slice(0, LISTED_MAX), ...more].join('\n'));
 }
 
-function problemOf(text: string, place: LinePlace): string | undefined {
+function validateLine(text: string, place: LinePlace): string | undefined {
   try {
     checkTask(parseBulkLine(text, place));
     return undefined;
@@ -37,7 +37,7 @@ function problemOf(text: string, place: LinePlace): string | undefined {
   }
 }
 
-async function* tasksIn({ source, chunks }: RepeatableInput): AsyncGenerator<{ text: string; place: LinePlace }> {
+async function* taskLines({ source, chunks }: RepeatableInput): AsyncGenerator<{ text: string; place: LinePlace }> {
   let line = 0;
   for await (const text of textLines(chunks(), source)) {
     line += 1;

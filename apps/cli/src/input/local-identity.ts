@@ -1,15 +1,15 @@
 import { hostname, userInfo } from 'node:os';
 
-/** Who gives a command, for those who ask later: the user and the host. */
+/** Returns user@host, recorded as the author of changes. */
 export function ownName(): string {
   return `${userName()}@${hostname()}`;
 }
 
-/** The user who gives a command. In a container it may have no name, only a number. */
+/** Falls back to the uid, because a user in a container may have no name. */
 export function userName(): string {
   try {
     return userInfo().username;
   } catch {
-    return String(process.getuid?.() ?? 'somebody');
+    return String(process.getuid?.() ?? 'unknown');
   }
 }

@@ -1,19 +1,19 @@
-import { usageError } from '../cli-error.ts';
+import { quote, usageError } from '../cli-error.ts';
 import type { Bounds } from './numbers.ts';
 import { optionValue } from './option-value.ts';
 
-/** The mebibytes that `text` says: `512M`, `2G`, `1.5 GiB`, or a number of mebibytes. */
+/** Parses a memory size to MiB: `512M`, `2G`, `1.5 GiB`, or a bare number of MiB. */
 export function parseMemory(text: string): number {
   const [, number, unit = 'M'] = /^(\d+(?:\.\d+)?)\s*([MG])?i?B?$/i.exec(text) ?? [];
-  if (number === undefined) throw usageError(`"${text}" is no amount of memory`, 'Say it like 512M or 8G.');
+  if (number === undefined) throw usageError(`Invalid memory size ${quote(text)}`, 'Examples: 512M, 8G.');
   return Math.round(Number(number) * (unit.toUpperCase() === 'G' ? 1024 : 1));
 }
 
-/** A parser for an option that takes an amount of memory, within bounds of mebibytes. */
+/** Creates a parser for a memory option with bounds in MiB. */
 export function memoryWithin({ min, max }: Bounds): (text: string) => number {
   return optionValue((text) => {
     const mebibytes = parseMemory(text);
     if (mebibytes >= min && mebibytes <= max) return mebibytes;
-    throw usageError(`"${text}" is not between ${min}M and ${max}M`);
+    throw usageError(`Memory size ${quote(text)} must be between ${min}M and ${max}M`);
   });
 }

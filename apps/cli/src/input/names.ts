@@ -1,38 +1,38 @@
 import { isNamespaceName, NAMESPACE_NAME_RULE } from '@reeve/tasks/namespace-name';
 import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks/queue-name';
-import { usageError } from '../cli-error.ts';
+import { quote, usageError } from '../cli-error.ts';
 import { optionValue } from './option-value.ts';
 
-/** What a process may be called: something that can be seen, on one line. */
+/** One non-blank line without control characters. */
 const PROCESS_NAME = /^(?=.*\S)[^\p{Cc}]{1,128}$/u;
 
-function checkedQueue(text: string): string {
+function validateQueue(text: string): string {
   if (isQueueName(text)) return text;
-  throw usageError(`"${text}" is not a queue`, `Use ${QUEUE_NAME_RULE}.`);
+  throw usageError(`Invalid queue name ${quote(text)}`, `Use ${QUEUE_NAME_RULE}.`);
 }
 
-/** The value of an option that names a queue of tasks. */
-export const queueName = optionValue(checkedQueue);
+/** Parser for a task queue name. */
+export const queueName = optionValue(validateQueue);
 
-const queuesIn = optionValue((text) => {
+const parseQueues = optionValue((text) => {
   const names = text.split(',').map((name) => name.trim());
   const given = names.filter((name) => name !== '');
-  return (given.length === 0 ? [text] : given).map(checkedQueue);
+  return (given.length === 0 ? [text] : given).map(validateQueue);
 });
 
-/** Adds the queues of a text, with commas between them, to those that an option had before. */
+/** Parser for a repeatable, comma-separated list of queues. */
 export function addQueues(text: string, before: readonly string[] = []): readonly string[] {
-  return [...new Set([...before, ...queuesIn(text)])];
+  return [...new Set([...before, ...parseQueues(text)])];
 }
 
-/** The value of an argument that names a namespace. */
+/** Parser for a namespace name. */
 export const namespaceName = optionValue((text) => {
   if (isNamespaceName(text)) return text;
-  throw usageError(`"${text}" is no name of a namespace`, `Use ${NAMESPACE_NAME_RULE}.`);
+  throw usageError(`Invalid namespace name ${quote(text)}`, `Use ${NAMESPACE_NAME_RULE}.`);
 });
 
-/** The value of an option that says what a process or a person is called. */
+/** Parser for the name of a process or an author. */
 export const plainName = optionValue((text) => {
   if (PROCESS_NAME.test(text)) return text;
-  throw usageError(`${JSON.stringify(text)} is not a name`, 'A name is one line, with at most 128 characters.');
+  throw usageError(`Invalid name ${quote(text)}`, 'Use one line of at most 128 characters.');
 });

@@ -1,30 +1,29 @@
 import { isIP } from 'node:net';
-import { usageError } from '../cli-error.ts';
+import { quote, usageError } from '../cli-error.ts';
 import { optionValue } from './option-value.ts';
 
-/** What `--notify-to` is for. */
-export const NOTIFY_TO =
-  'hosts and networks, such as 10.0.0.0/8, that may be told of something though they are not of the public internet';
+/** Help text of `--notify-to`. */
+export const NOTIFY_TO = 'Private hosts or networks that webhooks may call, such as 10.0.0.0/8';
 
 const HOST = /^[a-z0-9_]([a-z0-9_.-]{0,251}[a-z0-9_])?$/i;
 
-const hostsIn = optionValue((text) => {
+const parseHosts = optionValue((text) => {
   const hosts = text.split(',').map((host) => host.trim());
   const wrong = hosts.find((host) => !isHostOrNetwork(host));
   if (wrong === undefined) return hosts;
-  throw usageError(`"${wrong}" is no host or network`, 'Say it like hooks.internal, 10.1.2.3 or 10.0.0.0/8.');
+  throw usageError(`Invalid host or network ${quote(wrong)}`, 'Examples: hooks.internal, 10.1.2.3, 10.0.0.0/8.');
 });
 
-/** Adds the hosts and networks of a text, with commas between them, to those that the option had before. */
+/** Parser for a repeatable, comma-separated list of hosts and networks. */
 export function notifyHost(text: string, before: readonly string[] = []): readonly string[] {
-  return [...before, ...hostsIn(text)];
+  return [...before, ...parseHosts(text)];
 }
 
 function isHostOrNetwork(text: string): boolean {
   return isNetwork(text) || HOST.test(text);
 }
 
-/** Whether this is an address, or a network such as `10.0.0.0/8`. */
+/** Whether the text is an IP address or a CIDR range such as `10.0.0.0/8`. */
 export function isNetwork(text: string): boolean {
   const [host = '', bits, ...more] = text.split('/');
   const family = isIP(host);

@@ -1,17 +1,17 @@
 import { InvalidArgumentError } from 'commander';
 
-/** The bounds of a whole number that an option takes. */
+/** Inclusive bounds. */
 export interface Bounds {
   readonly min: number;
   readonly max: number;
 }
 
-/** A parser for an option that takes a whole number within bounds. */
+/** Creates a parser for an integer option. */
 export function wholeNumber(bounds: Bounds): (text: string) => number {
   return (text) => {
     const number = Number(text);
     if (/^-?\d+$/.test(text) && number >= bounds.min && number <= bounds.max) return number;
-    throw new InvalidArgumentError(`It must be a whole number between ${bounds.min} and ${bounds.max}.`);
+    throw new InvalidArgumentError(`Expected an integer between ${bounds.min} and ${bounds.max}.`);
   };
 }
 

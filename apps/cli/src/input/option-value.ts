@@ -2,7 +2,7 @@ import { messageOf } from '@reeve/base';
 import { InvalidArgumentError } from 'commander';
 import { CliError } from '../cli-error.ts';
 
-/** Makes a parser of an option's value fail as commander expects it, so that the message names the option. */
+/** Wraps a parser so that it throws commander's error type, whose message names the option. */
 export function optionValue<T>(parse: (text: string) => T): (text: string) => T {
   return (text) => {
     try {

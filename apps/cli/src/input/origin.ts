@@ -1,23 +1,23 @@
-import { usageError } from '../cli-error.ts';
+import { quote, usageError } from '../cli-error.ts';
 import { optionValue } from './option-value.ts';
 
-/** What `--allow-origin` is for. */
+/** Help text of `--allow-origin`. */
 export const ALLOW_ORIGIN =
-  'pages elsewhere that may use the HTTP API with a key of their own: https://app.example.com';
+  'CORS origins that may call the HTTP API with their own API key, such as https://app.example.com';
 
-const THIS_MACHINE = /^(localhost|127(\.\d+){3}|\[::1\])$/;
+const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 
-const originIn = optionValue((text) => {
+const parseOrigin = optionValue((text) => {
   const url = URL.canParse(text) ? new URL(text) : undefined;
-  const isSafe = url?.protocol === 'https:' || (url?.protocol === 'http:' && THIS_MACHINE.test(url.hostname));
+  const isSafe = url?.protocol === 'https:' || (url?.protocol === 'http:' && LOOPBACK.test(url.hostname));
   if (url !== undefined && isSafe && url.href === `${url.origin}/`) return url.origin;
   throw usageError(
-    `"${text}" is no origin of pages`,
-    'Say it like https://app.example.com; http is for pages of this machine.',
+    `Invalid origin ${quote(text)}`,
+    'Example: https://app.example.com. Plain http is allowed only for localhost.',
   );
 });
 
-/** Adds the origin that a text names to those that the option had before. */
+/** Parser for the repeatable `--allow-origin` option. */
 export function allowedOrigin(text: string, before: readonly string[] = []): readonly string[] {
-  return [...before, originIn(text)];
+  return [...before, parseOrigin(text)];
 }

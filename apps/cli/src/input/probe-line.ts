@@ -4,9 +4,9 @@ import { type Address, parseAddress } from './address.ts';
 import { PROBE_FORMS } from './probe-forms.ts';
 
 /**
- * The check that an option `--probe` names.
+ * Parses `--probe`.
  *
- * @param own where the instance is, which `tcp` alone means
+ * @param own the address of the instance, used by a bare `tcp`
  */
 export function probeCheck(text: string, own: Address): Check {
   if (/^https?:\/\//.test(text) && URL.canParse(text)) return httpCheck(text);
@@ -17,5 +17,5 @@ export function probeCheck(text: string, own: Address): Check {
   }
   const line = text.startsWith('cmd:') ? text.slice('cmd:'.length).trim() : '';
   if (line !== '') return commandCheck(['/bin/sh', '-c', line]);
-  throw usageError('what is given is not a probe', `A probe is ${PROBE_FORMS}.`);
+  throw usageError('Invalid --probe value', `Use ${PROBE_FORMS}.`);
 }

@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline/promises';
 import { codeOf } from '@reeve/base';
 import { interrupted } from '../cli-error.ts';
 
-/** What somebody at the terminal types after a question. @throws CliError `interrupted` at Ctrl-C and Ctrl-D */
+/** Prompts on the terminal and returns the answer. @throws CliError `interrupted` on Ctrl-C and Ctrl-D */
 export async function askPerson(question: string, signal: AbortSignal): Promise<string> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   try {

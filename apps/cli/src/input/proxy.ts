@@ -1,22 +1,25 @@
-import { usageError } from '../cli-error.ts';
+import { quote, usageError } from '../cli-error.ts';
 import { isNetwork } from './notify-host.ts';
 import { optionValue } from './option-value.ts';
 
-/** The header in which oauth2-proxy says who somebody is. */
+/** The header in which oauth2-proxy sends the user name. */
 export const USER_HEADER = 'X-Forwarded-Email';
 
-const networkIn = optionValue((text) => {
+const parseNetwork = optionValue((text) => {
   if (isNetwork(text)) return text;
-  throw usageError(`"${text}" is no address`, 'Say the one that the proxy comes from, like 10.0.0.5 or 10.0.0.0/24.');
+  throw usageError(
+    `Invalid proxy address ${quote(text)}`,
+    'Use the source address of the proxy, such as 10.0.0.5 or 10.0.0.0/24.',
+  );
 });
 
-/** Adds the address or network of a proxy to those that the option had before. */
+/** Parser for the repeatable `--behind-proxy` option. */
 export function proxyAddress(text: string, before: readonly string[] = []): readonly string[] {
-  return [...before, networkIn(text)];
+  return [...before, parseNetwork(text)];
 }
 
-/** The value of an option that names a header. */
+/** Parser for an HTTP header name. */
 export const headerName = optionValue((text) => {
   if (/^[a-z][\w-]{0,63}$/i.test(text)) return text;
-  throw usageError(`"${text}" is no name of a header`, `Say it like ${USER_HEADER}.`);
+  throw usageError(`Invalid header name ${quote(text)}`, `Example: ${USER_HEADER}.`);
 });

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
-import { usageError } from '../cli-error.ts';
+import { quote, usageError } from '../cli-error.ts';
 
 const DIGEST = /^digest:([^:]+):(.+)$/s;
 const HASH = /^[A-Za-z0-9+/]{27}=$/;
 const OTHERS = /^(sasl|x509|ip):.+$/s;
 
 /**
- * An identity as access lists have it. A password of scheme digest is replaced by what coordinators know of it.
+ * Parses an identity into its ACL form. A digest password is replaced by its hash.
  *
  * @throws CliError `usage`
  */
@@ -18,8 +18,8 @@ export function roleHolder(text: string): string {
     return `digest:${user}:${hash}`;
   }
   if (OTHERS.test(given) || given === 'world:anyone') return given;
-  // What may be a password is not repeated.
+  // Do not echo a possible password.
   const shown = given.replace(/^digest:.*$/s, 'digest:…');
-  const advice = 'It is sasl:USER, digest:USER:PASSWORD, x509:SUBJECT, ip:ADDRESS, or world:anyone for everybody.';
-  throw usageError(`"${shown}" is no identity`, advice);
+  const advice = 'Use sasl:USER, digest:USER:PASSWORD, x509:SUBJECT, ip:ADDRESS, or world:anyone.';
+  throw usageError(`Invalid identity ${quote(shown)}`, advice);
 }

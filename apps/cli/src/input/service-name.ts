@@ -1,10 +1,10 @@
-import { usageError } from '../cli-error.ts';
+import { quote, usageError } from '../cli-error.ts';
 
-/** What a lock, an election or a semaphore may be called: one step of a path. */
+/** The name of a lock, election or other recipe: one path segment. */
 const NAME = /^[^/\s\p{Cc}]+$/u;
 
-/** The znode of a thing called `name` under the room of its kind, such as `locks`. */
-export function servicePath(root: string, room: string, name: string): string {
-  if (NAME.test(name) && name !== '.' && name !== '..') return `${root}/${room}/${name}`;
-  throw usageError(`"${name}" is not a name`, 'A name has no slash and no space, such as nightly-backup.');
+/** Returns the znode of a named recipe under the directory for its kind, such as `locks`. */
+export function servicePath(root: string, kind: string, name: string): string {
+  if (NAME.test(name) && name !== '.' && name !== '..') return `${root}/${kind}/${name}`;
+  throw usageError(`Invalid name ${quote(name)}`, 'Use a name without slashes or spaces, such as nightly-backup.');
 }

@@ -1,20 +1,21 @@
 import { messageOf, nearest } from '@reeve/base';
 import type { SubmitOptions, TaskRequest } from '@reeve/sdk';
 import * as z from 'zod';
+import { quote } from '../cli-error.ts';
 import { UNIQUE_SCOPES, UNIQUE_THENS, UNIQUE_WHILES } from '../commands/tasks/unique-options.ts';
 import { defined } from './defined.ts';
 import { DURATION_MS_MAX, parseDuration } from './duration.ts';
 import { parseMemory } from './memory.ts';
 
-/** What somebody has written down, or what is wrong with it, in words that follow its name. */
+/** A parsed value, or a problem phrased to follow the name of the input ("line 3 …"). */
 export type Reading<T> = { readonly value: T } | { readonly problem: string };
 
-/** A duration in a file: text as options take it, or milliseconds. */
+/** A duration in a file: a string such as `5m`, or milliseconds. */
 export const durationIn = amountIn(z.int().min(0).max(DURATION_MS_MAX), parseDuration);
-/** An amount of memory in a file: text as options take it, or mebibytes. */
+/** A memory size in a file: a string such as `2G`, or MiB. */
 export const memoryIn = amountIn(z.int(), parseMemory);
 
-/** A number, or a text that says one. */
+/** Accepts a number, or a string that `parse` converts to one. */
 function amountIn(number: z.ZodInt, parse: (text: string) => number) {
   return z.union([number, z.string()]).transform((value, context) => {
     if (typeof value === 'number') return value;
@@ -82,38 +83,38 @@ type Settings = Pick<z.infer<typeof handlerLine>, keyof typeof settings>;
  * the SDK calls these.
  */
 export function readTask(value: unknown): Reading<TaskRequest> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return { problem: 'is no JSON object' };
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return { problem: 'is not a JSON object' };
   if ('handler' in value) {
     const read = readAs(handlerLine, value);
     if ('problem' in read) return read;
     const { handler, payload, ...rest } = read.value;
     return { value: { handler, ...(payload === undefined ? {} : { payload }), ...optionsOf(rest) } };
   }
-  if (!('argv' in value) && !('shell' in value)) return { problem: 'has neither "handler" nor "argv" nor "shell"' };
+  if (!('argv' in value) && !('shell' in value)) return { problem: 'must have "handler", "argv" or "shell"' };
   const read = readAs(commandLine, value);
   if ('problem' in read) return read;
   const { argv = [], shell, cwd, env, ...rest } = read.value;
   return { value: defined({ argv, shell, cwd, env, ...optionsOf(rest) }) };
 }
 
-/** Reads a value by a schema; the problem names the field, and for a mistyped one that which was meant. */
+/** Validates a value against a schema. The problem names the field, and suggests a name for a misspelled one. */
 export function readAs<T>(schema: z.ZodType<T>, value: unknown): Reading<T> {
   const parsed = schema.safeParse(value);
   if (parsed.success) return { value: parsed.data };
   const { issues } = parsed.error;
-  // A mistyped name is missing under its right one as well.
+  // A misspelled field is also reported as missing under its correct name, so prefer the unknown key.
   const issue = issues.find(({ code }) => code === 'unrecognized_keys') ?? issues[0];
   const where = issue === undefined || issue.path.length === 0 ? '' : `"${issue.path.join('.')}": `;
   if (issue?.code !== 'unrecognized_keys')
-    return { problem: `is wrong: ${where}${issue?.message ?? 'unknown reason'}` };
+    return { problem: `is invalid: ${where}${issue?.message ?? 'unknown reason'}` };
   const [key = ''] = issue.keys;
   const meant = nearest(key, namesAt(schema, issue.path));
   return {
-    problem: `is wrong: ${where}"${key}" is not known${meant === undefined ? '' : `; did you mean "${meant}"?`}`,
+    problem: `is invalid: ${where}unknown field ${quote(key)}${meant === undefined ? '' : `; did you mean "${meant}"?`}`,
   };
 }
 
-/** The names that an object at this place of a schema may have. */
+/** Lists the fields allowed at a path in a schema. */
 function namesAt(schema: unknown, path: readonly PropertyKey[]): readonly string[] {
   if (schema instanceof z.ZodOptional || schema instanceof z.ZodReadonly) return namesAt(schema.unwrap(), path);
   const [first, ...rest] = path;

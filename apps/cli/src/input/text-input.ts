@@ -3,35 +3,35 @@ import { decodeText, messageOf, TextError } from '@reeve/base';
 import { usageError } from '../cli-error.ts';
 import { contents, contentsSync, nameOfInput } from './contents.ts';
 
-/** Text that was given on the command line, and the file or stream it comes from where it does not stand there. */
+/** The text of an argument, and its source if it was read from a file or stream. */
 export interface ArgumentText {
   readonly text: string;
   readonly source?: string;
 }
 
-/** Where `-` reads from, and what is read, for messages. */
+/** `what` names the argument in error messages. */
 interface ArgumentOptions {
   readonly stdin: Readable;
   readonly what: string;
 }
 
-/** Text given on the command line: as it stands, `@file`, or `-` for standard input. @throws CliError `usage` */
+/** Reads a text argument: literal text, `@file`, or `-` for standard input. @throws CliError `usage` */
 export async function readArgument(argument: string, { stdin, what }: ArgumentOptions): Promise<ArgumentText> {
   if (argument !== '-' && !argument.startsWith('@')) return { text: argument };
   const file = argument === '-' ? '-' : argument.slice(1);
   const source = nameOfInput(file);
-  const advice = 'After @ comes the name of a file to read.';
+  const advice = 'A leading @ names a file to read.';
   const bytes = await contents(file, stdin).catch((error) => fail(what, error, advice));
   return { text: decodeText(bytes, { source }), source };
 }
 
-/** The text in a file. @throws CliError `usage` */
+/** Reads and decodes a text file. @throws CliError `usage` */
 export async function readText(file: string): Promise<string> {
   const source = nameOfInput(file);
   return decodeText(await contents(file).catch((error) => fail(source, error)), { source });
 }
 
-/** The text in a file, at once. @throws CliError `usage` */
+/** Synchronous version of `readText`. @throws CliError `usage` */
 export function readTextSync(file: string): string {
   try {
     return decodeText(contentsSync(file), { source: file });
@@ -41,5 +41,5 @@ export function readTextSync(file: string): string {
 }
 
 function fail(what: string, error: unknown, advice?: string): never {
-  throw error instanceof TextError ? error : usageError(`cannot read ${what}: ${messageOf(error)}`, advice);
+  throw error instanceof TextError ? error : usageError(`Cannot read ${what}: ${messageOf(error)}`, advice);
 }

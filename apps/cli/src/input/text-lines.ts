@@ -1,20 +1,20 @@
 import { TextDecoder } from 'node:util';
 import { decodeUtf8, notUtf8, TEXT_HEAD_BYTES, TextError, textForm } from '@reeve/base';
 
-/** The longest line that is read, bytes. */
+/** Maximum line length. */
 const LINE_BYTES_MAX = 64 * 1024 * 1024;
 
 const FEED = 0x0a;
 
 /**
- * The lines of a text, one after the other, however long it is: UTF-8 or UTF-16, with or without a byte order mark. They
- * end with a line feed, a carriage return, or both, and with nothing else that Unicode knows for a line break.
+ * Streams the lines of UTF-8 or UTF-16 text, with or without a byte order mark. Lines end with LF, CR or CRLF; other
+ * Unicode line breaks are data.
  *
- * @throws TextError that names the line
+ * @throws TextError with the line number
  */
 export async function* textLines(chunks: AsyncIterable<Buffer>, source: string): AsyncGenerator<string> {
   let number = 0;
-  for await (const bytes of segments(unmarked(chunks, source), source)) {
+  for await (const bytes of segments(toUtf8(chunks, source), source)) {
     const text = decodeUtf8(bytes);
     if (text === undefined) throw new TextError(source, `line ${number + 1} ${notUtf8(bytes)}`);
     for (const line of text.replace(/\r$/, '').split('\r')) {
@@ -24,8 +24,8 @@ export async function* textLines(chunks: AsyncIterable<Buffer>, source: string):
   }
 }
 
-/** The text as UTF-8, without a byte order mark. */
-async function* unmarked(chunks: AsyncIterable<Buffer>, source: string): AsyncGenerator<Buffer> {
+/** Converts the stream to UTF-8 without a byte order mark. */
+async function* toUtf8(chunks: AsyncIterable<Buffer>, source: string): AsyncGenerator<Buffer> {
   let head: Buffer | undefined = Buffer.alloc(0);
   let decoder: TextDecoder | undefined;
   const decoded = (bytes: Buffer) => (decoder === undefined ? bytes : Buffer.from(decode(decoder, bytes, source)));
@@ -50,11 +50,11 @@ function decode(decoder: TextDecoder, bytes: Buffer | undefined, source: string)
   try {
     return decoder.decode(bytes, { stream: bytes !== undefined });
   } catch {
-    throw new TextError(source, `it is ${decoder.encoding.toUpperCase()} in part only, or cut off`);
+    throw new TextError(source, `it is truncated or invalid ${decoder.encoding.toUpperCase()}`);
   }
 }
 
-/** What stands between line feeds. */
+/** Splits the stream at line feeds. */
 async function* segments(chunks: AsyncIterable<Buffer>, source: string): AsyncGenerator<Buffer> {
   let open: Buffer[] = [];
   let openBytes = 0;
@@ -69,7 +69,7 @@ async function* segments(chunks: AsyncIterable<Buffer>, source: string): AsyncGe
     }
     if (start < chunk.length) open.push(chunk.subarray(start));
     openBytes += chunk.length - start;
-    if (openBytes > LINE_BYTES_MAX) throw new TextError(source, `it has a line of more than ${LINE_BYTES_MAX} bytes`);
+    if (openBytes > LINE_BYTES_MAX) throw new TextError(source, `it has a line longer than ${LINE_BYTES_MAX} bytes`);
   }
   if (openBytes > 0) yield Buffer.concat(open);
 }

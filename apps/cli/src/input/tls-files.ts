@@ -3,7 +3,7 @@ import type { ClientTls } from '@reeve/client';
 import { usageError } from '../cli-error.ts';
 import { contentsSync } from './contents.ts';
 
-/** How a command speaks TLS with a coordinator: files in PEM, and what goes with them. */
+/** The TLS settings of a client: paths of PEM files and the server name. */
 export interface TlsFiles {
   readonly ca: string | undefined;
   readonly cert: string | undefined;
@@ -11,7 +11,7 @@ export interface TlsFiles {
   readonly servername: string | undefined;
 }
 
-/** The same with the files read; nothing where there is no TLS. */
+/** Reads the PEM files. Returns no options without TLS. */
 export function clientTls(files: TlsFiles | undefined): { readonly tls?: ClientTls } {
   if (files === undefined) return {};
   const { ca, cert, key, servername } = files;
@@ -25,11 +25,11 @@ export function clientTls(files: TlsFiles | undefined): { readonly tls?: ClientT
   };
 }
 
-/** Beside the blocks of PEM there may be words in any encoding. */
+/** A PEM file can contain comments in any encoding around its blocks. */
 function pem(option: string, file: string): Buffer {
   try {
     return Buffer.from(decodeText(contentsSync(file), { source: file, otherwise: 'Latin-1' }));
   } catch (error) {
-    throw usageError(`${option} ${file} cannot be read: ${messageOf(error)}`);
+    throw usageError(`Cannot read ${option} ${file}: ${messageOf(error)}`);
   }
 }

@@ -1,19 +1,19 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { RunnerUser } from '@reeve/worker';
-import { usageError } from '../cli-error.ts';
+import { quote, usageError } from '../cli-error.ts';
 import { optionValue } from './option-value.ts';
 
-/** A user of this machine, by name or number, as whom tasks are to run. */
+/** Parser for `--run-as`: a local user name or uid. */
 export const runnerUser = optionValue((text: string): RunnerUser => {
   const user = userIn(readFileSync('/etc/passwd', 'utf8'), text) ?? userIn(directoryEntry(text), text);
-  if (user === undefined) throw usageError(`There is no user "${text}" on this machine`);
+  if (user === undefined) throw usageError(`User ${quote(text)} does not exist on this machine`);
   const ownId = process.getuid?.();
   if (ownId === 0 || ownId === user.uid) return user;
-  throw usageError('Only root can run tasks as another user', 'Start it as root.');
+  throw usageError('Only root can run tasks as another user', 'Start the process as root.');
 });
 
-/** A user in lines as those of /etc/passwd. */
+/** Finds a user in /etc/passwd format. */
 export function userIn(lines: string, nameOrId: string): RunnerUser | undefined {
   for (const line of lines.split('\n')) {
     const [name = '', , uid = '', gid, , home = '/'] = line.split(':');
@@ -23,7 +23,7 @@ export function userIn(lines: string, nameOrId: string): RunnerUser | undefined 
   return undefined;
 }
 
-/** Users may be known from elsewhere, such as LDAP. */
+/** Looks up users from other sources, such as LDAP. */
 function directoryEntry(text: string): string {
   return spawnSync('getent', ['passwd', '--', text], { encoding: 'utf8' }).stdout ?? '';
 }

@@ -5,7 +5,7 @@ import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { Health, ProcessMetrics } from './serve-metrics.ts';
 import { TermMetrics } from './term-metrics.ts';
 
-/** The figures of a master. */
+/** The Prometheus metrics and health of a master. */
 export class MasterMetrics implements ProcessMetrics {
   readonly registry = new Registry();
   readonly #finished: Counter<'outcome'>;
@@ -16,14 +16,14 @@ export class MasterMetrics implements ProcessMetrics {
     this.#terms = new TermMetrics(this.registry, new BoundedLabels(logger));
     this.#finished = new Counter({
       name: 'reeve_master_tasks_finished_total',
-      help: 'Tasks that this master has ended, without a worker',
+      help: 'Tasks finished by this master without a worker, by outcome',
       labelNames: ['outcome'],
       registers: [this.registry],
     });
     collectDefaultMetrics({ register: this.registry });
   }
 
-  /** Counts what the master has done as a primary. */
+  /** Counts an action of the primary. */
   count(count: MasterCount): void {
     if (count.kind === 'finished') this.#finished.inc({ outcome: count.outcome });
     this.#terms.count(count);
@@ -33,12 +33,12 @@ export class MasterMetrics implements ProcessMetrics {
     if (this.#master !== undefined) this.#terms.refresh(this.#master);
   }
 
-  /** Tells of this master from now on. */
+  /** Registers the gauges that read from this master. */
   watch(master: RunningMaster): void {
     this.#master = master;
     new Gauge({
       name: 'reeve_master_primary',
-      help: '1 while this master is the primary',
+      help: '1 if this master is the primary, otherwise 0',
       registers: [this.registry],
       collect() {
         this.set(master.report().role === 'primary' ? 1 : 0);
@@ -46,7 +46,7 @@ export class MasterMetrics implements ProcessMetrics {
     });
     new Gauge({
       name: 'reeve_primary',
-      help: '1 in a namespace where this master is the primary',
+      help: '1 if this master is the primary of the namespace, otherwise 0',
       labelNames: ['namespace'],
       registers: [this.registry],
       collect() {
@@ -57,7 +57,7 @@ export class MasterMetrics implements ProcessMetrics {
     });
     new Gauge({
       name: 'reeve_master_namespaces',
-      help: 'Namespaces in which this master is what `role` says',
+      help: 'Number of namespaces by the role of this master: primary, backup (standby) or away (disconnected)',
       labelNames: ['role'],
       registers: [this.registry],
       collect() {
@@ -71,7 +71,7 @@ export class MasterMetrics implements ProcessMetrics {
     this.#watchQueues(master);
     new Gauge({
       name: 'reeve_fleet_missing_workers',
-      help: 'Workers that a fleet wants and no host has room for',
+      help: 'Desired fleet workers that no host has capacity for',
       labelNames: ['namespace', 'fleet'],
       registers: [this.registry],
       collect() {
@@ -85,10 +85,10 @@ export class MasterMetrics implements ProcessMetrics {
   health(): Health {
     const role = this.#master?.report().role;
     if (role === undefined) return { status: 'unavailable', reason: 'starting' };
-    return role === 'away' ? { status: 'unavailable', reason: 'no session with a coordinator' } : { status: 'ok' };
+    return role === 'away' ? { status: 'unavailable', reason: 'not connected to a coordinator' } : { status: 'ok' };
   }
 
-  /** What only a primary knows is not told by a backup. */
+  /** A standby does not export these gauges. */
   #watchTerm(master: RunningMaster): void {
     const gauge = (name: string, help: string, value: (term: TermReport) => number) => {
       new Gauge({
@@ -102,18 +102,18 @@ export class MasterMetrics implements ProcessMetrics {
         },
       });
     };
-    gauge('reeve_master_epoch', 'The epoch in which this master is the primary', ({ epoch }) => epoch);
-    gauge('reeve_master_workers', 'Workers', ({ workers }) => workers);
-    gauge('reeve_master_slots', 'Slots of all workers', ({ slots }) => slots);
-    gauge('reeve_master_tasks_assigned', 'Tasks that workers have', ({ assigned }) => assigned);
-    gauge('reeve_master_tasks_unread', 'Waiting tasks whose queue is not known yet', ({ unread }) => unread);
-    gauge('reeve_master_tasks_kept', 'Finished tasks that are kept', ({ finished }) => finished);
+    gauge('reeve_master_epoch', 'Election epoch of this primary', ({ epoch }) => epoch);
+    gauge('reeve_master_workers', 'Connected workers', ({ workers }) => workers);
+    gauge('reeve_master_slots', 'Total task slots of all workers', ({ slots }) => slots);
+    gauge('reeve_master_tasks_assigned', 'Tasks currently assigned to workers', ({ assigned }) => assigned);
+    gauge('reeve_master_tasks_unread', 'Waiting tasks whose spec has not been read yet', ({ unread }) => unread);
+    gauge('reeve_master_tasks_kept', 'Finished tasks currently retained', ({ finished }) => finished);
   }
 
   #watchQueues(master: RunningMaster): void {
     new Gauge({
       name: 'reeve_master_tasks_waiting',
-      help: 'Waiting tasks: ready ones wait for a worker, delayed ones for their time, limited ones for a place under a key',
+      help: 'Waiting tasks by state: ready, delayed, or limited by a concurrency limit',
       labelNames: ['queue', 'state'],
       registers: [this.registry],
       collect() {

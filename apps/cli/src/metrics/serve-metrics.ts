@@ -2,21 +2,21 @@ import type { Logger } from '@reeve/base';
 import type { Registry } from 'prom-client';
 import { metricsPlace, type RawMetrics } from './metrics-options.ts';
 
-/** How long a connection may say nothing, milliseconds. */
+/** Idle timeout of connections. */
 const IDLE_MS = 30_000;
 
-/** Whether a process can do its work, and why not. */
+/** The result of `/healthz`. */
 export type Health = { readonly status: 'ok' } | { readonly status: 'unavailable'; readonly reason: string };
 
-/** The figures of a process, and its health. */
+/** The metrics and health of a process. */
 export interface ProcessMetrics {
   readonly registry: Registry;
-  /** Takes the figures of this moment, before they are served. */
+  /** Updates the gauges before each scrape. */
   refresh?(): void;
   health(): Health;
 }
 
-/** Metrics that are being served. */
+/** A running metrics server. */
 export interface ServedMetrics<M> {
   readonly metrics: M;
   readonly port: number;
@@ -24,9 +24,9 @@ export interface ServedMetrics<M> {
 }
 
 /**
- * Serves `/metrics` and `/healthz` where options ask for it. `load` is called only then.
+ * Serves `/metrics` and `/healthz` if the options enable them. `load` is only called in that case.
  *
- * @throws HttpError when it cannot listen, for instance because the port is in use
+ * @throws HttpError if it cannot listen, for example because the port is in use
  */
 export async function serveMetrics<M extends ProcessMetrics>(
   raw: RawMetrics,
@@ -46,7 +46,7 @@ export async function serveMetrics<M extends ProcessMetrics>(
         metrics.refresh?.();
         return { status: 200, contentType: registry.contentType, body: await registry.metrics() };
       }
-      if (path !== '/healthz') return plain(404, 'nothing is here: there are /metrics and /healthz\n');
+      if (path !== '/healthz') return plain(404, 'Not found. Available paths: /metrics, /healthz\n');
       const health = metrics.health();
       return health.status === 'ok' ? plain(200, 'ok\n') : plain(503, `${health.reason}\n`);
     },

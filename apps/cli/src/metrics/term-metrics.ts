@@ -2,10 +2,10 @@ import { type BoundedLabels, finishedCounter } from '@reeve/execution/metrics';
 import type { MasterCount, RunningMaster, TermSurvey } from '@reeve/master';
 import { Counter, Gauge, type Registry } from 'prom-client';
 
-type QueueOf = TermSurvey['queues'][number];
-type FleetOf = TermSurvey['fleets'][number];
+type QueueSurvey = TermSurvey['queues'][number];
+type FleetSurvey = TermSurvey['fleets'][number];
 
-/** What primaries tell of tasks, by namespace: of each one that leads there, and of nobody else. */
+/** Task metrics per namespace. Only the primary of a namespace exports them. */
 export class TermMetrics {
   readonly #labels: BoundedLabels;
   readonly #finished: ReturnType<typeof finishedCounter>;
@@ -24,22 +24,22 @@ export class TermMetrics {
     };
     this.#labels = labels;
     this.#finished = finishedCounter(registry);
-    this.#submitted = new Counter(named('reeve_tasks_submitted_total', 'Tasks that were submitted', 'queue'));
-    this.#ticks = new Counter(
-      named('reeve_schedule_ticks_total', 'What became of the ticks of all schedules', 'result'),
+    this.#submitted = new Counter(named('reeve_tasks_submitted_total', 'Tasks submitted', 'queue'));
+    this.#ticks = new Counter(named('reeve_schedule_ticks_total', 'Schedule ticks, by result', 'result'));
+    this.#tasks = new Gauge(
+      named('reeve_tasks', 'Unfinished tasks by state: ready, delayed, held or running', 'queue', 'state'),
     );
-    this.#tasks = new Gauge(named('reeve_tasks', 'Unfinished tasks', 'queue', 'state'));
     this.#oldest = new Gauge(
-      named('reeve_queue_oldest_ready_seconds', 'How long ago the oldest ready task could have started', 'queue'),
+      named('reeve_queue_oldest_ready_seconds', 'Seconds since the oldest ready task became due', 'queue'),
     );
     this.#blocked = new Gauge(
-      named('reeve_tasks_blocked', 'Tasks that could start, and do not for this reason', 'queue', 'reason'),
+      named('reeve_tasks_blocked', 'Due tasks that cannot start, by reason', 'queue', 'reason'),
     );
-    this.#workers = new Gauge(named('reeve_workers', 'Workers that live', 'fleet', 'state'));
-    this.#slots = new Gauge(named('reeve_slots', 'Slots of these workers', 'fleet', 'state'));
+    this.#workers = new Gauge(named('reeve_workers', 'Connected workers, by state', 'fleet', 'state'));
+    this.#slots = new Gauge(named('reeve_slots', 'Task slots of connected workers, by state', 'fleet', 'state'));
   }
 
-  /** Counts what the master has done as a primary. */
+  /** Counts an action of the primary. */
   count(count: MasterCount): void {
     const { namespace } = count;
     if (count.kind === 'ticks') return this.#ticks.inc({ namespace, result: count.result }, count.count);
@@ -49,7 +49,7 @@ export class TermMetrics {
     this.#finished.inc({ namespace, queue, handler, outcome: count.outcome });
   }
 
-  /** Takes the present figures: all of one moment. */
+  /** Updates all gauges from one consistent snapshot. */
   refresh(master: RunningMaster): void {
     for (const gauge of [this.#tasks, this.#oldest, this.#blocked, this.#workers, this.#slots]) gauge.reset();
     for (const [namespace, { queues, fleets, now }] of master.surveys()) {
@@ -59,15 +59,15 @@ export class TermMetrics {
     }
   }
 
-  #showQueue(namespace: string, survey: QueueOf): void {
+  #showQueue(namespace: string, survey: QueueSurvey): void {
     const labels = { namespace, queue: this.#labels.of('queue', survey.queue) };
     for (const state of ['ready', 'delayed', 'held', 'running'] as const)
       this.#tasks.inc({ ...labels, state }, survey[state]);
     for (const [reason, tasks] of survey.blocked) this.#blocked.inc({ ...labels, reason }, tasks);
   }
 
-  /** Of queues that are one in metrics, that of the latest. */
-  #showAges(namespace: string, queues: readonly QueueOf[], now: number): void {
+  /** Queues that share a label report the age of their oldest task. */
+  #showAges(namespace: string, queues: readonly QueueSurvey[], now: number): void {
     const since = new Map<string, number>();
     for (const { queue: name, readySince = now } of queues) {
       const queue = this.#labels.of('queue', name);
@@ -76,7 +76,7 @@ export class TermMetrics {
     for (const [queue, at] of since) this.#oldest.set({ namespace, queue }, (now - at) / 1_000);
   }
 
-  #showFleet(namespace: string, { fleet: name, workers, slots }: FleetOf): void {
+  #showFleet(namespace: string, { fleet: name, workers, slots }: FleetSurvey): void {
     const labels = { namespace, fleet: this.#labels.of('fleet', name) };
     for (const [state, count] of Object.entries(workers)) this.#workers.inc({ ...labels, state }, count);
     for (const [state, count] of Object.entries(slots)) this.#slots.inc({ ...labels, state }, count);

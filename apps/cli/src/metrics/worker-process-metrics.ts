@@ -4,41 +4,41 @@ import { Counter, collectDefaultMetrics, Histogram } from 'prom-client';
 import type { Health, ProcessMetrics } from './serve-metrics.ts';
 
 const REASONS: Readonly<Record<Exclude<WorkerReport['state'], 'working'>, string>> = {
-  away: 'no session with a coordinator',
-  failing: 'the processes that run handlers do not start',
+  away: 'not connected to a coordinator',
+  failing: 'handler processes fail to start',
   stopping: 'stopping',
 };
 
 /** Tasks take from milliseconds to hours. */
 const BUCKETS_SECONDS = [0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60, 300, 900, 3_600, 14_400];
 
-/** The figures of a process that is a worker, and its health. */
+/** The Prometheus metrics and health of a worker process. */
 export class WorkerProcessMetrics extends WorkerMetrics implements ProcessMetrics {
   readonly #finished: Counter<'queue' | 'outcome'>;
   readonly #ran: Histogram<'queue' | 'result'>;
   readonly #waited: Histogram<'queue'>;
   #worker: RunningWorker | undefined;
 
-  constructor(told: ConstructorParameters<typeof WorkerMetrics>[0]) {
-    super(told);
+  constructor(options: ConstructorParameters<typeof WorkerMetrics>[0]) {
+    super(options);
     const registers = [this.registry];
     const buckets = BUCKETS_SECONDS;
     this.#finished = new Counter({
       name: 'reeve_worker_tasks_finished_total',
-      help: 'Tasks that have finished here',
+      help: 'Tasks finished by this worker, by outcome',
       labelNames: ['queue', 'outcome'],
       registers,
     });
     this.#ran = new Histogram({
       name: 'reeve_worker_attempt_duration_seconds',
-      help: 'How long attempts ran',
+      help: 'Duration of attempts in seconds, by result',
       labelNames: ['queue', 'result'],
       buckets,
       registers,
     });
     this.#waited = new Histogram({
       name: 'reeve_worker_task_wait_seconds',
-      help: 'How long tasks waited for their first attempt after they were due',
+      help: 'Seconds between a task becoming due and its first attempt',
       labelNames: ['queue'],
       buckets,
       registers,

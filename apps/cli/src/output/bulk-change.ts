@@ -4,11 +4,11 @@ import { count, formatTime, withThousands } from './format.ts';
 import type { Output } from './output.ts';
 import { renderTable } from './table.ts';
 
-/** Whoever sees so many kinds of tasks reads no further. */
-const KINDS_MAX = 10;
-const WHAT_MAX = 40;
+/** Maximum number of task groups to list. */
+const GROUPS_MAX = 10;
+const COLUMN_WIDTH_MAX = 40;
 
-/** What was done to tasks. */
+/** The past tense of each change. */
 export const DONE: Readonly<Record<Change, string>> = {
   retry: 'retried',
   cancel: 'cancelled',
@@ -16,28 +16,32 @@ export const DONE: Readonly<Record<Change, string>> = {
   delete: 'deleted',
 };
 
-/** What is asked before it happens to some tasks. */
+/** The confirmation prompt of each change. */
 export const QUESTIONS: Readonly<Record<Change, (which: string, to?: string) => string>> = {
-  retry: (which) => `Run ${which} again?`,
+  retry: (which) => `Retry ${which}?`,
   cancel: (which) => `Cancel ${which}?`,
   move: (which, to) => `Move ${which} to ${to}?`,
-  delete: (which) => `Delete ${which}, with payloads, results and logs?`,
+  delete: (which) => `Delete ${which}, including payloads, results and logs?`,
 };
 
-/** How many tasks a change is about, and which. */
+/** Summarizes the tasks that a bulk change would affect. */
 export function countsText({ tasks, leftOut: { once }, by }: ChangeCounts, { colors, width }: Output): string {
-  const left = once === 0 ? [] : [`${count(once, 'task')} left out that may run only once: see --include-once`];
-  if (tasks === 0) return ['no task fits', ...left].join('\n');
-  const others = by.length - KINDS_MAX;
+  const left = once === 0 ? [] : [`Skipped ${count(once, 'at-most-once task')}; pass --include-once to include them`];
+  if (tasks === 0) return ['No tasks match', ...left].join('\n');
+  const others = by.length - GROUPS_MAX;
   const columns = [
     { head: 'TASKS', text: ({ tasks: some }: TaskGroup) => withThousands(some), align: 'right' as const },
-    { head: 'WHAT', text: ({ handler, command }: TaskGroup) => handler ?? command ?? '?', widthMax: WHAT_MAX },
+    {
+      head: 'HANDLER',
+      text: ({ handler, command }: TaskGroup) => handler ?? command ?? '?',
+      widthMax: COLUMN_WIDTH_MAX,
+    },
     { head: 'QUEUE', text: ({ queue }: TaskGroup) => queue ?? '?' },
   ];
   return [
     `${count(tasks, 'task')}, submitted ${spanText(by)}`,
-    renderTable(columns, by.slice(0, KINDS_MAX), { colors, width }),
-    ...(others > 0 ? [`and ${count(others, 'other kind')}`] : []),
+    renderTable(columns, by.slice(0, GROUPS_MAX), { colors, width }),
+    ...(others > 0 ? [`and ${count(others, 'more group')}`] : []),
     ...left,
   ].join('\n');
 }
@@ -50,13 +54,15 @@ function spanText(by: readonly TaskGroup[]): string {
   return from === to ? from : `${from} to ${to}`;
 }
 
-/** How far a change has come, or what it has come to: `retried 812 of 2,318 tasks; 3 had changed meanwhile`. */
+/**
+ * Formats the progress or result of a bulk change: `retried 812 of 2,318 tasks; 3 skipped because their state changed`.
+ */
 export function outcomeText(what: Change, { done, skipped, failed, tasks }: ChangeProgress): string {
-  const isWhole = done + skipped + failed >= tasks;
+  const isComplete = done + skipped + failed >= tasks;
   return [
-    `${DONE[what]} ${isWhole ? '' : `${withThousands(done)} of `}${count(isWhole ? done : tasks, 'task')}`,
-    ...(skipped > 0 ? [`${withThousands(skipped)} had changed meanwhile`] : []),
-    ...(failed > 0 ? [`${withThousands(failed)} could not, as another task has their unique key`] : []),
-    ...(isWhole ? [] : ['the same command goes on with the rest']),
+    `${DONE[what]} ${isComplete ? '' : `${withThousands(done)} of `}${count(isComplete ? done : tasks, 'task')}`,
+    ...(skipped > 0 ? [`${withThousands(skipped)} skipped because their state changed`] : []),
+    ...(failed > 0 ? [`${withThousands(failed)} failed because another task holds their deduplication key`] : []),
+    ...(isComplete ? [] : ['run the same command again to continue']),
   ].join('; ');
 }

@@ -1,23 +1,23 @@
 import picocolors from 'picocolors';
 import { controlSequence } from './terminal-text.ts';
 
-/** Functions that colour text, or leave it as it is. */
+/** Color functions. They return the text unchanged when color is disabled. */
 export type Colors = ReturnType<typeof picocolors.createColors>;
 
-/** What colours depend on: whether a person looks, and the two variables that overrule it (no-color.org, force-color.org). */
+/** The inputs that decide on color. NO_COLOR and FORCE_COLOR override the TTY check (no-color.org, force-color.org). */
 export interface ColorFacts {
   readonly isTTY: boolean;
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** Colours for a terminal; plain text for everything else. NO_COLOR wins over FORCE_COLOR. */
+/** Enables color on a terminal. NO_COLOR takes precedence over FORCE_COLOR. */
 export function colorsFor({ isTTY, env }: ColorFacts): Colors {
   const forced = isSet(env.FORCE_COLOR) && env.FORCE_COLOR !== '0';
   const colors = picocolors.createColors(!isSet(env.NO_COLOR) && (forced || (isTTY && env.TERM !== 'dumb')));
   return colors.isColorSupported ? ownColors(colors) : colors;
 }
 
-/** The same colours, by control sequences that `terminalText` knows as ours. */
+/** Rewrites the colors to use the marked control sequences that `terminalText` lets through. */
 function ownColors(colors: Colors): Colors {
   const own = Object.entries(colors).map(([name, paint]) => [
     name,

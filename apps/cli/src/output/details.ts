@@ -1,9 +1,9 @@
 import type { Output } from './output.ts';
 
-/** A name and what it has; left out when that is undefined. */
+/** A label and its value. Omitted if the value is undefined. */
 export type Detail = readonly [name: string, text: string | undefined];
 
-/** Names and values below each other; a value of several lines is indented. */
+/** Renders aligned labels and values. Multi-line values are indented. */
 export function renderDetails(details: readonly Detail[], { colors }: Pick<Output, 'colors'>): string {
   const present = details.filter((detail): detail is readonly [string, string] => detail[1] !== undefined);
   const width = Math.max(...present.map(([name]) => name.length));

@@ -5,7 +5,7 @@ import type { Colors } from './colors.ts';
 
 type State = TaskSummary['state'];
 
-/** The colour of a state: what needs a person is red, what is under way blue or yellow. */
+/** Returns the color of a task state. */
 export function paintState(state: State, colors: Colors): (text: string) => string {
   const paints: Readonly<Record<State, (text: string) => string>> = {
     waiting: colors.yellow,
@@ -19,10 +19,10 @@ export function paintState(state: State, colors: Colors): (text: string) => stri
   return paints[state];
 }
 
-/** What a task runs, on one line: a handler and its payload, or a command. */
+/** Formats the handler and payload, or the command, on one line. */
 export function describeWork({ work }: Pick<TaskSpec, 'work'>): string {
-  if (work.kind === 'command') return work.shell ?? work.argv.map(quote).join(' ');
-  // What a workflow consists of is for "reeve workflows get".
+  if (work.kind === 'command') return work.shell ?? work.argv.map(shellQuote).join(' ');
+  // Show only the input of a workflow. "reeve workflows get" shows its steps.
   const payload =
     parseWorkflowName(work.handler) === undefined
       ? work.payload
@@ -30,33 +30,33 @@ export function describeWork({ work }: Pick<TaskSpec, 'work'>): string {
   return payload === null || payload === undefined ? work.handler : `${work.handler} ${JSON.stringify(payload)}`;
 }
 
-/** What a task asks of its worker beside queue and handler; undefined where that is nothing. */
+/** Formats the labels and memory that a task requires, or returns undefined if there are none. */
 export function demandsText({ on = {}, memoryMb }: Pick<TaskSpec, 'on' | 'memoryMb'>): string | undefined {
   const memory = memoryMb === undefined ? [] : [`${memoryMb} MiB of memory`];
   const demands = [...Object.entries(on).map(([name, value]) => `${name}=${value}`), ...memory];
   return demands.length === 0 ? undefined : demands.join(', ');
 }
 
-/** What a task is found by; undefined where that is nothing. */
+/** Formats tags, or returns undefined if there are none. */
 export function tagsText(tags: TaskSpec['tags'] = {}): string | undefined {
   const texts = Object.entries(tags).map(([name, value]) => `${name}=${value}`);
   return texts.length === 0 ? undefined : texts.join(', ');
 }
 
-/** `word` as a shell would need it. */
-function quote(word: string): string {
+/** Quotes a word for a POSIX shell. */
+function shellQuote(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
-/** How long ago something was: `3m 20s`. A clock that differs a little never makes it negative. */
+/** Formats the time since a timestamp: `3m 20s`. Clock skew never makes it negative. */
 export function ago(time: number, now: number): string {
   return formatDuration(Math.max(0, now - time));
 }
 
-/** A moment for people: local time to the second, and how long ago. */
+/** Formats a timestamp as local time, followed by the relative time. */
 export function formatTime(time: number, now: number): string {
   const at = new Date(time);
-  if (Number.isNaN(at.getTime())) return 'beyond all dates';
+  if (Number.isNaN(at.getTime())) return 'date out of range';
   const two = (count: number) => String(count).padStart(2, '0');
   const date = `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`;
   const clock = `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`;
@@ -64,12 +64,12 @@ export function formatTime(time: number, now: number): string {
   return `${date} ${clock} (${distance})`;
 }
 
-/** How long the last attempt took, where that is known. */
+/** The duration of the last attempt, if known. */
 function tookMs({ startedAt, finishedAt }: TaskStatus): number | undefined {
   return startedAt === undefined ? undefined : Math.max(0, finishedAt - startedAt);
 }
 
-/** What there is to know of a task beside its state: why it waits, who is on it, or what came of it. */
+/** Describes why a task is waiting, where it is running, or its outcome. */
 export function describeState(task: TaskReport): string {
   if (task.status !== undefined) return describeStatus(task.status);
   if (task.assignment !== undefined) {
@@ -79,13 +79,13 @@ export function describeState(task: TaskReport): string {
   return task.reason?.message ?? '';
 }
 
-/** How far a task is: `40 %, page 12 of 30`. */
+/** Formats task progress: `40 %, page 12 of 30`. */
 export function describeProgress({ fraction, note }: Pick<Progress, 'fraction' | 'note'>): string {
   const share = `${Math.floor(fraction * 100)} %`;
   return note === undefined ? share : `${share}, ${note}`;
 }
 
-/** What came of a task, on one line. */
+/** Formats the outcome of a task on one line. */
 export function describeStatus(status: TaskStatus): string {
   const took = tookMs(status);
   const parts = [
@@ -100,17 +100,17 @@ function inOneLine(text: string): string {
   return text.trim().replaceAll(/\s*\n\s*/g, ' ');
 }
 
-/** A whole number with its thousands apart. `toLocaleString` first loads a library of languages, for 50 ms. */
+/** Adds thousands separators. Avoids `toLocaleString`, which takes 50 ms to load locale data. */
 export function withThousands(number: number): string {
   return String(number).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
-/** `1 task`, `2 tasks`, with thousands apart. */
+/** Formats a count with its noun: `1 task`, `2,000 tasks`. */
 export function count(number: number, noun: string): string {
   return `${withThousands(number)} ${noun}${number === 1 ? '' : 's'}`;
 }
 
-/** A zxid as every tool of the protocol prints it. */
+/** Formats a zxid in hexadecimal, as ZooKeeper tools do. */
 export function zxidText(zxid: number): string {
   return `0x${zxid.toString(16)}`;
 }

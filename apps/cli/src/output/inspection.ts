@@ -5,7 +5,7 @@ import { permsText } from './znode.ts';
 
 type Item<K extends InspectItem['kind']> = Extract<InspectItem, { kind: K }>;
 
-/** What an inspection found, for people: a line, or a few. */
+/** Formats one item of `reeve coordinator inspect`. */
 export function itemLines(item: InspectItem, { colors }: Pick<Output, 'colors'>): string {
   switch (item.kind) {
     case 'file':
@@ -15,7 +15,7 @@ export function itemLines(item: InspectItem, { colors }: Pick<Output, 'colors'>)
     case 'txn':
       return txnLines(item.txn);
     case 'session':
-      return `session 0x${item.session}  time-out ${item.timeoutMs} ms`;
+      return `session 0x${item.session}  timeout ${item.timeoutMs} ms`;
     case 'znode':
       return znodeLine(item.znode);
     case 'damage': {
@@ -23,7 +23,7 @@ export function itemLines(item: InspectItem, { colors }: Pick<Output, 'colors'>)
       return colors.red(`damaged: ${item.file}${where}: ${item.what}`);
     }
     case 'start':
-      return item.verdict === 'refuses' ? colors.red(`a start would refuse: ${item.message}`) : startLine(item);
+      return item.verdict === 'refuses' ? colors.red(`start-up would fail: ${item.message}`) : startLine(item);
   }
 }
 
@@ -32,26 +32,27 @@ function fileLine(item: Item<'file'>): string {
     item;
   const parts = [`${type} ${file}  ${bytes} bytes`];
   if (zxid !== undefined) parts.push(`zxid ${zxidText(zxid)}`);
-  if (lastZxidSeen !== undefined && lastZxidSeen !== zxid) parts.push(`traces up to ${zxidText(lastZxidSeen)}`);
+  if (lastZxidSeen !== undefined && lastZxidSeen !== zxid)
+    parts.push(`includes changes up to ${zxidText(lastZxidSeen)}`);
   if (txns !== undefined) parts.push(`${txns} transactions`);
   if (fromZxid !== undefined && untilZxid !== undefined) parts.push(`${zxidText(fromZxid)} to ${zxidText(untilZxid)}`);
   if (znodes !== undefined) parts.push(`${znodes} znodes`, `${sessions} sessions`);
-  if (madeMs !== undefined) parts.push(`made ${timeText(madeMs)}`);
-  if (type === 'install') parts.push('from the leader: a start puts it in the place of all that was here before');
-  if (tornBytes !== undefined) parts.push(`${tornBytes} bytes of a write that did not get through`);
+  if (madeMs !== undefined) parts.push(`created ${timeText(madeMs)}`);
+  if (type === 'install') parts.push('received from the leader; replaces all earlier data on start-up');
+  if (tornBytes !== undefined) parts.push(`${tornBytes} bytes of an incomplete write`);
   return parts.join('  ');
 }
 
 function startLine(item: Extract<Item<'start'>, { verdict: 'serves' }>): string {
   const from = item.snapshotZxid === 0 ? 'no snapshot' : `the snapshot of ${zxidText(item.snapshotZxid)}`;
-  const cut = item.tornBytes === 0 ? '' : `, cutting off ${item.tornBytes} bytes that were never acknowledged`;
-  return `a start would load ${from}, then ${item.entries} transactions up to ${zxidText(item.lastZxid)}${cut}`;
+  const cut = item.tornBytes === 0 ? '' : `, truncating ${item.tornBytes} unacknowledged bytes`;
+  return `start-up would load ${from}, then replay ${item.entries} transactions up to ${zxidText(item.lastZxid)}${cut}`;
 }
 
 function txnLines(txn: TxnFacts): string {
   const head = `${zxidText(txn.zxid).padEnd(10)}  ${timeText(txn.timeMs)}  0x${txn.session}  ${txn.kind}`;
   if (txn.error !== undefined) return `${head}  ${txn.error}`;
-  if (txn.timeoutMs !== undefined) return `${head}  time-out ${txn.timeoutMs} ms`;
+  if (txn.timeoutMs !== undefined) return `${head}  timeout ${txn.timeoutMs} ms`;
   if (txn.ephemerals !== undefined) return [head, ...txn.ephemerals.map((path) => `    delete  ${path}`)].join('\n');
   if (txn.parts !== undefined)
     return [head, ...txn.parts.map((part) => `    ${part.kind}  ${partText(part)}`)].join('\n');

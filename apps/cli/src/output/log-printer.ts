@@ -1,12 +1,12 @@
 import { StringDecoder } from 'node:string_decoder';
 import type { Output } from './output.ts';
 
-/** Prints the log of a task as it comes, in pieces that end anywhere. */
+/** Prints a task log from chunks that can end in the middle of a character or line. */
 export class LogPrinter {
   readonly #output: Output;
   readonly #taskId: string;
   #decoder = new StringDecoder('utf8');
-  /** It may be the first half of the end of a line. */
+  /** A trailing CR is held back, because it may be the first half of a CRLF. */
   #held = '';
 
   constructor(output: Output, taskId: string) {
@@ -20,7 +20,7 @@ export class LogPrinter {
     await this.#write(attempt, this.#held === '' ? text : text.slice(0, -1));
   }
 
-  /** The attempt has written all that it will. */
+  /** Flushes the rest once the attempt has finished. */
   async end(attempt: number): Promise<void> {
     const rest = this.#held + this.#decoder.end();
     this.#held = '';

@@ -1,55 +1,54 @@
 import type { Comparison, MigrateOptions, MigrationReport } from '@reeve/migration';
 
-/** How many differences are shown; the rest is counted. */
+/** Maximum number of differences to list. */
 const SHOWN_MAX = 100;
 
-/** What was copied, for people. */
+/** Formats a migration report. */
 export function reportLines(report: MigrationReport, mode: MigrateOptions['mode']): string {
   const { created, dataSet, aclSet, deleted, counterPairs, znodes, ephemerals, passes } = report;
   const would = mode === 'rehearse' ? 'would be ' : '';
-  const kinds = `${report.containers} containers, ${report.ttls} with a time to live`;
+  const kinds = `${report.containers} containers, ${report.ttls} with a TTL`;
   return [
-    `${znodes} znodes, ${created} ${would}created (${kinds}), ${dataSet} data and ${aclSet} access lists ${would}set, ` +
-      `${deleted} ${would}deleted`,
-    `sequence counters ${would}brought forward by ${counterPairs}`,
-    `${ephemerals} ephemerals left out: their owners make them again when they connect to the target`,
+    `${znodes} znodes, ${created} ${would}created (${kinds}), ${dataSet} data values and ${aclSet} ACLs ` +
+      `${would}set, ${deleted} ${would}deleted`,
+    `sequence counters ${would}advanced by ${counterPairs}`,
+    `${ephemerals} ephemeral znodes skipped; their owners recreate them after connecting to the target`,
     ...(mode === 'rehearse' ? [] : [`${passes} passes`]),
   ].join('\n');
 }
 
-/** Whether containers and times to live were told by files, or are known not to be there. */
-interface Knowledge {
+/** `known` with `--all-persistent`; otherwise container and TTL znodes are only identified from the source's files. */
+interface ShortcomingOptions {
   readonly lifetimes: 'known' | 'as_told';
 }
 
-/** What is different at the target, or cannot be known, each as a sentence. */
-export function shortcomings(report: MigrationReport, { lifetimes }: Knowledge): readonly string[] {
+/** Lists the ways in which the target differs from the source, or may differ. */
+export function shortcomings(report: MigrationReport, { lifetimes }: ShortcomingOptions): readonly string[] {
   const sentences: string[] = [];
   const { unknownLifetimes: unknown, counterGaps: gaps, outcome } = report;
   if (unknown > 0 && lifetimes === 'as_told') {
     sentences.push(
-      `${unknown} znodes were taken for persistent: the protocol does not tell containers and times to live. Name the ` +
-        "source's directory with --from-data-dir, or say --all-persistent when there are none",
+      `${unknown} znodes were copied as persistent, because the protocol does not identify container and TTL ` +
+        'znodes. Pass --from-data-dir, or --all-persistent if the source has none.',
     );
   }
   const [first] = gaps;
   if (first !== undefined) {
     sentences.push(
-      `${gaps.length} sequence counters differ, such as that of ${first.path}: the next number is ${first.source} at the ` +
-        `source and ${first.target} at the target. One that is behind can be brought forward with a larger --counter-max`,
+      `${gaps.length} sequence counters differ. For example, the next number for ${first.path} is ` +
+        `${first.source} at the source and ${first.target} at the target. Increase --counter-max to advance ` +
+        'counters that are behind.',
     );
   }
   if (outcome === 'changing') {
-    sentences.push(
-      'the source was changed during every pass: stop those who write there, and repeat with --continue for the rest',
-    );
+    sentences.push('The source changed during every pass. Stop its writers, then run again with --continue.');
   }
   return sentences;
 }
 
-/** What a comparison found, for people. */
+/** Formats the result of `--verify`. */
 export function comparisonLines({ znodes, differences }: Comparison): string {
-  if (differences.length === 0) return `both sides are equal: ${znodes} znodes`;
+  if (differences.length === 0) return `Source and target are identical: ${znodes} znodes`;
   const shown = differences.slice(0, SHOWN_MAX).map(({ kind, path }) => `${kind.padEnd(8)}  ${path}`);
   const rest = differences.length - shown.length;
   const more = rest === 0 ? [] : [`and ${rest} more`];

@@ -4,33 +4,32 @@ import { codeOf } from '@reeve/base';
 import type { Colors } from './colors.ts';
 import { controlSequence, plainText, terminalJson, terminalText } from './terminal-text.ts';
 
-/** Moves to the upper left corner and clears what is below (ECMA-48: CUP, ED). */
+/** Moves the cursor home and clears the screen (ECMA-48: CUP, ED). */
 const CLEAR = controlSequence('H') + controlSequence('J');
 
-/** What an output writes to, and for whom. */
 export interface OutputOptions {
   readonly stdout: Writable;
   readonly stderr: Writable;
-  /** `text` for people, `json` for programs: one JSON value per line. */
+  /** `json` prints one JSON value per line. */
   readonly format: 'text' | 'json';
   readonly colors: Colors;
-  /** The width of the terminal; undefined when nobody looks, so nothing is cut. */
+  /** The terminal width. Undefined if output is not a terminal, in which case nothing is truncated. */
   readonly columns: number | undefined;
 }
 
 /**
- * What a command says on standard output. A reader that goes away (`reeve tasks list | head`) is no error: `gone`
- * fires, and what is written afterwards is dropped.
+ * The output of a command. A reader that closes the pipe (`reeve tasks list | head`) is not an error: `gone` is aborted
+ * and later writes are dropped.
  */
 export class Output {
   readonly format: 'text' | 'json';
   readonly colors: Colors;
-  /** The width of the terminal; undefined when nobody looks, so nothing is cut. */
+  /** The terminal width. Undefined if output is not a terminal, in which case nothing is truncated. */
   readonly width: number | undefined;
   readonly gone: AbortSignal;
   readonly #stdout: Writable;
   readonly #stderr: Writable;
-  /** On a terminal, where the cursor is behind a part of a line. */
+  /** Whether the terminal cursor is in the middle of a line. */
   #isWithinLine = false;
 
   constructor(options: OutputOptions) {
@@ -47,34 +46,34 @@ export class Output {
     });
   }
 
-  /** Writes a line of a list or message, in which the text of others stays text; resolves once the reader keeps up. */
+  /** Writes a line with untrusted control characters escaped. Respects backpressure. */
   async line(text: string): Promise<void> {
     await this.#write(terminalText(`${text}\n`));
   }
 
-  /** Clears the terminal, where there is one. */
+  /** Clears the screen if output is a terminal. */
   async clear(): Promise<void> {
     if (isTerminal(this.#stdout)) await this.#write(terminalText(CLEAR));
   }
 
-  /** Writes data: byte by byte for programs, as text that no terminal obeys for people. */
+  /** Writes data unchanged to a pipe or file, and with control characters escaped to a terminal. */
   async bytes(data: Uint8Array): Promise<void> {
     await this.#write(isTerminal(this.#stdout) ? asLines(data) : data);
   }
 
-  /** Writes a part of a longer text, which may end within a line: as it is for programs, as text for people. */
+  /** Writes a chunk of text that may end mid-line. Escapes it only for a terminal. */
   async part(text: string): Promise<void> {
     if (text === '') return;
     this.#isWithinLine = isTerminal(this.#stdout) && !text.endsWith('\n');
     await this.#write(isTerminal(this.#stdout) ? plainText(text) : text);
   }
 
-  /** After the last part: what comes next on a terminal is not to share a line with it. */
+  /** Ends a partial line on a terminal, after the last chunk. */
   async endParts(): Promise<void> {
     if (this.#isWithinLine) await this.part('\n');
   }
 
-  /** Writes what a command left on its standard error to ours, like `bytes`. */
+  /** Like `bytes`, for standard error. */
   errorBytes(data: Uint8Array): void {
     this.#stderr.write(isTerminal(this.#stderr) ? asLines(data) : data);
   }
@@ -91,12 +90,12 @@ export class Output {
     return this.#write(`${terminalJson(JSON.stringify(value))}\n`);
   }
 
-  /** Writes `value` for programs, or the lines of `text` for people. */
+  /** Writes `value` in JSON mode, and `text()` otherwise. */
   async show(value: unknown, text: () => string): Promise<void> {
     await (this.format === 'json' ? this.json(value) : this.line(text()));
   }
 
-  /** A remark for people beside the output, on standard error. */
+  /** Writes a notice to standard error. Does nothing in JSON mode. */
   note(text: string): void {
     if (this.format === 'text') this.#stderr.write(terminalText(`${text}\n`));
   }
@@ -106,7 +105,7 @@ function isTerminal(stream: Writable): boolean {
   return 'isTTY' in stream && stream.isTTY === true;
 }
 
-/** Data for a terminal, which what comes next is not to share a line with. */
+/** Escapes data for a terminal and ends it with a newline. */
 function asLines(data: Uint8Array): string {
   const text = plainText(Buffer.from(data).toString());
   return text === '' || text.endsWith('\n') ? text : `${text}\n`;

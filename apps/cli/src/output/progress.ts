@@ -3,27 +3,26 @@ import { Presets, SingleBar } from 'cli-progress';
 import type { Output } from './output.ts';
 import { plainText } from './terminal-text.ts';
 
-/** Shows how far something is: a bar on a terminal, nothing elsewhere. */
+/** A progress bar. Does nothing unless it is on a terminal. */
 export interface Progress {
   advance(count: number): void;
-  /** Lets somebody else write a line. */
+  /** Clears the bar, calls `write`, and redraws the bar. */
   giveWay(write: () => void): void;
   stop(): void;
 }
 
-/** What a bar shows. */
 export interface ProgressOptions {
-  /** What is counted, such as `submitted`. */
+  /** The unit being counted, such as `submitted`. */
   readonly label: string;
-  /** How many there will be; 0 when nobody knows. */
+  /** 0 if unknown. */
   readonly total: number;
   readonly stream: BarStream;
 }
 
-/** Where bars are drawn; undefined where there are none. */
+/** The stream to draw on, or undefined to disable bars. */
 export type BarStream = NodeJS.WriteStream | undefined;
 
-/** Standard error, where that is a terminal that can go back in a line, and no program reads the output. */
+/** Returns standard error if it is a terminal that supports cursor movement and the output format is text. */
 export function barStream(
   { format }: Pick<Output, 'format'>,
   { stderr, env }: Pick<NodeJS.Process, 'stderr' | 'env'> = process,
@@ -33,26 +32,24 @@ export function barStream(
 
 const silent: Progress = { advance() {}, giveWay: (write) => write(), stop() {} };
 
-/** A bar on `stream`. */
 export function showProgress({ label, total, stream }: ProgressOptions): Progress {
   if (stream === undefined) return silent;
   const format = total === 0 ? `{value} ${label}` : `{bar} {percentage}%  {value} of {total} ${label}`;
   const bar = new SingleBar({ format, stream, clearOnComplete: true, hideCursor: true }, Presets.shades_classic);
   bar.start(total, 0);
-  return { advance: (count) => bar.increment(count), giveWay: givingWay(bar, stream), stop: () => bar.stop() };
+  return { advance: (count) => bar.increment(count), giveWay: interrupter(bar, stream), stop: () => bar.stop() };
 }
 
-/** Shows how far one task is, from the first time that it says so. */
+/** The progress bar of one task. It appears when the task first reports progress. */
 export interface TaskBar extends Pick<Progress, 'giveWay' | 'stop'> {
   show(progress: TaskProgress | undefined): void;
 }
 
-/** The bar of one task on `stream`. */
 export function showTaskProgress(stream: BarStream): TaskBar {
   if (stream === undefined) return { ...silent, show() {} };
   const format = '{bar} {percentage}%  {note}';
   const bar = new SingleBar({ format, stream, clearOnComplete: true, hideCursor: true }, Presets.shades_classic);
-  const giveWay = givingWay(bar, stream);
+  const giveWay = interrupter(bar, stream);
   return {
     show(progress) {
       if (progress === undefined) return;
@@ -66,7 +63,7 @@ export function showTaskProgress(stream: BarStream): TaskBar {
   };
 }
 
-function givingWay(bar: SingleBar, stream: NodeJS.WriteStream): Progress['giveWay'] {
+function interrupter(bar: SingleBar, stream: NodeJS.WriteStream): Progress['giveWay'] {
   return (write) => {
     stream.cursorTo(0);
     stream.clearLine(0);

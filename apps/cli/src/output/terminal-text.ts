@@ -1,30 +1,30 @@
 import { randomInt } from 'node:crypto';
 
 /**
- * How the control sequences of this process begin: with numbers that nobody else knows, so that no text of a task, a
- * znode or a server can pass for one. They look like the parameters of a colour, which tables do not count as width.
+ * The prefix that marks this process's own control sequences. It is random, so text from a task, znode or server cannot
+ * forge it. It looks like color parameters, so tables do not count it as width.
  */
 const OWN = `\u001b[${randomInt(1_000, 10_000)};${randomInt(1_000, 10_000)};`;
 
-/** Whatever moves the cursor, sets colours, ends a line or turns the direction of writing. */
+/** Characters that move the cursor, set colors, break lines or change the text direction. */
 const COMMANDS = /(?![\n\t])[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu;
 
-/** A control sequence of our own (ECMA-48), such as `31m`; `terminalText` lets it through. */
+/** Creates a marked ECMA-48 control sequence, such as `31m`, which `terminalText` lets through. */
 export function controlSequence(code: string): string {
   return `${OWN}${code}`;
 }
 
-/** Text that others wrote, as text: control characters are spelled out, except for the ends of lines and tabs. */
+/** Escapes the control characters in untrusted text, except newlines and tabs. */
 export function plainText(text: string): string {
   return text.replaceAll('\r\n', '\n').replace(COMMANDS, escaped);
 }
 
-/** What may go to a terminal: plain text, and the control sequences of our own. */
+/** Escapes all control characters except this process's marked sequences. */
 export function terminalText(text: string): string {
   return text.split(OWN).map(plainText).join('\u001b[');
 }
 
-/** The same JSON, without a character that a terminal would obey: JSON itself spells out only some of them. */
+/** Escapes the terminal control characters that `JSON.stringify` leaves in place. */
 export function terminalJson(json: string): string {
   return json.replace(COMMANDS, escaped);
 }

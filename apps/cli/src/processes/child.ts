@@ -8,36 +8,34 @@ import { EXIT_CODES } from '../exit-codes.ts';
 import { type FromParent, parentEnvironment, type ToParent } from './parent.ts';
 import { ONE_SIGNAL_MS_MAX } from './stop-signal.ts';
 
-/** A process to start. */
 export interface ChildOptions {
-  /** What it is called here, such as `worker 2`. */
+  /** The name used in messages, such as `worker 2`. */
   readonly name: string;
-  /** The command and its options, as after `reeve`. */
+  /** The arguments to `reeve`. */
   readonly args: readonly string[];
-  /** What its environment has beside, or in place of, that of this process; what is `undefined` is left out. */
+  /** Overrides for the inherited environment. `undefined` removes a variable. */
   readonly env?: Readonly<Record<string, string | undefined>>;
-  /** Where its log goes: this process's own standard error, or an open file. */
+  /** Where the child logs: this process's standard error, or a file descriptor. */
   readonly log: 'inherit' | number;
-  /** Fires when this process is to stop: it then ends the others when it is their turn. */
+  /** Aborted when the parent is stopping, in which case it stops its children in order. */
   readonly stop: AbortSignal;
 }
 
-/** A process that does not serve yet has nothing to end in an orderly way, and no longer to do so, milliseconds. */
+/** The grace period for a child that is not ready yet, and so has nothing to shut down gracefully. */
 const START_GRACE_MS = 500;
 
-/** How a process ended. */
 export interface Exit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
 }
 
 /**
- * Another `reeve`, as a child of this one. It is a process group of its own, so that Ctrl-C reaches only the parent, which
- * ends its children in order; it ends by itself when the parent is gone.
+ * A `reeve` child process. It has its own process group, so Ctrl-C reaches only the parent, which stops its children in
+ * order. The child exits by itself if the parent dies.
  */
 export class Child {
   readonly name: string;
-  /** What it serves as, once it does; rejects when it ends before. */
+  /** Resolves with the child's start-up facts once it is ready. Rejects if it exits first. */
   readonly ready: Promise<Readonly<Record<string, unknown>>>;
   readonly exited: Promise<Exit>;
   readonly #process: ChildProcess;
@@ -68,12 +66,12 @@ export class Child {
       () => {
         this.#isReady = true;
       },
-      // Whoever does not wait for it learns of a failure from `exited`.
+      // Callers that do not await `ready` see the failure through `exited`.
       () => {},
     );
   }
 
-  /** What it leaves behind when it dies. */
+  /** The session and runner processes to clean up if the child dies. */
   get life(): Life | undefined {
     return this.#life;
   }
@@ -86,35 +84,35 @@ export class Child {
     return this.#hasExited;
   }
 
-  /** Ends the process at once, with all that it has started in its group. */
+  /** Kills the child and its process group. */
   kill(): void {
     const { pid } = this.#process;
     if (pid === undefined || this.#hasExited) return;
     try {
       process.kill(-pid, 'SIGKILL');
     } catch {
-      // It has ended in this moment.
+      // The child has just exited.
     }
   }
 
-  /** Asks it to end, and makes it after `graceMs`. */
+  /** Requests a graceful shutdown, and kills the child after `graceMs`. */
   async stop(graceMs: number): Promise<void> {
-    this.#askToStop();
+    this.#requestStop();
     const timer = setTimeout(() => this.kill(), this.#isReady ? graceMs : Math.min(graceMs, START_GRACE_MS));
     await this.exited;
     clearTimeout(timer);
   }
 
-  #askToStop(): void {
-    const order: FromParent = { kind: 'stop' };
-    // When it has ended in this moment, that is what was asked for.
-    if (this.#process.connected) this.#process.send(order, () => {});
+  #requestStop(): void {
+    const message: FromParent = { kind: 'stop' };
+    // A send error means that the child has already exited.
+    if (this.#process.connected) this.#process.send(message, () => {});
   }
 
-  /** Whoever sends it a signal means it alone, unless this process gets one too. */
+  /** A signal to the child is meant only for the child, unless the parent receives one too. */
   #onSignalled(): void {
     setTimeout(() => {
-      if (!this.#stop.aborted) this.#askToStop();
+      if (!this.#stop.aborted) this.#requestStop();
     }, ONE_SIGNAL_MS_MAX);
   }
 
@@ -131,9 +129,9 @@ export class Child {
         const facts = { code: 'child_failed', exitCode, ...(advice === undefined ? {} : { advice }) } as const;
         reject(new CliError(facts, `${this.name}: ${reason}`));
       });
-      child.once('error', (error) => reject(failure(`${this.name} cannot be started: ${messageOf(error)}`)));
+      child.once('error', (error) => reject(failure(`Failed to start ${this.name}: ${messageOf(error)}`)));
       void this.exited.then(({ code, signal }) => {
-        reject(failure(`${this.name} ended before it was ready (${signal ?? `exit code ${code}`})`));
+        reject(failure(`${this.name} exited before it was ready (${signal ?? `exit code ${code}`})`));
       });
     });
   }

@@ -1,6 +1,8 @@
 import type { JsonValue } from '@reeve/configuration';
 
-/** The values as environment variables: `billing/limits/max` in `BILLING_LIMITS_MAX`, text as it stands, else JSON. */
+/**
+ * Maps config values to environment variables: `billing/limits/max` to `BILLING_LIMITS_MAX`. Non-strings become JSON.
+ */
 export function environmentOf(
   values: ReadonlyMap<string, JsonValue>,
   prefix: string,

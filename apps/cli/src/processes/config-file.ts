@@ -10,28 +10,26 @@ import { environmentOf } from './config-environment.ts';
 import { openTemplate } from './config-template.ts';
 import { fileInCommand } from './file-in-command.ts';
 
-/** How a file is made of values. */
 export interface ConfigFileOptions {
   readonly file: string;
-  /** A file with a Handlebars template; JSON, or lines for `.env`, unless given. */
+  /** Path of a Handlebars template. Without one, the file is JSON or `.env` lines. */
   readonly template: string | undefined;
-  /** A command for the shell; `{}` stands for the file that is to be put in place. */
+  /** A shell command that validates the new file. `{}` is replaced by its path. */
   readonly check: string | undefined;
 }
 
-/** What of values goes into a file. */
 export interface ConfigContent {
   readonly values: ReadonlyMap<string, JsonValue>;
-  /** The same, as objects. */
+  /** The same values as nested objects. */
   readonly document: JsonValue;
 }
 
-/** `written`: it is in place; `same`: there is nothing new to put in place. */
+/** `same` means that the file already had this content. */
 export type FileOutcome = 'written' | 'same';
 
 type Render = (content: ConfigContent) => string;
 
-/** A file that is made of values: checked before it is put in place, and put in place as a whole. */
+/** A file rendered from config values. Each new version is validated and then installed atomically. */
 export class ConfigFile {
   readonly file: string;
   readonly #render: Render;
@@ -43,13 +41,12 @@ export class ConfigFile {
     this.#render = render;
   }
 
-  /** Reads the template. @throws CliError `usage` when it is none */
+  /** Loads the template. @throws CliError `usage` if it is invalid */
   static async open(options: ConfigFileOptions): Promise<ConfigFile> {
-    return new ConfigFile(options, await renderOf(options));
+    return new ConfigFile(options, await createRenderer(options));
   }
 
-  /** Whether there is one from before. */
-  async isThere(): Promise<boolean> {
+  async exists(): Promise<boolean> {
     return access(this.file).then(
       () => true,
       () => false,
@@ -57,15 +54,15 @@ export class ConfigFile {
   }
 
   /**
-   * Puts the file in place.
+   * Renders, validates and installs the file.
    *
-   * @throws CliError `config_refused` when it cannot be made or the check fails; then what was in place stays
+   * @throws CliError `config_refused` if rendering or validation fails; the existing file is then unchanged
    */
   async put(content: ConfigContent): Promise<FileOutcome> {
     const text = this.#rendered(content);
     const present = await readFile(this.file, 'utf8').catch(() => undefined);
     if (present === text) return 'same';
-    // Beside it, so that the check finds what the file refers to, and so that the change is one step.
+    // Write to the same directory, so that relative references work in the check and the rename is atomic.
     const fresh = join(dirname(this.file), `.${basename(this.file)}.${process.pid}`);
     try {
       await writeFile(fresh, text);
@@ -74,7 +71,7 @@ export class ConfigFile {
       await rename(fresh, this.file);
     } catch (error) {
       await rm(fresh, { force: true });
-      throw error instanceof CliError ? error : refused(`cannot write ${this.file}: ${messageOf(error)}`);
+      throw error instanceof CliError ? error : refused(`Cannot write ${this.file}: ${messageOf(error)}`);
     }
     return 'written';
   }
@@ -83,12 +80,12 @@ export class ConfigFile {
     try {
       return this.#render(content);
     } catch (error) {
-      throw refused(`the template cannot be filled: ${messageOf(error)}`);
+      throw refused(`Cannot render the template: ${messageOf(error)}`);
     }
   }
 }
 
-async function renderOf({ file, template }: ConfigFileOptions): Promise<Render> {
+async function createRenderer({ file, template }: ConfigFileOptions): Promise<Render> {
   if (template !== undefined) {
     const fill = await openTemplate(template);
     return ({ document }) => fill(document);
@@ -102,12 +99,12 @@ function envLines(values: ReadonlyMap<string, JsonValue>): string {
   return lines.join('');
 }
 
-/** As a shell, and those who read such files, understand it. */
+/** Quotes a value for shells and dotenv parsers. */
 function quoted(value: string): string {
   return /^[\w@%+:,./-]*$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
 }
 
-/** Where the check finds the file. */
+/** Passes the file path to the check command. */
 const FILE_VARIABLE = 'REEVE_CHECKED_FILE';
 
 async function runCheck(check: string, file: string): Promise<void> {
@@ -115,7 +112,7 @@ async function runCheck(check: string, file: string): Promise<void> {
   const env = { ...process.env, [FILE_VARIABLE]: file };
   const child = spawn('/bin/sh', ['-c', command], { env, stdio: ['ignore', 'inherit', 'inherit'] });
   const [code] = await once(child, 'close');
-  if (code !== 0) throw refused(`the check has failed (${code ?? 'by a signal'}): ${check}`);
+  if (code !== 0) throw refused(`The --check command failed (${code ?? 'killed by a signal'}): ${check}`);
 }
 
 function refused(message: string): CliError {

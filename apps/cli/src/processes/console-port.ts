@@ -1,2 +1,2 @@
-/** Where the console is unless somebody says otherwise: REEV on a telephone. */
+/** The default console port: REEV on a phone keypad. */
 export const CONSOLE_PORT = 7338;

@@ -6,7 +6,7 @@ import { setTimeout } from '@reeve/base/timers';
 import type { Settings } from '../settings.ts';
 import { speaksForUs, tellParent } from './parent.ts';
 
-/** What the watcher of a process is told first. */
+/** The first message to the watcher process. */
 export interface Watched {
   readonly pid: number;
   readonly connect: string;
@@ -14,12 +14,12 @@ export interface Watched {
   readonly tls: Settings['tls'];
 }
 
-/** The wait before a watcher that has died is replaced. */
+/** Backoff for restarting a watcher that died. */
 const backoff: Backoff = { baseMs: 100, factor: 4, ceilingMs: 60_000, jitter: 0.5 };
 
 /**
- * Has another process see to it that this one's session ends with it, whatever ends it: the `reeve` that started it, else one
- * that does nothing else. It runs no code of users, so that nothing they do can end it too.
+ * Arranges for another process to expire this process's session when it dies: the parent `reeve` if there is one,
+ * otherwise a dedicated watcher. The watcher runs no user code, so user code cannot crash it too.
  */
 export class CrashWatch {
   readonly #settings: Pick<Settings, 'connect' | 'auth' | 'tls'>;
@@ -34,21 +34,21 @@ export class CrashWatch {
 
   session(session: Life['session']): void {
     this.#session = session;
-    this.#tell();
+    this.#notify();
   }
 
   runners(pids: readonly number[]): void {
     this.#runners = pids;
-    this.#tell();
+    this.#notify();
   }
 
-  /** Nothing is left to be watched over. */
+  /** Tells the watcher that this process is exiting cleanly. */
   stop(): void {
     this.#session = undefined;
     this.#watcher?.stdin?.end('"bye"\n');
   }
 
-  #tell(): void {
+  #notify(): void {
     if (this.#session === undefined) return;
     const life: Life = { session: this.#session, runners: this.#runners };
     if (speaksForUs()) void tellParent({ kind: 'life', life });
@@ -61,12 +61,12 @@ export class CrashWatch {
   #start(): ChildProcess {
     const { connect, auth, tls } = this.#settings;
     const program = fileURLToPath(import.meta.resolve('#crash-watcher'));
-    // A group of its own: whoever kills this process with all that it has started is to leave it alone.
+    // Use a separate process group, so that killing this process's group spares the watcher.
     const watcher = spawn(process.execPath, ['--max-old-space-size=32', program], {
       detached: true,
       stdio: ['pipe', 'ignore', 'ignore'],
     });
-    // Without it, a session lasts as long as it lasts.
+    // Without a watcher, the session still expires after its timeout.
     watcher.on('error', () => {});
     watcher.stdin.on('error', () => {});
     watcher.once('exit', () => this.#replace());
@@ -77,13 +77,13 @@ export class CrashWatch {
     return watcher;
   }
 
-  /** Whatever wants memory may end it. */
+  /** The OOM killer, for example, can kill the watcher. */
   #replace(): void {
     this.#deaths += 1;
     const replacing = setTimeout(
       () => {
         this.#watcher = undefined;
-        this.#tell();
+        this.#notify();
       },
       backoffMs(backoff, this.#deaths, Math.random),
     );

@@ -8,43 +8,41 @@ import { environmentOf } from './config-environment.ts';
 import type { ConfigFile } from './config-file.ts';
 import { type RunningLine, runLine } from './run-command.ts';
 
-/** A command that runs on values. */
 export interface DaemonOptions {
   readonly follower: ConfigFollower;
   readonly keys: readonly string[];
   readonly line: readonly string[];
-  /** Where the values go; into the environment unless given. */
+  /** The file to write the values to. Without one, they go into the environment. */
   readonly file: ConfigFile | undefined;
-  /** Before the names in the environment. */
+  /** The prefix of environment variable names. */
   readonly prefix: string;
   readonly onChange: 'restart' | 'nothing' | NodeJS.Signals;
   readonly graceMs: number;
-  /** Fires, with the name of a signal, when we are to stop. */
+  /** Aborted on shutdown, with the signal name as the reason. */
   readonly stop: AbortSignal;
   readonly note: (text: string) => void;
 }
 
-/** Runs a command on values: starts it again, or sends it a signal, when they change. */
+/** Runs a command with config values, and restarts or signals it when they change. */
 export class DaemonOnConfig {
   readonly #options: DaemonOptions;
   #wake: () => void = () => undefined;
-  #isDue: 'no' | 'yes' = 'no';
+  #hasChanged = false;
   #environment: Readonly<Record<string, string>> = {};
 
   constructor(options: DaemonOptions) {
     this.#options = options;
   }
 
-  /** Runs it until it ends by itself, or we are to stop. Says what to exit with. */
+  /** Runs until the command exits or this process is stopped. Returns the exit code. */
   async run(): Promise<ExitCode> {
     const { follower, onChange, stop } = this.#options;
-    if (onChange !== 'nothing') follower.events.subscribe((event) => this.#heard(event.kind));
-    await this.#begin();
+    if (onChange !== 'nothing') follower.events.subscribe((event) => this.#onEvent(event.kind));
+    await this.#prepare();
     let running = await this.#start();
     const stopped = stop.aborted ? Promise.resolve() : once(stop, 'abort');
     for (;;) {
-      const changed =
-        this.#isDue === 'yes' ? Promise.resolve() : new Promise<void>((resolve) => (this.#wake = resolve));
+      const changed = this.#hasChanged ? Promise.resolve() : new Promise<void>((resolve) => (this.#wake = resolve));
       const what = await Promise.race([
         running.ended.then(() => 'ended' as const),
         stopped.then(() => 'stop' as const),
@@ -52,60 +50,57 @@ export class DaemonOnConfig {
       ]);
       if (what === 'ended') return running.ended;
       if (what === 'stop') return this.#end(running);
-      this.#isDue = 'no';
+      this.#hasChanged = false;
       running = await this.#apply(running);
     }
   }
 
-  #heard(kind: string): void {
+  #onEvent(kind: string): void {
     if (kind !== 'changed') return;
-    this.#isDue = 'yes';
+    this.#hasChanged = true;
     this.#wake();
   }
 
-  /** Makes ready for the first start: what an earlier run has left in place was good then. */
-  async #begin(): Promise<void> {
+  /** Prepares the first start. If the new file is rejected, falls back to the one from an earlier run. */
+  async #prepare(): Promise<void> {
     const { file, note } = this.#options;
     const missing = this.#options.keys.find((key) => this.#options.follower.get(key) === undefined);
     if (missing !== undefined) {
-      throw new CliError(
-        { code: 'not_found', exitCode: EXIT_CODES.notFound },
-        `there is no key ${missing}, and none below it`,
-      );
+      throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound }, `Config key ${missing} not found`);
     }
-    this.#environment = this.#environmentNow();
+    this.#environment = this.#currentEnvironment();
     try {
       await file?.put(this.#content());
     } catch (error) {
-      if ((await file?.isThere()) !== true) throw error;
-      note(`${messageOf(error)}; ${file?.file} stays as an earlier run has left it`);
+      if ((await file?.exists()) !== true) throw error;
+      note(`${messageOf(error)}; keeping the existing ${file?.file}`);
     }
   }
 
-  /** Takes the values of now. Says what runs after that. */
+  /** Applies the current values. Returns the process that is running afterwards. */
   async #apply(running: RunningLine): Promise<RunningLine> {
     const { file, onChange, graceMs, note } = this.#options;
     try {
-      if (!(await this.#isNew())) return running;
+      if (!(await this.#update())) return running;
     } catch (error) {
-      note(`${messageOf(error)}; what runs stays as it is`);
+      note(`${messageOf(error)}; keeping the current configuration`);
       return running;
     }
     if (file !== undefined && onChange !== 'restart' && onChange !== 'nothing') {
       running.signal(onChange);
-      note(`${file.file} has changed: sent ${onChange}`);
+      note(`${file.file} changed; sent ${onChange}`);
       return running;
     }
-    note('the values have changed: starting again');
+    note('Configuration changed; restarting the command');
     await running.end({ graceMs });
     return this.#start();
   }
 
-  async #isNew(): Promise<boolean> {
+  async #update(): Promise<boolean> {
     const { file } = this.#options;
     const before = this.#environment;
     if (file !== undefined) return (await file.put(this.#content())) === 'written';
-    this.#environment = this.#environmentNow();
+    this.#environment = this.#currentEnvironment();
     return !isDeepStrictEqual(before, this.#environment);
   }
 
@@ -120,7 +115,7 @@ export class DaemonOnConfig {
     return EXIT_CODES.interrupted;
   }
 
-  #environmentNow(): Readonly<Record<string, string>> {
+  #currentEnvironment(): Readonly<Record<string, string>> {
     return environmentOf(this.#options.follower.values, this.#options.prefix);
   }
 

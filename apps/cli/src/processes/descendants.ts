@@ -1,15 +1,15 @@
 import { spawnSync } from 'node:child_process';
 
-/** How long to wait for the list of processes, milliseconds. */
+/** Timeout for `ps`. */
 const LIST_MS_MAX = 1_000;
 
-/** All processes that a process has started, and those that these have; none where the system does not tell. */
+/** Returns all descendants of a process, or none if `ps` is unavailable. */
 export function descendantsOf(pid: number): readonly number[] {
   const { stdout } = spawnSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8', timeout: LIST_MS_MAX });
   return stdout ? descendantsIn(stdout, pid) : [];
 }
 
-/** The same by a list of processes: a line for each, with its id and that of its parent. */
+/** Finds descendants in a process list with a `pid ppid` pair on each line. */
 export function descendantsIn(list: string, pid: number): readonly number[] {
   const childrenOf = new Map<number, number[]>();
   for (const line of list.split('\n')) {

@@ -1,22 +1,21 @@
-/** What a shell takes the characters at some place of a command for. */
+/** The shell quoting context at a position in a command. */
 type Context = 'plain' | 'double_quotes' | 'single_quotes';
 
-/** How the value of a variable is written there, so that it stays one word whatever is in it. */
+/** How to expand a variable in each context so that its value stays one word. */
 const WRITTEN: Readonly<Record<Context, (name: string) => string>> = {
   plain: (name) => `"\${${name}}"`,
   double_quotes: (name) => `\${${name}}`,
   single_quotes: (name) => `'"\${${name}}"'`,
 };
 
-/** What changes the context, an escaped character, and the place of the file. */
+/** Matches an escape, the `{}` placeholder, or a token that changes the context. */
 const TOKEN = /\\[\s\S]|\{\}|\$\(|[()"']/g;
 
 /**
- * A command for the shell in which the value of a variable stands for each `{}`, within quotes and without: a path may
- * have blanks, quotes and dollars in it.
+ * Replaces each `{}` in a shell command with a variable reference that is safe inside and outside quotes, because a
+ * path can contain spaces, quotes and dollar signs.
  *
- * @example
- * fileInCommand("nginx -t -c '{}'", 'FILE'); // nginx -t -c ''"${FILE}"''
+ * @example fileInCommand("nginx -t -c '{}'", 'FILE'); // nginx -t -c ''"${FILE}"''
  */
 export function fileInCommand(command: string, variable: string): string {
   const contexts: Context[] = ['plain'];
@@ -24,7 +23,7 @@ export function fileInCommand(command: string, variable: string): string {
     const context = contexts.at(-1) ?? 'plain';
     if (token === '{}') return WRITTEN[context](variable);
     if (context === 'single_quotes') {
-      // Nothing is escaped there: a quote behind a backslash ends it too.
+      // Single quotes have no escapes, so a quote after a backslash also ends them.
       if (token.endsWith("'")) contexts.pop();
     } else if (token === '"') {
       if (context === 'double_quotes') contexts.pop();

@@ -1,34 +1,34 @@
 import { once } from 'node:events';
 import { runLine } from './run-command.ts';
 
-/** A command line that may run only as long as something is held. */
+/** A command that may only run while a lock, lease or similar is held. */
 export interface HeldLine {
   readonly line: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** What the command reads from its standard input; what we read ourselves unless given. */
+  /** The command's standard input. Inherited by default. */
   readonly input?: Uint8Array;
-  /** Fires when what is held is lost. */
+  /** Aborted when the lock is lost. */
   readonly lost: AbortSignal;
-  /** Fires when somebody asks for it, where the command is to give way. */
+  /** Aborted when another client requests revocation. */
   readonly asked?: AbortSignal;
-  /** Fires, with the name of a signal, when we are to stop. */
+  /** Aborted on shutdown, with the signal name as the reason. */
   readonly stop: AbortSignal;
-  /** How long the command has to end when we stop or give way, milliseconds. */
+  /** The grace period on shutdown or revocation. */
   readonly graceMs: number;
-  /** The same, asked when it is lost: until somebody else may have it. */
+  /** Returns the grace period after a loss: the time until another client could acquire the lock. */
   readonly lostGraceMs: () => number;
 }
 
-/** How a command under something held came to its end: by itself, or because of what happened to us. */
+/** The exit code of the command, and what caused it to exit. */
 export interface HeldEnd {
   readonly by: 'itself' | 'loss' | 'stop' | 'request';
   readonly exitCode: number;
 }
 
 /**
- * Runs a command line, and ends it when what is held is lost, when somebody asks for that, and when we are to stop.
+ * Runs a command and stops it on loss, revocation or shutdown.
  *
- * @throws as `runLine`
+ * @throws the errors of `runLine`
  */
 export async function runHeld(held: HeldLine): Promise<HeldEnd> {
   const { lost, stop, asked, graceMs } = held;
@@ -42,12 +42,12 @@ export async function runHeld(held: HeldLine): Promise<HeldEnd> {
     fired(stop).then(() => 'stop' as const),
     ...(asked === undefined ? [] : [fired(asked).then(() => 'request' as const)]),
   ]);
-  // The others wait for nothing any more.
+  // Remove the other listeners.
   ended.abort();
   if (by === 'itself') return { by, exitCode: await running.ended };
   if (by === 'loss') return { by, exitCode: await running.end({ graceMs: held.lostGraceMs() }) };
   const end = running.end({ graceMs, signal: by === 'stop' ? (stop.reason as NodeJS.Signals) : 'SIGTERM' });
-  // Whatever the command still does, it must not do it without what is held.
+  // If the lock is lost during the grace period, shorten it: the command must not run without the lock.
   const hurry = () => void running.end({ graceMs: held.lostGraceMs() });
   if (lost.aborted) hurry();
   else lost.addEventListener('abort', hurry, { once: true });

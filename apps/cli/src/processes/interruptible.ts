@@ -1,6 +1,6 @@
 import { interrupted } from '../cli-error.ts';
 
-/** What `work` comes to, or a rejection as soon as `signal` fires: what then becomes of it does not matter. */
+/** Rejects as soon as `signal` is aborted. The work itself is not cancelled. */
 export function interruptible<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const interrupt = () => reject(interrupted());

@@ -7,7 +7,6 @@ import { identityEnvironment, type LogLevel, type Settings } from '../settings.t
 import { CONSOLE_PORT } from './console-port.ts';
 import { type KeptEvent, KeptProcess } from './supervised-process.ts';
 
-/** All of Reeve on one machine. */
 export interface BoxOptions {
   readonly dataDir: string;
   readonly port: number;
@@ -15,44 +14,43 @@ export interface BoxOptions {
   readonly masters: number;
   readonly workers: number;
   readonly slots: number;
-  /** In place of slots: attempts of handlers share processes. */
+  /** Replaces `slots`; attempts then share processes. */
   readonly concurrency?: number;
   readonly queues: readonly string[];
   readonly handlers: readonly string[];
-  /** Loads handlers again as soon as their files change. */
+  /** Reload handlers when their files change. */
   readonly watch?: true;
   readonly commands: 'allowed' | 'refused';
-  /** As whom tasks run; as ourselves unless given. */
+  /** The user that tasks run as. Defaults to the current user. */
   readonly runAs?: { readonly name: string };
-  /** Who masters and workers are; with a certificate, the coordinator serves TLS by the same one. */
+  /** Credentials of masters and workers. With `tls`, the coordinator serves the same certificate. */
   readonly auth: Settings['auth'];
   readonly tls: Settings['tls'];
-  /** The port of the web console; `any` prefers the usual one. */
+  /** The console port. `any` prefers the default port. */
   readonly consolePort?: number | 'any';
-  /** Whom the console may tell of something beside the public internet. */
+  /** Private hosts and networks that webhooks may call. */
   readonly notifyTo?: readonly string[];
-  /** Where pages may come from that use its API. */
+  /** CORS origins for the HTTP API. */
   readonly allowOrigin?: readonly string[];
   readonly logLevel: LogLevel;
-  /** Fires when all of it is to stop. */
+  /** Aborted on shutdown. */
   readonly stop: AbortSignal;
 }
 
-/** Workers may finish what they run for so long when the box is stopped. */
+/** Graceful shutdown timeout for running tasks. */
 const DRAIN = '5s';
-/** How long each kind of process has to end, milliseconds. */
+/** Shutdown grace period for each kind of process. */
 const graceMs = { console: 2_000, worker: 8_000, agent: 11_000, master: 3_000, coordinator: 5_000 };
 
 const CONSOLE_HOST = '127.0.0.1';
 
-/** A coordinator, masters and workers as processes of their own, kept alive. */
+/** Runs and supervises a coordinator, masters, workers, an agent and a console as child processes. */
 export class Box {
   readonly #options: BoxOptions;
   readonly #onEvent: (event: KeptEvent) => void;
   #coordinator: KeptProcess | undefined;
   #masters: readonly KeptProcess[] = [];
   #workers: readonly KeptProcess[] = [];
-  /** Runs the workers of fleets, where there are any. */
   #agent: KeptProcess | undefined;
   #console: KeptProcess | undefined;
   #consoleLink: string | undefined;
@@ -64,33 +62,33 @@ export class Box {
     this.#port = options.port;
   }
 
-  /** Where clients find it; known once `start` has resolved. */
+  /** The connect string. Valid once `start` has resolved. */
   get connect(): string {
     return `${this.#options.host === '*' ? '127.0.0.1' : this.#options.host}:${this.#port}`;
   }
 
-  /** Lets in whoever opens it; none where no console runs. */
+  /** The sign-in link, if a console is running. */
   get consoleLink(): string | undefined {
     return this.#consoleLink;
   }
 
-  /** Starts the coordinator, then masters and workers; resolves when all of them serve, or all of it is to stop. */
+  /** Starts the coordinator, then the other processes. Resolves when they are ready, or on shutdown. */
   async start(): Promise<void> {
-    this.#coordinator = this.#keep('coordinator', () => this.#coordinatorArgs());
+    this.#coordinator = this.#supervise('coordinator', () => this.#coordinatorArgs());
     const { port } = await this.#coordinator.ready();
     this.#port = Number(port);
     if (this.#options.stop.aborted) return;
-    this.#masters = this.#several(this.#options.masters, 'master', (name) => this.#masterArgs(name));
-    this.#workers = this.#several(this.#options.workers, 'worker', (name) => this.#workerArgs(name));
+    this.#masters = this.#superviseMany(this.#options.masters, 'master', (name) => this.#masterArgs(name));
+    this.#workers = this.#superviseMany(this.#options.workers, 'worker', (name) => this.#workerArgs(name));
     const withConsole = this.#startConsole();
-    await Promise.all([...this.#masters, ...this.#workers].map((kept) => kept.ready()));
+    await Promise.all([...this.#masters, ...this.#workers].map((child) => child.ready()));
     await withConsole;
-    // Nobody waits for it: a fleet is for later.
-    this.#agent = this.#keep('agent', () => this.#agentArgs());
-    this.#agent.ready().catch((error: unknown) => this.#tellNotStarted('agent', messageOf(error)));
+    // The agent is only needed for fleets, so do not wait for it.
+    this.#agent = this.#supervise('agent', () => this.#agentArgs());
+    this.#agent.ready().catch((error: unknown) => this.#reportStartFailure('agent', messageOf(error)));
   }
 
-  /** Ends all of them: workers first, so that they can hand back what they have not started. */
+  /** Stops the workers first, so that they can requeue the tasks they have not started. */
   async stop(): Promise<void> {
     const workers = this.#workers.map((worker) => worker.stop(graceMs.worker));
     await Promise.all([...workers, this.#console?.stop(graceMs.console), this.#agent?.stop(graceMs.agent)]);
@@ -98,37 +96,44 @@ export class Box {
     await this.#coordinator?.stop(graceMs.coordinator);
   }
 
-  /** Ends all of them at once, but for the agent: it ends the workers of fleets, and itself, as soon as this process is gone. */
+  /** Kills all processes except the agent, which stops its fleet workers and exits once this process is gone. */
   kill(): void {
-    for (const kept of [...this.#workers, ...this.#masters]) kept.kill();
+    for (const child of [...this.#workers, ...this.#masters]) child.kill();
     this.#console?.kill();
     this.#coordinator?.kill();
   }
 
-  /** Tasks run without it: that it does not start is told, and no more. */
+  /** Tasks do not need the console, so a start-up failure is only reported. */
   async #startConsole(): Promise<void> {
     const { consolePort } = this.#options;
     if (consolePort === undefined) return;
     const usual = { host: CONSOLE_HOST, port: CONSOLE_PORT };
     let failure = await this.#tryConsole(consolePort === 'any' ? await getPort(usual) : consolePort);
-    // Another Reeve that was started at the same moment may have taken the usual port since.
-    const isAgain = failure !== undefined && consolePort === 'any' && !this.#options.stop.aborted;
-    if (isAgain) failure = await this.#tryConsole(await getPort({ host: CONSOLE_HOST }));
-    if (failure !== undefined) this.#tellNotStarted('console', failure);
+    // Another `reeve up` may have taken the default port in the meantime.
+    const shouldRetry = failure !== undefined && consolePort === 'any' && !this.#options.stop.aborted;
+    if (shouldRetry) failure = await this.#tryConsole(await getPort({ host: CONSOLE_HOST }));
+    if (failure !== undefined) this.#reportStartFailure('console', failure);
   }
 
-  /** Whoever has stopped all of it needs no word of what was still starting. */
-  #tellNotStarted(name: string, reason: string): void {
+  /** Start-up failures during shutdown are not worth reporting. */
+  #reportStartFailure(name: string, reason: string): void {
     if (!this.#options.stop.aborted) this.#onEvent({ kind: 'not_started', name, reason });
   }
 
-  /** Says why it does not start. The port was chosen once: links are to hold when it is started again. */
+  /** Returns the error message on failure. The port stays fixed, so that links survive a restart. */
   async #tryConsole(port: number): Promise<string | undefined> {
     const { dataDir, notifyTo = [], allowOrigin = [] } = this.#options;
     const place = ['--port', String(port), '--host', CONSOLE_HOST, '--key-file', join(dataDir, 'console-key')];
-    const told = notifyTo.length === 0 ? [] : ['--notify-to', ...notifyTo];
-    const pages = allowOrigin.length === 0 ? [] : ['--allow-origin', ...allowOrigin];
-    this.#console = this.#keep('console', () => ['console', '--connect', this.connect, ...place, ...told, ...pages]);
+    const notifyArgs = notifyTo.length === 0 ? [] : ['--notify-to', ...notifyTo];
+    const originArgs = allowOrigin.length === 0 ? [] : ['--allow-origin', ...allowOrigin];
+    this.#console = this.#supervise('console', () => [
+      'console',
+      '--connect',
+      this.connect,
+      ...place,
+      ...notifyArgs,
+      ...originArgs,
+    ]);
     try {
       this.#consoleLink = String((await this.#console.ready()).console);
       return undefined;
@@ -137,15 +142,15 @@ export class Box {
     }
   }
 
-  #several(count: number, kind: string, args: (name: string) => readonly string[]): readonly KeptProcess[] {
+  #superviseMany(count: number, kind: string, args: (name: string) => readonly string[]): readonly KeptProcess[] {
     return Array.from({ length: count }, (_, at) => {
       const name = `${kind}-${at + 1}`;
-      return this.#keep(name, () => args(name));
+      return this.#supervise(name, () => args(name));
     });
   }
 
-  #keep(name: string, args: () => readonly string[]): KeptProcess {
-    // What one shell asks for is not where everything lives.
+  #supervise(name: string, args: () => readonly string[]): KeptProcess {
+    // The namespace selected in the user's shell must not apply to the cluster.
     const env = { ...identityEnvironment(this.#options), REEVE_NAMESPACE: undefined };
     const child = () => ({
       name,
@@ -157,7 +162,7 @@ export class Box {
     return new KeptProcess({ child, onEvent: this.#onEvent, onDead: (life) => void this.#endLife(life) });
   }
 
-  /** Its tasks move on, or the next master takes over, at once. Where that fails, they do when its session expires. */
+  /** Expires a dead process's session, so that failover is immediate. If this fails, the session times out. */
   async #endLife(life: Life): Promise<void> {
     const { endLife } = await import('@reeve/agent/end-life');
     const { auth, tls } = this.#options;

@@ -1,42 +1,42 @@
 import type { Life } from '@reeve/agent/end-life';
 import type { Report } from '../report-error.ts';
 
-/** What a process says to the `reeve` that started it. */
+/** An IPC message from a child to the `reeve` that started it. */
 export type ToParent =
-  /** It serves; what it serves as. */
+  /** The child is ready. */
   | { readonly kind: 'ready'; readonly facts: Readonly<Record<string, unknown>> }
-  /** It gave up. */
+  /** The child failed. */
   | { readonly kind: 'failed'; readonly report: Report }
-  /** What is to be done for it should it die. */
+  /** What to clean up if the child dies. */
   | { readonly kind: 'life'; readonly life: Life }
-  /** It was sent a signal to stop: is that meant? */
+  /** The child received a stop signal, and the parent decides what to do. */
   | { readonly kind: 'signalled' };
 
-/** What a process is told by the `reeve` that started it. */
+/** An IPC message from the parent to a child. */
 export type FromParent = { readonly kind: 'stop' };
 
-/** The variable by which a `reeve` tells those that it starts its own process id. */
+/** Carries the parent's pid to its children. */
 const PARENT_VARIABLE = 'REEVE_PARENT_PID';
 
-/** What the environment of a process has that another `reeve` starts. */
+/** The environment variables to set for a `reeve` child. */
 export function parentEnvironment(): Readonly<Record<string, string>> {
   return { [PARENT_VARIABLE]: String(process.pid) };
 }
 
 /**
- * Whether this process was started by another `reeve`, which says for it what went wrong. Other programs have a channel
- * to their children as well; and what a task starts inherits the variable, but has another parent.
+ * Whether the parent is a `reeve` that reports errors for this process. Both checks are needed: other programs also
+ * open IPC channels, and processes started by tasks inherit the variable.
  */
 export function speaksForUs(): boolean {
   return hasParent() && process.env[PARENT_VARIABLE] === String(process.ppid);
 }
 
-/** Whether whoever started this process has a channel to it, and may want to know how it fares. */
+/** Whether this process has an IPC channel to its parent. */
 function hasParent(): boolean {
   return process.connected === true && process.send !== undefined;
 }
 
-/** Tells the parent, where there is one; resolves once it is on its way. */
+/** Sends a message to the parent, if there is one. Resolves once it is sent. */
 export function tellParent(message: ToParent): Promise<void> {
   return new Promise((resolve) => {
     if (hasParent()) process.send?.(message, undefined, undefined, () => resolve());
@@ -44,12 +44,12 @@ export function tellParent(message: ToParent): Promise<void> {
   });
 }
 
-/** Calls `listener` when the parent is gone: a process that was started by another must not outlive it. */
+/** Calls `listener` when the parent exits. A child must not outlive its parent. */
 export function onParentGone(listener: () => void): void {
   if (hasParent()) process.once('disconnect', listener);
 }
 
-/** Calls `listener` when the `reeve` that started this process tells it to stop, or is gone, perhaps long since. */
+/** Calls `listener` when the parent `reeve` requests a stop or exits, or at once if it has already exited. */
 export function onStopOrder(listener: () => void): void {
   if (process.send === undefined || process.env[PARENT_VARIABLE] === undefined) return;
   if (process.connected !== true) return listener();

@@ -1,19 +1,20 @@
 import { closeSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 
-/** Options whose values are identities with their passwords; a value that begins with `@` names a file. */
+/** Options whose values contain passwords, unless the value is an `@file`. */
 const SECRET_OPTION = /^--(?:from-|to-)?auth(?:=|$)/;
 const SECRET_VARIABLE = 'REEVE_AUTH=';
-/** Where the arguments and the environment of a process begin and end, counted from the third field of its `stat`: proc(5). */
+/**
+ * Index of arg_start in /proc/self/stat, counted from its third field. arg_end, env_start and env_end follow: proc(5).
+ */
 const ARGUMENTS_AT = 45;
 
 /**
- * Takes passwords out of what the system shows of this process to others: its command line, and to those of the same user
- * its environment. Tasks could read them there. The process itself goes on to have them. Where the system does not let us,
- * as outside of Linux, nothing changes.
+ * Overwrites passwords in the command line and environment that /proc exposes, where tasks could read them. The process
+ * keeps its own copies. Does nothing where this is not permitted, such as outside Linux.
  */
 export function hideSecrets(): void {
   const { REEVE_AUTH } = process.env;
-  // What it reads is from now on a copy of its own.
+  // Assigning copies the value out of the original environment block.
   if (REEVE_AUTH !== undefined) process.env.REEVE_AUTH = REEVE_AUTH;
   else if (!process.argv.some((argument) => SECRET_OPTION.test(argument))) return;
   try {
@@ -29,11 +30,11 @@ export function hideSecrets(): void {
       writeSync(memory, Buffer.alloc(end - start, '*'), 0, end - start, from + start);
     closeSync(memory);
   } catch {
-    // SECURITY.md says what else keeps tasks away.
+    // SECURITY.md describes the other ways to isolate tasks.
   }
 }
 
-/** Where secrets stand among arguments and variables, each of which ends with a null byte. */
+/** Finds the secrets in a block of null-terminated arguments and variables. */
 export function secretsIn(shown: Buffer): readonly { readonly start: number; readonly end: number }[] {
   const found: { start: number; end: number }[] = [];
   let isValue = false;

@@ -8,34 +8,33 @@ import { CliError, usageError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import { descendantsOf } from './descendants.ts';
 
-/** A shell says of a command that was ended by a signal: 128 and the signal's number. */
+/** Shells report death by signal as 128 plus the signal number. */
 const SIGNALLED = 128;
-/** How often it is looked whether what a command has started has ended too, milliseconds. */
-const LOOK_MS = 25;
-/** How long to wait for what was killed to be gone, milliseconds: it may lie there as a zombie that nobody buries. */
-const BURIAL_MS_MAX = 500;
+/** Polling interval while waiting for descendants to exit. */
+const POLL_MS = 25;
+/** Maximum wait after SIGKILL, because a zombie that is never reaped still looks alive. */
+const REAP_MS_MAX = 500;
 
 /**
- * Reads the id of the command, and waits until its input ends. A line before that says that all is well; otherwise whoever
- * had the other end of the pipe was killed, and the command must not outlive it.
+ * Reads the command's pid and waits for its input to end. A second line means a normal exit. Without one, this process
+ * was killed, and the guard kills the command.
  */
 const ORPHAN_GUARD = 'read -r id || exit; read -r _ || { kill -TERM "$id"; sleep 1; kill -KILL "$id"; }';
 
-/** How a command is ended. */
 export interface EndOptions {
-  /** How long it has before it is killed, milliseconds. */
+  /** Time until SIGKILL. */
   readonly graceMs: number;
-  /** What it is sent first; SIGTERM unless given. */
+  /** The first signal to send. Defaults to SIGTERM. */
   readonly signal?: NodeJS.Signals;
 }
 
 /**
- * Runs a command line with our own standard input and output; resolves when it runs.
+ * Starts a user command with inherited standard streams. Resolves once it is running.
  *
- * @param env what its environment has beside, or in place of, ours
- * @param input what it reads from its standard input, in the place of ours
- * @throws CliError `command_failed` with the exit code that shells have: 127 when there is no such command, 126 when it
- *   is there and cannot be run; `usage` when the line is empty
+ * @param env overrides for the inherited environment
+ * @param input replaces the inherited standard input
+ * @throws CliError `command_failed` with exit code 127 if the command is not found or 126 if it is not executable;
+ * `usage` if the command is empty
  */
 export async function runLine(
   line: readonly string[],
@@ -43,8 +42,8 @@ export async function runLine(
   input?: Uint8Array,
 ): Promise<RunningLine> {
   const [file = '', ...rest] = line;
-  if (file === '') throw usageError('there is no command after "--"');
-  // At a terminal it stays in our group, so that it may read from there and Ctrl-C reaches it.
+  if (file === '') throw usageError('Missing command after "--"');
+  // On a terminal the command stays in this process group, so that it can read input and receive Ctrl-C.
   const group = process.stdin.isTTY === true ? 'ours' : 'own';
   const stdin = input === undefined ? 'inherit' : 'pipe';
   const stdio = [stdin, 'inherit', 'inherit'] as const;
@@ -54,62 +53,62 @@ export async function runLine(
     child.once('spawn', resolve);
     child.once('error', (error) => reject(cannotRun(file, error, all)));
   });
-  // Who does not read all of it has seen enough.
+  // The command may exit without reading all its input.
   child.stdin?.on('error', () => undefined).end(input);
   return new RunningLine(child, group);
 }
 
-/** A command that runs on our behalf, and whatever it has started. It does not outlive us, even when we are killed. */
+/** A running user command and its descendants. They do not outlive this process, even if it is killed. */
 export class RunningLine {
   readonly pid: number;
-  /** Its exit code, once it has ended; 128 and the number of the signal that has ended it. Never rejects. */
+  /** Resolves with the exit code, or 128 plus the signal number. Never rejects. */
   readonly ended: Promise<number>;
   readonly #group: 'own' | 'ours';
-  #hasEnded: 'no' | 'yes' = 'no';
+  #hasExited = false;
 
-  /** Made by `runLine`. @param group whether it leads a process group of its own */
+  /** @param group whether the command leads its own process group */
   constructor(child: ChildProcess, group: 'own' | 'ours') {
     this.pid = child.pid as number;
     this.#group = group;
     this.ended = new Promise((resolve) => {
       child.once('exit', (code, signal) => {
-        this.#hasEnded = 'yes';
+        this.#hasExited = true;
         resolve(code ?? SIGNALLED + constants.signals[signal as NodeJS.Signals]);
       });
     });
   }
 
-  /** Sends a signal to the command, and to nothing that it has started. Without effect when it has ended. */
+  /** Signals the command but not its descendants. Does nothing after it has exited. */
   signal(name: NodeJS.Signals): void {
-    if (this.#hasEnded === 'no') send(this.pid, name);
+    if (!this.#hasExited) send(this.pid, name);
   }
 
   /**
-   * Ends the command with all that it has started: asks, and after the grace kills. Resolves with its exit code when
-   * nothing of it is left. A SIGINT is not sent at a terminal: there all of them have had it, as we have.
+   * Signals the command and its descendants, then kills them after the grace period. Resolves with the exit code once
+   * all have exited. SIGINT is not forwarded on a terminal, which has already sent it to the whole group.
    */
   async end({ graceMs, signal = 'SIGTERM' }: EndOptions): Promise<number> {
     const started = this.#group === 'ours' ? descendantsOf(this.pid) : [];
     const all = this.#group === 'ours' ? [this.pid, ...started] : [-this.pid];
     if (this.#group === 'own' || signal !== 'SIGINT') for (const id of all) send(id, signal);
-    let buriedBy = Number.POSITIVE_INFINITY;
+    let reapDeadline = Number.POSITIVE_INFINITY;
     const kill = () => {
       for (const id of all) send(id, 'SIGKILL');
-      buriedBy = performance.now() + BURIAL_MS_MAX;
+      reapDeadline = performance.now() + REAP_MS_MAX;
     };
     const timer = setTimeout(kill, graceMs);
     const code = await this.ended;
-    while (performance.now() < buriedBy && all.some((id) => send(id, 0) === 'sent')) await sleep(LOOK_MS);
+    while (performance.now() < reapDeadline && all.some((id) => send(id, 0))) await sleep(POLL_MS);
     clearTimeout(timer);
     return code;
   }
 }
 
-/** Starts a process that is ended when we are killed, with its group if it has its own. */
+/** Starts a process with a guard that kills it, and its own group if it has one, when this process is killed. */
 function guarded(start: () => ChildProcess, group: 'own' | 'ours'): ChildProcess {
-  // The guard comes first: while it starts, the command would run unguarded.
+  // Start the guard first, so that the command never runs unguarded.
   const guard = spawn('/bin/sh', ['-c', ORPHAN_GUARD], { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
-  // Where there is no shell, it may outlive us.
+  // Without a shell there is no guard, and the command can outlive this process.
   guard.on('error', () => undefined);
   guard.stdin?.on('error', () => undefined);
   guard.unref();
@@ -127,13 +126,13 @@ function guarded(start: () => ChildProcess, group: 'own' | 'ours'): ChildProcess
   }
 }
 
-function send(id: number, signal: NodeJS.Signals | 0): 'sent' | 'gone' {
+function send(id: number, signal: NodeJS.Signals | 0): boolean {
   try {
     process.kill(id, signal);
-    return 'sent';
+    return true;
   } catch {
-    // It has ended in this moment, or has become another user's: nothing more can be done.
-    return 'gone';
+    // The process has exited, or now belongs to another user.
+    return false;
   }
 }
 
@@ -141,8 +140,10 @@ function cannotRun(file: string, error: Error, env: NodeJS.ProcessEnv): CliError
   const why = startFailure(error, { file, env }).replace(/^spawn /, '');
   const isUnknown = codeOf(error) === 'ENOENT';
   const exitCode = isUnknown ? EXIT_CODES.commandNotFound : EXIT_CODES.notExecutable;
-  const place = why.startsWith('there is no such') ? 'Say where it is, or put its directory into PATH.' : undefined;
-  const advice = isUnknown ? place : 'Is it executable?';
+  const pathAdvice = why.startsWith('there is no such')
+    ? 'Use the full path, or add its directory to PATH.'
+    : undefined;
+  const advice = isUnknown ? pathAdvice : 'Check that the file is executable.';
   const facts = { code: 'command_failed', exitCode, ...(advice === undefined ? {} : { advice }) } as const;
-  return new CliError(facts, `"${programName(file)}" cannot be run: ${why}`);
+  return new CliError(facts, `Cannot run "${programName(file)}": ${why}`);
 }

@@ -5,38 +5,38 @@ import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
 import { onParentGone, tellParent } from './parent.ts';
 
-/** A process that serves until it is told to stop. */
+/** A long-running server process. */
 export interface Service {
-  /** What it serves as; told to the parent, and to programs with --json. */
+  /** Start-up facts, sent to the parent and printed with --json. */
   readonly facts: Readonly<Record<string, unknown>>;
-  /** The same for people, on one line. */
+  /** The start-up message for text output. */
   readonly sentence: string;
-  /** Ends it in an orderly way. */
+  /** Shuts down gracefully. */
   stop(): Promise<void>;
-  /** Fires, with the reason, when it cannot serve any more. */
+  /** Aborted with the error if the service fails. */
   readonly failed?: AbortSignal;
-  /** How long that may take, milliseconds: whatever it still waits for then is given up. */
+  /** Timeout for `stop`. */
   readonly stopMsMax: number;
 }
 
 /**
- * Says that the service runs, serves until a signal or the end of the parent, and stops it.
+ * Announces the service, runs until a stop signal or the parent's exit, then stops it.
  *
- * @throws what `failed` fires with, when it has stopped
+ * @throws the reason of `failed`, after stopping
  */
 export async function serve({ output, stop }: Context, service: Service): Promise<ExitCode> {
   const parentGone = new AbortController();
   onParentGone(() => parentGone.abort());
   await tellParent({ kind: 'ready', facts: service.facts });
   await output.show(service.facts, () => service.sentence);
-  // That nobody reads the output any more does not end a service.
+  // A closed standard output does not stop a service.
   const { failed } = service;
   const end = AbortSignal.any([stop, parentGone.signal, ...(failed === undefined ? [] : [failed])]);
   if (!end.aborted) await once(end, 'abort');
   try {
     await Promise.race([service.stop(), tooLate(service.stopMsMax)]);
   } finally {
-    // What came of stopping is of no interest beside why it had to.
+    // The original failure takes precedence over any shutdown error.
     failed?.throwIfAborted();
   }
   return EXIT_CODES.ok;
@@ -44,7 +44,7 @@ export async function serve({ output, stop }: Context, service: Service): Promis
 
 async function tooLate(ms: number): Promise<never> {
   await sleep(ms, { ref: false });
-  const advice = 'Whoever waits for it learns of its end when its session is over.';
+  const advice = 'The rest of the cluster will notice when its session expires.';
   const facts = { code: 'stopped_late', exitCode: EXIT_CODES.failed, advice } as const;
-  throw new CliError(facts, `it did not stop in an orderly way within ${ms / 1_000} s, and ends as it is`);
+  throw new CliError(facts, `Graceful shutdown timed out after ${ms / 1_000} s; exiting`);
 }

@@ -4,41 +4,39 @@ import { sleep } from '@reeve/base/timers';
 import { Child, type ChildOptions, type Exit } from './child.ts';
 
 const restartBackoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 10_000, jitter: 0.2 };
-/** Whoever has lived so long has recovered: its next failure counts as the first. */
+/** After this much uptime, the restart backoff resets. */
 const RECOVERED_MS = 30_000;
 
-/** What happens to a process that is kept alive. */
 export type KeptEvent =
   | { readonly kind: 'died'; readonly name: string; readonly exit: Exit; readonly restartInMs: number }
   | { readonly kind: 'not_started'; readonly name: string; readonly reason: string }
   | { readonly kind: 'restarted'; readonly name: string; readonly pid: number | undefined };
 
-/** What to keep alive. */
 export interface KeptOptions {
-  /** How to start it; asked before every start. */
+  /** Called before each start. */
   readonly child: () => ChildOptions;
   readonly onEvent: (event: KeptEvent) => void;
-  /** Called when it has died, with what it leaves behind. */
+  /** Called when the process dies, with the session and runners to clean up. */
   readonly onDead?: (life: Life) => void;
 }
 
-/** A process that is started again when it dies, later each time it fails soon. */
+/** A child process that is restarted with backoff when it exits. */
 export class KeptProcess {
   readonly #options: KeptOptions;
   readonly #stopping = new AbortController();
   #child: Child;
   #startedAt = Date.now();
 
-  /** Starts it. */
+  /** Starts the process. */
   constructor(options: KeptOptions) {
     this.#options = options;
     this.#child = new Child(options.child());
   }
 
-  /** Waits until it serves, and keeps it alive from then on. Rejects when it ends before. */
+  /** Waits until the process is ready, then supervises it. Rejects if it exits first. */
   async ready(): Promise<Readonly<Record<string, unknown>>> {
     const facts = await this.#child.ready;
-    void this.#keep();
+    void this.#supervise();
     return facts;
   }
 
@@ -46,20 +44,20 @@ export class KeptProcess {
     return this.#child.pid;
   }
 
-  /** Asks it to end, and makes it after `graceMs`; it is not started again. */
+  /** Requests a graceful shutdown and kills the process after `graceMs`. It is not restarted. */
   stop(graceMs: number): Promise<void> {
     this.#stopping.abort();
     return this.#child.stop(graceMs);
   }
 
-  /** Ends it and all that it has started, at once. */
+  /** Kills the process and its group. */
   kill(): void {
     this.#stopping.abort();
     this.#child.kill();
   }
 
   /** Never rejects. */
-  async #keep(): Promise<void> {
+  async #supervise(): Promise<void> {
     const { signal } = this.#stopping;
     for (let failures = 1; ; failures += 1) {
       const exit = await this.#child.exited;

@@ -7,7 +7,7 @@ import type { Context } from '../context.ts';
 import { fleetToken } from '../fleets/fleet-access.ts';
 import { port } from '../input/numbers.ts';
 
-/** Where a worker serves what its tasks write, as commander gives it. */
+/** Parsed options of the task log server. */
 export interface RawTaskLogs {
   readonly logsPort?: number;
   readonly logsHost?: string;
@@ -15,15 +15,15 @@ export interface RawTaskLogs {
   readonly logs: boolean;
 }
 
-/** Adds the options that say where the logs of tasks are served. */
+/** Adds `--logs-port`, `--logs-host` and `--no-logs`. */
 export function withTaskLogs(command: Command): Command {
   return command
-    .option('--logs-port <port>', 'port for "reeve tasks logs" (default: a free one)', port)
-    .option('--logs-host <address>', 'address of that port (default: the one by which it reaches the coordinators)')
-    .option('--no-logs', 'keep and serve only the end of what tasks write, with the task');
+    .option('--logs-port <port>', 'Port that serves "reeve tasks logs" (default: a free one)', port)
+    .option('--logs-host <address>', 'Address for --logs-port (default: the address used to reach the coordinators)')
+    .option('--no-logs', 'Do not keep or serve full task logs; only the tail is stored with each task');
 }
 
-/** Serves what the tasks of a worker write to whoever knows the token in the tree. The worker works without that, too. */
+/** Serves a worker's task logs to clients that present the fleet token. The worker keeps running if this fails. */
 export class TaskLogServer implements ServedTaskLogs {
   readonly logs: TaskLogs;
   readonly served: Promise<void>;
@@ -61,7 +61,7 @@ export class TaskLogServer implements ServedTaskLogs {
         import('@reeve/agent/local-address'),
       ]);
       const host = logsHost ?? (await localAddress(this.#context.settings.connect));
-      const parts = { host, port: logsPort, logger, token: () => this.#learnToken() };
+      const parts = { host, port: logsPort, logger, token: () => this.#fetchToken() };
       const server = new TokenServer({ ...parts, answer: (asked) => answer(this.logs, asked) });
       await server.start();
       this.#server = server;
@@ -69,13 +69,13 @@ export class TaskLogServer implements ServedTaskLogs {
     } catch (error) {
       logger.warn(
         { event: 'task_logs_unserved', reason: messageOf(error) },
-        'cannot serve the logs of tasks; only the end of each is kept, with the task',
+        'Cannot serve task logs; only the tail of each log is stored with its task',
       );
     }
   }
 
-  /** When somebody asks: most workers are never asked. */
-  #learnToken(): Promise<string> {
+  /** Fetched lazily, because most workers never receive a request. */
+  #fetchToken(): Promise<string> {
     this.#token ??= fleetToken(this.#context).catch((error: unknown) => {
       this.#token = undefined;
       throw error;
@@ -84,14 +84,14 @@ export class TaskLogServer implements ServedTaskLogs {
   }
 }
 
-/** `GET /tasks/ID/ATTEMPT?worker=ID&from=BYTE`: a piece of what was written, from that byte or a later one on. */
+/** `GET /tasks/ID/ATTEMPT?worker=ID&from=BYTE`: returns a chunk of the log, starting at or after that offset. */
 async function answer(logs: TaskLogs, { request, response, words, query }: Asked): Promise<void> {
-  const [folder, taskId = '', attempt = ''] = words;
+  const [resource, taskId = '', attempt = ''] = words;
   const asked = { taskId: taskId as TaskId, attempt: Number(attempt), workerId: query.get('worker') ?? '' };
   const from = Number.parseInt(query.get('from') ?? '', 10) || 0;
-  const piece = request.method === 'GET' && folder === 'tasks' ? await logs.read(asked, from) : undefined;
+  const piece = request.method === 'GET' && resource === 'tasks' ? await logs.read(asked, from) : undefined;
   const type = { 'content-type': 'text/plain; charset=utf-8' };
-  if (piece === undefined) response.writeHead(404, type).end('this is not here\n');
+  if (piece === undefined) response.writeHead(404, type).end('Not found\n');
   else {
     const place = { 'x-log-from': piece.from, 'x-log-bytes': piece.total };
     response.writeHead(200, { ...type, ...place }).end(piece.bytes);

@@ -2,8 +2,8 @@ import type { Context } from '../context.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 
 /**
- * Ends at once when we are to stop before `started` was called: there is nothing to end in an orderly way, such as while
- * no coordinator answers.
+ * Returns immediately if shutdown is requested before `work` calls `started`. Until then, for example while connecting,
+ * there is nothing to clean up.
  */
 export function untilStopped<T>(
   { stop }: Context,

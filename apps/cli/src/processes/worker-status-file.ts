@@ -4,12 +4,12 @@ import { messageOf } from '@reeve/base';
 import { setInterval, setTimeout } from '@reeve/base/timers';
 import type { AttemptReport, Registration, RunningWorker } from '@reeve/worker';
 
-/** Counts of attempts are written at most so often, milliseconds. */
-const PAUSE_MS = 500;
-/** How often it is looked whether tasks run that may run only once. Those that end sooner concern nobody. */
-const LOOK_MS = 1_000;
+/** Minimum interval between writes of the attempt counts. */
+const WRITE_INTERVAL_MS = 500;
+/** Polling interval for running at-most-once tasks. Shorter tasks do not matter to the agent. */
+const POLL_MS = 1_000;
 
-/** Keeps a file that says who a worker is and how its attempts fare: for the agent that started it, and for the next one. */
+/** Maintains the worker's status file, which its agent and any successor agent read. */
 export class WorkerStatusFile {
   readonly #file: string;
   readonly #logger: Logger;
@@ -29,7 +29,7 @@ export class WorkerStatusFile {
     this.#write();
   }
 
-  /** Written before they are given anything to run: whoever buries this worker waits for their end. */
+  /** Written before the runners get any work, so that cleanup after a crash can wait for them to exit. */
   runners(pids: readonly number[]): void {
     this.#runners = pids;
     this.#write();
@@ -38,35 +38,35 @@ export class WorkerStatusFile {
   count({ result }: AttemptReport): void {
     if (result === 'succeeded') this.#attempts.succeeded += 1;
     else if (result === 'failed') this.#attempts.failed += 1;
-    this.#writing ??= setTimeout(() => this.#write(), PAUSE_MS).unref();
+    this.#writing ??= setTimeout(() => this.#write(), WRITE_INTERVAL_MS).unref();
   }
 
-  /** Says whether tasks run that may run only once; while the worker is stopped, again and again: it is alive. */
+  /** Reports whether at-most-once tasks are running. During shutdown, rewrites the file on each poll as a heartbeat. */
   watch(worker: Pick<RunningWorker, 'report'>): void {
     let before = 0;
     setInterval(() => {
       const { once, state } = worker.report();
-      // Whoever stops it has to know of each.
+      // During shutdown, report even short at-most-once tasks.
       const now = once > 0 && (before > 0 || state === 'stopping') ? 'running' : undefined;
       before = once;
-      const isNews = now !== this.#once;
+      const hasChanged = now !== this.#once;
       this.#once = now;
-      if (isNews || state === 'stopping') this.#write();
-    }, LOOK_MS).unref();
+      if (hasChanged || state === 'stopping') this.#write();
+    }, POLL_MS).unref();
   }
 
   #write(): void {
     this.#writing = undefined;
     if (this.#registration === undefined) return;
-    const unfinished = `${this.#file}.new`;
+    const temporary = `${this.#file}.new`;
     const status = { ...this.#registration, attempts: this.#attempts, once: this.#once, runners: this.#runners };
     try {
-      // It holds what ends the session: nobody else is to read it.
-      writeFileSync(unfinished, JSON.stringify(status), { mode: 0o600 });
-      renameSync(unfinished, this.#file);
+      // The file contains the session password, so only the owner may read it.
+      writeFileSync(temporary, JSON.stringify(status), { mode: 0o600 });
+      renameSync(temporary, this.#file);
     } catch (error) {
       const facts = { file: this.#file, reason: messageOf(error) };
-      this.#logger.warn({ event: 'status_file_unwritten', ...facts }, 'cannot write the status file of this worker');
+      this.#logger.warn({ event: 'status_file_unwritten', ...facts }, 'Cannot write the worker status file');
     }
   }
 }

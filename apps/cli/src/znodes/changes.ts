@@ -3,37 +3,36 @@ import { sleep } from '@reeve/base/timers';
 import type { Client, Stat, Znode } from '@reeve/client';
 import { type DataChoice, type MirrorEvent, type RecipeError, TreeMirror } from '@reeve/recipes';
 
-/** How long to wait before another session is asked for, milliseconds. */
-const AGAIN_MS = 1_000;
-/** Events that may wait to be printed: a large tree is told in one go. */
+/** Delay before reconnecting. */
+const RECONNECT_MS = 1_000;
+/** Maximum number of buffered events. The initial load of a large tree arrives all at once. */
 const WAITING_MAX = 10_000_000;
 
-/** What happens to znodes. */
+/** A change in the watched tree or its connection. */
 export type Change =
   | { readonly kind: 'created' | 'changed'; readonly path: string; readonly znode: Znode | undefined }
   | { readonly kind: 'deleted'; readonly path: string }
-  /** All that was there before, or has happened while no server was in touch, has been told. */
+  /** The initial state, or the changes missed while disconnected, have all been reported. */
   | { readonly kind: 'ready'; readonly znodes: number }
-  /** No server is in touch. */
+  /** The client is disconnected. */
   | { readonly kind: 'stale' };
 
-/** What is followed. */
 export interface ChangesOptions {
   readonly root: string;
-  /** Levels below the root; all unless given. */
+  /** Maximum depth below the root. Unlimited by default. */
   readonly depth?: number | undefined;
   readonly data: DataChoice;
-  /** Opens a session; asked again when that is over. */
+  /** Opens a session. Called again after it expires. */
   readonly open: () => Promise<Client>;
-  /** Ends it. */
+  /** Stops the watch. */
   readonly signal: AbortSignal;
 }
 
-type Known = Pick<Stat, 'czxid' | 'mzxid'> | 'a name';
+type Known = Pick<Stat, 'czxid' | 'mzxid'> | 'name only';
 
 /**
- * Follows what happens to a tree over as many sessions as that takes: what has changed between two of them is found by
- * comparison. Without data it is the names that are compared.
+ * Watches a tree across sessions, and finds the changes between two sessions by comparison. Without data, it compares
+ * only names.
  */
 export class Changes {
   readonly #options: ChangesOptions;
@@ -43,7 +42,7 @@ export class Changes {
     this.#options = options;
   }
 
-  /** Tells what happens, and at first what is there. Ends at the signal. */
+  /** Yields the existing znodes and then each change, until the signal is aborted. */
   async *read(): AsyncGenerator<Change> {
     const { open, signal } = this.#options;
     let client = await open();
@@ -67,7 +66,7 @@ export class Changes {
       } catch (error) {
         if (signal.aborted || codeOf(error) !== 'unreachable') throw error;
       }
-      await sleep(AGAIN_MS, { signal }).catch(() => undefined);
+      await sleep(RECONNECT_MS, { signal }).catch(() => undefined);
     }
   }
 
@@ -80,12 +79,12 @@ export class Changes {
     };
     signal.addEventListener('abort', stop, { once: true });
     const starting = mirror.start({ signal });
-    // Told as `lost`, or asked for.
+    // A failure is either reported as a `lost` event or caused by the abort.
     starting.catch(() => undefined);
     try {
       for (let next = await events.next(); next.done !== true; next = await events.next()) {
-        if (next.value.kind === 'lost') return refuse(next.value.cause);
-        yield* this.#changesOf(next.value, mirror);
+        if (next.value.kind === 'lost') return throwUnlessExpired(next.value.cause);
+        yield* this.#toChanges(next.value, mirror);
       }
     } finally {
       signal.removeEventListener('abort', stop);
@@ -93,20 +92,20 @@ export class Changes {
     }
   }
 
-  *#changesOf(event: Exclude<MirrorEvent, { readonly kind: 'lost' }>, mirror: TreeMirror<DataChoice>) {
+  *#toChanges(event: Exclude<MirrorEvent, { readonly kind: 'lost' }>, mirror: TreeMirror<DataChoice>) {
     switch (event.kind) {
       case 'created':
         yield* this.#found(event.path, event.znode);
         return;
       case 'changed':
-        this.#known.set(event.path, knownOf(event.znode));
+        this.#known.set(event.path, toKnown(event.znode));
         yield { kind: 'changed', path: event.path, znode: event.znode } as const;
         return;
       case 'deleted':
         if (this.#known.delete(event.path)) yield { kind: 'deleted', path: event.path } as const;
         return;
       case 'ready':
-        // What an earlier session knew and this one does not find is gone.
+        // Znodes from an earlier session that this one did not find were deleted.
         for (const path of [...this.#known.keys()].reverse()) if (!mirror.has(path)) yield* this.#gone(path);
         yield { kind: 'ready', znodes: this.#known.size } as const;
         return;
@@ -117,10 +116,10 @@ export class Changes {
 
   *#found(path: string, znode: Znode | undefined): Generator<Change> {
     const before = this.#known.get(path);
-    const now = knownOf(znode);
+    const now = toKnown(znode);
     this.#known.set(path, now);
     if (before === undefined) yield { kind: 'created', path, znode };
-    else if (before === 'a name' || now === 'a name' || before.mzxid === now.mzxid) return;
+    else if (before === 'name only' || now === 'name only' || before.mzxid === now.mzxid) return;
     else if (before.czxid === now.czxid) yield { kind: 'changed', path, znode };
     else {
       yield { kind: 'deleted', path };
@@ -134,11 +133,11 @@ export class Changes {
   }
 }
 
-function knownOf(znode: Znode | undefined): Known {
-  return znode === undefined ? 'a name' : { czxid: znode.stat.czxid, mzxid: znode.stat.mzxid };
+function toKnown(znode: Znode | undefined): Known {
+  return znode === undefined ? 'name only' : { czxid: znode.stat.czxid, mzxid: znode.stat.mzxid };
 }
 
-/** Another session may serve where one is over; what the service refuses, it refuses again. */
-function refuse(cause: unknown): void {
+/** An expired session can be replaced. Any other error would recur. */
+function throwUnlessExpired(cause: unknown): void {
   if ((cause as RecipeError).code !== 'session_over') throw cause;
 }

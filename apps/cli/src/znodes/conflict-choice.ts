@@ -1,3 +1,3 @@
-/** What to do with a znode that is there already and is not the same. */
+/** How an import handles an existing znode that differs. */
 export const CONFLICT_CHOICES = ['refuse', 'overwrite', 'skip'] as const;
 export type ConflictChoice = (typeof CONFLICT_CHOICES)[number];

@@ -6,19 +6,19 @@ import { parseAcl } from '../input/access-list.ts';
 import { permsText } from '../output/znode.ts';
 import { type DataText, fromDataText, toDataText } from './data-text.ts';
 
-/** The form of the files that are written now. */
+/** The current format version. */
 const VERSION = 1;
 
 /** One znode of an export. */
 export interface ExportedZnode {
-  /** Below the root of the export; empty for the root itself. */
+  /** Relative to the export root. Empty for the root itself. */
   readonly path: string;
   readonly data: Buffer | null;
-  /** Nothing: everybody may do everything. */
+  /** Undefined means the open ACL. */
   readonly acl: readonly Acl[] | undefined;
 }
 
-/** What an export begins with. */
+/** The header of an export. */
 export interface ExportHead {
   /** The root of the export. */
   readonly path: string;
@@ -48,18 +48,18 @@ export function znodeLine({ path, data, acl }: ExportedZnode): string {
   return JSON.stringify({ path, ...toDataText(data), ...(list !== undefined && { acl: list }) });
 }
 
-/** The last line: without it, an export is not whole. */
+/** The trailer, which detects a truncated export. */
 export function endLine(znodes: number): string {
   return JSON.stringify({ kind: 'end', znodes });
 }
 
-/** A file of znodes, read as a whole. */
+/** A parsed export file. */
 export interface Export extends ExportHead {
   /** Parents before their children. */
   readonly znodes: readonly ExportedZnode[];
 }
 
-/** Reads what `reeve znode export` has written. @throws CliError `input_invalid` that names the line */
+/** Parses the output of `reeve znode export`. @throws CliError `input_invalid` with the line number */
 export async function readExport(lines: AsyncIterable<string>, source: string): Promise<Export> {
   const znodes: ExportedZnode[] = [];
   let first: ExportHead | undefined;
@@ -69,26 +69,27 @@ export async function readExport(lines: AsyncIterable<string>, source: string): 
     number += 1;
     if (text.trim() === '') continue;
     const at = `${source}, line ${number}`;
-    if (last !== undefined) throw invalid(`${at}: there is something behind the end`);
-    const value = parsed(text, at);
-    if (first === undefined) first = headOf(value, source);
-    else if (isEnd(value)) last = checked(end, value, at);
-    else znodes.push(znodeOf(value, at));
+    if (last !== undefined) throw invalid(`${at}: unexpected data after the end marker`);
+    const value = parseJson(text, at);
+    if (first === undefined) first = parseHead(value, source);
+    else if (isEnd(value)) last = validate(end, value, at);
+    else znodes.push(parseZnode(value, at));
   }
   if (first === undefined) throw invalid(`${source} is empty`);
-  if (last === undefined) throw invalid(`${source} is cut off: its last line is missing`);
-  if (last.znodes !== znodes.length) throw invalid(`${source} has ${znodes.length} of its ${last.znodes} znodes`);
+  if (last === undefined) throw invalid(`${source} is truncated: the end marker is missing`);
+  if (last.znodes !== znodes.length)
+    throw invalid(`${source} is incomplete: found ${znodes.length} of ${last.znodes} znodes`);
   return { ...first, znodes };
 }
 
-function headOf(value: unknown, source: string): ExportHead {
+function parseHead(value: unknown, source: string): ExportHead {
   const result = head.safeParse(value);
   if (result.success) return result.data;
-  throw invalid(`${source} is no export of znodes, or one of another version of reeve`);
+  throw invalid(`${source} is not a znode export, or uses an unsupported format version`);
 }
 
-function znodeOf(value: unknown, at: string): ExportedZnode {
-  const { path, acl, ...rest } = checked(znode, value, at);
+function parseZnode(value: unknown, at: string): ExportedZnode {
+  const { path, acl, ...rest } = validate(znode, value, at);
   return { path, data: fromDataText(rest as DataText), acl: acl?.map(parseAcl) };
 }
 
@@ -96,15 +97,15 @@ function isEnd(value: unknown): boolean {
   return typeof value === 'object' && value !== null && 'kind' in value;
 }
 
-function parsed(text: string, at: string): unknown {
+function parseJson(text: string, at: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch {
-    throw invalid(`${at} is not JSON`);
+    throw invalid(`${at} is not valid JSON`);
   }
 }
 
-function checked<T>(schema: z.ZodType<T>, value: unknown, at: string): T {
+function validate<T>(schema: z.ZodType<T>, value: unknown, at: string): T {
   const result = schema.safeParse(value);
   if (result.success) return result.data;
   const [issue] = result.error.issues;
@@ -113,6 +114,6 @@ function checked<T>(schema: z.ZodType<T>, value: unknown, at: string): T {
 }
 
 function invalid(message: string): CliError {
-  const advice = 'It must be a whole file that "reeve znode export" has written.';
+  const advice = 'Use a complete file written by "reeve znode export".';
   return new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice }, message);
 }

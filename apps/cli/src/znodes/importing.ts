@@ -6,62 +6,60 @@ import type { ConflictChoice } from './conflict-choice.ts';
 import type { ExportedZnode } from './export-format.ts';
 import { inOrder } from './in-order.ts';
 
-/** What an import does with one znode. `conflict`: it is there, differs, and is left alone. */
+/** The planned action for one znode. `conflict` means that it exists, differs, and is left unchanged. */
 export type ImportAction = 'create' | 'overwrite' | 'unchanged' | 'conflict';
 
-/** A znode on its way to its place. */
+/** A znode with its destination and planned action. */
 export interface Planned {
   readonly path: string;
   readonly action: ImportAction;
   readonly znode: ExportedZnode;
-  /** The version that is overwritten. */
+  /** The expected version when overwriting. */
   readonly version?: number;
 }
 
-/** What has come of an import. */
 export interface ImportReport {
   readonly created: number;
   readonly overwritten: number;
   readonly unchanged: number;
   readonly skipped: number;
-  /** What the service has refused, and why. */
+  /** Znodes that the server rejected, with the error code. */
   readonly failed: readonly { readonly path: string; readonly code: string }[];
 }
 
-/** Where znodes are imported to. */
 export interface ImportOptions {
   readonly client: Coordination;
   readonly root: string;
   readonly conflicts: ConflictChoice;
   readonly signal: AbortSignal;
-  /** The access list of znodes that were open to everybody: those below a namespace with roles are to be closed. */
+  /** Returns the ACL for a znode that was exported with the open ACL, so that namespaces with roles stay protected. */
   readonly aclOf: (path: string) => readonly Acl[] | undefined;
 }
 
-/** Compares an export with what is there, and says what would be done with each znode. Writes nothing. */
+/** Compares an export with the existing znodes and yields the action for each. Writes nothing. */
 export async function* planImport(options: ImportOptions, znodes: readonly ExportedZnode[]): AsyncGenerator<Planned> {
   yield* inOrder(znodes, async (exported): Promise<Planned> => {
-    const path = placeOf(options.root, exported.path);
+    const path = destinationPath(options.root, exported.path);
     const znode = { ...exported, acl: exported.acl ?? options.aclOf(path) };
-    const there = await step(options, path, () => look(options.client, path));
-    if (there === undefined) return { path, action: 'create', znode };
-    if (isSame(znode, there)) return { path, action: 'unchanged', znode };
+    const existing = await withRetry(options, path, () => readExisting(options.client, path));
+    if (existing === undefined) return { path, action: 'create', znode };
+    if (isSame(znode, existing)) return { path, action: 'unchanged', znode };
     const action = options.conflicts === 'overwrite' ? 'overwrite' : 'conflict';
-    return { path, action, znode, version: there.stat.version };
+    return { path, action, znode, version: existing.stat.version };
   });
 }
 
-/** Carries out a plan, parents first. What is refused is told in the report, and what is below it is not tried. */
+/** Executes a plan, parents first. Rejected znodes are reported and their descendants skipped. */
 export async function carryOut(options: ImportOptions, plan: readonly Planned[]): Promise<ImportReport> {
   const counts = { create: 0, overwrite: 0, unchanged: 0, conflict: 0 };
   const failed = new Map<string, string>();
   const parents = new Set<string>();
-  for (const level of levelsOf(plan)) {
+  for (const level of groupByDepth(plan)) {
     const outcomes = inOrder(level, async (planned) => {
       if (options.signal.aborted) return 'aborted';
       const parent = planned.path.slice(0, planned.path.lastIndexOf('/'));
       if (parents.has(parent)) return 'parent_failed';
-      return step(options, planned.path, () => write(options.client, planned));
+      return withRetry(options, planned.path, () => write(options.client, planned));
     });
     let at = 0;
     for await (const outcome of outcomes) {
@@ -79,7 +77,7 @@ export async function carryOut(options: ImportOptions, plan: readonly Planned[])
   return { created, overwritten, unchanged, skipped, failed: list };
 }
 
-/** Writes one znode; may be called again when it is not known whether it was. Says why the service refuses it. */
+/** Writes one znode idempotently. Returns `done`, or the error code if the server rejects it. */
 async function write(client: Coordination, { path, action, znode, version }: Planned): Promise<string> {
   if (action === 'unchanged' || action === 'conflict') return 'done';
   const acl = znode.acl ?? OPEN_ACL;
@@ -92,7 +90,8 @@ async function write(client: Coordination, { path, action, znode, version }: Pla
     return 'done';
   } catch (error) {
     const code = codeOf(error) ?? '';
-    if (code === 'node_exists' || code === 'bad_version') return (await isThere(client, path, znode)) ? 'done' : code;
+    if (code === 'node_exists' || code === 'bad_version')
+      return (await isAlreadyWritten(client, path, znode)) ? 'done' : code;
     if (error instanceof ClientError && refusals.has(code)) return code;
     throw error;
   }
@@ -107,17 +106,17 @@ const refusals: ReadonlySet<string> = new Set([
   'invalid_argument',
 ]);
 
-/** An earlier try of ours, whose answer was lost, may have done it. */
-async function isThere(client: Coordination, path: string, znode: ExportedZnode): Promise<boolean> {
-  const there = await look(client, path);
-  if (there === undefined || !sameData(znode.data, there.data)) return false;
-  if (!isSame(znode, there)) await client.setAcl(path, znode.acl ?? OPEN_ACL);
+/** Checks whether an earlier attempt, whose reply was lost, already wrote the znode. */
+async function isAlreadyWritten(client: Coordination, path: string, znode: ExportedZnode): Promise<boolean> {
+  const existing = await readExisting(client, path);
+  if (existing === undefined || !sameData(znode.data, existing.data)) return false;
+  if (!isSame(znode, existing)) await client.setAcl(path, znode.acl ?? OPEN_ACL);
   return true;
 }
 
-type There = Znode & { readonly acl: readonly Acl[] };
+type ExistingZnode = Znode & { readonly acl: readonly Acl[] };
 
-async function look(client: Coordination, path: string): Promise<There | undefined> {
+async function readExisting(client: Coordination, path: string): Promise<ExistingZnode | undefined> {
   try {
     const [{ data, stat }, { acl }] = await Promise.all([client.getData(path), client.getAcl(path)]);
     return { data, stat, acl };
@@ -127,8 +126,8 @@ async function look(client: Coordination, path: string): Promise<There | undefin
   }
 }
 
-function isSame(znode: ExportedZnode, there: There): boolean {
-  return sameData(znode.data, there.data) && aclKey(znode.acl ?? OPEN_ACL) === aclKey(there.acl);
+function isSame(znode: ExportedZnode, existing: ExistingZnode): boolean {
+  return sameData(znode.data, existing.data) && aclKey(znode.acl ?? OPEN_ACL) === aclKey(existing.acl);
 }
 
 function sameData(one: Buffer | null, other: Buffer | null): boolean {
@@ -139,16 +138,16 @@ function aclKey(acl: readonly Acl[]): string {
   return JSON.stringify(acl.map(({ perms, id }) => [id.scheme, id.id, perms]).toSorted());
 }
 
-function placeOf(root: string, path: string): string {
+function destinationPath(root: string, path: string): string {
   if (path === '') return root;
   return root === '/' ? path : `${root}${path}`;
 }
 
-function step<T>({ client, signal }: ImportOptions, path: string, work: () => Promise<T>): Promise<T> {
+function withRetry<T>({ client, signal }: ImportOptions, path: string, work: () => Promise<T>): Promise<T> {
   return retrying({ client, path, stopped: signal }, work);
 }
 
-function levelsOf(plan: readonly Planned[]): readonly (readonly Planned[])[] {
+function groupByDepth(plan: readonly Planned[]): readonly (readonly Planned[])[] {
   const levels = new Map<number, Planned[]>();
   for (const planned of plan) {
     const depth = planned.path === '/' ? 0 : planned.path.split('/').length;

@@ -1,9 +1,9 @@
-/** Requests that a command has in flight. */
-const AT_ONCE = 64;
+/** Maximum number of concurrent requests. */
+const BATCH_SIZE = 64;
 
-/** What `work` makes of each item, in the order of the items, a bounded number of them at a time. */
+/** Maps items concurrently in bounded batches, and yields the results in order. */
 export async function* inOrder<T, R>(items: readonly T[], work: (item: T) => Promise<R>): AsyncGenerator<R> {
-  for (let at = 0; at < items.length; at += AT_ONCE) {
-    yield* await Promise.all(items.slice(at, at + AT_ONCE).map(work));
+  for (let at = 0; at < items.length; at += BATCH_SIZE) {
+    yield* await Promise.all(items.slice(at, at + BATCH_SIZE).map(work));
   }
 }

@@ -3,29 +3,27 @@ import type { Acl, Coordination, Stat, Znode } from '@reeve/client';
 import { childPath } from '@reeve/wire';
 import { inOrder } from './in-order.ts';
 
-/** What the tree of a walk is. */
 export interface WalkOptions {
   readonly root: string;
-  /** Levels below the root; all unless given. */
+  /** Maximum depth below the root. Unlimited by default. */
   readonly depth?: number | undefined;
-  /** Whether data and access lists are read, or the stat alone. */
+  /** Whether to read the data and ACL, or only the stat. */
   readonly read: 'stat' | 'everything';
-  /** Names below the root that are left out, with all below them. */
+  /** Children of the root to skip, with their subtrees. */
   readonly without?: ReadonlySet<string>;
 }
 
-/** A znode that was met. */
 export interface Visited {
   readonly path: string;
   /** 0 for the root. */
   readonly level: number;
-  /** Whether it is the last child of its parent, and so are those above it: by level. */
+  /** For each level, whether the znode or its ancestor is the last child of its parent. */
   readonly lasts: readonly ('last' | 'inner')[];
-  /** What it holds. Nothing where it may not be read. */
+  /** Undefined without read permission. */
   readonly znode: Znode | undefined;
   readonly stat: Stat | undefined;
   readonly acl: readonly Acl[] | undefined;
-  /** Whether what is below it could be listed, or is too deep. */
+  /** Whether its children were listed, not readable, or beyond the depth limit. */
   readonly below: 'listed' | 'hidden' | 'too_deep';
 }
 
@@ -34,8 +32,8 @@ interface Read extends Pick<Visited, 'znode' | 'stat' | 'acl' | 'below'> {
 }
 
 /**
- * Walks a tree in depth, parents before their children, these by name. It is no snapshot: what goes meanwhile is left
- * out. Yields nothing where there is no root.
+ * Walks a tree depth first, parents before children, in name order. Not a snapshot: znodes deleted during the walk are
+ * skipped. Yields nothing if the root does not exist.
  */
 export async function* walk(client: Coordination, options: WalkOptions): AsyncGenerator<Visited> {
   const read = await readOne(client, options, { path: options.root, level: 0 });
@@ -65,15 +63,18 @@ async function* walkFrom(client: Coordination, options: WalkOptions, step: Step)
   }
 }
 
-type Place = Pick<Visited, 'path' | 'level'>;
+type Position = Pick<Visited, 'path' | 'level'>;
 
-async function readOne(client: Coordination, options: WalkOptions, place: Place): Promise<Read | undefined> {
-  const [held, listed] = await Promise.all([readHeld(client, options, place.path), listBelow(client, options, place)]);
-  if (held === 'gone' || listed === 'gone') return undefined;
-  return { ...held, ...listed };
+async function readOne(client: Coordination, options: WalkOptions, position: Position): Promise<Read | undefined> {
+  const [content, listed] = await Promise.all([
+    readContent(client, options, position.path),
+    listChildren(client, options, position),
+  ]);
+  if (content === 'gone' || listed === 'gone') return undefined;
+  return { ...content, ...listed };
 }
 
-async function readHeld(client: Coordination, { read }: WalkOptions, path: string) {
+async function readContent(client: Coordination, { read }: WalkOptions, path: string) {
   try {
     if (read === 'stat') {
       const stat = await client.exists(path);
@@ -82,23 +83,23 @@ async function readHeld(client: Coordination, { read }: WalkOptions, path: strin
     const [{ data, stat }, { acl }] = await Promise.all([client.getData(path), client.getAcl(path)]);
     return { znode: { data: data === null ? null : Buffer.from(data), stat }, stat, acl };
   } catch (error) {
-    return whyNot(error, { znode: undefined, stat: undefined, acl: undefined });
+    return handleReadError(error, { znode: undefined, stat: undefined, acl: undefined });
   }
 }
 
-async function listBelow(client: Coordination, { depth, without, root }: WalkOptions, { path, level }: Place) {
+async function listChildren(client: Coordination, { depth, without, root }: WalkOptions, { path, level }: Position) {
   if (level >= (depth ?? Number.POSITIVE_INFINITY)) return { names: [], below: 'too_deep' as const };
   try {
     const names = (await client.getChildren(path)).toSorted();
     const shown = path === root && without !== undefined ? names.filter((name) => !without.has(name)) : names;
     return { names: shown, below: 'listed' as const };
   } catch (error) {
-    return whyNot(error, { names: [], below: 'hidden' as const });
+    return handleReadError(error, { names: [], below: 'hidden' as const });
   }
 }
 
-/** What goes while it is looked at is gone; what may not be seen is hidden. */
-function whyNot<T>(error: unknown, hidden: T): T | 'gone' {
+/** Maps `no_node` to 'gone' and `no_auth` to `hidden`, and rethrows other errors. */
+function handleReadError<T>(error: unknown, hidden: T): T | 'gone' {
   const code = codeOf(error);
   if (code === 'no_node') return 'gone';
   if (code === 'no_auth') return hidden;

@@ -1,46 +1,47 @@
 import { CodedError } from '@reeve/base';
 import { ClientError } from '@reeve/client';
 
-/** Facts of a refusal that is about one znode. */
 export interface ZnodeFacts {
-  /** The code of the client. */
+  /** The client's error code. */
   readonly code: string;
   readonly path: string;
   readonly advice?: string;
 }
 
-/** The service has refused something with a znode; its message is what a person reads. */
+/** A rejected znode operation, with a message for the user. */
 export class ZnodeError extends CodedError<ZnodeFacts> {}
 
-interface Sentence {
-  readonly says: (path: string) => string;
+interface ErrorText {
+  readonly message: (path: string) => string;
   readonly advice?: string;
 }
 
-const sentences: Readonly<Record<string, Sentence>> = {
-  no_node: { says: (path) => `there is no znode ${path}` },
+const ERROR_TEXTS: Readonly<Record<string, ErrorText>> = {
+  no_node: { message: (path) => `Znode ${path} not found` },
   node_exists: {
-    says: (path) => `${path} is there already`,
-    advice: 'Write to it with "reeve znode set", or have the service number it with --sequential.',
+    message: (path) => `Znode ${path} already exists`,
+    advice: 'Update it with "reeve znode set", or pass --sequential to append a number.',
   },
-  not_empty: { says: (path) => `${path} has children`, advice: 'Delete them as well with --recursive.' },
+  not_empty: { message: (path) => `Znode ${path} has children`, advice: 'Pass --recursive to delete them too.' },
   bad_version: {
-    says: (path) => `${path} does not have the version that was expected: somebody has written to it`,
-    advice: 'Look at it again with "reeve znode get --stat".',
+    message: (path) => `Version mismatch: ${path} was modified by another client`,
+    advice: 'Check its current version with "reeve znode get --stat".',
   },
-  no_auth: { says: (path) => `the access list of ${path} does not allow it`, advice: 'Say who you are with --auth.' },
-  no_children_for_ephemerals: { says: (path) => `the parent of ${path} is ephemeral, and can have no children` },
+  no_auth: { message: (path) => `Permission denied by the ACL of ${path}`, advice: 'Pass credentials with --auth.' },
+  no_children_for_ephemerals: {
+    message: (path) => `Cannot create ${path}: its parent is ephemeral and cannot have children`,
+  },
 };
 
-/** Does something with one znode, and says in the words of the command what the service refuses. */
+/** Awaits a znode operation and rewrites known client errors into CLI messages. */
 export async function about<T>(path: string, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    const sentence = error instanceof ClientError ? sentences[error.code] : undefined;
-    if (sentence === undefined) throw error;
-    const { says, advice } = sentence;
+    const text = error instanceof ClientError ? ERROR_TEXTS[error.code] : undefined;
+    if (text === undefined) throw error;
+    const { message, advice } = text;
     const facts = { code: (error as ClientError).code, path, ...(advice !== undefined && { advice }) };
-    throw new ZnodeError(facts, says(path), { cause: error });
+    throw new ZnodeError(facts, message(path), { cause: error });
   }
 }

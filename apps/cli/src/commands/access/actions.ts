@@ -2,15 +2,15 @@ import type { AccessRecord, Closing, RoleHolders } from '@reeve/access';
 import { isRole, ROLE_MEANINGS, ROLES, type Role } from '@reeve/access/roles';
 import { codeOf } from '@reeve/base';
 import type { Client } from '@reeve/client';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { readPayload } from '../../input/json-input.ts';
 import { roleHolder } from '../../input/role-holder.ts';
 import { renderTable } from '../../output/table.ts';
 
-/** So many znodes are looked at to say what is open. */
-const LOOKS_MAX = 20_000;
+/** Maximum number of znodes that `access check` inspects. */
+const INSPECTED_ZNODES_MAX = 20_000;
 
 interface Holder {
   readonly role: Role;
@@ -25,12 +25,12 @@ export async function changeAccess(
 ): Promise<ExitCode> {
   return withAccess(context, async (store, signal) => {
     const record = await store[how](role, identities, { signal });
-    if (record.state === 'in effect') noteRefused(context, await store.apply({ signal }));
+    if (record.state === 'in effect') warnAboutSkipped(context, await store.apply({ signal }));
     await context.output.show({ role, identities: record.roles[role] ?? [], state: record.state }, () => {
-      const holders = (record.roles[role] ?? []).join(', ') || 'nobody';
+      const holders = (record.roles[role] ?? []).join(', ') || 'none';
       return `${role}: ${holders}`;
     });
-    noteThatItIsOpen(context, record);
+    warnIfNotEnforced(context, record);
     return EXIT_CODES.ok;
   });
 }
@@ -40,10 +40,10 @@ export async function listAccess(context: Context): Promise<ExitCode> {
   return withAccess(context, async (store, signal) => {
     const { output } = context;
     const record = await store.read({ signal });
-    const holders = holdersIn(record);
+    const holders = listHolders(record);
     if (output.format === 'json') for (const holder of holders) await output.json(holder);
     else if (holders.length > 0) await output.line(renderTable(COLUMNS, holders, output));
-    noteThatItIsOpen(context, record);
+    warnIfNotEnforced(context, record);
     return EXIT_CODES.ok;
   });
 }
@@ -52,46 +52,46 @@ export async function listAccess(context: Context): Promise<ExitCode> {
 export async function checkAccess(context: Context, identity: string): Promise<ExitCode> {
   return withAccess(context, async (store, signal) => {
     const record = await store.read({ signal });
-    const { looked, open } = await store.openness(LOOKS_MAX, { signal });
+    const { looked, open } = await store.openness(INSPECTED_ZNODES_MAX, { signal });
     const everybody = ['world:anyone', identity];
-    const roles = holdersIn(record).flatMap((holder) => (everybody.includes(holder.identity) ? [holder.role] : []));
+    const roles = listHolders(record).flatMap((holder) => (everybody.includes(holder.identity) ? [holder.role] : []));
     await context.output.show({ identity, state: record.state, roles, looked, open }, () =>
       [
-        ...(record.state === 'planned' ? [`${identity} may do everything, as everybody may`] : []),
+        ...(record.state === 'planned' ? [`${identity} has full access: access control is not enabled`] : []),
         ...roles.map((role) => `${role}: ${ROLE_MEANINGS[role]}`),
         ...(roles.length === 0 ? [`${identity} has no role`] : []),
-        open === 0 ? 'nothing is open to everybody' : `everybody may change ${open} of ${looked} znodes`,
+        open === 0 ? 'No znodes are writable by everyone' : `${open} of ${looked} znodes are writable by everyone`,
       ].join('\n'),
     );
-    noteThatItIsOpen(context, record);
+    warnIfNotEnforced(context, record);
     return EXIT_CODES.ok;
   });
 }
 
 /** `reeve access apply`. */
 export async function applyAccess(context: Context, { roles }: { readonly roles?: string }): Promise<ExitCode> {
-  const wanted = roles === undefined ? undefined : await rolesIn(roles);
+  const wanted = roles === undefined ? undefined : await readRolesFile(roles);
   return withAccess(context, async (store, signal) => {
     if (wanted !== undefined) await store.assign(wanted, { signal });
     const closing: Closing = await store.apply({ signal });
-    const text = `${closing.changed} znodes closed, ${closing.looked} looked at`;
+    const text = `Updated the ACLs of ${closing.changed} of ${closing.looked} znodes`;
     await context.output.show(closing, () => text);
-    noteRefused(context, closing);
+    warnAboutSkipped(context, closing);
     return EXIT_CODES.ok;
   });
 }
 
-/** Roles in a file: `{ "submitter": ["sasl:ada"] }`. @throws CliError `usage` */
-async function rolesIn(file: string): Promise<RoleHolders> {
+/** Reads role assignments from a JSON file: `{ "submitter": ["sasl:ada"] }`. @throws CliError `usage` */
+async function readRolesFile(file: string): Promise<RoleHolders> {
   const given = await readPayload(`@${file}`, process.stdin);
-  const advice = 'It is like {"operator": ["sasl:root"], "submitter": ["sasl:ada"]}.';
+  const advice = 'Example: {"operator": ["sasl:root"], "submitter": ["sasl:ada"]}.';
   if (typeof given !== 'object' || given === null || Array.isArray(given)) {
-    throw usageError(`${file} does not say who has which role`, advice);
+    throw usageError(`${file} must contain a JSON object that maps roles to identities`, advice);
   }
   const roles = Object.entries(given).map(([role, identities]: [string, unknown]) => {
-    if (!isRole(role)) throw usageError(`${file} has a role "${role}"`, `Roles are ${ROLES.join(', ')}.`);
+    if (!isRole(role)) throw usageError(`Unknown role ${quote(role)} in ${file}`, `Valid roles: ${ROLES.join(', ')}.`);
     const isList = Array.isArray(identities) && identities.every((one) => typeof one === 'string');
-    if (!isList) throw usageError(`${file} has no list of identities for the role ${role}`, advice);
+    if (!isList) throw usageError(`Role "${role}" in ${file} must be an array of identities`, advice);
     return [role, identities.map(roleHolder)] as const;
   });
   return Object.fromEntries(roles);
@@ -100,23 +100,23 @@ async function rolesIn(file: string): Promise<RoleHolders> {
 const COLUMNS = [
   { head: 'ROLE', text: ({ role }: Holder) => role },
   { head: 'IDENTITY', text: ({ identity }: Holder) => identity },
-  { head: 'MAY', text: ({ role }: Holder) => ROLE_MEANINGS[role] },
+  { head: 'PERMISSIONS', text: ({ role }: Holder) => ROLE_MEANINGS[role] },
 ];
 
-function holdersIn({ roles }: AccessRecord): readonly Holder[] {
+function listHolders({ roles }: AccessRecord): readonly Holder[] {
   return ROLES.flatMap((role) => (roles[role] ?? []).map((identity) => ({ role, identity })));
 }
 
-/** Whoever may make znodes may keep operators from changing them, but not from deleting them. */
-function noteRefused({ output }: Context, { refused }: Closing): void {
+/** The creator of a znode can stop operators from changing its ACL, but not from deleting it. */
+function warnAboutSkipped({ output }: Context, { refused }: Closing): void {
   if (refused === undefined) return;
   const { znodes, first } = refused;
-  const which = znodes === 1 ? `${first} has an access list` : `${first} and ${znodes - 1} more have access lists`;
-  output.note(`${which} of its maker's own, and stays as it is: "reeve znode delete" removes it`);
+  const which = znodes === 1 ? `${first}` : `${first} and ${znodes - 1} more`;
+  output.note(`Skipped ${which}: a custom ACL prevents the update. Remove with "reeve znode delete".`);
 }
 
-function noteThatItIsOpen({ output }: Context, { state }: AccessRecord): void {
-  if (state === 'planned') output.note('everything is open to everybody until you type "reeve access apply"');
+function warnIfNotEnforced({ output }: Context, { state }: AccessRecord): void {
+  if (state === 'planned') output.note('Access control is not enabled. Run "reeve access apply" to enforce roles.');
 }
 
 type Store = import('@reeve/access').AccessStore;
@@ -130,7 +130,7 @@ async function withAccess<T>(context: Context, work: (store: Store, signal: Abor
       return await work(store, context.signal);
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
-      // Roles may be given before the first master has made anything.
+      // Roles can be granted before the first master has created the root znode.
       const { ensurePath } = await import('@reeve/recipes');
       await ensurePath(client, root);
       return work(store, context.signal);

@@ -1,15 +1,15 @@
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import { atPlatform, type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { askPerson } from '../../input/prompt.ts';
 import { boundsText } from './show-namespaces.ts';
 
-/** The options of `reeve namespaces delete`, as commander gives them. */
+/** Parsed options of `reeve namespaces delete`. */
 export interface RawDeleteNamespace {
   readonly confirm?: string;
 }
 
-/** The options of `reeve namespaces limit`, as commander gives them. */
+/** Parsed options of `reeve namespaces limit`. */
 export interface RawLimitNamespace {
   readonly tasks?: number | null;
   readonly bytes?: number | null;
@@ -20,7 +20,7 @@ export interface RawLimitNamespace {
 export async function createNamespace(context: Context, name: string): Promise<ExitCode> {
   const { output, signal } = context;
   const created = await withReeve(atPlatform(context), ({ namespaces }) => namespaces.create(name, { signal }));
-  await output.show(created, () => `${name}  ${created.result === 'created' ? 'created' : 'was there already'}`);
+  await output.show(created, () => `${name}  ${created.result === 'created' ? 'created' : 'already exists'}`);
   return EXIT_CODES.ok;
 }
 
@@ -29,7 +29,7 @@ export async function limitNamespace(context: Context, name: string, raw: RawLim
   const { output, signal } = context;
   const { tasks, bytes, workers } = raw;
   if (tasks === undefined && bytes === undefined && workers === undefined) {
-    throw usageError('there is no bound to set', 'Say --tasks, --bytes or --workers.');
+    throw usageError('No limit was specified', 'Pass --tasks, --bytes or --workers.');
   }
   const change = { tasks, bytes, workers };
   const report = await withReeve(atPlatform(context), ({ namespaces }) => namespaces.limit(name, change, { signal }));
@@ -41,11 +41,14 @@ export async function limitNamespace(context: Context, name: string, raw: RawLim
 export async function deleteNamespace(context: Context, name: string, raw: RawDeleteNamespace): Promise<ExitCode> {
   const { output, signal } = context;
   return withReeve(atPlatform(context), async ({ namespaces }) => {
-    // Nobody is asked about one that is not there.
+    // Fail before prompting if the namespace does not exist.
     await namespaces.get(name, { signal });
-    const confirm = raw.confirm ?? (await askName(context, name));
+    const confirm = raw.confirm ?? (await promptForName(context, name));
     if (confirm !== name) {
-      throw usageError(`"${confirm}" is not "${name}": nothing was deleted`, `Say --confirm ${name}, or type ${name}.`);
+      throw usageError(
+        `Confirmation ${quote(confirm)} does not match "${name}"; nothing was deleted`,
+        `Pass --confirm ${name}, or type ${name} at the prompt.`,
+      );
     }
     await namespaces.delete(name, { confirm, signal });
     await output.show({ name, result: 'deleted' }, () => `${name}  deleted`);
@@ -53,10 +56,10 @@ export async function deleteNamespace(context: Context, name: string, raw: RawDe
   });
 }
 
-/** Whoever mixes up two names notices it while typing the right one. */
-async function askName({ output, signal }: Context, name: string): Promise<string> {
+/** Typing the name again guards against deleting the wrong namespace. */
+async function promptForName({ output, signal }: Context, name: string): Promise<string> {
   if (process.stdin.isTTY !== true || output.format === 'json') {
-    throw usageError('deleting a namespace takes its name twice', `Say it again: --confirm ${name}.`);
+    throw usageError('Deleting a namespace requires confirmation', `Pass --confirm ${name}.`);
   }
-  return askPerson(`This deletes "${name}" with all that it holds. Type its name to go on: `, signal);
+  return askPerson(`This deletes namespace "${name}" and all its data. Type its name to confirm: `, signal);
 }

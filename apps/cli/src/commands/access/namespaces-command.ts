@@ -7,22 +7,22 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawDeleteNamespace, RawLimitNamespace } from './change-namespaces.ts';
 
-/** `reeve namespaces …`: tasks, workers and all else of one team, apart from those of others. */
+/** `reeve namespaces`: isolates the tasks, workers and schedules of different teams. */
 export function addNamespaces(program: Command, act: Act): void {
   const namespaces = program
     .command('namespaces')
-    .summary('keep the tasks of several teams apart')
-    .description('Each namespace has tasks, workers, schedules and all else of its own. Masters serve all of them.');
+    .summary('Manage namespaces (multi-tenancy)')
+    .description('Manage namespaces. Each has its own tasks, workers and schedules. All namespaces share the masters.');
   const create = namespaces
     .command('create')
-    .description('Makes a namespace. The same again changes nothing.')
-    .argument('<name>', 'letters, digits, ".", "_" and "-"', namespaceName);
+    .description('Create a namespace. Does nothing if it already exists.')
+    .argument('<name>', 'Namespace name: letters, digits, ".", "_" and "-"', namespaceName);
   withSettings(create)
     .addHelpText('after', examples('reeve namespaces create images', 'reeve -n images submit --wait -- echo hello'))
     .action((name: string, _raw, self: Command) =>
       act(self, async (context) => (await import('./change-namespaces.ts')).createNamespace(context, name)),
     );
-  withSettings(namespaces.command('list').description('Lists the namespaces, who leads them and who stands by.'))
+  withSettings(namespaces.command('list').description('List namespaces with their primary and standby masters.'))
     .addHelpText('after', examples('reeve namespaces list', 'reeve namespaces list --json | jq .name'))
     .action((_raw, self: Command) =>
       act(self, async (context) => (await import('./show-namespaces.ts')).listNamespaces(context)),
@@ -30,8 +30,8 @@ export function addNamespaces(program: Command, act: Act): void {
   withSettings(
     namespaces
       .command('get')
-      .description('Shows one namespace.')
-      .addArgument(nameArgument('namespace', '<name>').argParser(namespaceName)),
+      .description('Show a namespace.')
+      .addArgument(nameArgument('namespace', '<name>', 'Namespace name').argParser(namespaceName)),
   )
     .addHelpText('after', examples('reeve namespaces get images'))
     .action((name: string, _raw, self: Command) =>
@@ -44,11 +44,15 @@ export function addNamespaces(program: Command, act: Act): void {
 function addLimit(namespaces: Command, act: Act): void {
   const command = namespaces
     .command('limit')
-    .description('Bounds how much a namespace may have. What is not named stays as it is; "none" takes a bound away.')
-    .addArgument(nameArgument('namespace', '<name>').argParser(namespaceName))
-    .option('--tasks <number>', 'tasks that wait or run', bound(wholeNumber({ min: 1, max: 1_000_000_000 })))
-    .option('--bytes <amount>', 'all that it holds, such as 2G', bound(bytes))
-    .option('--workers <number>', 'workers', bound(wholeNumber({ min: 1, max: 1_000_000 })));
+    .description('Set the quotas of a namespace. Omitted limits are unchanged; "none" removes a limit.')
+    .addArgument(nameArgument('namespace', '<name>', 'Namespace name').argParser(namespaceName))
+    .option(
+      '--tasks <number>',
+      'Maximum number of waiting and running tasks',
+      limitOrNone(wholeNumber({ min: 1, max: 1_000_000_000 })),
+    )
+    .option('--bytes <amount>', 'Maximum size of stored data, such as 2G', limitOrNone(bytes))
+    .option('--workers <number>', 'Maximum number of workers', limitOrNone(wholeNumber({ min: 1, max: 1_000_000 })));
   withSettings(command)
     .addHelpText(
       'after',
@@ -66,17 +70,17 @@ const MEBIBYTE = 1024 * 1024;
 const mebibytes = memoryWithin({ min: 1, max: 1_000_000_000 });
 const bytes = (text: string) => mebibytes(text) * MEBIBYTE;
 
-/** The value of an option that sets a bound, or takes it away. */
-function bound(parse: (text: string) => number): (text: string) => number | null {
+/** Parses a limit; "none" removes it. */
+function limitOrNone(parse: (text: string) => number): (text: string) => number | null {
   return (text) => (text === 'none' ? null : parse(text));
 }
 
 function addDelete(namespaces: Command, act: Act): void {
   const command = namespaces
     .command('delete')
-    .description('Deletes a namespace with all that it holds, once its tasks are finished. It asks for the name again.')
-    .addArgument(nameArgument('namespace', '<name>').argParser(namespaceName))
-    .option('--confirm <name>', 'the name again, for scripts: nothing is asked');
+    .description('Delete a namespace and all its data. Its tasks must be finished. Prompts for confirmation.')
+    .addArgument(nameArgument('namespace', '<name>', 'Namespace name').argParser(namespaceName))
+    .option('--confirm <name>', 'Confirm with the namespace name instead of prompting');
   withSettings(command)
     .addHelpText('after', examples('reeve namespaces delete images', 'reeve namespaces delete images --confirm images'))
     .action((name: string, raw: RawDeleteNamespace, self: Command) =>

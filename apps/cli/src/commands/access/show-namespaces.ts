@@ -11,7 +11,7 @@ export async function listNamespaces(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
   const found = await withReeve(atPlatform(context), ({ namespaces }) => namespaces.list({ signal }));
   if (output.format === 'json') for (const report of found) await output.json(report);
-  else await output.line(renderTable(columnsOf(output), found, output));
+  else await output.line(renderTable(buildColumns(output), found, output));
   return EXIT_CODES.ok;
 }
 
@@ -19,42 +19,42 @@ export async function listNamespaces(context: Context): Promise<ExitCode> {
 export async function showNamespace(context: Context, name: string): Promise<ExitCode> {
   const { output, signal } = context;
   const report = await withReeve(atPlatform(context), ({ namespaces }) => namespaces.get(name, { signal }));
-  await output.show(report, () => detailsOf(report, output));
+  await output.show(report, () => formatDetails(report, output));
   return EXIT_CODES.ok;
 }
 
-function detailsOf(report: NamespaceReport, output: Output): string {
+function formatDetails(report: NamespaceReport, output: Output): string {
   const { name, root, createdAt, workers, unfinished } = report;
   return renderDetails(
     [
       ['namespace', name],
       ['root', root],
       ['created', createdAt === undefined ? undefined : `${ago(createdAt, Date.now())} ago`],
-      ['primary', leaderOf(report)],
-      ['backups', backupsOf(report)],
+      ['primary', formatPrimary(report)],
+      ['standbys', formatStandbys(report)],
       ['workers', String(workers)],
       ['tasks', `${withThousands(unfinished)} unfinished`],
-      ['bounds', boundsText(report)],
+      ['limits', boundsText(report)],
     ],
     output,
   );
 }
 
-function columnsOf({ colors }: Output): readonly Column<NamespaceReport>[] {
+function buildColumns({ colors }: Output): readonly Column<NamespaceReport>[] {
   return [
     { head: 'NAMESPACE', text: ({ name }) => name },
     {
       head: 'PRIMARY',
-      text: leaderOf,
+      text: formatPrimary,
       paint: ({ primary }) => (primary === undefined ? colors.red : colors.green),
     },
-    { head: 'BACKUPS', text: backupsOf },
+    { head: 'STANDBYS', text: formatStandbys },
     { head: 'WORKERS', text: ({ workers }) => String(workers), align: 'right' },
     { head: 'UNFINISHED', text: ({ unfinished }) => withThousands(unfinished), align: 'right' },
   ];
 }
 
-/** How much it may have, in words. */
+/** Formats the quotas of a namespace. */
 export function boundsText({ bounds = {} }: NamespaceReport): string {
   const { tasks, bytes, workers } = bounds;
   const parts = [
@@ -65,10 +65,10 @@ export function boundsText({ bounds = {} }: NamespaceReport): string {
   return parts.length === 0 ? 'none' : `at most ${parts.join(', ')}`;
 }
 
-function leaderOf({ primary, phase }: NamespaceReport): string {
-  return phase === 'deleting' ? 'being deleted' : (primary ?? 'none');
+function formatPrimary({ primary, phase }: NamespaceReport): string {
+  return phase === 'deleting' ? 'deleting' : (primary ?? 'none');
 }
 
-function backupsOf({ backups }: NamespaceReport): string {
+function formatStandbys({ backups }: NamespaceReport): string {
   return backups.length === 0 ? 'none' : backups.join(', ');
 }

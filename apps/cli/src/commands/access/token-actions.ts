@@ -1,5 +1,5 @@
 import type { AuditEntry, Right, Token, TokenStore } from '@reeve/console/tokens';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
@@ -7,7 +7,7 @@ import { ownName } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
-/** The options of `reeve token create`, as commander gives them. */
+/** Parsed options of `reeve token create`. */
 export interface RawToken {
   readonly may: readonly Right[];
   readonly queue?: readonly string[];
@@ -17,15 +17,15 @@ export interface RawToken {
 /** `reeve token create`. */
 export async function createToken(context: Context, name: string, raw: RawToken): Promise<ExitCode> {
   const { isTokenName, newKey, TOKEN_NAME_RULE } = await import('@reeve/console/tokens');
-  if (!isTokenName(name)) throw usageError(`"${name}" is no name of a token`, `Use ${TOKEN_NAME_RULE}.`);
-  if (raw.may.length === 0) throw usageError('the key would allow nothing', 'Say it like --may read,submit.');
+  if (!isTokenName(name)) throw usageError(`Invalid API key name ${quote(name)}`, `Use ${TOKEN_NAME_RULE}.`);
+  if (raw.may.length === 0) throw usageError('--may requires at least one permission', 'Example: --may read,submit.');
   const { may, queue: queues, expires } = raw;
   const key = newKey();
   const expiresAt = expires === undefined ? {} : { expiresAt: Date.now() + expires };
   const wanted = { name, key, may, ...(queues && { queues }), ...expiresAt, createdBy: ownName() };
   const { hash: _, ...token } = await withTokens(context, (store) => store.create(wanted));
   await context.output.show({ ...token, key }, () => key);
-  context.output.note('This is the only time that the key is shown.');
+  context.output.note('Store this API key now. It cannot be shown again.');
   return EXIT_CODES.ok;
 }
 
@@ -35,7 +35,7 @@ export async function listTokens(context: Context): Promise<ExitCode> {
   const tokens = await withTokens(context, (store) => store.list());
   if (output.format === 'json') for (const { hash: _, ...token } of tokens) await output.json(token);
   else if (tokens.length > 0) await output.line(renderTable(COLUMNS, tokens, output));
-  else output.note('there are no tokens; the links of "reeve up" and "reeve console" have keys of their own');
+  else output.note('No API keys. Links from "reeve up" and "reeve console" use their own keys, which are not listed.');
   return EXIT_CODES.ok;
 }
 
@@ -52,31 +52,34 @@ export async function showAudit(context: Context): Promise<ExitCode> {
   const { AuditStore } = await import('@reeve/console/tokens');
   const entries = await withClient(context, (client) => new AuditStore(client, context.settings.root).read());
   if (output.format === 'json') for (const entry of entries) await output.json(entry);
-  else if (entries.length > 0) await output.line(renderTable(CHANGES, entries, output));
-  else output.note('nobody has changed anything over HTTP');
+  else if (entries.length > 0) await output.line(renderTable(AUDIT_COLUMNS, entries, output));
+  else output.note('No changes have been made through the HTTP API.');
   return EXIT_CODES.ok;
 }
 
-const CHANGES = [
+const AUDIT_COLUMNS = [
   { head: 'WHEN', text: ({ lastAt }: AuditEntry) => `${ago(lastAt, Date.now())} ago` },
   { head: 'BY', text: ({ by }: AuditEntry) => by },
   { head: 'CALL', text: ({ call, times }: AuditEntry) => (times === 1 ? call : `${call} (${times} times)`) },
-  { head: 'ABOUT', text: ({ about }: AuditEntry) => JSON.stringify(about) },
+  { head: 'DETAILS', text: ({ about }: AuditEntry) => JSON.stringify(about) },
 ];
 
 const COLUMNS = [
   { head: 'NAME', text: ({ name }: Token) => name },
-  { head: 'MAY', text: ({ may }: Token) => may.join(', ') },
+  { head: 'PERMISSIONS', text: ({ may }: Token) => may.join(', ') },
   { head: 'QUEUES', text: ({ queues }: Token) => queues?.join(', ') ?? 'all' },
   { head: 'EXPIRES', text: expiryText },
-  { head: 'USED', text: ({ usedAt }: Token) => (usedAt === undefined ? 'never' : `${ago(usedAt, Date.now())} ago`) },
-  { head: 'MADE BY', text: ({ createdBy = '' }: Token) => createdBy },
+  {
+    head: 'LAST USED',
+    text: ({ usedAt }: Token) => (usedAt === undefined ? 'never' : `${ago(usedAt, Date.now())} ago`),
+  },
+  { head: 'CREATED BY', text: ({ createdBy = '' }: Token) => createdBy },
 ];
 
 function expiryText({ expiresAt }: Token): string {
   if (expiresAt === undefined) return 'never';
   const leftMs = expiresAt - Date.now();
-  return leftMs > 0 ? `in ${formatDuration(leftMs)}` : 'over';
+  return leftMs > 0 ? `in ${formatDuration(leftMs)}` : 'expired';
 }
 
 async function withTokens<T>(context: Context, work: (store: TokenStore) => Promise<T>): Promise<T> {

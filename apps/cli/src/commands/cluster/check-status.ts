@@ -4,25 +4,25 @@ import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { count } from '../../output/format.ts';
 
-/** From which level on `reeve status --check` ends with another exit code than 0. */
+/** The lowest severity at which `reeve status --check` exits with a non-zero code. */
 export const CHECK_LEVELS = ['warning', 'critical'] as const;
 export type CheckLevel = (typeof CHECK_LEVELS)[number];
 
-/** How Reeve is, and the exit code that monitors read (Monitoring Plugins guidelines, "Plugin Return Codes"). */
-const EXIT_CODE_OF = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const satisfies Record<string, ExitCode>;
+/** Exit codes by status (Monitoring Plugins guidelines, "Plugin Return Codes"). */
+const STATUS_EXIT_CODES = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const satisfies Record<string, ExitCode>;
 
-/** What a monitor is told. */
+/** The result of a health check. */
 export interface Verdict {
-  readonly status: keyof typeof EXIT_CODE_OF;
-  /** What is wrong, the worst first. */
+  readonly status: keyof typeof STATUS_EXIT_CODES;
+  /** Most severe first. */
   readonly problems: readonly string[];
 }
 
-/** Monitors give up after ten seconds; connecting and asking share less than that. */
+/** Monitoring systems time out after ten seconds, so connecting and querying together take less. */
 const CONNECT_MS_MAX = 4_000;
-const ASK_MS_MAX = 3_000;
+const QUERY_MS_MAX = 3_000;
 
-/** Reasons to wait that do not pass by themselves. */
+/** Waiting reasons that need an operator to resolve them. */
 const STUCK: ReadonlySet<string> = new Set([
   'queue_not_served',
   'handler_not_loaded',
@@ -33,7 +33,7 @@ const STUCK: ReadonlySet<string> = new Set([
   'slots_held_by_parents',
 ]);
 
-/** `reeve status --check`: one line, and an exit code. */
+/** `reeve status --check`: prints one line and returns a monitoring exit code. */
 export async function checkStatus(context: Context, level: CheckLevel): Promise<ExitCode> {
   const { output, signal } = context;
   const found = await overviewOrFailure(context);
@@ -42,13 +42,13 @@ export async function checkStatus(context: Context, level: CheckLevel): Promise<
   await output.show({ ...verdict, ...('overview' in found ? found : {}) }, () =>
     monitorLine(verdict, 'overview' in found ? found.overview : undefined),
   );
-  return verdict.status === 'warning' && level === 'critical' ? EXIT_CODES.ok : EXIT_CODE_OF[verdict.status];
+  return verdict.status === 'warning' && level === 'critical' ? EXIT_CODES.ok : STATUS_EXIT_CODES[verdict.status];
 }
 
 async function overviewOrFailure(
   context: Context,
 ): Promise<{ readonly overview: Overview } | { readonly failure: unknown }> {
-  const ask = { signal: context.signal, timeoutMs: ASK_MS_MAX };
+  const ask = { signal: context.signal, timeoutMs: QUERY_MS_MAX };
   try {
     return { overview: await withReeve(context, (reeve) => reeve.status(ask), { connectTimeoutMs: CONNECT_MS_MAX }) };
   } catch (failure) {
@@ -56,18 +56,18 @@ async function overviewOrFailure(
   }
 }
 
-/** Who does not answer does not work; whatever else prevents an answer says nothing of how Reeve is. */
+/** An unreachable cluster is critical. Any other error leaves its health unknown. */
 export function verdictOnFailure(error: unknown): Verdict {
   const isDown = ['unreachable', 'deadline_exceeded'].includes(codeOf(error) ?? '');
   return { status: isDown ? 'critical' : 'unknown', problems: [messageOf(error)] };
 }
 
-/** How Reeve is: `critical` when no task can run, `warning` when some wait for what is not there. */
+/** `critical` if no task can run; `warning` if a worker is lost or some tasks have no suitable worker. */
 export function verdictOn({ primary, workers, reasons, lostWorkers = [] }: Overview): Verdict {
-  const critical = [primary === undefined ? 'no master decides' : [], workers === 0 ? 'no worker is there' : []].flat();
+  const critical = [primary === undefined ? 'no primary master' : [], workers === 0 ? 'no workers' : []].flat();
   const stuck = reasons.filter(({ code }) => STUCK.has(code));
   const warnings = [
-    ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} is lost and had ${count(tasks, 'task')}`),
+    ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} was lost with ${count(tasks, 'task')}`),
     ...stuck.map(({ message, tasks }) => `${count(tasks, 'task')} cannot start: ${message}`),
   ];
   const problems = [...critical, ...warnings];
@@ -75,9 +75,9 @@ export function verdictOn({ primary, workers, reasons, lostWorkers = [] }: Overv
   return { status: problems.length === 0 ? 'ok' : 'warning', problems };
 }
 
-/** The line that monitors show, with figures behind a bar that they draw (Monitoring Plugins guidelines). */
+/** Formats the status line, with performance data after the "|" (Monitoring Plugins guidelines). */
 export function monitorLine({ status, problems }: Verdict, overview: Overview | undefined): string {
-  const [first = 'all is well', ...more] = problems;
+  const [first = 'cluster healthy', ...more] = problems;
   const text = `REEVE ${status.toUpperCase()} - ${first}${more.length === 0 ? '' : ` (and ${more.length} more)`}`;
   const line = text.replaceAll('|', '/').replaceAll(/\s+/g, ' ');
   if (overview === undefined) return line;

@@ -1,6 +1,6 @@
 import { setFlagsFromString } from 'node:v8';
 import type { Command } from 'commander';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import { type Context, checkNamespace } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { NOTIFY_TO, notifyHost } from '../../input/notify-host.ts';
@@ -32,8 +32,8 @@ interface RawConsole {
 
 const STOP_MS_MAX = 5_000;
 /**
- * V8 lets a heap grow to four times what lives in it. A console has its tasks outside of the heap, and little in it: to collect
- * that more often takes milliseconds, and saves some 50 MiB while it reads.
+ * By default V8 lets the heap grow to four times its live size. The console keeps its task index off-heap, so more
+ * frequent collections take only milliseconds and save about 50 MiB while it loads.
  */
 const HEAP_GROWTH = '--heap-growing-percent=50';
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
@@ -42,35 +42,45 @@ const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/;
 export function addConsole(program: Command, act: Act): void {
   const command = program
     .command('console')
-    .summary('run the web console and the HTTP API')
-    .description('Serves the web console and the HTTP API. Prints links: each lets in the first browser that opens it.')
-    .option('--port <port>', 'port for browsers and programs, 0 for a free one', port, CONSOLE_PORT)
-    .option('--host <address>', 'address that it listens on, "*" for all of this machine', '127.0.0.1')
-    .option('--key-file <file>', 'keeps browsers let in when it starts again, and for other consoles; made if missing')
-    .option('--public-url <url>', 'where people reach it, through a proxy: https://reeve.example.com', publicUrl)
+    .summary('Run the web console and HTTP API')
+    .description('Serve the web console and HTTP API. Prints single-use sign-in links.')
+    .option('--port <port>', 'HTTP port; 0 picks a free one', port, CONSOLE_PORT)
+    .option('--host <address>', 'Address to listen on; "*" for all interfaces', '127.0.0.1')
+    .option(
+      '--key-file <file>',
+      'File with the secret that keeps browser sessions valid across restarts and consoles; created if missing',
+    )
+    .option('--public-url <url>', 'External URL behind a reverse proxy, such as https://reeve.example.com', publicUrl)
     .option('--notify-to <hosts...>', NOTIFY_TO, notifyHost)
     .option('--allow-origin <origins...>', ALLOW_ORIGIN, allowedOrigin)
     .option(
       '--behind-proxy <addresses...>',
-      'addresses of a proxy that logs people in: whoever it lets in may look',
+      'Addresses of an authenticating proxy; its users get read-only access',
       proxyAddress,
     )
-    .option('--user-header <name>', `the header in which it says who they are (default: ${USER_HEADER})`, headerName)
-    .option('--plain', 'serve other machines without TLS: whoever listens in sees keys and tasks');
+    .option(
+      '--user-header <name>',
+      `Header in which the proxy sends the user name (default: ${USER_HEADER})`,
+      headerName,
+    )
+    .option('--plain', 'Allow remote access without TLS; API keys and tasks are sent unencrypted');
   withSettings(command)
     .addHelpText('after', examples('reeve console', 'reeve console --key-file /var/lib/reeve/console-key'))
-    .action((raw: RawConsole, self: Command) => act(self, (context) => runIt(context, raw)));
+    .action((raw: RawConsole, self: Command) => act(self, (context) => serveConsole(context, raw)));
   addConsoleLink(command, act);
 }
 
 const publicUrl = optionValue((text) => {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url !== undefined && /^https?:$/.test(url.protocol) && url.pathname === '/') return url;
-  throw usageError(`"${text}" is no address of a console`, 'Say it like https://reeve.example.com.');
+  throw usageError(
+    `Invalid console URL ${quote(text)}`,
+    'Use a URL without a path, such as https://reeve.example.com.',
+  );
 });
 
-async function runIt(context: Context, raw: RawConsole): Promise<ExitCode> {
-  requireSafety(raw);
+async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode> {
+  requireTls(raw);
   const { connect, place, auth, tls, logLevel } = context.settings;
   await checkNamespace(context);
   setFlagsFromString(HEAP_GROWTH);
@@ -80,30 +90,29 @@ async function runIt(context: Context, raw: RawConsole): Promise<ExitCode> {
   ]);
   const logger = await createLogger({ name: 'console', level: logLevel });
   const { host, port: wanted, publicUrl: url, notifyTo, allowOrigin: allowOrigins } = raw;
-  const proxy = proxyIn(raw);
+  const proxy = parseProxyOptions(raw);
   const secret = keySecret(raw.keyFile);
-  const reached = { connect, ...place, auth, ...clientTls(tls) };
+  const connection = { connect, ...place, auth, ...clientTls(tls) };
   const start = () =>
-    runConsole({ ...reached, host, port: wanted, publicUrl: url, notifyTo, allowOrigins, proxy, secret, logger });
+    runConsole({ ...connection, host, port: wanted, publicUrl: url, notifyTo, allowOrigins, proxy, secret, logger });
   const running = await interruptible(reach(context.settings, start), context.stop);
   const { link, readOnlyLink } = running;
   const facts = { console: link, readOnly: readOnlyLink, port: running.port, connect, pid: process.pid };
-  const whose = place.namespace === 'default' ? '' : `, namespace ${place.namespace}`;
-  const links = `  ${link}\nfor those who may only look:\n  ${readOnlyLink}`;
-  const sentence = `console of ${connect}${whose}:\n${links}\nEach link works once: "reeve console link" prints others.`;
+  const namespaceSuffix = place.namespace === 'default' ? '' : `, namespace ${place.namespace}`;
+  const links = `  ${link}\nRead-only:\n  ${readOnlyLink}`;
+  const sentence = `Console for ${connect}${namespaceSuffix}:\n${links}\nEach link works once. Run "reeve console link" for a new one.`;
   return serve(context, { facts, sentence, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
 }
 
-function proxyIn({ behindProxy: addresses, userHeader }: RawConsole) {
+function parseProxyOptions({ behindProxy: addresses, userHeader }: RawConsole) {
   if (addresses !== undefined) return { addresses, header: userHeader ?? USER_HEADER };
   if (userHeader === undefined) return undefined;
-  throw usageError('nobody may say who people are in a header', 'Add --behind-proxy and the address of the proxy.');
+  throw usageError('--user-header requires --behind-proxy', 'Add --behind-proxy with the address of the proxy.');
 }
 
-/** Whoever has the key runs commands on the workers. @throws CliError `usage` */
-function requireSafety({ host, publicUrl: url, plain }: RawConsole): void {
+/** A stolen API key can run commands on the workers, so remote access requires TLS. @throws CliError `usage` */
+function requireTls({ host, publicUrl: url, plain }: RawConsole): void {
   if (LOOPBACK.test(host) || plain === true || url?.protocol === 'https:') return;
-  const advice =
-    'Put a proxy with TLS before it and say --public-url https://…, or add --plain where nobody can listen in.';
-  throw usageError(`on ${host} other machines would send their keys in the clear`, advice);
+  const advice = 'Use a TLS proxy and pass --public-url https://…, or pass --plain on a trusted network.';
+  throw usageError(`Refusing to listen on ${host} without TLS: API keys would be sent unencrypted`, advice);
 }

@@ -4,18 +4,18 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
-/** `reeve demo`: real work on this machine while its processes are killed. */
+/** `reeve demo`: runs tasks on a local cluster while killing its processes. */
 export function addDemo(program: Command, act: Act): void {
   const command = program
     .command('demo')
-    .summary('watch it survive kill -9 of everything')
+    .summary('Run a crash-recovery demo')
     .description(
-      'Starts all of Reeve on this machine, works through some hundred text files, kills the primary, a worker and the ' +
-        'coordinator meanwhile, and compares the results with a direct computation. Leaves nothing behind.',
+      'Start a temporary cluster and process a few hundred text files while killing the primary master, a ' +
+        'worker and the coordinator. Then verify the results against a direct computation and clean up.',
     )
-    .option('--files <directory>', 'work on the text files below this directory');
+    .option('--files <directory>', 'Process the text files in this directory');
   command.addOption(
-    new Option('--coordinators <count>', 'one alone, or an ensemble of so many').choices(['1', '3', '5']).default('1'),
+    new Option('--coordinators <count>', 'Number of coordinators').choices(['1', '3', '5']).default('1'),
   );
   withOutputOptions(command)
     .addHelpText('after', examples('reeve demo', 'reeve demo --coordinators 3', 'reeve demo --files ~/notes'))

@@ -31,46 +31,46 @@ interface RawMaster extends RawMetrics {
 
 const MEBIBYTE = 1024 * 1024;
 
-/** A master has nothing to wait for but its last writes. */
+/** On shutdown a master only waits for its in-flight writes. */
 const STOP_MS_MAX = 5_000;
 
-/** `reeve master`: a process that stands for primary and plans. */
+/** `reeve master`. */
 export function addMaster(program: Command, act: Act): void {
   const command = program
     .command('master')
-    .summary('run a master')
+    .summary('Run a master')
     .description(
-      'Runs a master: one of all masters is primary and gives tasks to workers, the others stand by. Where there are several ' +
-        'namespaces, masters share them: each leads some, and stands by for the others.',
+      'Run a master. The primary master assigns tasks to workers; the others are standbys. With several ' +
+        'namespaces, each master is primary for some and standby for the rest.',
     )
-    .option('--name <name>', 'what it is called (default: host and process)', plainName)
+    .option('--name <name>', 'Name of this master (default: host name and process id)', plainName)
     .option(
       '--session-timeout <duration>',
-      'out of touch for so long, and another takes over (default: 6s)',
+      'Heartbeat timeout before a standby takes over (default: 6s)',
       sessionDuration,
     )
     .option(
       '--rank <number>',
-      'the master with the lowest number leads (default: 100)',
+      'Election preference; the lowest rank becomes primary (default: 100)',
       wholeNumber({ min: 1, max: 1_000 }),
     )
     .option(
       '--hand-over-after <duration>',
-      'go on leading until the master that is to lead has stood by for so long (default: 30s)',
+      'How long a preferred master must be on standby before this one hands over to it (default: 30s)',
       duration,
     )
-    .option('--retain <duration>', 'keep finished tasks for so long, if there is room (default: 7d)', duration)
+    .option('--retain <duration>', 'Retention period of finished tasks (default: 7d)', duration)
     .option(
       '--retain-max <number>',
-      'keep no more than so many (default: 100000)',
+      'Maximum number of finished tasks to keep (default: 100000)',
       wholeNumber({ min: 1, max: 10_000_000 }),
     )
     .option(
       '--retain-size <amount>',
-      'keep no more than so much of what they were given and have returned (default: 512M)',
+      'Maximum total size of retained payloads and results (default: 512M)',
       memoryWithin({ min: 1, max: 1_048_576 }),
     )
-    .option('--retain-failed <duration>', 'keep those that failed longer, for so long (default: 30d)', duration);
+    .option('--retain-failed <duration>', 'Retention period of failed tasks (default: 30d)', duration);
   withSettings(withMetrics(command))
     .addHelpText(
       'after',
@@ -108,7 +108,7 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
   );
   served?.metrics.watch(running);
   const facts = { masterId: running.masterId, connect, metricsPort: served?.port, pid: process.pid };
-  const sentence = `master ${running.masterId} stands for primary at ${connect}`;
+  const sentence = `Master ${running.masterId} started, connected to ${connect}`;
   const stop = async () => {
     await running.stop().finally(() => served?.stop());
     watch.stop();

@@ -8,14 +8,14 @@ import { type Column, renderTable } from '../../output/table.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
-/** `reeve workers` and `reeve masters`: who is there. */
+/** `reeve workers` and `reeve masters`. */
 export function addFleet(program: Command, act: Act): void {
   withSettings(
     program
       .command('workers')
-      .summary('list the workers')
-      .description('Lists the workers that live, what they run and how busy they are.')
-      .option('-w, --watch', 'tell who comes, changes and goes, until Ctrl-C'),
+      .summary('List workers')
+      .description('List connected workers with their handlers and load.')
+      .option('-w, --watch', 'Print workers as they join, change and leave'),
   )
     .addHelpText(
       'after',
@@ -26,12 +26,7 @@ export function addFleet(program: Command, act: Act): void {
         raw.watch ? (await import('./watch-workers.ts')).watchWorkers(context) : showWorkers(context),
       ),
     );
-  withSettings(
-    program
-      .command('masters')
-      .summary('list the masters')
-      .description('Lists the masters that live: the primary, and its backups.'),
-  )
+  withSettings(program.command('masters').summary('List masters').description('List the primary and standby masters.'))
     .addHelpText('after', examples('reeve masters'))
     .action((_raw, self: Command) => act(self, showMasters));
 }
@@ -42,7 +37,7 @@ async function showWorkers(context: Context): Promise<ExitCode | undefined> {
   await showRows(output, {
     rows: workers,
     columns: workerColumns(output, Date.now()).filter(({ head, text }) => head !== 'OFFERS' || workers.some(text)),
-    none: 'no workers: start one with "reeve worker"',
+    none: 'No workers. Start one with "reeve worker".',
   });
   return undefined;
 }
@@ -53,7 +48,7 @@ async function showMasters(context: Context): Promise<ExitCode | undefined> {
   await showRows(output, {
     rows: masters,
     columns: masterColumns(output, Date.now()),
-    none: 'no masters: start one with "reeve master"',
+    none: 'No masters. Start one with "reeve master".',
   });
   return undefined;
 }
@@ -61,7 +56,7 @@ async function showMasters(context: Context): Promise<ExitCode | undefined> {
 interface Rows<Row> {
   readonly rows: readonly Row[];
   readonly columns: readonly Column<Row>[];
-  /** What to say when there are none. */
+  /** Printed when there are no rows. */
   readonly none: string;
 }
 
@@ -84,17 +79,17 @@ function workerColumns({ colors }: Output, now: number): readonly Column<WorkerS
       paint: ({ record }) => (record?.phase === 'accepting' ? colors.green : colors.yellow),
     },
     { head: 'QUEUES', text: ({ record }) => record?.queues.join(', ') ?? '?' },
-    { head: 'OFFERS', text: offersOf },
-    { head: 'RUNS', text: runsOf },
+    { head: 'OFFERS', text: formatOffers },
+    { head: 'HANDLERS', text: formatHandlers },
   ];
 }
 
-/** What tasks can ask for beside queues and handlers; most workers have nothing of it. */
-function offersOf({ record }: WorkerSummary): string {
+/** The labels and memory that a worker offers. Empty for most workers. */
+function formatOffers({ record }: WorkerSummary): string {
   return record === undefined ? '' : (demandsText({ ...record, on: record.labels }) ?? '');
 }
 
-function runsOf({ record, problem }: WorkerSummary): string {
+function formatHandlers({ record, problem }: WorkerSummary): string {
   if (record === undefined) return problem ?? '?';
   const commands = record.runs.includes('commands') ? ['commands'] : [];
   return [...record.handlers, ...commands].join(', ');

@@ -1,13 +1,13 @@
 import type { NotifyStore, NotifyTarget } from '@reeve/console/notify';
 import { isNotifyUrl } from '@reeve/sdk/following';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { ownName } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
-/** The options of `reeve notify secret`, as commander gives them. */
+/** Parsed options of `reeve notify secret`. */
 export interface RawSecret {
   readonly new?: true;
 }
@@ -15,12 +15,13 @@ export interface RawSecret {
 /** `reeve notify add`. */
 export async function addTarget(context: Context, name: string, url: string): Promise<ExitCode> {
   const { isTargetName, TARGET_NAME_RULE } = await import('@reeve/console/notify');
-  if (!isTargetName(name)) throw usageError(`"${name}" is no name for a receiver`, `Use ${TARGET_NAME_RULE}.`);
-  if (!isNotifyUrl(url)) throw usageError(`"${url}" is no address that takes webhooks`, 'Say it like https://….');
+  if (!isTargetName(name)) throw usageError(`Invalid webhook name ${quote(name)}`, `Use ${TARGET_NAME_RULE}.`);
+  if (!isNotifyUrl(url))
+    throw usageError(`Invalid webhook URL ${quote(url)}`, 'Example: https://hooks.example.com/ops.');
   const target: NotifyTarget = { name, url, when: 'problems', createdAt: Date.now(), createdBy: ownName() };
   await withStore(context, (store) => store.put(target));
-  await context.output.show(target, () => `${name}  is told of problems`);
-  context.output.note('A console has to run, and "reeve notify secret" shows how receivers know it.');
+  await context.output.show(target, () => `${name}  added`);
+  context.output.note('Webhooks are delivered by a running console. Run "reeve notify secret" for the signing secret.');
   return EXIT_CODES.ok;
 }
 
@@ -30,14 +31,14 @@ export async function listTargets(context: Context): Promise<ExitCode> {
   const targets = await withStore(context, (store) => store.targets());
   if (output.format === 'json') for (const target of targets) await output.json(target);
   else if (targets.length > 0) await output.line(renderTable(COLUMNS, targets, output));
-  else output.note('nobody is told of problems; "reeve notify add NAME URL" changes that');
+  else output.note('No alert webhooks. Add one with "reeve notify add NAME URL".');
   return EXIT_CODES.ok;
 }
 
 /** `reeve notify remove`. */
 export async function removeTarget(context: Context, name: string): Promise<ExitCode> {
   if (!(await withStore(context, (store) => store.remove(name)))) {
-    context.output.note(`nobody called ${name} is told of problems`);
+    context.output.note(`Webhook ${quote(name)} not found.`);
     return EXIT_CODES.failed;
   }
   await context.output.show({ name, done: 'removed' }, () => `${name}  removed`);
@@ -54,7 +55,7 @@ export async function showSecret(context: Context, raw: RawSecret): Promise<Exit
 const COLUMNS = [
   { head: 'NAME', text: ({ name }: NotifyTarget) => name },
   { head: 'WHEN', text: ({ when }: NotifyTarget) => when },
-  { head: 'ADDRESS', text: ({ url }: NotifyTarget) => url },
+  { head: 'URL', text: ({ url }: NotifyTarget) => url },
   { head: 'ADDED', text: ({ createdAt }: NotifyTarget) => `${ago(createdAt, Date.now())} ago` },
   { head: 'BY', text: ({ createdBy = '' }: NotifyTarget) => createdBy },
 ];

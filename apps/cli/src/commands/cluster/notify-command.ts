@@ -3,39 +3,40 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawSecret } from './notify-actions.ts';
 
-/** `reeve notify …`: who is told of problems, and by which secret they know the sender. */
+/** `reeve notify`: alert webhooks and their signing secret. */
 export function addNotify(program: Command, act: Act): void {
   const notify = program
     .command('notify')
-    .summary('tell others of problems, by webhooks')
+    .summary('Manage alert webhooks')
     .description(
-      'Tells others of problems, by signed webhooks that consoles deliver. Of a single task they are told by "reeve submit --notify URL".',
+      'Manage signed webhooks for cluster alerts. A running console delivers them. For the completion of a ' +
+        'single task, use "reeve submit --notify URL".',
     );
   const add = notify
     .command('add')
-    .description('Tells an address when a problem of the front page of the console begins, and when it is over.')
-    .argument('<name>', 'whom it belongs to; one that is known gets the new address')
-    .argument('<url>', 'such as https://hooks.example.com/ops')
-    .addOption(new Option('--when <what>', 'of what').choices(['problems']).default('problems'));
+    .description('Add a webhook that is called when a problem on the console overview starts or is resolved.')
+    .argument('<name>', 'Webhook name; an existing webhook is replaced')
+    .argument('<url>', 'Webhook URL, such as https://hooks.example.com/ops')
+    .addOption(new Option('--when <what>', 'Events to send').choices(['problems']).default('problems'));
   withSettings(add)
     .addHelpText('after', examples('reeve notify add ops https://hooks.example.com/ops --when problems'))
     .action((name: string, url: string, _raw, self: Command) =>
       act(self, async (context) => (await import('./notify-actions.ts')).addTarget(context, name, url)),
     );
-  withSettings(notify.command('list').description('Lists who is told of problems.'))
+  withSettings(notify.command('list').description('List alert webhooks.'))
     .addHelpText('after', examples('reeve notify list'))
     .action((_raw, self: Command) =>
       act(self, async (context) => (await import('./notify-actions.ts')).listTargets(context)),
     );
-  withSettings(notify.command('remove').description('Tells somebody nothing more.').argument('<name>', 'who'))
+  withSettings(notify.command('remove').description('Remove an alert webhook.').argument('<name>', 'Webhook name'))
     .addHelpText('after', examples('reeve notify remove ops'))
     .action((name: string, _raw, self: Command) =>
       act(self, async (context) => (await import('./notify-actions.ts')).removeTarget(context, name)),
     );
   const secret = notify
     .command('secret')
-    .description('Prints the secret by which receivers check signatures, as Standard Webhooks have it.')
-    .option('--new', 'make another one; for a day, messages are signed with both');
+    .description('Print the secret for verifying webhook signatures (Standard Webhooks format).')
+    .option('--new', 'Rotate the secret; for one day, webhooks are signed with both secrets');
   withSettings(secret)
     .addHelpText('after', examples('reeve notify secret', 'reeve notify secret --new'))
     .action((raw: RawSecret, self: Command) =>

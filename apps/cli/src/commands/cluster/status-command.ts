@@ -12,24 +12,27 @@ import { type Act, examples } from '../action.ts';
 import { CHECK_LEVELS, type CheckLevel, checkStatus } from './check-status.ts';
 
 const WATCH_PAUSE_MS = 1_000;
-/** How many lost workers or reasons to wait fit into a glance. */
+/** Maximum number of lost workers or waiting reasons to print. */
 const LINES_MAX = 10;
 
-/** The options of `reeve status`, as commander gives them. */
+/** Parsed options of `reeve status`. */
 interface RawStatus {
   readonly watch?: true;
   readonly check?: CheckLevel;
 }
 
-/** `reeve status`: everything at a glance. */
+/** `reeve status`. */
 export function addStatus(program: Command, act: Act): void {
   const command = program
     .command('status')
-    .summary('everything at a glance')
-    .description('Shows everything at a glance: who decides, who works, what waits and why.')
-    .option('-w, --watch', 'show it again every second, until Ctrl-C')
+    .summary('Show cluster status')
+    .description('Show the primary master, workers, task counts, and why tasks are waiting.')
+    .option('-w, --watch', 'Refresh every second')
     .addOption(
-      new Option('--check [level]', 'one line and an exit code for a monitor: 0 well, 1 warning, 2 critical, 3 unknown')
+      new Option(
+        '--check [level]',
+        'Print one line and exit with a monitoring code: 0 OK, 1 warning, 2 critical, 3 unknown',
+      )
         .choices(CHECK_LEVELS)
         .preset('warning')
         .conflicts('watch'),
@@ -67,12 +70,12 @@ async function watchStatus(context: Context): Promise<ExitCode> {
   });
 }
 
-/** Everything at a glance, for people. */
+/** Formats the cluster overview as text. */
 export function formatOverview(overview: Overview, output: Pick<Output, 'colors' | 'width'>, now: number): string {
   const { colors } = output;
   const { primary, masters, workers, slots, tasks, oldestWaitingSince } = overview;
   const since = primary === undefined ? '' : `, epoch ${primary.epoch}, for ${ago(primary.since, now)}`;
-  const oldest = oldestWaitingSince === undefined ? '' : colors.dim(`  oldest for ${ago(oldestWaitingSince, now)}`);
+  const oldest = oldestWaitingSince === undefined ? '' : colors.dim(`  oldest waiting ${ago(oldestWaitingSince, now)}`);
   const details = renderDetails(
     [
       ['primary', primary === undefined ? colors.red('none') : `${colors.green(primary.masterId)}${since}`],
@@ -93,22 +96,22 @@ export function formatOverview(overview: Overview, output: Pick<Output, 'colors'
 const leadColumns = [
   { head: 'NAMESPACE', text: ({ name }: NamespaceLead) => name },
   { head: 'PRIMARY', text: ({ primary }: NamespaceLead) => primary ?? 'none' },
-  { head: 'STANDING BY', text: ({ backups }: NamespaceLead) => backups.join(', ') || 'none' },
+  { head: 'STANDBYS', text: ({ backups }: NamespaceLead) => backups.join(', ') || 'none' },
 ] as const;
 
 function lostLines({ lostWorkers = [] }: Overview): string | undefined {
-  const lines = lostWorkers.map(({ workerId, tasks }) => `${workerId}, which had ${count(tasks, 'task')}`);
-  return shortened(lines, 'lost workers');
+  const lines = lostWorkers.map(({ workerId, tasks }) => `${workerId} (${count(tasks, 'task')})`);
+  return truncateLines(lines, 'lost workers');
 }
 
 function reasonLines({ reasons }: Overview): string | undefined {
   const lines = reasons.map(({ tasks, message }) => `${withThousands(tasks)} ×  ${message}`);
-  return shortened(lines, 'reasons');
+  return truncateLines(lines, 'reasons');
 }
 
-function shortened(lines: readonly string[], what: string): string | undefined {
+function truncateLines(lines: readonly string[], what: string): string | undefined {
   if (lines.length === 0) return undefined;
-  const more = lines.length > LINES_MAX ? [`and ${lines.length - LINES_MAX} more ${what}: see them with --json`] : [];
+  const more = lines.length > LINES_MAX ? [`and ${lines.length - LINES_MAX} more ${what} (use --json to see all)`] : [];
   return [...lines.slice(0, LINES_MAX), ...more].join('\n');
 }
 

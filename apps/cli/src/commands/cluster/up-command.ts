@@ -39,38 +39,41 @@ interface RawUp {
   readonly logLevel?: string;
 }
 
-/** `reeve up`: all of Reeve on one machine. */
+/** `reeve up`: runs a complete cluster on one machine. */
 export function addUp(program: Command, act: Act): void {
   const number = wholeNumber({ min: 1, max: 100 });
   const command = program
     .command('up')
-    .summary('run all of Reeve on this machine')
-    .description('Runs all of Reeve on this machine: a coordinator, masters and workers, each a process of its own.')
-    .option('--handlers <files...>', 'modules that export handlers, JavaScript or TypeScript')
-    .option('--watch', 'load handlers again as soon as their files change')
-    .option('--workers <number>', 'how many workers', number, 2)
+    .summary('Run a complete cluster on this machine')
+    .description('Run a coordinator, masters, workers and the web console on this machine, each in its own process.')
+    .option('--handlers <files...>', 'JavaScript or TypeScript modules that export handlers')
+    .option('--watch', 'Reload handlers when their files change')
+    .option('--workers <number>', 'Number of workers', number, 2)
     .option(
       '--slots <number>',
-      'tasks that run at the same time in each worker',
+      'Maximum number of concurrent tasks per worker',
       wholeNumber({ min: 1, max: 10_000 }),
       4,
     )
     .option(
       '--concurrency <number>',
-      'the same in place of --slots, for handlers that mostly wait: they share a few processes',
+      'Like --slots, but tasks share a few processes; for I/O-bound handlers',
       wholeNumber({ min: 1, max: 10_000 }),
     )
-    .option('--masters <number>', 'how many masters', number, 2)
-    .option('--queues <names...>', 'queues that the workers serve (default: "default")', addQueues)
-    .option('--no-commands', 'run handlers only: without this, whoever reaches the port can run programs here')
-    .option('--run-as <user>', 'the user as whom tasks run, where root starts it', runnerUser)
-    .option('--data-dir <directory>', 'where the coordinator keeps its log and snapshots', './reeve-data')
-    .option('--port <port>', 'port of the coordinator, 0 for a free one', port, 2181)
-    .option('--host <address>', 'address that it listens on', '127.0.0.1')
-    .option('--console-port <port>', 'port of the web console (default: 7338, or a free one)', port)
+    .option('--masters <number>', 'Number of masters', number, 2)
+    .option('--queues <names...>', 'Queues that the workers take tasks from (default: "default")', addQueues)
+    .option(
+      '--no-commands',
+      'Run handlers only; otherwise any client that reaches the port can run commands on this machine',
+    )
+    .option('--run-as <user>', 'User that tasks run as; requires root', runnerUser)
+    .option('--data-dir <directory>', 'Directory for the transaction log and snapshots', './reeve-data')
+    .option('--port <port>', 'Coordinator port; 0 picks a free one', port, 2181)
+    .option('--host <address>', 'Address to listen on', '127.0.0.1')
+    .option('--console-port <port>', 'Web console port (default: 7338, or a free one)', port)
     .option('--notify-to <hosts...>', NOTIFY_TO, notifyHost)
     .option('--allow-origin <origins...>', ALLOW_ORIGIN, allowedOrigin)
-    .option('--no-console', 'run without the web console');
+    .option('--no-console', 'Do not start the web console');
   withOutputOptions(withIdentity(command))
     .addHelpText(
       'after',
@@ -85,35 +88,37 @@ export function addUp(program: Command, act: Act): void {
 
 async function up(context: Context, raw: RawUp): Promise<ExitCode> {
   const { output, stop } = context;
-  const box = new Box(boxOptionsOf(context, raw), (event) => output.note(output.colors.yellow(wordsOf(event))));
-  const killAll = () => box.kill();
+  const cluster = new Box(toClusterOptions(context, raw), (event) =>
+    output.note(output.colors.yellow(formatEvent(event))),
+  );
+  const killAll = () => cluster.kill();
   process.once('exit', killAll);
   try {
-    await Promise.race([box.start(), stopped(stop)]);
+    await Promise.race([cluster.start(), stopped(stop)]);
     if (!stop.aborted) {
-      const { connect, consoleLink } = box;
+      const { connect, consoleLink } = cluster;
       const facts = { connect, ...(consoleLink && { console: consoleLink }), pid: process.pid };
-      await output.show(facts, () => greeting(box, raw, output.colors));
+      await output.show(facts, () => formatBanner(cluster, raw, output.colors));
       await stopped(stop);
     }
-    output.note(output.colors.dim('Stopping workers, masters and coordinator; Ctrl-C again forces it.'));
+    output.note(output.colors.dim('Shutting down. Press Ctrl-C again to force.'));
   } finally {
-    await box.stop();
+    await cluster.stop();
     process.off('exit', killAll);
   }
   return EXIT_CODES.ok;
 }
 
-function boxOptionsOf({ settings, stop }: Context, raw: RawUp): BoxOptions {
+function toClusterOptions({ settings, stop }: Context, raw: RawUp): BoxOptions {
   const { handlers = [], commands, dataDir, queues = ['default'] } = raw;
   if (handlers.length === 0 && !commands) {
-    throw usageError('there is nothing that the workers could run', 'Add --handlers FILE, or leave --no-commands out.');
+    throw usageError('The workers have nothing to run', 'Add --handlers FILE, or remove --no-commands.');
   }
   const { tls } = settings;
   if (tls !== undefined && tls.cert === undefined) {
     throw usageError(
-      'TLS needs a certificate',
-      'Add --tls-cert FILE and --tls-key FILE, which the coordinator uses too.',
+      'TLS requires a certificate',
+      'Add --tls-cert FILE and --tls-key FILE. The coordinator uses the same certificate.',
     );
   }
   return {
@@ -126,7 +131,7 @@ function boxOptionsOf({ settings, stop }: Context, raw: RawUp): BoxOptions {
     handlers: readableFiles(handlers),
     commands: commands ? 'allowed' : 'refused',
     ...(raw.console && { consolePort: raw.consolePort ?? 'any' }),
-    // The processes of a box share one terminal: only what matters is worth a line.
+    // All processes share one terminal, so log only warnings by default.
     logLevel: raw.logLevel === undefined ? 'warn' : settings.logLevel,
   };
 }
@@ -135,24 +140,24 @@ async function stopped(stop: AbortSignal): Promise<void> {
   if (!stop.aborted) await once(stop, 'abort');
 }
 
-function wordsOf(event: KeptEvent): string {
-  if (event.kind === 'not_started') return `${event.name} has not started: ${event.reason}`;
-  if (event.kind === 'restarted') return `${event.name} is started again, as process ${event.pid}`;
+function formatEvent(event: KeptEvent): string {
+  if (event.kind === 'not_started') return `${event.name} failed to start: ${event.reason}`;
+  if (event.kind === 'restarted') return `${event.name} restarted (pid ${event.pid})`;
   const how = event.exit.signal ?? `exit code ${event.exit.code}`;
-  return `${event.name} has ended (${how}); it is started again in ${formatDuration(event.restartInMs)}`;
+  return `${event.name} exited (${how}); restarting in ${formatDuration(event.restartInMs)}`;
 }
 
-function greeting({ connect, consoleLink }: Box, raw: RawUp, colors: Colors): string {
+function formatBanner({ connect, consoleLink }: Box, raw: RawUp, colors: Colors): string {
   const { masters, workers, handlers = [] } = raw;
   const slots = raw.concurrency ?? raw.slots;
   const isDefault = connect === DEFAULT_CONNECT;
   const variable = isDefault ? '' : `export REEVE_CONNECT=${connect}`;
-  // Who started it by npx may have no other way to find the command.
+  // With npx, `reeve` may not be on the PATH.
   const reeve = process.env.npm_command === 'exec' ? 'npx reeve' : 'reeve';
   return [
     `${colors.green('Reeve is up')} at ${colors.bold(connect)}: a coordinator, ${count(masters, 'master')}, ${count(workers, 'worker')} with ${count(slots, 'slot')} each.`,
-    ...(consoleLink === undefined ? [] : [`See it in a browser: ${colors.bold(consoleLink)}`]),
-    `Its data is in ${resolve(raw.dataDir)}. Ctrl-C stops it.`,
+    ...(consoleLink === undefined ? [] : [`Web console: ${colors.bold(consoleLink)}`]),
+    `Data directory: ${resolve(raw.dataDir)}. Press Ctrl-C to stop.`,
     '',
     'In another terminal:',
     ...(isDefault ? [] : [`  ${variable}`]),

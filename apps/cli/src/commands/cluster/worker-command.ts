@@ -49,54 +49,65 @@ interface RawWorker extends RawMetrics, RawTaskLogs {
   readonly check?: string;
 }
 
-/** How long a worker waits for what runs, unless told otherwise. */
+/** Default time that running tasks get to finish on shutdown. */
 const DRAIN_MS = 30_000;
-/** Beyond that it has its last writes to wait for, and its handlers' processes to end. */
+/** Extra time after draining, for in-flight writes and for handler processes to exit. */
 const STOP_MS_MAX = 15_000;
 
-/** `reeve worker`: a process that runs tasks. */
+/** `reeve worker`. */
 export function addWorker(program: Command, act: Act): void {
   const command = program
     .command('worker')
-    .summary('run a worker')
-    .description('Runs a worker: it takes tasks and runs their handlers or commands, each in a process of its own.')
-    .option('--handlers <files...>', 'modules that export handlers, JavaScript or TypeScript')
-    .option('--watch', 'load handlers again as soon as their files change')
+    .summary('Run a worker')
+    .description('Run a worker. It executes the handlers and commands of its assigned tasks in child processes.')
+    .option('--handlers <files...>', 'JavaScript or TypeScript modules that export handlers')
+    .option('--watch', 'Reload handlers when their files change')
     .addOption(
-      nameOption('handler', '--check <handler>', 'run this handler once before taking tasks, and end if it fails'),
+      nameOption(
+        'handler',
+        '--check <handler>',
+        'Handler to run once as a start-up check; the worker exits if it fails',
+      ),
     )
-    .option('--commands', 'run commands as well: whoever may submit a task can then run any program here')
-    .option('--slots <number>', 'tasks that run at the same time (default: 4)', wholeNumber({ min: 1, max: 10_000 }))
+    .option(
+      '--commands',
+      'Also run command tasks; anyone who can submit tasks can then run any program on this machine',
+    )
+    .option('--slots <number>', 'Maximum number of concurrent tasks (default: 4)', wholeNumber({ min: 1, max: 10_000 }))
     .option(
       '--concurrency <number>',
-      'the same, for handlers that mostly wait: they share a few processes',
+      'Like --slots, but tasks share a few processes; for I/O-bound handlers',
       wholeNumber({ min: 1, max: 10_000 }),
     )
     .addOption(
-      nameOption('task_queue', '--queues <names...>', 'queues to take tasks from (default: "default")').argParser(
+      nameOption('task_queue', '--queues <names...>', 'Queues to take tasks from (default: "default")').argParser(
         addQueues,
       ),
     )
-    .option('--name <name>', 'first part of its id (default: the host)')
-    .option('--fleet <name>', 'the group it belongs to (default: "default")')
-    .option('--label <name=value>', 'a label that tasks can ask for; may be repeated', addPair)
-    .option('--session-timeout <duration>', 'dead for so long, and its tasks move on (default: 10s)', sessionDuration)
+    .option('--name <name>', 'Prefix of the worker id (default: host name)')
+    .option('--fleet <name>', 'Fleet that this worker belongs to (default: "default")')
+    .option('--label <name=value>', 'Label that tasks can select with --on (repeatable)', addPair)
+    .option(
+      '--session-timeout <duration>',
+      "Heartbeat timeout before this worker's tasks are reassigned (default: 10s)",
+      sessionDuration,
+    )
     .option(
       '--memory <amount>',
-      'what each task may take, such as 2G: the limit of the heap of each handler process',
+      'Memory per task, such as 2G; sets the heap limit of each handler process',
       memoryWithin({ min: 16, max: MEMORY_MB_MAX }),
     )
-    .option('--run-as <user>', 'the user as whom tasks run, where root starts the worker', runnerUser)
+    .option('--run-as <user>', 'User that tasks run as; requires root', runnerUser)
     .option(
       '--nice <number>',
-      'how far tasks step back for other programs, 0 to 19 (default: 5 beside its coordinator, otherwise 0)',
+      'CPU priority (nice value) of tasks, 0 to 19 (default: 5 if the coordinator is local, otherwise 0)',
       wholeNumber({ min: 0, max: 19 }),
     )
-    .option('--grace <duration>', 'between asking an attempt to stop and ending it (default: 2s)', duration)
-    .option('--drain <duration>', 'when stopped, wait for what runs at most so long (default: 30s)', duration)
-    .option('--finish-once', 'when stopped, finish tasks that may run only once, however long they take')
-    .option('--show-output', 'print what handlers write; otherwise the log has it, at level debug')
-    .option('--status-file <file>', 'keep what the worker is in this file, for whoever looks after it');
+    .option('--grace <duration>', 'Time between aborting an attempt and killing its process (default: 2s)', duration)
+    .option('--drain <duration>', 'Graceful shutdown timeout for running tasks (default: 30s)', duration)
+    .option('--finish-once', 'On shutdown, wait for at-most-once tasks without a time limit')
+    .option('--show-output', 'Print handler output instead of logging it at debug level')
+    .option('--status-file <file>', "Write the worker's status to this file, for a supervisor");
   withSettings(withTaskLogs(withMetrics(command)))
     .addHelpText(
       'after',
@@ -110,17 +121,17 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
   await checkNamespace(context);
   stepBack(connect, raw.nice);
   const { runWorker, TaskLogs } = await import('@reeve/worker');
-  const options = await workerOptionsOf(context, raw);
-  // What runs here is not to learn the worker's secrets.
+  const options = await toWorkerOptions(context, raw);
+  // Tasks must not inherit the worker's credentials.
   delete process.env.REEVE_AUTH;
-  // What they submit is for the same namespace.
+  // Tasks submit child tasks to the worker's namespace.
   const { namespace } = context.settings.place;
   if (namespace !== (process.env.REEVE_NAMESPACE || NAMESPACE_DEFAULT)) process.env.REEVE_NAMESPACE = namespace;
-  // Otherwise a program that does it runs above this one.
+  // The PID is only 1 here if no reaper could be started (see pid1.ts).
   if (process.pid === 1) {
     options.logger.warn(
       { event: 'zombies_possible' },
-      'this worker is process 1, and nothing here removes what its tasks leave behind',
+      'Running as PID 1 without an init process; orphaned task processes will become zombies',
     );
   }
   const { logger } = options;
@@ -131,7 +142,7 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
     served?.metrics.count(attempt);
     status?.count(attempt);
   };
-  // An agent looks after its workers itself.
+  // A worker with a status file is supervised by an agent.
   const watch = status === undefined ? new CrashWatch(context.settings) : undefined;
   const onRegistered = (registration: Registration) => {
     status?.registered(registration);
@@ -150,7 +161,7 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
   served?.metrics.watch(running);
   status?.watch(running);
   const facts = { workerId: running.workerId, connect, metricsPort: served?.port, pid: process.pid };
-  const sentence = `worker ${running.workerId} takes tasks from ${connect}`;
+  const sentence = `Worker ${running.workerId} started, connected to ${connect}`;
   return serve(context, {
     facts,
     sentence,
@@ -167,17 +178,17 @@ async function statusFile(file: string, logger: Logger) {
   return new WorkerStatusFile(file, logger);
 }
 
-async function loadMetrics(told: { readonly logger: Logger; readonly namespace: string }) {
+async function loadMetrics(options: { readonly logger: Logger; readonly namespace: string }) {
   const { WorkerProcessMetrics } = await import('../../metrics/worker-process-metrics.ts');
-  return new WorkerProcessMetrics(told);
+  return new WorkerProcessMetrics(options);
 }
 
-async function workerOptionsOf(
+async function toWorkerOptions(
   { settings }: Context,
   raw: RawWorker,
 ): Promise<WorkerOptions & { readonly logger: Logger }> {
   if (raw.handlers === undefined && raw.commands === undefined) {
-    throw usageError('there is nothing that this worker could run', 'Add --handlers FILE, or --commands, or both.');
+    throw usageError('The worker has nothing to run', 'Add --handlers FILE, --commands, or both.');
   }
   const logger = await createLogger({ name: raw.name ?? 'worker', level: settings.logLevel });
   return {

@@ -1,16 +1,16 @@
 import type { Readable } from 'node:stream';
 import { readJson } from '@reeve/base';
 import type { JsonValue } from '@reeve/configuration';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import { readArgument, readText } from '../../input/text-input.ts';
 
-/** How the values on a command line are to be taken. */
+/** How to interpret values on the command line. */
 export interface ValueForm {
-  /** `text`: as they stand; `json`: JSON where they are, and text where they are not. */
+  /** `text`: always a string. `json`: parsed as JSON if valid, otherwise a string. */
   readonly form: 'text' | 'json';
 }
 
-/** The values of `KEY=VALUE` words. A value `@FILE` is read from a file, `-` from standard input. */
+/** Parses `KEY=VALUE` arguments. A value of `@FILE` is read from a file, and `-` from standard input. */
 export async function assignmentsOf(
   words: readonly string[],
   options: ValueForm & { readonly stdin: Readable },
@@ -18,24 +18,24 @@ export async function assignmentsOf(
   const values: Record<string, JsonValue> = {};
   for (const [at, word] of words.entries()) {
     const equals = word.indexOf('=');
-    if (equals < 1) throw usageError(`argument ${at + 1} is not KEY=VALUE`, 'Say it like billing/limits/max=5.');
+    if (equals < 1) throw usageError(`Argument ${at + 1} is not KEY=VALUE`, 'Example: billing/limits/max=5.');
     const key = word.slice(0, equals);
-    if (Object.hasOwn(values, key)) throw usageError(`${key} has two values`, 'Give it once.');
+    if (Object.hasOwn(values, key)) throw usageError(`Config key ${quote(key)} is set twice`, 'Set each key once.');
     const { text } = await readArgument(word.slice(equals + 1), { stdin: options.stdin, what: 'the value' });
     values[key] = options.form === 'text' ? text : jsonOrText(key, text);
   }
   return values;
 }
 
-/** The values of a file with a JSON object: each object in it is a level of keys. `prefix` goes before all of them. */
+/** Reads a JSON file and flattens its nested objects into config keys under `prefix`. */
 export async function documentOf(file: string, prefix: string): Promise<Record<string, JsonValue>> {
   const read = readJson(await readText(file));
   if ('problem' in read) {
-    throw usageError(`${file} ${read.problem}`, 'It must hold a JSON object of keys and values.');
+    throw usageError(`${file} ${read.problem}`, 'The file must contain a JSON object of keys and values.');
   }
   const document = read.value as JsonValue;
   if (typeof document !== 'object' || document === null || Array.isArray(document)) {
-    throw usageError(`${file} holds no JSON object`, 'Each name in it is a key, or a level of keys.');
+    throw usageError(`${file} must contain a JSON object`, 'Example: {"limits": {"max": 5}}.');
   }
   const { keysOf } = await import('@reeve/configuration');
   return Object.fromEntries(keysOf(document, prefix));
@@ -45,11 +45,11 @@ function jsonOrText(key: string, text: string): JsonValue {
   const read = readJson(text);
   if ('problem' in read) {
     if (read.kind === 'syntax') return text;
-    throw usageError(`the value of ${key} ${read.problem}`, 'Add --text to take every value as text.');
+    throw usageError(`The value of ${key} ${read.problem}`, 'Pass --text to store all values as strings.');
   }
   const { value } = read;
-  // A version or a commit may look like a number, and would come back as another text.
+  // A version or commit hash can look like a number, but would not round-trip as one.
   if (typeof value !== 'number' || String(value) === text.trim()) return value as JsonValue;
-  const advice = `Say ${key}='"${text.trim()}"' for text, or add --text for all values; or ${key}=${value} for the number.`;
-  throw usageError(`the value of ${key}, ${text.trim()}, would become the number ${value}`, advice);
+  const advice = `For a string, write ${key}='"${text.trim()}"' or pass --text. For the number, write ${key}=${value}.`;
+  throw usageError(`The value of ${key}, ${quote(text.trim())}, would be stored as the number ${value}`, advice);
 }

@@ -8,14 +8,14 @@ import { addConfigSchema } from './schema-command.ts';
 import { addConfigWatch } from './watch-command.ts';
 import { addConfigWrite } from './write-command.ts';
 
-/** `reeve config …`: publishes values and follows them. `line` is what stands after "--". */
+/** `reeve config`. `line` holds the arguments after "--". */
 export function addConfig(program: Command, act: Act, line?: readonly string[]): void {
   const config = program
     .command('config')
-    .summary('publish values and follow them')
+    .summary('Manage dynamic configuration')
     .description(
-      'Publishes values to keys such as billing/limits/max, keeps their history, checks them by schemas, rolls them out in ' +
-        'stages, and follows them.',
+      'Store and watch configuration under keys such as billing/limits/max, with history, schema validation and ' +
+        'staged rollouts.',
     );
   addConfigRead(config, act);
   addConfigWrite(config, act);

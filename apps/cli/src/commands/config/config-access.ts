@@ -6,19 +6,19 @@ import { plainName } from '../../input/names.ts';
 import { withSettings } from '../../settings.ts';
 import { examples } from '../action.ts';
 
-/** Where the configuration is, who changes it, and what the platform's own keys may hold. */
+/** Builds the options for the configuration classes: path, author and the schemas of Reeve's own keys. */
 export async function configOptions({ settings }: Context, author?: string): Promise<ConfigOptions> {
   const { platformSchemas } = await import('@reeve/tasks');
   const path = configPath(settings);
   return { path, schemas: platformSchemas, ...(author !== undefined && { author }) };
 }
 
-/** The znode under which the configuration is. */
+/** The root znode of the configuration. */
 export function configPath({ root }: { readonly root: string }): string {
   return `${root}/config`;
 }
 
-/** Opens a session and does `work` with what the configuration's classes are made of. */
+/** Runs `work` with a session and the configuration options. */
 export async function withConfig<T>(
   context: Context,
   author: string | undefined,
@@ -28,19 +28,19 @@ export async function withConfig<T>(
   return withClient(context, (client) => work(client, options));
 }
 
-/** Adds the options that the history is told of. */
+/** Adds `--comment` and `--author`. */
 export function withAuthorship(command: Command): Command {
   return command
-    .option('-m, --comment <text>', 'why, for the history')
-    .option('--author <name>', 'who, for the history (default: the user and the host)', plainName);
+    .option('-m, --comment <text>', 'Comment to record in the history')
+    .option('--author <name>', 'Author to record in the history (default: user@host)', plainName);
 }
 
-/** Adds the options of a command that talks to a coordinator, and its examples. */
+/** Adds the connection options and the help examples. */
 export function withPlaceAndExamples(command: Command, ...lines: readonly string[]): Command {
   return withSettings(command).addHelpText('after', examples(...lines));
 }
 
-/** A value as a shell wants it: text as it stands, everything else as JSON. */
+/** Formats a value for a shell: strings verbatim, anything else as JSON. */
 export function valueText(value: JsonValue | undefined): string {
   if (value === undefined) return '';
   return typeof value === 'string' ? value : JSON.stringify(value);

@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import type { Command } from 'commander';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import { nameArgument } from '../../completion/name-kinds.ts';
 import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
@@ -25,39 +25,39 @@ interface RawExec extends RawFollowing {
 
 const GRACE_MS = 10_000;
 
-/** `reeve config exec`: runs a command with values, and again, or tells it, when they change. */
+/** `reeve config exec`. */
 export function addConfigExec(config: Command, act: Act, line: readonly string[] | undefined): void {
   const exec = config
     .command('exec')
-    .summary('run a command on values, and again when they change')
+    .summary('Run a command with config values and reload it on changes')
     .description(
-      'Runs COMMAND with the values of keys in its environment (billing/limits/max in BILLING_LIMITS_MAX), or in a file. When ' +
-        'they change, COMMAND is started again, or sent a signal. Ends with the exit code of COMMAND; Ctrl-C ends it.',
+      'Run COMMAND with config values in its environment (billing/limits/max becomes BILLING_LIMITS_MAX) or in ' +
+        'a file. When the values change, restart COMMAND or send it a signal. Exits with the exit code of COMMAND.',
     )
     .usage('[options] KEY… -- COMMAND [ARG…]')
-    .addArgument(nameArgument('config_key', '<keys...>', 'keys, or trees of keys'))
-    .option('--out <file>', 'write the values into this file: as JSON, or as lines NAME=value when it ends in .env')
-    .option('--template <file>', 'what to write into it: a Handlebars template, which sees the keys as objects')
+    .addArgument(nameArgument('config_key', '<keys...>', 'Keys or key prefixes'))
+    .option('--out <file>', 'Write the values to this file: NAME=value lines if it ends in .env, otherwise JSON')
+    .option('--template <file>', 'Handlebars template for --out; keys are available as nested objects')
     .option(
       '--check <command>',
-      'a command for the shell that must succeed before the file is put in place; {} is its name until then',
+      'Shell command that validates the new file before it is installed; {} is its temporary path',
     )
     .option(
       '--signal <name>',
-      'send this signal when the file has changed, such as HUP, instead of starting COMMAND again',
+      'Signal to send when the file changes, such as HUP, instead of restarting COMMAND',
       optionValue(parseSignal),
     )
-    .option('--prefix <text>', 'put this before the names in the environment')
-    .option('--once', 'do not follow: run COMMAND on the values of this moment')
-    .option('--label <name=value>', 'be one with this label, for roll-outs; may be repeated', addPair)
-    .option('--grace <duration>', 'how long COMMAND has to end before it is killed (default: 10s)', duration);
+    .option('--prefix <text>', 'Prefix for environment variable names')
+    .option('--once', 'Use the current values and do not watch for changes')
+    .option('--label <name=value>', 'Subscriber label for targeted rollouts (repeatable)', addPair)
+    .option('--grace <duration>', 'Time that COMMAND gets to exit before it is killed (default: 10s)', duration);
   withPlaceAndExamples(
     withFollowing(exec),
     'reeve config exec billing -- node server.js',
     "reeve config exec web --out nginx.conf --template nginx.hbs --check 'nginx -t -c $PWD/{}' --signal HUP -- nginx -g 'daemon off;'",
     'reeve config exec billing --once -- printenv BILLING_LIMITS_MAX',
   ).action((keys: readonly string[], raw: RawExec, self: Command) =>
-    act(self, (context) => execOn(context, { keys, raw, line })),
+    act(self, (context) => execWithConfig(context, { keys, raw, line })),
   );
 }
 
@@ -67,10 +67,10 @@ interface ExecLine {
   readonly line: readonly string[] | undefined;
 }
 
-async function execOn(context: Context, { keys, raw, line }: ExecLine): Promise<ExitCode> {
+async function execWithConfig(context: Context, { keys, raw, line }: ExecLine): Promise<ExitCode> {
   if (raw.out === undefined) {
-    const lonely = (['template', 'check', 'signal'] as const).find((option) => raw[option] !== undefined);
-    if (lonely !== undefined) throw usageError(`--${lonely} goes with --out`);
+    const dependent = (['template', 'check', 'signal'] as const).find((option) => raw[option] !== undefined);
+    if (dependent !== undefined) throw usageError(`--${dependent} requires --out`);
   }
   const command = commandLine(line, `reeve config exec ${keys.join(' ')} -- COMMAND`);
   const [{ ConfigFile }, { DaemonOnConfig }] = await Promise.all([
@@ -103,5 +103,5 @@ async function execOn(context: Context, { keys, raw, line }: ExecLine): Promise<
 function parseSignal(text: string): NodeJS.Signals {
   const name = `SIG${text.toUpperCase().replace(/^SIG/, '')}`;
   if (Object.hasOwn(constants.signals, name)) return name as NodeJS.Signals;
-  throw usageError(`"${text}" is not a signal`, 'Say it like HUP or USR1.');
+  throw usageError(`Unknown signal ${quote(text)}`, 'Examples: HUP, USR1.');
 }

@@ -7,27 +7,29 @@ import { clientTls } from '../../input/tls-files.ts';
 import { reach } from '../../processes/wait-for-coordinator.ts';
 import { configPath } from './config-access.ts';
 
-/** How long a command waits for a coordinator, milliseconds, when it has no file to begin with. */
-const REACH_MS_MAX = 15_000;
+/** How long to wait for a coordinator when there are no cached values to start with. */
+const CONNECT_MS_MAX = 15_000;
 
-/** The options of commands that follow keys. */
+/** Parsed options of commands that watch config keys. */
 export interface RawFollowing {
   readonly id?: string;
   readonly label?: Pairs;
   readonly known?: string;
 }
 
-/** Adds the options of commands that follow keys. */
+/** Adds `--id` and `--known`. */
 export function withFollowing(command: Command): Command {
   return command
-    .option('--id <id>', 'who follows, for roll-outs by share; the same each time (default: the host)')
+    .option('--id <id>', 'Stable subscriber id for percentage rollouts (default: host name)')
     .option(
       '--known <file>',
-      'keep the last known values in this file, and begin with them when no coordinator answers',
+      'Cache the last known values in this file, and use them if no coordinator is reachable at start-up',
     );
 }
 
-/** Follows keys, over lost sessions too. Resolves when their values are known. Stop it. */
+/**
+ * Starts watching keys, across session expiry. Resolves once the values are loaded. The caller must stop the follower.
+ */
 export async function startFollowing(
   { settings, signal }: Context,
   keys: readonly string[],
@@ -42,7 +44,7 @@ export async function startFollowing(
   const open = () => {
     const access = new AccessRules();
     const client = createClient({ servers, auth, ...clientTls(tls), aclOf: access.aclOf });
-    // Before the follower asks for anything: it says that it follows after that, and the znode is to be closed.
+    // Load the access rules first: the follower registers a znode, which needs the right ACL.
     access.followSoon(client, root);
     return tellingStrangers(client, root);
   };
@@ -54,7 +56,7 @@ export async function startFollowing(
     ...(known !== undefined && { file: known }),
   });
   try {
-    await follower.start({ signal, timeoutMs: REACH_MS_MAX });
+    await follower.start({ signal, timeoutMs: CONNECT_MS_MAX });
   } catch (error) {
     if (codeOf(error) !== 'deadline_exceeded') throw error;
     await reach(settings, async () => (await connect({ servers, auth, ...clientTls(tls) })).close());

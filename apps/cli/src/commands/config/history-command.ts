@@ -11,16 +11,18 @@ import { withConfig, withPlaceAndExamples } from './config-access.ts';
 
 const LINES = 20;
 
-/** `reeve config history`: who published what, when and why. */
+/** `reeve config history`. */
 export function addConfigHistory(config: Command, act: Act): void {
   const history = config
     .command('history')
-    .summary('say who published what, when and why')
-    .description(
-      'Lists the versions of a key, or of all keys of a tree, also of those that are gone: the newest first.',
-    )
-    .addArgument(nameArgument('config_key', '<key>', 'a key, or a tree of keys'))
-    .option('-n, --lines <number>', `so many at most (default: ${LINES})`, wholeNumber({ min: 1, max: 100_000 }));
+    .summary('Show the change history of a key')
+    .description('List the versions of a key or of all keys under a prefix, including deleted keys, newest first.')
+    .addArgument(nameArgument('config_key', '<key>', 'Key or key prefix'))
+    .option(
+      '-n, --lines <number>',
+      `Maximum number of versions to list (default: ${LINES})`,
+      wholeNumber({ min: 1, max: 100_000 }),
+    );
   withPlaceAndExamples(
     history,
     'reeve config history billing/limits/max',
@@ -38,26 +40,26 @@ async function showHistory(context: Context, key: string, lines: number): Promis
   );
   const versions = all.slice(0, lines);
   if (output.format === 'json') for (const version of versions) await output.json(version);
-  else await output.line(renderTable(columnsAt(Date.now()), versions, output));
+  else await output.line(renderTable(buildColumns(Date.now()), versions, output));
   return EXIT_CODES.ok;
 }
 
-function columnsAt(now: number) {
+function buildColumns(now: number) {
   return [
     { head: 'VERSION', text: ({ version }: ConfigVersion) => String(version), align: 'right' as const },
     { head: 'KEY', text: ({ key }: ConfigVersion) => key },
     {
       head: 'VALUE',
-      text: ({ value }: ConfigVersion) => (value === undefined ? 'withdrawn' : JSON.stringify(value)),
+      text: ({ value }: ConfigVersion) => (value === undefined ? 'deleted' : JSON.stringify(value)),
       widthMax: 40,
     },
     { head: 'AUTHOR', text: ({ author }: ConfigVersion) => author },
     { head: 'PUBLISHED', text: ({ at }: ConfigVersion) => formatTime(at, now) },
-    { head: 'COMMENT', text: commentOf },
+    { head: 'COMMENT', text: formatComment },
   ];
 }
 
-function commentOf({ comment, rollbackTo }: ConfigVersion): string {
-  const back = rollbackTo === undefined ? [] : [`back to ${rollbackTo}`];
+function formatComment({ comment, rollbackTo }: ConfigVersion): string {
+  const back = rollbackTo === undefined ? [] : [`rollback to ${rollbackTo}`];
   return [...back, ...(comment === undefined ? [] : [comment])].join(': ');
 }

@@ -16,14 +16,12 @@ interface RawGet {
 export function addConfigRead(config: Command, act: Act): void {
   const get = config
     .command('get')
-    .summary('print a value')
+    .summary('Print a value')
     .description(
-      'Prints the value of a key: text as it stands, everything else as JSON. A tree of keys is printed as one object.',
+      'Print the value of a key: strings verbatim, anything else as JSON. A key prefix is printed as one object.',
     )
-    .addArgument(
-      nameArgument('config_key', '<key>', 'the key, such as billing/limits/max, or a tree of keys, such as billing'),
-    )
-    .option('--default <text>', 'print this when there is no such key');
+    .addArgument(nameArgument('config_key', '<key>', 'Key, such as billing/limits/max, or key prefix, such as billing'))
+    .option('--default <text>', 'Value to print if the key does not exist');
   withPlaceAndExamples(
     get,
     'reeve config get billing/limits/max',
@@ -32,9 +30,9 @@ export function addConfigRead(config: Command, act: Act): void {
   ).action((key: string, raw: RawGet, self: Command) => act(self, (context) => getKey(context, key, raw)));
   const list = config
     .command('list')
-    .summary('list keys')
-    .description('Lists keys with their values and versions.')
-    .addArgument(nameArgument('config_key', '[tree]', 'only this key and those below it'));
+    .summary('List keys')
+    .description('List keys with their values and versions.')
+    .addArgument(nameArgument('config_key', '[tree]', 'List only this key and the keys under it'));
   withPlaceAndExamples(list, 'reeve config list', 'reeve config list billing --json').action(
     (tree: string | undefined, _raw: object, self: Command) => act(self, (context) => listKeys(context, tree)),
   );
@@ -74,7 +72,7 @@ async function listKeys(context: Context, tree: string | undefined): Promise<Exi
     return EXIT_CODES.ok;
   }
   if (found.length === 0)
-    throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound }, 'there are no keys yet');
+    throw new CliError({ code: 'not_found', exitCode: EXIT_CODES.notFound }, 'No config keys found');
   const columns = [
     { head: 'KEY', text: ({ key }: { key: string }) => key },
     { head: 'VERSION', text: (row: { version: number }) => String(row.version), align: 'right' as const },

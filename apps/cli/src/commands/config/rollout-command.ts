@@ -15,44 +15,42 @@ interface RawEnd {
   readonly author?: string;
 }
 
-/** `reeve config rollout …`: changes that have reached some of those who follow. */
+/** `reeve config rollout`: staged rollouts of config changes. */
 export function addConfigRollout(config: Command, act: Act): void {
   const rollout = config
     .command('rollout')
-    .summary('take a change further, stage by stage')
+    .summary('Manage staged rollouts')
     .description(
-      'A roll-out begins with "reeve config set … --share" or "--label". It is named by any of its keys, and ends with ' +
-        'complete or abort.',
+      'Manage staged rollouts. Start one with "reeve config set --share" or "--label", refer to it by any of ' +
+        'its keys, and finish it with "complete" or "abort".',
     );
   const keyed = (name: string, description: string) =>
     rollout
       .command(name)
       .description(description)
-      .addArgument(nameArgument('config_key', '<key>', 'a key that is being rolled out'));
+      .addArgument(nameArgument('config_key', '<key>', 'Any key in the rollout'));
   withPlaceAndExamples(
     rollout
       .command('status')
-      .description('Says what is being rolled out, and who has it.')
-      .addArgument(nameArgument('config_key', '[key]', 'a key that is being rolled out; all roll-outs unless given')),
+      .description('Show active rollouts and the subscribers that have applied them.')
+      .addArgument(nameArgument('config_key', '[key]', 'Any key in the rollout (default: all rollouts)')),
     'reeve config rollout status',
     'reeve config rollout status billing/limits/max',
   ).action((key: string | undefined, _raw: object, self: Command) => act(self, (context) => showStatus(context, key)));
   withPlaceAndExamples(
-    withStage(keyed('advance', 'Goes to another stage: a larger share, other labels.')),
+    withStage(keyed('advance', 'Change the percentage or labels that a rollout targets.')),
     'reeve config rollout advance billing/limits/max --share 50%',
   ).action((key: string, raw: RawStage, self: Command) => act(self, (context) => advance(context, key, raw)));
   withPlaceAndExamples(
-    withAuthorship(keyed('complete', 'Publishes it to everybody.')),
+    withAuthorship(keyed('complete', 'Publish the new values to all subscribers.')),
     'reeve config rollout complete billing/limits/max',
   ).action((key: string, raw: RawEnd, self: Command) => act(self, (context) => complete(context, key, raw)));
   withPlaceAndExamples(
-    withAuthorship(keyed('abort', 'Calls it off: everybody has again what is published.')),
+    withAuthorship(keyed('abort', 'Abort a rollout. All subscribers return to the published values.')),
     'reeve config rollout abort billing/limits/max',
   ).action((key: string, raw: RawEnd, self: Command) => act(self, (context) => abort(context, key, raw)));
   withPlaceAndExamples(
-    rollout
-      .command('followers')
-      .description('Lists who follows the configuration, and which version each has applied.'),
+    rollout.command('followers').description('List subscribers and the version that each has applied.'),
     'reeve config rollout followers',
   ).action((_raw: object, self: Command) => act(self, showFollowers));
 }
@@ -74,21 +72,21 @@ async function showStatus(context: Context, key: string | undefined): Promise<Ex
     return Promise.all(keys.map((one) => rollouts.status(one, { signal })));
   });
   for (const status of found) await output.show(status, () => statusText(status));
-  if (found.length === 0) output.note('nothing is being rolled out');
+  if (found.length === 0) output.note('No active rollouts.');
   return EXIT_CODES.ok;
 }
 
 function statusText({ id, stage, entries, author, comment, followers }: RolloutStatus): string {
   const changes = entries.map(({ key, value }) =>
-    value === undefined ? `  ${key} withdrawn` : `  ${key} = ${JSON.stringify(value)}`,
+    value === undefined ? `  ${key} deleted` : `  ${key} = ${JSON.stringify(value)}`,
   );
   const number = (state: RolloutFollower['state']) => followers.filter((follower) => follower.state === state).length;
   const due = number('applied') + number('due');
   const lines = followers.map(({ id, state, labels }) => `  ${state.padEnd(8)} ${id}${labelText(labels)}`);
   return [
-    `roll-out ${id} to ${stageText(stage)}, by ${author}${comment === undefined ? '' : `: ${comment}`}`,
+    `Rollout ${id} to ${stageText(stage)}, by ${author}${comment === undefined ? '' : `: ${comment}`}`,
     ...changes,
-    `${number('applied')} of ${count(due, 'follower')} that it reaches have it, of ${followers.length} in all`,
+    `Applied by ${number('applied')} of ${count(due, 'targeted subscriber')} (${followers.length} in total)`,
     ...lines,
   ].join('\n');
 }
@@ -102,23 +100,26 @@ function labelText(labels: Readonly<Record<string, string>>): string {
 async function advance(context: Context, key: string, raw: RawStage): Promise<ExitCode> {
   const stage = stageOf(raw);
   if (stage === undefined)
-    throw usageError('no stage is given', 'Add --share or --label; "complete" reaches everybody.');
+    throw usageError(
+      'No rollout stage was specified',
+      'Pass --share or --label. To target all subscribers, use "complete".',
+    );
   await withRollouts(context, undefined, (rollouts) => rollouts.advance(key, stage, { signal: context.signal }));
-  await context.output.show({ key, stage }, () => `${key} goes to ${stageText(stage)}`);
+  await context.output.show({ key, stage }, () => `Rollout of ${key} advanced to ${stageText(stage)}`);
   return EXIT_CODES.ok;
 }
 
 async function complete(context: Context, key: string, { comment, author }: RawEnd): Promise<ExitCode> {
   const options = { comment, signal: context.signal };
   const revision = await withRollouts(context, author, (rollouts) => rollouts.complete(key, options));
-  await context.output.show({ key, revision }, () => `version ${revision}: ${key} is published to everybody`);
+  await context.output.show({ key, revision }, () => `version ${revision}: ${key} published to all subscribers`);
   return EXIT_CODES.ok;
 }
 
 async function abort(context: Context, key: string, { comment, author }: RawEnd): Promise<ExitCode> {
   const options = { comment, signal: context.signal };
   await withRollouts(context, author, (rollouts) => rollouts.abort(key, options));
-  await context.output.show({ key }, () => `the roll-out of ${key} is called off`);
+  await context.output.show({ key }, () => `Rollout of ${key} aborted`);
   return EXIT_CODES.ok;
 }
 
@@ -131,14 +132,14 @@ async function showFollowers(context: Context): Promise<ExitCode> {
   }
   type Row = (typeof followers)[number];
   const columns = [
-    { head: 'FOLLOWER', text: ({ id }: Row) => id },
+    { head: 'SUBSCRIBER', text: ({ id }: Row) => id },
     {
       head: 'VERSION',
       text: ({ applied }: Row) => String(Math.max(0, ...Object.values(applied))),
       align: 'right' as const,
     },
     { head: 'LABELS', text: ({ labels }: Row) => labelText(labels).trim() },
-    { head: 'FOLLOWS', text: ({ follows }: Row) => (follows.length === 0 ? 'everything' : follows.join(' ')) },
+    { head: 'KEYS', text: ({ follows }: Row) => (follows.length === 0 ? 'all' : follows.join(' ')) },
   ];
   await output.line(renderTable(columns, followers, output));
   return EXIT_CODES.ok;

@@ -8,21 +8,21 @@ import { readPayload } from '../../input/json-input.ts';
 import type { Act } from '../action.ts';
 import { configOptions, withConfig, withPlaceAndExamples } from './config-access.ts';
 
-/** `reeve config schema …`: what values may be. */
+/** `reeve config schema`. */
 export function addConfigSchema(config: Command, act: Act): void {
   const schema = config
     .command('schema')
-    .summary('say what values may be')
+    .summary('Manage validation schemas')
     .description(
-      'JSON Schemas that every publish is checked by. That of a key is about its value, that of a tree about an object of all ' +
-        'below it.',
+      'Manage the JSON Schemas that validate every change. The schema of a key validates its value; the schema ' +
+        'of a key prefix validates an object of all keys under it.',
     );
   withPlaceAndExamples(
     schema
       .command('set')
-      .description('Publishes a schema. What is there must conform.')
-      .addArgument(nameArgument('config_key', '<key>', 'a key, or a tree of keys'))
-      .argument('<schema>', 'JSON, @FILE, or - for standard input'),
+      .description('Set a schema. Existing values must conform to it.')
+      .addArgument(nameArgument('config_key', '<key>', 'Key or key prefix'))
+      .argument('<schema>', 'JSON Schema: inline, @FILE, or - for standard input'),
     `reeve config schema set billing/limits/max '{"type": "integer", "minimum": 0}'`,
     'reeve config schema set billing @billing.schema.json',
   ).action((key: string, text: string, _raw: object, self: Command) =>
@@ -31,40 +31,43 @@ export function addConfigSchema(config: Command, act: Act): void {
   withPlaceAndExamples(
     schema
       .command('get')
-      .description('Prints a schema.')
-      .addArgument(nameArgument('config_key', '<key>', 'a key, or a tree of keys')),
+      .description('Print a schema.')
+      .addArgument(nameArgument('config_key', '<key>', 'Key or key prefix')),
     'reeve config schema get billing',
   ).action((key: string, _raw: object, self: Command) => act(self, (context) => getSchema(context, key)));
   withPlaceAndExamples(
-    schema.command('list').description('Lists what has a schema, the keys of Reeve itself included.'),
+    schema.command('list').description('List the keys that have a schema, including built-in keys.'),
     'reeve config schema list',
   ).action((_raw: object, self: Command) => act(self, listSchemas));
   withPlaceAndExamples(
     schema
       .command('delete')
-      .description('Withdraws a schema.')
-      .addArgument(nameArgument('config_key', '<key>', 'a key, or a tree of keys')),
+      .description('Delete a schema.')
+      .addArgument(nameArgument('config_key', '<key>', 'Key or key prefix')),
     'reeve config schema delete billing',
   ).action((key: string, _raw: object, self: Command) => act(self, (context) => deleteSchema(context, key)));
 }
 
 async function setSchema(context: Context, key: string, text: string): Promise<ExitCode> {
   const schema = (await readPayload(text, process.stdin)) as JsonSchema;
-  await checkFree(context, key);
+  await rejectBuiltIn(context, key);
   const { ConfigSchemas } = await import('@reeve/configuration');
   const { signal, output } = context;
   await withConfig(context, undefined, (client, options) =>
     new ConfigSchemas(client, options).set(key, schema, { signal }),
   );
-  await output.show({ key }, () => `${key} has a schema`);
+  await output.show({ key }, () => `Set the schema of ${key}`);
   return EXIT_CODES.ok;
 }
 
-/** Those of the platform are no znodes: nobody could withdraw them. */
-async function checkFree(context: Context, key: string): Promise<void> {
+/** Built-in schemas are not stored as znodes, so they cannot be changed or deleted. */
+async function rejectBuiltIn(context: Context, key: string): Promise<void> {
   const { schemas } = await configOptions(context);
   if (schemas?.[key] === undefined) return;
-  throw usageError(`the schema of ${key} is that of Reeve itself`, 'Give the keys below it schemas of their own.');
+  throw usageError(
+    `The schema of ${key} is built in and cannot be changed`,
+    'Set schemas on the keys under it instead.',
+  );
 }
 
 async function allSchemas(context: Context): Promise<Readonly<Record<string, JsonSchema>>> {
@@ -92,10 +95,10 @@ async function listSchemas(context: Context): Promise<ExitCode> {
 }
 
 async function deleteSchema(context: Context, key: string): Promise<ExitCode> {
-  await checkFree(context, key);
+  await rejectBuiltIn(context, key);
   const { ConfigSchemas } = await import('@reeve/configuration');
   const { signal, output } = context;
   await withConfig(context, undefined, (client, options) => new ConfigSchemas(client, options).remove(key, { signal }));
-  await output.show({ key }, () => `${key} has no schema any more`);
+  await output.show({ key }, () => `Deleted the schema of ${key}`);
   return EXIT_CODES.ok;
 }

@@ -1,10 +1,10 @@
 import type { Stage } from '@reeve/configuration';
 import type { Command } from 'commander';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import { optionValue } from '../../input/option-value.ts';
 import { addPair, type Pairs } from '../../input/pairs.ts';
 
-/** The options that say whom a roll-out reaches. */
+/** Parsed options that select the subscribers of a rollout. */
 export interface RawStage {
   readonly share?: number;
   readonly label?: Pairs;
@@ -12,20 +12,19 @@ export interface RawStage {
 
 const PERCENT = 100;
 
-/** Adds the options that say whom a roll-out reaches. */
+/** Adds `--share` and `--label`. */
 export function withStage(command: Command): Command {
   return command
-    .option('--share <percent>', 'only this share of those who follow, such as 10%', optionValue(parseShare))
-    .option('--label <name=value>', 'only those with this label; may be repeated', addPair);
+    .option('--share <percent>', 'Roll out to this percentage of subscribers, such as 10%', optionValue(parseShare))
+    .option('--label <name=value>', 'Roll out to subscribers with this label (repeatable)', addPair);
 }
 
-/** The stage that was asked for; undefined when none was. */
+/** Returns undefined if neither option is set. */
 export function stageOf({ share, label }: RawStage): Stage | undefined {
   if (share === undefined && label === undefined) return undefined;
   return { ...(share !== undefined && { share }), ...(label !== undefined && { labels: label }) };
 }
 
-/** A stage for people. */
 export function stageText({ share, labels = {} }: Stage): string {
   const named = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
   if (share !== undefined)
@@ -36,5 +35,5 @@ export function stageText({ share, labels = {} }: Stage): string {
 function parseShare(text: string): number {
   const percent = Number(/^(\d+(?:\.\d+)?)%$/.exec(text)?.[1]);
   if (percent > 0 && percent <= PERCENT) return percent / PERCENT;
-  throw usageError(`"${text}" is not a share`, 'Say it like 10%.');
+  throw usageError(`Invalid percentage ${quote(text)}`, 'Use a value above 0% and up to 100%, such as 10%.');
 }

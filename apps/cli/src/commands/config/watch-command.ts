@@ -11,16 +11,14 @@ import type { Act } from '../action.ts';
 import { withPlaceAndExamples } from './config-access.ts';
 import { type RawFollowing, startFollowing, withFollowing } from './follow-options.ts';
 
-/** `reeve config watch`: what becomes of keys. */
+/** `reeve config watch`. */
 export function addConfigWatch(config: Command, act: Act): void {
   const watch = config
     .command('watch')
-    .summary('print changes as they happen')
-    .description(
-      'Prints each change of keys with old and new value, until Ctrl-C. Lives through lost connections and sessions.',
-    )
-    .addArgument(nameArgument('config_key', '[keys...]', 'keys, or trees of keys; everything unless given'))
-    .option('--label <name=value>', 'be one with this label, for roll-outs; may be repeated', addPair);
+    .summary('Print changes as they happen')
+    .description('Print the old and new value of each change until interrupted. Reconnects automatically.')
+    .addArgument(nameArgument('config_key', '[keys...]', 'Keys or key prefixes (default: all keys)'))
+    .option('--label <name=value>', 'Subscriber label for targeted rollouts (repeatable)', addPair);
   withPlaceAndExamples(
     withFollowing(watch),
     'reeve config watch',
@@ -36,7 +34,7 @@ async function watchKeys(context: Context, keys: readonly string[], raw: RawFoll
   const events = follower.events[Symbol.asyncIterator]();
   signal.addEventListener('abort', () => void follower.stop(), { once: true });
   try {
-    output.note(`watching ${keys.length === 0 ? 'everything' : keys.join(', ')}: ${follower.state}`);
+    output.note(`Watching ${keys.length === 0 ? 'all keys' : keys.join(', ')}: ${follower.state}`);
     for (let next = await events.next(); next.done !== true; next = await events.next())
       await showEvent(context, next.value);
   } finally {
@@ -45,7 +43,7 @@ async function watchKeys(context: Context, keys: readonly string[], raw: RawFoll
   return output.gone.aborted ? EXIT_CODES.ok : EXIT_CODES.interrupted;
 }
 
-const FAILED = { file: 'the file of known values', report: 'not listed among those who follow' } as const;
+const FAILED = { file: 'Cannot use the --known file', report: 'Cannot register as a subscriber' } as const;
 
 async function showEvent({ output, settings }: Context, event: ConfigEvent): Promise<void> {
   switch (event.kind) {
@@ -54,7 +52,7 @@ async function showEvent({ output, settings }: Context, event: ConfigEvent): Pro
       for (const change of event.changes) await output.line(changeText(change, event, output));
       return;
     case 'moved':
-      return output.note(event.to === 'stale' ? 'out of touch: changes are told later' : event.to);
+      return output.note(event.to === 'stale' ? 'Disconnected; changes will be reported after reconnecting' : event.to);
     case 'failed':
       return output.note(`${FAILED[event.what]}: ${messageOf(await namingRole(event.cause, settings.root))}`);
     case 'lost':

@@ -43,20 +43,20 @@ export function addConfigWrite(config: Command, act: Act): void {
 function addSet(config: Command, act: Act): void {
   const set = config
     .command('set')
-    .summary('publish values')
+    .summary('Set values')
     .description(
-      'Publishes values: all of them at once, or none. A value is taken as JSON where it is JSON, and else as text; @FILE is ' +
-        'read from a file, - from standard input. With --share or --label it begins a roll-out to some of those who follow.',
+      'Set values atomically. Each value is parsed as JSON if valid and otherwise stored as a string. @FILE ' +
+        'reads a file, and - reads standard input. With --share or --label, start a staged rollout instead.',
     )
-    .addArgument(nameArgument('config_assignment', '[assignments...]', 'KEY=VALUE'))
-    .option('-f, --file <file>', 'values from a JSON object; each object in it is a level of keys')
-    .addOption(nameOption('config_key', '--under <key>', 'put the values of --file below this key'))
-    .option('--text', 'take every value as text')
+    .addArgument(nameArgument('config_assignment', '[assignments...]', 'Values to set, as KEY=VALUE'))
+    .option('-f, --file <file>', 'Read values from a JSON file; nested objects become nested keys')
+    .addOption(nameOption('config_key', '--under <key>', 'Key prefix for the values of --file'))
+    .option('--text', 'Store all values as strings')
     .addOption(
       nameOption(
         'config_assignment',
         '--expect <key=version>',
-        'refuse unless the key has this version, 0: unless there is none; may be repeated',
+        'Fail unless the key has this version; 0 means it must not exist (repeatable)',
       ).argParser(addPair),
     );
   withPlaceAndExamples(
@@ -73,10 +73,10 @@ function addSet(config: Command, act: Act): void {
 function addDelete(config: Command, act: Act): void {
   const remove = config
     .command('delete')
-    .summary('withdraw keys')
-    .description('Withdraws keys: all of them at once, or none. Their history stays, so they can be rolled back.')
-    .addArgument(nameArgument('config_key', '<keys...>', 'the keys'))
-    .option('-r, --recursive', 'trees of keys too');
+    .summary('Delete keys')
+    .description('Delete keys atomically. Their history is kept, so they can be restored with "rollback".')
+    .addArgument(nameArgument('config_key', '<keys...>', 'Keys to delete'))
+    .option('-r, --recursive', 'Also delete the keys under each prefix');
   withPlaceAndExamples(
     withAuthorship(remove),
     'reeve config delete billing/currency',
@@ -89,13 +89,13 @@ function addDelete(config: Command, act: Act): void {
 function addRollback(config: Command, act: Act): void {
   const rollback = config
     .command('rollback')
-    .summary('go back to an earlier version')
+    .summary('Restore an earlier version')
     .description(
-      'Makes keys, or trees of keys, what they were right after a version: a new publish. Without --to, what they were before ' +
-        'the last one.',
+      'Restore keys to their values at an earlier version, recorded as a new version. Without --to, undo the ' +
+        'last change.',
     )
-    .addArgument(nameArgument('config_key', '<keys...>', 'keys, or trees of keys'))
-    .option('--to <version>', 'the version, as "reeve config history" shows it', version);
+    .addArgument(nameArgument('config_key', '<keys...>', 'Keys or key prefixes'))
+    .option('--to <version>', 'Version to restore, from "reeve config history"', version);
   withPlaceAndExamples(
     withAuthorship(rollback),
     'reeve config rollback billing',
@@ -106,28 +106,28 @@ function addRollback(config: Command, act: Act): void {
 }
 
 async function setKeys(context: Context, words: readonly string[], raw: RawSet): Promise<ExitCode> {
-  const set = await valuesOf(words, raw);
+  const set = await readValues(words, raw);
   const stage = stageOf(raw);
   if (stage !== undefined) return beginRollout(context, { set }, { ...raw, stage });
   const { ConfigPublisher } = await import('@reeve/configuration');
-  const options = { comment: raw.comment, expected: expectedOf(raw.expect), signal: context.signal };
-  const published = await withConfig(context, raw.author, (client, parts) =>
-    new ConfigPublisher(client, parts).publish({ set }, options),
+  const options = { comment: raw.comment, expected: parseExpectedVersions(raw.expect), signal: context.signal };
+  const published = await withConfig(context, raw.author, (client, config) =>
+    new ConfigPublisher(client, config).publish({ set }, options),
   );
   await context.output.show(published, () => `version ${published.revision}: ${published.keys.join(', ')}`);
   return EXIT_CODES.ok;
 }
 
-async function valuesOf(words: readonly string[], raw: RawSet): Promise<NonNullable<Changes['set']>> {
-  if (raw.under !== undefined && raw.file === undefined) throw usageError('--under goes with --file');
+async function readValues(words: readonly string[], raw: RawSet): Promise<NonNullable<Changes['set']>> {
+  if (raw.under !== undefined && raw.file === undefined) throw usageError('--under requires --file');
   const form = raw.text === true ? 'text' : 'json';
   const fromFile = raw.file === undefined ? {} : await documentOf(raw.file, raw.under ?? '');
   const set = { ...fromFile, ...(await assignmentsOf(words, { form, stdin: process.stdin })) };
   if (Object.keys(set).length > 0) return set;
-  throw usageError('there is nothing to set', 'Say it like: reeve config set billing/limits/max=5');
+  throw usageError('No values to set', 'Example: reeve config set billing/limits/max=5');
 }
 
-function expectedOf(pairs: Pairs = {}): Readonly<Record<string, number>> {
+function parseExpectedVersions(pairs: Pairs = {}): Readonly<Record<string, number>> {
   return Object.fromEntries(Object.entries(pairs).map(([key, text]) => [key, version(text)]));
 }
 
@@ -137,14 +137,14 @@ async function beginRollout(
   { stage, comment, author, expect }: RawSet & { readonly stage: Stage },
 ): Promise<ExitCode> {
   const { ConfigRollouts } = await import('@reeve/configuration');
-  const options = { comment, expected: expectedOf(expect), signal: context.signal };
-  const rollout = await withConfig(context, author, (client, parts) =>
-    new ConfigRollouts(client, parts).begin(changes, stage, options),
+  const options = { comment, expected: parseExpectedVersions(expect), signal: context.signal };
+  const rollout = await withConfig(context, author, (client, config) =>
+    new ConfigRollouts(client, config).begin(changes, stage, options),
   );
   const key = rollout.entries[0]?.key ?? '';
   await context.output.show(
     rollout,
-    () => `roll-out ${rollout.id} has begun: see "reeve config rollout status ${key}"`,
+    () => `Started rollout ${rollout.id}. Track it with "reeve config rollout status ${key}".`,
   );
   return EXIT_CODES.ok;
 }
@@ -152,24 +152,24 @@ async function beginRollout(
 async function deleteKeys(context: Context, keys: readonly string[], raw: RawDelete): Promise<ExitCode> {
   const { ConfigPublisher, ConfigReader } = await import('@reeve/configuration');
   const { signal } = context;
-  const published = await withConfig(context, raw.author, async (client, parts) => {
-    const found = await Promise.all(keys.map((key) => new ConfigReader(client, parts).read(key, { signal })));
+  const published = await withConfig(context, raw.author, async (client, config) => {
+    const found = await Promise.all(keys.map((key) => new ConfigReader(client, config).read(key, { signal })));
     for (const [i, key] of keys.entries()) {
       if (raw.recursive === true || found[i]?.[0]?.key === key) continue;
-      throw usageError(`${key} is a tree of keys`, 'Add -r to withdraw all of them.');
+      throw usageError(`${key} is a key prefix`, 'Pass --recursive to delete all keys under it.');
     }
     const remove = found.flat().map(({ key }) => key);
-    return new ConfigPublisher(client, parts).publish({ remove }, { comment: raw.comment, signal });
+    return new ConfigPublisher(client, config).publish({ remove }, { comment: raw.comment, signal });
   });
-  await context.output.show(published, () => `version ${published.revision}: withdrew ${published.keys.join(', ')}`);
+  await context.output.show(published, () => `version ${published.revision}: deleted ${published.keys.join(', ')}`);
   return EXIT_CODES.ok;
 }
 
 async function rollBack(context: Context, keys: readonly string[], raw: RawRollback): Promise<ExitCode> {
   const { ConfigPublisher } = await import('@reeve/configuration');
   const options = { comment: raw.comment, signal: context.signal };
-  const published = await withConfig(context, raw.author, (client, parts) =>
-    new ConfigPublisher(client, parts).rollback({ keys, to: raw.to }, options),
+  const published = await withConfig(context, raw.author, (client, config) =>
+    new ConfigPublisher(client, config).rollback({ keys, to: raw.to }, options),
   );
   await context.output.show(published, () => `version ${published.revision}: rolled back ${published.keys.join(', ')}`);
   return EXIT_CODES.ok;

@@ -21,11 +21,9 @@ interface RawRestore extends RawPlace {
 export function addBackup(coordinator: Command, act: Act): void {
   const command = coordinator
     .command('backup')
-    .summary('back a coordinator up, running or not')
-    .description(
-      'Writes what a coordinator holds into one file, by reading its directory: it may be running meanwhile.',
-    )
-    .requiredOption('--out <file>', 'the file to write, "-" for standard output; one of that name is replaced');
+    .summary('Back up a coordinator')
+    .description('Write a backup of a data directory to one file. The coordinator can keep running.')
+    .requiredOption('--out <file>', 'File to write or overwrite, or - for standard output');
   withOutputOptions(withDataPlace(command))
     .addHelpText('after', examples('reeve coordinator backup --data-dir ./data --out monday.backup'))
     .action((_raw, self: Command) => act(self, (context) => backUp(context, wholeOf(self))));
@@ -37,14 +35,21 @@ async function backUp(context: Context, raw: RawBackup): Promise<ExitCode> {
   const { output, signal } = context;
   if (raw.out !== '-') {
     const { facts, bytes } = await createBackup(place, raw.out);
-    await output.show({ ...facts, bytes, file: raw.out }, () => `${contents(facts)}, ${bytes} bytes in ${raw.out}`);
+    await output.show(
+      { ...facts, bytes, file: raw.out },
+      () => `${describeBackup(facts)}, ${bytes} bytes in ${raw.out}`,
+    );
     return EXIT_CODES.ok;
   }
-  if (process.stdout.isTTY) throw usageError('a backup is nothing for a terminal', 'Send standard output elsewhere.');
+  if (process.stdout.isTTY)
+    throw usageError(
+      'Refusing to write a binary backup to a terminal',
+      'Redirect standard output, or pass --out FILE.',
+    );
   const { facts, bytes } = await createBackup(place, { stream: process.stdout, signal });
-  // Standard output is taken.
+  // Standard output carries the backup.
   if (output.format === 'json') process.stderr.write(`${JSON.stringify({ ...facts, bytes })}\n`);
-  else output.note(`${contents(facts)}, ${bytes} bytes`);
+  else output.note(`${describeBackup(facts)}, ${bytes} bytes`);
   return EXIT_CODES.ok;
 }
 
@@ -52,13 +57,14 @@ async function backUp(context: Context, raw: RawBackup): Promise<ExitCode> {
 export function addRestore(coordinator: Command, act: Act): void {
   const command = coordinator
     .command('restore')
-    .summary('restore a backup into an empty directory')
+    .summary('Restore a backup into an empty directory')
     .description(
-      'Restores a backup into an empty or new directory. A coordinator started there has the same znodes, zxids, ' +
-        'sequence counters and sessions; sessions have their whole time-out to come back, and then go with their ephemerals.',
+      'Restore a backup into an empty or new directory, with the same znodes, zxids, sequence counters and ' +
+        'sessions. Clients have one session timeout to reconnect before their sessions and ephemeral znodes are ' +
+        'removed.',
     )
-    .requiredOption('--from <file>', 'the backup, "-" for standard input')
-    .option('--verify', 'only check the backup, to its last byte');
+    .requiredOption('--from <file>', 'Backup file, or - for standard input')
+    .option('--verify', 'Only verify the integrity of the backup');
   withOutputOptions(withDataPlace(command))
     .addHelpText(
       'after',
@@ -75,19 +81,19 @@ async function restore(context: Context, raw: RawRestore): Promise<ExitCode> {
   const { output, signal } = context;
   if (raw.verify) {
     const { facts, bytes } = await readBackup(raw.from);
-    await output.show({ ...facts, bytes, file: raw.from }, () => `${raw.from} is whole: ${contents(facts)}`);
+    await output.show({ ...facts, bytes, file: raw.from }, () => `${raw.from} is valid: ${describeBackup(facts)}`);
     return EXIT_CODES.ok;
   }
   const { dataDirectory, logDirectory } = await dataPlaceOf(context, raw);
   const { facts } = await restoreBackup(raw.from, { dataDirectory, logDirectory, signal });
-  await output.show({ ...facts, dataDirectory }, () => `${dataDirectory} holds ${contents(facts)}`);
+  await output.show({ ...facts, dataDirectory }, () => `Restored to ${dataDirectory}: ${describeBackup(facts)}`);
   if (facts.sessions > 0) {
-    output.note('Sessions go on when their clients come back in time; the others end, and their ephemerals with them.');
+    output.note('Restored sessions expire, with their ephemeral znodes, unless their clients reconnect in time.');
   }
   return EXIT_CODES.ok;
 }
 
-function contents({ zxid, znodes, ephemerals, sessions, madeMs }: BackupFacts): string {
+function describeBackup({ zxid, znodes, ephemerals, sessions, madeMs }: BackupFacts): string {
   const made = new Date(madeMs).toISOString();
-  return `zxid ${zxidText(zxid)}, ${znodes} znodes (${ephemerals} ephemeral), ${sessions} sessions, made ${made}`;
+  return `zxid ${zxidText(zxid)}, ${znodes} znodes (${ephemerals} ephemeral), ${sessions} sessions, created ${made}`;
 }

@@ -4,7 +4,7 @@ import { usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { createLogger } from '../../logger.ts';
 
-/** How a command is told where a coordinator keeps its data. */
+/** Parsed options that locate a coordinator's data. */
 export interface RawPlace {
   readonly config?: string;
   readonly dataDir?: string;
@@ -14,31 +14,31 @@ export interface RawPlace {
 /** Adds `--data-dir`, `--log-dir` and `--config`. */
 export function withDataPlace(command: Command): Command {
   return command
-    .option('--data-dir <directory>', 'the data directory of the coordinator')
-    .option('--log-dir <directory>', 'where its log lies, when that is elsewhere')
-    .option('--config <file>', 'the zoo.cfg of the coordinator, which names both');
+    .option('--data-dir <directory>', 'Data directory of the coordinator')
+    .option('--log-dir <directory>', 'Transaction log directory, if separate')
+    .option('--config <file>', 'Read both directories from this zoo.cfg file');
 }
 
-/** All that a sub-command was told: `reeve coordinator` itself knows --data-dir and --config, and takes them first. */
+/** Includes the parent's options, because `reeve coordinator` consumes --data-dir and --config itself. */
 export function wholeOf<Raw extends RawPlace>(command: Command): Raw {
   return command.optsWithGlobals<Raw>();
 }
 
-/** The directories that a command was told of. */
+/** Resolves the data and log directories from the options. */
 export async function dataPlaceOf(context: Context, { config, dataDir, logDir }: RawPlace): Promise<DataPlace> {
   const logger = await createLogger({ name: 'coordinator', level: context.settings.logLevel });
   if (config !== undefined && (dataDir !== undefined || logDir !== undefined)) {
-    throw usageError('--config goes alone', 'The file names the directories.');
+    throw usageError('--config cannot be combined with --data-dir or --log-dir', 'Set the directories in the file.');
   }
   if (config !== undefined) {
     const { configOfFile } = await import('@reeve/coordinator');
-    // What is odd in the file is for the coordinator to say, at its start.
+    // The coordinator reports warnings about the file when it starts.
     const quiet = await createLogger({ name: 'coordinator', level: 'silent' });
     const { dataDirectory, logDirectory } = await configOfFile(config, quiet);
     return { dataDirectory, logDirectory, logger };
   }
   if (dataDir === undefined) {
-    throw usageError('which data directory?', 'Add --data-dir DIRECTORY, or --config FILE.');
+    throw usageError('A data directory is required', 'Pass --data-dir DIRECTORY or --config FILE.');
   }
   return { dataDirectory: dataDir, logDirectory: logDir ?? dataDir, logger };
 }

@@ -23,18 +23,18 @@ interface RawInspect extends RawPlace {
 export function addInspect(coordinator: Command, act: Act): void {
   const command = coordinator
     .command('inspect')
-    .summary('look into the log, snapshots and backups of a coordinator')
+    .summary('Inspect transaction logs, snapshots and backups')
     .description(
-      'Shows files and transactions of a data directory, or of one file, and what a start would do with them. The ' +
-        'coordinator may be running. Exit code 1 if anything is damaged.',
+      'Show the files and transactions in a data directory or a single file, and how start-up would recover ' +
+        'them. The coordinator can keep running. Exits with 1 if any data is corrupt.',
     )
-    .option('--file <file>', 'a log, snapshot or backup instead of a directory')
-    .option('--path <path>', 'only what touches this znode or those below it')
-    .option('--from-zxid <zxid>', 'only from this transaction on', zxid)
-    .option('--to-zxid <zxid>', 'only up to this transaction; with --tree, the state after it', zxid)
-    .option('--session <id>', 'only transactions of this session', sessionText)
-    .option('--data', 'show data, not only its length')
-    .option('--tree', 'show sessions and znodes instead of transactions');
+    .option('--file <file>', 'Inspect this log, snapshot or backup instead of a directory')
+    .option('--path <path>', 'Show only this znode and its descendants')
+    .option('--from-zxid <zxid>', 'First transaction to show', zxid)
+    .option('--to-zxid <zxid>', 'Last transaction to show; with --tree, show the state after it', zxid)
+    .option('--session <id>', 'Show only the transactions of this session', sessionText)
+    .option('--data', 'Show znode data as well as its length')
+    .option('--tree', 'Show sessions and znodes instead of transactions');
   withOutputOptions(withDataPlace(command))
     .addHelpText(
       'after',
@@ -51,7 +51,7 @@ async function inspect(context: Context, raw: RawInspect): Promise<ExitCode> {
   const { output, signal } = context;
   const { itemLines } = await import('../../output/inspection.ts');
   let exitCode: ExitCode = EXIT_CODES.ok;
-  for await (const item of await itemsOf(context, raw)) {
+  for await (const item of await inspectItems(context, raw)) {
     if (signal.aborted) return output.gone.aborted ? exitCode : EXIT_CODES.interrupted;
     if (item.kind === 'damage' || (item.kind === 'start' && item.verdict === 'refuses')) exitCode = EXIT_CODES.failed;
     await output.show(item, () => itemLines(item, output));
@@ -59,20 +59,20 @@ async function inspect(context: Context, raw: RawInspect): Promise<ExitCode> {
   return exitCode;
 }
 
-async function itemsOf(context: Context, raw: RawInspect): Promise<AsyncIterable<InspectItem>> {
+async function inspectItems(context: Context, raw: RawInspect): Promise<AsyncIterable<InspectItem>> {
   const { inspectFileTree, inspectDirectory, inspectFile, inspectTree } = await import('@reeve/archive');
-  const filter = filterOf(raw);
+  const filter = toInspectFilter(raw);
   const { file } = raw;
   if (file === undefined) {
     const place = await dataPlaceOf(context, raw);
     return raw.tree ? inspectTree(place, filter) : inspectDirectory(place, filter);
   }
   if (raw.dataDir !== undefined || raw.config !== undefined)
-    throw usageError('--file and --data-dir exclude each other');
+    throw usageError('--file cannot be combined with --data-dir or --config');
   return raw.tree ? inspectFileTree(file, filter) : inspectFile(file, filter);
 }
 
-function filterOf({ path, fromZxid, toZxid, session, data }: RawInspect): InspectFilter {
+function toInspectFilter({ path, fromZxid, toZxid, session, data }: RawInspect): InspectFilter {
   return {
     path: path ?? '/',
     fromZxid: fromZxid ?? 0,

@@ -1,7 +1,7 @@
 import type { AuthInfo, Client, ClientOptions } from '@reeve/client';
 import type { MigrateOptions } from '@reeve/migration';
 import type { Command } from 'commander';
-import { CliError, interrupted, usageError } from '../../cli-error.ts';
+import { CliError, interrupted, quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { addIdentity } from '../../input/identities.ts';
@@ -31,29 +31,29 @@ interface RawMigrate {
   readonly verify?: true;
 }
 
-/** Passes after which a source that goes on changing is left to another run. */
+/** Give up after this many passes if the source keeps changing. */
 const PASSES_MAX = 20;
 const COUNTER_PAIRS_MAX = 1_000_000;
-/** For services that are far away, or busy with what is being copied. */
+/** Generous, because either side may be remote or busy with the copy. */
 const REQUEST_MS_MAX = 60_000;
 const SESSION_MS = 30_000;
-/** A hundred znodes in one answer, whatever they hold. */
+/** Large enough for a hundred znodes of maximum size in one reply. */
 const REPLY_BYTES_MAX = 256 * 1024 * 1024;
 
 /** `reeve migrate`. */
 export function addMigrate(program: Command, act: Act): void {
   const command = program
     .command('migrate')
-    .summary('copy znodes from Apache ZooKeeper to Reeve, or back')
+    .summary('Copy znodes between Apache ZooKeeper and Reeve')
     .description(
-      'Copies znodes from one ZooKeeper service to another while the source may be in use, until nothing changes any ' +
-        'more: data, access lists, sequence counters; with --from-data-dir also containers and times to live. Ephemerals ' +
-        'belong to their sessions and stay. Exit code 1 when something is different at the target in the end.',
+      'Copy znodes with their data, ACLs and sequence counters from one ZooKeeper service to another. The ' +
+        'source can stay in use; copying repeats until nothing changes. --from-data-dir also preserves container ' +
+        'and TTL znodes. Ephemeral znodes are not copied. Exits with 1 if the target still differs.',
     );
   withScope(withSides(command))
-    .option('--dry-run', 'say what would be copied, and copy nothing')
-    .option('--continue', 'make a target equal that holds something already: overwrite, and delete what is too much')
-    .option('--verify', 'compare both sides afterwards; with --dry-run, compare only');
+    .option('--dry-run', 'Show what would be copied without writing')
+    .option('--continue', 'Synchronize a non-empty target, overwriting and deleting znodes as needed')
+    .option('--verify', 'Compare both sides afterwards; with --dry-run, only compare');
   withOutputOptions(command)
     .addHelpText(
       'after',
@@ -67,33 +67,33 @@ export function addMigrate(program: Command, act: Act): void {
 
 function withSides(command: Command): Command {
   return command
-    .requiredOption('--from <hosts>', 'the source, host:port[,host:port…][/znode]')
-    .requiredOption('--to <hosts>', 'the target, host:port[,host:port…][/znode]')
+    .requiredOption('--from <hosts>', 'Source servers: host:port[,host:port…][/chroot]')
+    .requiredOption('--to <hosts>', 'Target servers: host:port[,host:port…][/chroot]')
     .option(
       '--auth <identity>',
-      'who to be on both sides, digest:user:password or @FILE (default: $REEVE_AUTH)',
+      'Credentials for both sides: digest:user:password or @FILE (default: $REEVE_AUTH)',
       addIdentity,
     )
-    .option('--from-auth <identity>', 'who else to be at the source', addIdentity)
-    .option('--to-auth <identity>', 'who else to be at the target', addIdentity)
-    .option('--from-tls', 'speak TLS with the source')
-    .option('--to-tls', 'speak TLS with the target')
-    .option('--tls-ca <file>', 'trust the certificates of these authorities, PEM (default: $REEVE_TLS_CA)')
-    .option('--tls-cert <file>', 'own certificate, PEM (default: $REEVE_TLS_CERT)')
-    .option('--tls-key <file>', 'key of the certificate, PEM (default: $REEVE_TLS_KEY)')
-    .option('--from-data-dir <directory>', "the source's dataDir, to learn of containers and times to live")
-    .option('--from-log-dir <directory>', "the source's dataLogDir, when it has one")
-    .option('--all-persistent', 'there are no containers and no times to live at the source');
+    .option('--from-auth <identity>', 'Additional credentials for the source', addIdentity)
+    .option('--to-auth <identity>', 'Additional credentials for the target', addIdentity)
+    .option('--from-tls', 'Connect to the source with TLS')
+    .option('--to-tls', 'Connect to the target with TLS')
+    .option('--tls-ca <file>', 'Trusted CA certificates, PEM (default: $REEVE_TLS_CA)')
+    .option('--tls-cert <file>', 'Client certificate, PEM (default: $REEVE_TLS_CERT)')
+    .option('--tls-key <file>', 'Private key of the client certificate, PEM (default: $REEVE_TLS_KEY)')
+    .option('--from-data-dir <directory>', "The source's dataDir, read to identify container and TTL znodes")
+    .option('--from-log-dir <directory>', "The source's dataLogDir, if separate")
+    .option('--all-persistent', 'Assume that the source has no container or TTL znodes');
 }
 
 function withScope(command: Command): Command {
   return command
-    .option('--path <path>', 'the znode to copy, with all below it', '/')
-    .option('--exclude <path>', 'leave this znode out, and all below it', addPath)
-    .option('--quotas', 'copy the quotas under /zookeeper/quota as well')
+    .option('--path <path>', 'Root of the subtree to copy', '/')
+    .option('--exclude <path>', 'Subtree to skip (repeatable)', addPath)
+    .option('--quotas', 'Also copy the quotas under /zookeeper/quota')
     .option(
       '--counter-max <number>',
-      'creates and deletes by which one sequence counter is brought forward at the most',
+      'Maximum number of create/delete pairs used to advance one sequence counter',
       wholeNumber({ min: 0, max: 0x7fffffff }),
       COUNTER_PAIRS_MAX,
     );
@@ -104,9 +104,9 @@ function addPath(path: string, before: readonly string[] = []): readonly string[
 }
 
 async function migrateBetween(context: Context, raw: RawMigrate): Promise<ExitCode> {
-  refuseContradiction(raw);
+  validateOptions(raw);
   const sides: Client[] = [];
-  // Ctrl-C: what is under way fails, and says that it can be repeated.
+  // On Ctrl-C, closing the sessions fails the in-flight requests. The migration can be run again.
   const giveUp = () => void Promise.all(sides.map((side) => side.close()));
   context.signal.addEventListener('abort', giveUp, { once: true });
   try {
@@ -117,7 +117,7 @@ async function migrateBetween(context: Context, raw: RawMigrate): Promise<ExitCo
     sides.push(
       await side({ servers: raw.to, auth: [...auth, ...(raw.toAuth ?? [])], ...clientTls(raw.toTls && files) }),
     );
-    return await work(context, raw, sides as [Client, Client]);
+    return await runMigration(context, raw, sides as [Client, Client]);
   } catch (error) {
     throw context.signal.aborted ? interrupted() : error;
   } finally {
@@ -126,15 +126,18 @@ async function migrateBetween(context: Context, raw: RawMigrate): Promise<ExitCo
   }
 }
 
-function refuseContradiction({ from, to, quotas, fromDataDir, fromLogDir, allPersistent }: RawMigrate): void {
+function validateOptions({ from, to, quotas, fromDataDir, fromLogDir, allPersistent }: RawMigrate): void {
   if (quotas && (isChrooted(from) || isChrooted(to))) {
-    throw usageError('quotas name paths from the root of the server', 'Leave the znode behind --from and --to away.');
+    throw usageError(
+      '--quotas cannot be used with a chroot, because quotas use absolute paths',
+      'Remove the chroot from --from and --to.',
+    );
   }
   if (fromLogDir !== undefined && fromDataDir === undefined) {
-    throw usageError('--from-log-dir goes with --from-data-dir', 'Name the directory of the snapshots too.');
+    throw usageError('--from-log-dir requires --from-data-dir', 'Pass the snapshot directory as --from-data-dir.');
   }
   if (allPersistent && fromDataDir !== undefined) {
-    throw usageError('--all-persistent and --from-data-dir exclude each other');
+    throw usageError('--all-persistent cannot be combined with --from-data-dir');
   }
 }
 
@@ -150,14 +153,18 @@ async function side(options: Pick<ClientOptions, 'servers' | 'auth' | 'tls'>): P
   });
 }
 
-async function work(context: Context, raw: RawMigrate, [source, target]: [Client, Client]): Promise<ExitCode> {
+async function runMigration(context: Context, raw: RawMigrate, [source, target]: [Client, Client]): Promise<ExitCode> {
   const { compareTrees, migrate } = await import('@reeve/migration');
   const { output } = context;
   const isComparisonOnly = raw.dryRun && raw.verify;
   let exitCode: ExitCode = EXIT_CODES.ok;
   const { barStream, showProgress } = await import('../../output/progress.ts');
-  const progress = showProgress({ label: 'znodes looked at', total: 0, stream: barStream(output) });
-  const options = await optionsOf(context, raw, { source, target, onProgress: (count) => progress.advance(count) });
+  const progress = showProgress({ label: 'znodes scanned', total: 0, stream: barStream(output) });
+  const options = await toMigrateOptions(context, raw, {
+    source,
+    target,
+    onProgress: (count) => progress.advance(count),
+  });
   try {
     if (!isComparisonOnly) {
       const report = await migrate(options);
@@ -177,21 +184,21 @@ async function work(context: Context, raw: RawMigrate, [source, target]: [Client
   }
 }
 
-async function optionsOf(
+async function toMigrateOptions(
   context: Context,
   raw: RawMigrate,
-  parts: Pick<MigrateOptions, 'source' | 'target' | 'onProgress'>,
+  connections: Pick<MigrateOptions, 'source' | 'target' | 'onProgress'>,
 ): Promise<MigrateOptions> {
   const { path, exclude = [], quotas, counterMax, dryRun, fromDataDir, fromLogDir } = raw;
   const logger = await createLogger({ name: 'migrate', level: context.settings.logLevel });
   const readOrigins = async (dataDirectory: string) => {
     const { readOrigins: read } = await import('@reeve/archive');
     const { lastZxid, get } = await read({ dataDirectory, logDirectory: fromLogDir ?? dataDirectory, logger });
-    const root = chrootOf(raw.from);
+    const root = parseChroot(raw.from);
     return { lastZxid, get: (path: string) => get(path === '/' && root !== '' ? root : root + path) };
   };
   return {
-    ...parts,
+    ...connections,
     path: checkedPath(path),
     exclude: exclude.map(checkedPath),
     quotas: quotas ? 'copied' : 'left_out',
@@ -205,11 +212,11 @@ async function optionsOf(
 }
 
 function isChrooted(servers: string): boolean {
-  return chrootOf(servers) !== '';
+  return parseChroot(servers) !== '';
 }
 
-/** The znode behind the addresses that is taken for the root. */
-function chrootOf(servers: string): string {
+/** Returns the chroot suffix of a connect string, or an empty string. */
+function parseChroot(servers: string): string {
   const slash = servers.indexOf('/');
   return slash < 0 ? '' : servers.slice(slash).replace(/\/$/, '');
 }
@@ -219,7 +226,7 @@ function checkedPath(path: string): string {
   const facts = {
     code: 'usage',
     exitCode: EXIT_CODES.usage,
-    advice: 'It begins with / and does not end with it.',
+    advice: 'A path starts with "/" and has no trailing slash, such as /shop/tills.',
   } as const;
-  throw new CliError(facts, `"${path}" is no path of a znode`);
+  throw new CliError(facts, `Invalid znode path ${quote(path)}`);
 }

@@ -11,26 +11,26 @@ import { renderTable } from '../../output/table.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
-/** What the shell is told: checks of monitoring systems read it so. */
-const EXIT_CODE_OF = { whole: 0, degraded: 1, no_quorum: 2 } as const satisfies Record<
+/** Exit codes by status, as monitoring systems expect them. */
+const STATUS_EXIT_CODES = { whole: 0, degraded: 1, no_quorum: 2 } as const satisfies Record<
   EnsembleView['status'],
   ExitCode
 >;
 
-/** How often somebody who waits asks. */
-const PAUSE_MS = 500;
+/** Polling interval of `--wait`. */
+const POLL_MS = 500;
 
 /** `reeve coordinator status`. */
 export function addCoordinatorStatus(coordinator: Command, act: Act): void {
   const command = coordinator
     .command('status')
-    .summary('how the members of an ensemble are')
+    .summary('Show the health of the ensemble')
     .description(
-      'Asks each coordinator that --connect names what it is, in which epoch, how far it is and who is slow; ' +
-        "ZooKeeper's servers too. More is known of those that answer mntr. Exit code 0 when all is well, 1 when " +
-        'something is missing or slow, 2 when nobody leads.',
+      'Show the role, epoch and replication lag of each server in --connect. Also works with ZooKeeper servers, ' +
+        'and shows more for those that allow "mntr". Exits with 0 if healthy, 1 if degraded, and 2 without a ' +
+        'quorum.',
     )
-    .option('--wait <duration>', 'wait until all is well, at most so long', duration);
+    .option('--wait <duration>', 'Wait up to this long for the ensemble to become healthy', duration);
   withSettings(command)
     .addHelpText(
       'after',
@@ -45,29 +45,32 @@ interface RawStatus {
 
 async function showStatus({ settings, output, signal }: Context, { wait = 0 }: RawStatus): Promise<ExitCode> {
   const { tls } = clientTls(settings.tls);
-  const look = async () =>
+  const poll = async () =>
     ensembleView(await Promise.all(placesOf(settings.connect).map((place) => askMember(place, tls))));
   const giveUpAt = performance.now() + wait;
-  let view = await look();
+  let view = await poll();
   while (view.status !== 'whole' && performance.now() < giveUpAt) {
-    await sleep(PAUSE_MS, { signal });
-    view = await look();
+    await sleep(POLL_MS, { signal });
+    view = await poll();
   }
   await output.show(view, () => formatEnsemble(view, output));
-  return EXIT_CODE_OF[view.status];
+  return STATUS_EXIT_CODES[view.status];
 }
 
-/** An ensemble for people: one sentence, and a line for each member. */
+/** Formats a summary line and a table of members. */
 export function formatEnsemble(view: EnsembleView, output: Pick<Output, 'colors' | 'width'>): string {
-  return `${sentence(view, output)}\n\n${renderTable(columnsFor(output), view.members, output)}`;
+  return `${formatSummary(view, output)}\n\n${renderTable(columnsFor(output), view.members, output)}`;
 }
 
-function sentence({ status, leader, epoch, participants }: EnsembleView, { colors }: Pick<Output, 'colors'>): string {
-  if (status === 'no_quorum') return `${colors.red('no quorum')}: none of these leads, no writes are taken`;
-  const word = status === 'whole' ? colors.green('whole') : colors.yellow('degraded');
+function formatSummary(
+  { status, leader, epoch, participants }: EnsembleView,
+  { colors }: Pick<Output, 'colors'>,
+): string {
+  if (status === 'no_quorum') return `${colors.red('no quorum')}: there is no leader, so writes are rejected`;
+  const word = status === 'whole' ? colors.green('healthy') : colors.yellow('degraded');
   const working =
-    participants === undefined ? '' : `, ${participants.working} of ${participants.all} participants at work`;
-  return `${word}: ${leader} leads epoch ${epoch ?? 'unknown'}${working}`;
+    participants === undefined ? '' : `, ${participants.working} of ${participants.all} voting members active`;
+  return `${word}: leader ${leader}, epoch ${epoch ?? 'unknown'}${working}`;
 }
 
 function columnsFor({ colors }: Pick<Output, 'colors'>) {
@@ -78,7 +81,7 @@ function columnsFor({ colors }: Pick<Output, 'colors'>) {
     { head: 'ROLE', text: ({ role, state }: StandingView) => role ?? (state === 'not_serving' ? 'looking' : '-') },
     { head: 'EPOCH', text: ({ epoch }: StandingView) => String(epoch ?? ''), align: 'right' },
     { head: 'ZXID', text: ({ zxid }: StandingView) => (zxid === undefined ? '' : zxidText(zxid)) },
-    { head: 'BEHIND', text: ({ behind }: StandingView) => String(behind ?? ''), align: 'right' },
+    { head: 'LAG', text: ({ behind }: StandingView) => String(behind ?? ''), align: 'right' },
     { head: 'PROBLEM', text: ({ problem }: StandingView) => problem, paint },
   ] as const;
 }

@@ -28,41 +28,44 @@ interface RawAgent {
   readonly sessionTimeout?: number;
 }
 
-/** What it may take beyond the end of its workers. */
+/** Shutdown time for the agent itself, after its workers have exited. */
 const STOP_MS_MAX = 5_000;
 
 /** `reeve agent`: runs the workers of fleets on this machine. */
 export function addAgent(program: Command, act: Act): void {
   const command = program
     .command('agent')
-    .summary('run the workers of fleets on this machine')
+    .summary('Run the agent that supervises fleet workers on this machine')
     .description(
-      'Runs the workers that fleets want on this machine, starts them again when they end, and replaces them in a roll. When ' +
-        'it stops, its workers go on, and the next agent takes them over.',
+      'Run the fleet workers assigned to this machine, restart them when they exit, and replace them during ' +
+        'rolling deployments. When the agent stops, its workers keep running and the next agent adopts them.',
     )
-    .option('--host <name>', 'what the machine is called (default: its host name)')
-    .option('--label <name=value>', 'a label that fleets and tasks can ask for; may be repeated', addPair)
+    .option('--host <name>', 'Name of this host (default: host name)')
+    .option('--label <name=value>', 'Host label that fleets and tasks can select (repeatable)', addPair)
     .option(
       '--memory <amount>',
-      'what workers may take together, such as 8G (default: 3/4 of what there is)',
+      'Total memory available to workers, such as 8G (default: 75% of system memory)',
       optionValue(parseMemory),
     )
-    .option('--data-dir <directory>', 'where releases and logs are kept', './reeve-agent')
-    .option('--listen <address>', 'where it serves releases and logs (default: the address that coordinators see)')
-    .option('--port <port>', 'on which port, 0 for a free one', port, 0)
+    .option('--data-dir <directory>', 'Directory for releases and logs', './reeve-agent')
+    .option(
+      '--listen <address>',
+      'Address for serving releases and logs (default: the address used to reach the coordinators)',
+    )
+    .option('--port <port>', 'Port for serving releases and logs; 0 picks a free one', port, 0)
     .option(
       '--stop-workers <duration>',
-      'when stopped, have its workers end within so long (default: they go on)',
+      'On shutdown, stop the workers within this time (default: leave them running)',
       duration,
     )
     .option(
       '--finish-once <duration>',
-      'with --stop-workers: how long tasks may take to finish that may run only once (default: 1h)',
+      'With --stop-workers, how long at-most-once tasks may take to finish (default: 1h)',
       duration,
     )
     .option(
       '--session-timeout <duration>',
-      'out of touch for so long, and it counts as away (default: 10s)',
+      'Heartbeat timeout before this host is considered offline (default: 10s)',
       sessionDuration,
     );
   withSettings(command)
@@ -76,7 +79,7 @@ export function addAgent(program: Command, act: Act): void {
 async function agent(context: Context, raw: RawAgent): Promise<ExitCode> {
   const { settings, stop } = context;
   if (raw.finishOnce !== undefined && raw.stopWorkers === undefined) {
-    throw usageError('--finish-once needs --stop-workers', 'Without it, workers go on when their agent stops.');
+    throw usageError('--finish-once requires --stop-workers', 'Without it, workers keep running when the agent stops.');
   }
   await checkNamespace(context);
   const { FINISH_ONCE_MS, runAgent } = await import('@reeve/agent');
@@ -109,7 +112,7 @@ async function agent(context: Context, raw: RawAgent): Promise<ExitCode> {
   const facts = { host, address, connect, pid: process.pid };
   return serve(context, {
     facts,
-    sentence: `agent ${host} runs what fleets want, by ${connect}`,
+    sentence: `Agent ${host} started, connected to ${connect}`,
     stop: () => running.stop(),
     stopMsMax: workersMsMax + STOP_MS_MAX,
   });

@@ -22,7 +22,7 @@ import { formatDuration } from '../../input/duration.ts';
 import { readText } from '../../input/text-input.ts';
 import { count } from '../../output/format.ts';
 
-/** The options of `reeve fleet apply`, as commander gives them. */
+/** Parsed options of `reeve fleet apply`. */
 export interface RawApply {
   readonly dryRun?: true;
   readonly wait: boolean;
@@ -30,8 +30,8 @@ export interface RawApply {
   readonly author?: string;
 }
 
-/** A fleet of a file, with the release that it ships. */
-interface Wanted {
+/** A fleet from a file, with its packed release. */
+interface PackedFleet {
   readonly name: string;
   readonly spec: FleetSpec;
   readonly release: PackedRelease | undefined;
@@ -40,9 +40,9 @@ interface Wanted {
 /** `reeve fleet apply`. */
 export async function applyFleets(context: Context, files: readonly string[], raw: RawApply): Promise<ExitCode> {
   const fleets = (await Promise.all(files.map(readFile))).flat();
-  const wanted: Wanted[] = [];
+  const wanted: PackedFleet[] = [];
   try {
-    for (const fleet of fleets) wanted.push(await packed(fleet));
+    for (const fleet of fleets) wanted.push(await packFleet(fleet));
     return await withFleets(context, async (store) => {
       const changed: string[] = [];
       for (const fleet of wanted) if (await apply({ context, store, raw }, fleet)) changed.push(fleet.name);
@@ -58,49 +58,49 @@ async function readFile(file: string): Promise<readonly FleetFile[]> {
   return readFleets(await readText(file), nameOfInput(file));
 }
 
-async function packed({ name, spec, ships }: FleetFile): Promise<Wanted> {
+async function packFleet({ name, spec, ships }: FleetFile): Promise<PackedFleet> {
   if (ships === undefined) return { name, spec, release: undefined };
   const release = await packRelease(ships, spec.handlers);
   if (spec.release === undefined || spec.release === release.digest)
     return { name, spec: { ...spec, release: release.digest }, release };
   release.remove();
-  throw usageError(`the release ${ships} has the SHA-256 ${release.digest}, not that of the file`);
+  throw usageError(`The SHA-256 of release ${ships} is ${release.digest}, which does not match the fleet file`);
 }
 
-interface Applying {
+interface ApplyContext {
   readonly context: Context;
   readonly store: FleetStore;
   readonly raw: RawApply;
 }
 
-/** Whether there is anything to follow. */
-async function apply({ context, store, raw }: Applying, { name, spec, release }: Wanted): Promise<boolean> {
+/** Applies one fleet. Returns whether it changed. */
+async function apply({ context, store, raw }: ApplyContext, { name, spec, release }: PackedFleet): Promise<boolean> {
   const { output } = context;
   let change: Change | undefined;
-  let isShipped = false;
+  let isUploaded = false;
   await untilWritten(async () => {
     const before = await store.fleet(name);
-    change = changeOf(before, spec);
+    change = describeChange(before, spec);
     if (change === undefined) return 'written';
-    if (release?.needs !== undefined) requireFitHosts({ name, spec }, release.needs, await store.hosts());
+    if (release?.needs !== undefined) requireCompatibleHosts({ name, spec }, release.needs, await store.hosts());
     if (raw.dryRun === true) return 'written';
-    if (release !== undefined && !isShipped) {
+    if (release !== undefined && !isUploaded) {
       await shipRelease(store, release);
-      isShipped = true;
+      isUploaded = true;
     }
     const { comment } = raw;
     const next = { spec, at: Date.now(), author: authorOf(raw), ...(comment !== undefined && { comment }) };
     return store.write(name, withRevision(before?.record, next, before?.state.good), before);
   });
-  const { revision, text } = change ?? { revision: undefined, text: 'is as the file says' };
+  const { revision, text } = change ?? { revision: undefined, text: 'unchanged' };
   const result = change === undefined ? 'unchanged' : raw.dryRun === true ? 'planned' : 'applied';
   await output.show({ name, result, ...(revision !== undefined && { revision }) }, () => `${name}  ${text}`);
   return change !== undefined;
 }
 
-/** Otherwise the roll would find out, one host after the other. @throws CliError `refused` */
-function requireFitHosts(
-  { name, spec }: Pick<Wanted, 'name' | 'spec'>,
+/** Fails early; otherwise the rollout would fail host by host. @throws CliError `refused` */
+function requireCompatibleHosts(
+  { name, spec }: Pick<PackedFleet, 'name' | 'spec'>,
   needs: ReleaseNeeds,
   hosts: readonly StoredHost[],
 ): void {
@@ -110,10 +110,9 @@ function requireFitHosts(
     return lack === undefined ? [] : [`${agent.host} ${lack}`];
   });
   if (unfit.length === 0) return;
-  const advice =
-    'Upgrade them, name the labels of others ("hosts" in the file), or correct the package.json of the release.';
+  const advice = `Upgrade these hosts, select others with "hosts" in the fleet file, or correct the release's package.json.`;
   const facts = { code: 'refused', exitCode: EXIT_CODES.refused, advice } as const;
-  throw new CliError(facts, `not every host can run the release of ${name}:\n${unfit.join('\n')}`);
+  throw new CliError(facts, `Some hosts cannot run the release of fleet ${name}:\n${unfit.join('\n')}`);
 }
 
 interface Change {
@@ -121,22 +120,22 @@ interface Change {
   readonly text: string;
 }
 
-/** What a file changes, in a sentence; undefined when that is nothing. */
-function changeOf(before: StoredFleet | undefined, spec: FleetSpec): Change | undefined {
-  const many = spec.per === 'host' ? `${count(spec.count, 'worker')} on each host` : count(spec.count, 'worker');
+/** Describes how the spec differs from the stored fleet. Returns undefined if it does not. */
+function describeChange(before: StoredFleet | undefined, spec: FleetSpec): Change | undefined {
+  const many = spec.per === 'host' ? `${count(spec.count, 'worker')} per host` : count(spec.count, 'worker');
   const release = spec.release === undefined ? '' : `, release ${spec.release.slice(0, 12)}`;
   if (before === undefined) return { revision: 1, text: `revision 1: starts ${many}${release}` };
   const { revision, spec: old } = latestOf(before.record);
   if (JSON.stringify(sorted(old)) === JSON.stringify(sorted(spec))) return undefined;
   const next = revision + 1;
   if (workerKind(old) === workerKind(spec))
-    return { revision: next, text: `revision ${next}: ${many}; those that run stay` };
+    return { revision: next, text: `revision ${next}: ${many}; running workers are kept` };
   const { parallel, drainMs } = { parallel: spec.roll.parallel, drainMs: spec.drainMs };
-  const pace = `${parallel} at a time, tasks may finish within ${formatDuration(drainMs)}`;
+  const pace = `${parallel} at a time, drain timeout ${formatDuration(drainMs)}`;
   return { revision: next, text: `revision ${next}: replaces ${many}${release}; ${pace}` };
 }
 
-/** The same whatever the order of its fields. */
+/** Normalizes key order for comparison. */
 function sorted(value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));

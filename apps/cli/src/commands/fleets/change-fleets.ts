@@ -1,18 +1,18 @@
 import { type FleetSpec, latestOf, revisionOf, type StoredFleet, withRevision, workerKind } from '@reeve/fleets';
-import { CliError, usageError } from '../../cli-error.ts';
+import { CliError, quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { authorOf, fleetNamed, untilWritten, withFleets } from '../../fleets/fleet-access.ts';
 import { changeEach } from '../change-each.ts';
 
-/** The options of commands that make a revision, as commander gives them. */
+/** Parsed options of commands that create a revision. */
 export interface RawRollback {
   readonly to?: number;
   readonly comment?: string;
   readonly author?: string;
 }
 
-interface Revising {
+interface RevisionRequest {
   readonly name: string;
   readonly raw: RawRollback;
 }
@@ -20,35 +20,43 @@ interface Revising {
 /** `reeve fleet scale`. */
 export async function scaleFleet(
   context: Context,
-  { number, ...given }: Revising & { readonly number: string },
+  { number, ...given }: RevisionRequest & { readonly number: string },
 ): Promise<ExitCode> {
   const [, min, max] = /^(\d{1,5})(?:\.\.(\d{1,5}))?$/.exec(number) ?? [];
-  if (min === undefined) throw usageError(`"${number}" is no number of workers`, 'Say it like 10, or like 2..20.');
+  if (min === undefined)
+    throw usageError(`Invalid worker count ${quote(number)}`, 'Use a number such as 10, or a range such as 2..20.');
   const [least, most] = [Number(min), Number(max ?? min)];
-  if (least > most) throw usageError(`${number} begins above its end`);
+  if (least > most) throw usageError(`Invalid range ${number}: the minimum exceeds the maximum`);
   return revise(context, given, ({ record }) => {
     const { scale, ...spec } = latestOf(record).spec;
-    const where = spec.per === 'host' ? ' on each host' : '';
-    if (max === undefined) return { spec: { ...spec, count: least }, text: `has ${least}${where} from now on` };
+    const where = spec.per === 'host' ? ' per host' : '';
+    if (max === undefined) return { spec: { ...spec, count: least }, text: `scaled to ${least}${where}` };
     const clearWithinMs = scale?.clearWithinMs ?? 60_000;
     return {
       spec: { ...spec, per: 'fleet', scale: { min: least, max: most, clearWithinMs } },
-      text: `has ${number}, by its backlog`,
+      text: `autoscaling ${number} by backlog`,
     };
   });
 }
 
 /** `reeve fleet rollback`. */
-export function rollbackFleet(context: Context, given: Revising): Promise<ExitCode> {
+export function rollbackFleet(context: Context, given: RevisionRequest): Promise<ExitCode> {
   return revise(context, given, ({ record }) => {
     const latest = latestOf(record);
     const { to } = given.raw;
     const isOther = ({ spec }: { readonly spec: FleetSpec }) => workerKind(spec) !== workerKind(latest.spec);
     const found = to === undefined ? record.revisions.findLast(isOther) : revisionOf(record, to);
-    if (found !== undefined) return { spec: found.spec, text: `goes back to revision ${found.revision}` };
+    if (found !== undefined) return { spec: found.spec, text: `rolling back to revision ${found.revision}` };
     const kept = record.revisions.map(({ revision }) => revision).join(', ');
-    const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, advice: `There are ${kept}.` } as const;
-    throw new CliError(facts, to === undefined ? `${given.name} never was different` : `revision ${to} is not kept`);
+    const facts = {
+      code: 'not_found',
+      exitCode: EXIT_CODES.notFound,
+      advice: `Available revisions: ${kept}.`,
+    } as const;
+    throw new CliError(
+      facts,
+      to === undefined ? `Fleet ${given.name} has no earlier revision to roll back to` : `Revision ${to} not found`,
+    );
   });
 }
 
@@ -59,7 +67,10 @@ export function deleteFleets(context: Context, names: readonly string[]): Promis
       about: (name) => ({ name }),
       change: async (name) => {
         await untilWritten(async () => store.remove(await fleetNamed(store, name)));
-        return { value: { name, result: 'deleted' }, text: `${name}  deleted; its workers end when their tasks have` };
+        return {
+          value: { name, result: 'deleted' },
+          text: `${name}  deleted; its workers exit after finishing their tasks`,
+        };
       },
     }),
   );
@@ -67,21 +78,21 @@ export function deleteFleets(context: Context, names: readonly string[]): Promis
 
 async function revise(
   context: Context,
-  { name, raw }: Revising,
+  { name, raw }: RevisionRequest,
   change: (fleet: StoredFleet) => { readonly spec: FleetSpec; readonly text: string },
 ): Promise<ExitCode> {
   const { comment } = raw;
   return withFleets(context, async (store) => {
-    let said = { revision: 0, text: '' };
+    let result = { revision: 0, text: '' };
     await untilWritten(async () => {
       const fleet = await fleetNamed(store, name);
       const { spec, text } = change(fleet);
       const next = { spec, at: Date.now(), author: authorOf(raw), ...(comment !== undefined && { comment }) };
       const record = withRevision(fleet.record, next, fleet.state.good);
-      said = { revision: latestOf(record).revision, text };
+      result = { revision: latestOf(record).revision, text };
       return store.write(name, record, fleet);
     });
-    await context.output.show({ name, revision: said.revision }, () => `${name}  ${said.text}`);
+    await context.output.show({ name, revision: result.revision }, () => `${name}  ${result.text}`);
     return EXIT_CODES.ok;
   });
 }

@@ -10,29 +10,32 @@ import type { RawApply } from './apply-fleets.ts';
 import type { RawRollback } from './change-fleets.ts';
 import type { RawLogs } from './fleet-logs.ts';
 
-/** `reeve fleet …`: workers on many machines. */
+/** `reeve fleet`. */
 export function addFleets(program: Command, act: Act): void {
   const fleet = program
     .command('fleet')
-    .summary('deploy workers to many machines')
-    .description('A fleet is a number of equal workers, kept running on the machines on which an agent runs.');
+    .summary('Deploy and scale fleets of workers')
+    .description(
+      'Manage fleets. A fleet is a group of identical workers that Reeve keeps running on hosts with an agent.',
+    );
   addApply(fleet, act);
-  addLook(fleet, act);
-  addChange(fleet, act);
+  addReadCommands(fleet, act);
+  addWriteCommands(fleet, act);
   addLogs(fleet, act);
 }
 
 function addApply(fleet: Command, act: Act): void {
   const apply = fleet
     .command('apply')
-    .summary('make fleets what a file says')
+    .summary('Create or update fleets from a file')
     .description(
-      'Makes fleets what a file says, ships their release, and follows until the new workers are healthy. A release that ' +
-        'fails goes back by itself.',
+      'Create or update fleets from a file, upload their releases, and wait until the new workers are healthy. ' +
+        'A failed release is rolled back automatically. List files to exclude in a .reeveignore file (gitignore ' +
+        'syntax) in the release directory.',
     )
-    .argument('<files...>', 'YAML or JSON, - for standard input')
-    .option('--dry-run', 'say what would be done, and do nothing')
-    .option('--no-wait', 'do not wait for the new workers');
+    .argument('<files...>', 'YAML or JSON files, or - for standard input')
+    .option('--dry-run', 'Show the changes without applying them')
+    .option('--no-wait', 'Do not wait for the new workers');
   withSettings(withAuthorship(apply))
     .addHelpText('after', examples('reeve fleet apply images.fleet.yaml', 'reeve fleet apply *.fleet.yaml --dry-run'))
     .action((files: readonly string[], raw: RawApply, self: Command) =>
@@ -40,8 +43,8 @@ function addApply(fleet: Command, act: Act): void {
     );
 }
 
-function addLook(fleet: Command, act: Act): void {
-  withSettings(fleet.command('list').summary('list the fleets').description('Lists the fleets, and how they fare.'))
+function addReadCommands(fleet: Command, act: Act): void {
+  withSettings(fleet.command('list').summary('List fleets').description('List fleets and their health.'))
     .addHelpText('after', examples('reeve fleet list', 'reeve fleet list --json'))
     .action((_raw, self: Command) =>
       act(self, async (context) => (await import('./show-fleets.ts')).listFleets(context)),
@@ -49,9 +52,9 @@ function addLook(fleet: Command, act: Act): void {
   withSettings(
     fleet
       .command('get')
-      .summary('show a fleet')
-      .description('Shows a fleet: its workers, and its latest revisions.')
-      .addArgument(nameArgument('fleet', '<name>', 'the fleet')),
+      .summary('Show a fleet')
+      .description('Show the workers and recent revisions of a fleet.')
+      .addArgument(nameArgument('fleet', '<name>', 'Fleet name')),
   )
     .addHelpText('after', examples('reeve fleet get images'))
     .action((name: string, _raw, self: Command) =>
@@ -61,17 +64,17 @@ function addLook(fleet: Command, act: Act): void {
 
 type Change = (context: Context) => Promise<ExitCode>;
 
-function addChange(fleet: Command, act: Act): void {
+function addWriteCommands(fleet: Command, act: Act): void {
   const change = async () => import('./change-fleets.ts');
   const run = (self: Command, work: Change) => act(self, work);
   withSettings(
     withAuthorship(
       fleet
         .command('scale')
-        .summary('change how many workers there are')
-        .description('Changes how many workers a fleet has; those that are too many end when their tasks have.')
-        .addArgument(nameArgument('fleet', '<name>', 'the fleet'))
-        .argument('<number>', 'how many; MIN..MAX lets the backlog decide'),
+        .summary('Change the number of workers')
+        .description('Change the number of workers in a fleet. Surplus workers exit after finishing their tasks.')
+        .addArgument(nameArgument('fleet', '<name>', 'Fleet name'))
+        .argument('<number>', 'Number of workers, or MIN..MAX to autoscale by backlog'),
     ),
   )
     .addHelpText('after', examples('reeve fleet scale images 10', 'reeve fleet scale images 2..20'))
@@ -82,12 +85,14 @@ function addChange(fleet: Command, act: Act): void {
     withAuthorship(
       fleet
         .command('rollback')
-        .summary('go back to an earlier revision')
-        .description(
-          'Makes a fleet what it was in an earlier revision: the last one with other workers, or the one that is named.',
-        )
-        .addArgument(nameArgument('fleet', '<name>', 'the fleet'))
-        .option('--to <revision>', 'the revision', wholeNumber({ min: 1, max: Number.MAX_SAFE_INTEGER })),
+        .summary('Roll back to an earlier revision')
+        .description('Roll a fleet back to an earlier revision.')
+        .addArgument(nameArgument('fleet', '<name>', 'Fleet name'))
+        .option(
+          '--to <revision>',
+          'Revision to restore (default: the last one with a different worker configuration)',
+          wholeNumber({ min: 1, max: Number.MAX_SAFE_INTEGER }),
+        ),
     ),
   )
     .addHelpText('after', examples('reeve fleet rollback images', 'reeve fleet rollback images --to 7'))
@@ -97,9 +102,9 @@ function addChange(fleet: Command, act: Act): void {
   withSettings(
     fleet
       .command('delete')
-      .summary('delete fleets')
-      .description('Deletes fleets: their workers take nothing new, and end when their tasks have.')
-      .addArgument(nameArgument('fleet', '<names...>', 'the fleets')),
+      .summary('Delete fleets')
+      .description('Delete fleets. Their workers stop taking tasks and exit after finishing the running ones.')
+      .addArgument(nameArgument('fleet', '<names...>', 'Fleet names')),
   )
     .addHelpText('after', examples('reeve fleet delete images'))
     .action((names: readonly string[], _raw, self: Command) =>
@@ -111,12 +116,12 @@ function addLogs(fleet: Command, act: Act): void {
   withSettings(
     fleet
       .command('logs')
-      .summary('show what the workers of a fleet write')
-      .description('Shows the last lines that the workers of a fleet have written, from all machines.')
-      .addArgument(nameArgument('fleet', '<name>', 'the fleet'))
-      .option('-f, --follow', 'go on with what they write, until Ctrl-C')
-      .option('--worker <name>', 'of one worker only')
-      .option('-n, --lines <number>', 'how many of each', wholeNumber({ min: 1, max: 10_000 }), 20),
+      .summary('Show the logs of a fleet')
+      .description("Show the latest log lines of a fleet's workers on all hosts.")
+      .addArgument(nameArgument('fleet', '<name>', 'Fleet name'))
+      .option('-f, --follow', 'Stream new log lines')
+      .option('--worker <name>', 'Show only this worker')
+      .option('-n, --lines <number>', 'Number of lines per worker', wholeNumber({ min: 1, max: 10_000 }), 20),
   )
     .addHelpText('after', examples('reeve fleet logs images --follow'))
     .action((name: string, raw: RawLogs, self: Command) =>

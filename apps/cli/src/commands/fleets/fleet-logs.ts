@@ -5,10 +5,10 @@ import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { fleetNamed, withFleets } from '../../fleets/fleet-access.ts';
 
-const LOOK_MS = 500;
-const ASK_MS_MAX = 10_000;
+const POLL_MS = 500;
+const REQUEST_MS_MAX = 10_000;
 
-/** The options of `reeve fleet logs`, as commander gives them. */
+/** Parsed options of `reeve fleet logs`. */
 export interface RawLogs {
   readonly follow?: true;
   readonly worker?: string;
@@ -23,57 +23,57 @@ export async function fleetLogs(context: Context, name: string, raw: RawLogs): P
     const logs = new FleetLogs(context, { store, name, raw });
     do {
       await logs.showNew();
-      if (raw.follow === true) await sleep(LOOK_MS, { signal }).catch(() => undefined);
+      if (raw.follow === true) await sleep(POLL_MS, { signal }).catch(() => undefined);
     } while (raw.follow === true && !signal.aborted);
     return EXIT_CODES.ok;
   });
 }
 
-interface Wanted {
+interface LogQuery {
   readonly store: FleetStore;
   readonly name: string;
   readonly raw: RawLogs;
 }
 
-/** A worker, and whom to ask for its log. */
-interface Logged {
+/** A worker and the agent that serves its log. */
+interface LogSource {
   readonly worker: WorkerProcess;
   readonly host: string;
   readonly address: string;
 }
 
-/** What the workers of a fleet write, as far as it was shown. */
+/** Prints the logs of a fleet's workers incrementally. */
 class FleetLogs {
   readonly #context: Context;
-  readonly #wanted: Wanted;
-  /** How far the log of each worker was read, bytes. */
-  readonly #read = new Map<string, number>();
-  /** What was said last: it is not said again and again. */
-  #remark = '';
+  readonly #query: LogQuery;
+  /** The byte offset read so far, by worker. */
+  readonly #offsets = new Map<string, number>();
+  /** The last warning, so that it is not repeated on each poll. */
+  #lastWarning = '';
 
-  constructor(context: Context, wanted: Wanted) {
+  constructor(context: Context, query: LogQuery) {
     this.#context = context;
-    this.#wanted = wanted;
+    this.#query = query;
   }
 
   async showNew(): Promise<void> {
-    const authorization = `Bearer ${await this.#wanted.store.token()}`;
+    const authorization = `Bearer ${await this.#query.store.token()}`;
     const workers = await this.#workers();
-    const problems = workers.length === 0 ? [this.#whyNone()] : [];
-    for (const logged of workers) {
+    const problems = workers.length === 0 ? [this.#noWorkersMessage()] : [];
+    for (const source of workers) {
       try {
-        await this.#show(logged, authorization);
+        await this.#show(source, authorization);
       } catch (error) {
-        problems.push(`${logged.host} does not answer: ${messageOf(error)}`);
+        problems.push(`Cannot reach host ${source.host}: ${messageOf(error)}`);
       }
     }
-    const remark = [...new Set(problems)].join('\n');
-    if (remark !== '' && remark !== this.#remark) this.#context.output.note(remark);
-    this.#remark = remark;
+    const warning = [...new Set(problems)].join('\n');
+    if (warning !== '' && warning !== this.#lastWarning) this.#context.output.note(warning);
+    this.#lastWarning = warning;
   }
 
-  async #workers(): Promise<readonly Logged[]> {
-    const { store, name, raw } = this.#wanted;
+  async #workers(): Promise<readonly LogSource[]> {
+    const { store, name, raw } = this.#query;
     return (await store.hosts()).flatMap(({ host, agent }) => {
       const own = (agent?.workers ?? []).filter(({ fleet }) => fleet === name);
       const asked = own.filter((worker) => raw.worker === undefined || raw.worker === worker.name);
@@ -81,23 +81,24 @@ class FleetLogs {
     });
   }
 
-  #whyNone(): string {
-    const { name, raw } = this.#wanted;
-    const what = raw.worker === undefined ? `${name} has no worker` : `${name} has no worker ${raw.worker}`;
-    return `${what} at this moment: "reeve fleet get ${name}" shows all`;
+  #noWorkersMessage(): string {
+    const { name, raw } = this.#query;
+    const what =
+      raw.worker === undefined ? `Fleet ${name} has no workers` : `Fleet ${name} has no worker ${raw.worker}`;
+    return `${what}. Run "reeve fleet get ${name}" for details.`;
   }
 
-  async #show({ worker, host, address }: Logged, authorization: string): Promise<void> {
+  async #show({ worker, host, address }: LogSource, authorization: string): Promise<void> {
     const { output } = this.#context;
-    const from = this.#read.get(worker.name);
-    const query = from === undefined ? `lines=${this.#wanted.raw.lines}` : `from=${from}`;
+    const from = this.#offsets.get(worker.name);
+    const query = from === undefined ? `lines=${this.#query.raw.lines}` : `from=${from}`;
     const url = `${address}/logs/${encodeURIComponent(worker.name)}?${query}`;
-    const answer = await fetch(url, { headers: { authorization }, signal: timeoutSignal(ASK_MS_MAX) });
+    const answer = await fetch(url, { headers: { authorization }, signal: timeoutSignal(REQUEST_MS_MAX) });
     const bytes = Buffer.from(await answer.arrayBuffer());
     if (!answer.ok) return;
-    // A line that is being written is shown when it is whole.
+    // A partial last line is printed once it is complete.
     const whole = bytes.lastIndexOf('\n') + 1;
-    this.#read.set(worker.name, Number(answer.headers.get('x-log-bytes') ?? 0) - (bytes.length - whole));
+    this.#offsets.set(worker.name, Number(answer.headers.get('x-log-bytes') ?? 0) - (bytes.length - whole));
     for (const line of bytes.toString('utf8', 0, whole).split('\n').slice(0, -1)) {
       await output.show({ worker: worker.name, host, line }, () => `${output.colors.dim(worker.name)}  ${line}`);
     }

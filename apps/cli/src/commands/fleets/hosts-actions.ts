@@ -1,6 +1,6 @@
 import type { Client } from '@reeve/client';
 import { type HostDrain, isDrained, type StoredHost } from '@reeve/fleets';
-import { CliError } from '../../cli-error.ts';
+import { CliError, quote } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { untilWritten } from '../../fleets/fleet-access.ts';
@@ -9,23 +9,23 @@ import { ownName } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
-/** A machine on which workers run, or could. */
+/** A host that runs workers or an agent. */
 interface Host extends StoredHost {
-  /** How many workers are registered from there. */
+  /** The number of workers registered from this host. */
   readonly workers: number;
 }
 
-/** Lists the hosts. */
+/** `reeve hosts list`. */
 export async function listHosts(context: Context): Promise<ExitCode> {
   const { output } = context;
   const hosts = await withClient(context, (client) => hostsOf(context, client));
   if (output.format === 'json') for (const host of hosts) await output.json(host);
-  else if (hosts.length === 0) output.note('no hosts: start "reeve agent" on each machine that is to run workers');
-  else await output.line(renderTable(columnsAt(Date.now()), hosts, output));
+  else if (hosts.length === 0) output.note('No hosts. Run "reeve agent" on each machine that should run workers.');
+  else await output.line(renderTable(buildColumns(Date.now()), hosts, output));
   return EXIT_CODES.ok;
 }
 
-/** Has workers on hosts take nothing new. */
+/** `reeve hosts drain`. */
 export function drainHosts(
   context: Context,
   names: readonly string[],
@@ -36,7 +36,7 @@ export function drainHosts(
   return changeHosts(context, names, { since, ...until, by: ownName(), ...(reason !== undefined && { reason }) });
 }
 
-/** Has hosts take tasks and workers again. */
+/** `reeve hosts resume`. */
 export function resumeHosts(context: Context, names: readonly string[]): Promise<ExitCode> {
   return changeHosts(context, names, undefined);
 }
@@ -49,13 +49,13 @@ async function changeHosts(context: Context, names: readonly string[], drain: Ho
     requireKnown(names, hosts);
     const store = new FleetStore(client, settings.root);
     await untilWritten(() => store.drain(names, drain));
-    const text = drain === undefined ? 'takes tasks again' : 'is drained: its workers take nothing new';
+    const text = drain === undefined ? 'resumed' : 'drained; its workers take no new tasks';
     for (const host of names) await output.show({ host, drain }, () => `${host}  ${text}`);
-    const isLeft = (host: StoredHost) => host.agent !== undefined && !isDrained(host, Date.now());
+    const isAvailable = (host: StoredHost) => host.agent !== undefined && !isDrained(host, Date.now());
     const hasFleets = hosts.some(({ host, agent }) => names.includes(host) && (agent?.workers.length ?? 0) > 0);
-    if (drain !== undefined && hasFleets && !(await store.hosts()).some(isLeft)) {
+    if (drain !== undefined && hasFleets && !(await store.hosts()).some(isAvailable)) {
       output.note(
-        'No other host takes workers of fleets, so those that run go on: start an agent elsewhere, or scale to 0.',
+        'No other host can run fleet workers, so these keep running. Start an agent elsewhere, or scale to 0.',
       );
     }
     return EXIT_CODES.ok;
@@ -66,11 +66,15 @@ async function changeHosts(context: Context, names: readonly string[], drain: Ho
 function requireKnown(names: readonly string[], hosts: readonly Host[]): void {
   const unknown = names.find((name) => !hosts.some(({ host }) => host === name));
   if (unknown === undefined) return;
-  const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, advice: 'reeve hosts list shows all.' } as const;
-  throw new CliError(facts, `there is no host ${unknown}`);
+  const facts = {
+    code: 'not_found',
+    exitCode: EXIT_CODES.notFound,
+    advice: 'Run "reeve hosts list" to see all hosts.',
+  } as const;
+  throw new CliError(facts, `Host ${quote(unknown)} not found`);
 }
 
-/** The hosts with an agent or workers, and those that are drained. */
+/** Lists the hosts that have an agent or workers, or are drained. */
 export async function hostsOf({ settings, signal }: Context, client: Client): Promise<readonly Host[]> {
   const [{ FleetStore, isHostName }, { MembershipReader }, { Layout }] = await Promise.all([
     import('@reeve/fleets'),
@@ -89,7 +93,7 @@ export async function hostsOf({ settings, signal }: Context, client: Client): Pr
   }));
 }
 
-function columnsAt(now: number) {
+function buildColumns(now: number) {
   return [
     { head: 'HOST', text: ({ host }: Host) => host },
     {
@@ -125,6 +129,6 @@ function stateText(host: Host, now: number): string {
     const time = until === undefined ? '' : ` for ${formatDuration(until - now)}`;
     return `drained${time}${by === undefined ? '' : ` by ${by}`}${reason === undefined ? '' : `: ${reason}`}`;
   }
-  if (agent !== undefined) return 'takes workers';
-  return workers > 0 ? 'takes tasks, has no agent' : 'away';
+  if (agent !== undefined) return 'active';
+  return workers > 0 ? 'active, no agent' : 'offline';
 }

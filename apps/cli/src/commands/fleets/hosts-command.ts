@@ -9,17 +9,14 @@ interface RawDrain {
   readonly reason?: string;
 }
 
-/** `reeve hosts …`: the machines on which fleets run. */
+/** `reeve hosts`. */
 export function addHosts(program: Command, act: Act): void {
   const hosts = program
     .command('hosts')
-    .summary('the machines on which workers run')
-    .description('Machines on which workers run. Those of fleets need an agent there.');
+    .summary('List, drain and resume hosts')
+    .description('Manage the hosts that run workers. Fleet workers need an agent on their host.');
   withSettings(
-    hosts
-      .command('list')
-      .summary('list the hosts')
-      .description('Lists the hosts, what runs there and what room is left.'),
+    hosts.command('list').summary('List hosts').description('List hosts with their workers, memory and state.'),
   )
     .addHelpText('after', examples('reeve hosts list'))
     .action((_raw, self: Command) =>
@@ -28,13 +25,18 @@ export function addHosts(program: Command, act: Act): void {
   withSettings(
     hosts
       .command('drain')
-      .summary('take the workers off hosts')
+      .summary('Stop assigning tasks to hosts')
       .description(
-        'Has the workers on these hosts finish what they have, and gives them nothing new. Those of fleets first start elsewhere.',
+        'Drain hosts: their workers finish running tasks and get no new ones. Fleet workers are first replaced on ' +
+          'other hosts.',
       )
-      .addArgument(nameArgument('host', '<hosts...>', 'the hosts, all at once'))
-      .option('--for <duration>', 'only for so long (default: until "reeve hosts resume")', duration)
-      .option('-m, --reason <text>', 'why, for those who ask later'),
+      .addArgument(nameArgument('host', '<hosts...>', 'Host names'))
+      .option(
+        '--for <duration>',
+        'Resume automatically after this time (default: stay drained until "reeve hosts resume")',
+        duration,
+      )
+      .option('-m, --reason <text>', 'Reason to record with the change'),
   )
     .addHelpText('after', examples('reeve hosts drain h7 h8 --for 1h', "reeve hosts drain h7 -m 'new disk'"))
     .action((names: readonly string[], raw: RawDrain, self: Command) =>
@@ -45,9 +47,9 @@ export function addHosts(program: Command, act: Act): void {
   withSettings(
     hosts
       .command('resume')
-      .summary('use hosts again')
-      .description('Gives workers on these hosts tasks again, and lets fleets use them.')
-      .addArgument(nameArgument('host', '<hosts...>', 'the hosts')),
+      .summary('Resume drained hosts')
+      .description('Resume assigning tasks and fleet workers to drained hosts.')
+      .addArgument(nameArgument('host', '<hosts...>', 'Host names')),
   )
     .addHelpText('after', examples('reeve hosts resume h7 h8'))
     .action((names: readonly string[], _raw, self: Command) =>

@@ -13,10 +13,10 @@ export async function listFleets({ output, ...rest }: Context): Promise<ExitCode
     hosts: await store.hosts(),
   }));
   if (output.format === 'json') {
-    for (const fleet of fleets) await output.json(reportOf(fleet, hosts));
+    for (const fleet of fleets) await output.json(toFleetReport(fleet, hosts));
     return EXIT_CODES.ok;
   }
-  if (fleets.length === 0) output.note('no fleets: make one with "reeve fleet apply FILE"');
+  if (fleets.length === 0) output.note('No fleets. Create one with "reeve fleet apply FILE".');
   else await output.line(renderTable(columns(hosts), fleets, output));
   return EXIT_CODES.ok;
 }
@@ -29,34 +29,37 @@ export async function getFleet(context: Context, name: string): Promise<ExitCode
     hosts: await store.hosts(),
   }));
   const { record, state } = fleet;
-  await output.show({ ...reportOf(fleet, hosts), revisions: record.revisions, workers: workersOf(name, hosts) }, () => {
-    const workers = renderTable(WORKER_COLUMNS, workersOf(name, hosts), output);
-    const revisions = record.revisions.toReversed().map(({ revision, at, author, comment = '' }) => {
-      const mark = revision === state.good ? 'good' : '';
-      return {
-        revision: String(revision),
-        mark,
-        at: formatTime(at, Date.now()),
-        author,
-        comment: comment.split('\n')[0] ?? '',
-      };
-    });
-    const history = renderTable(REVISION_COLUMNS, revisions, output);
-    return [output.colors.bold(name), state.problem, workers, '', history]
-      .filter((part) => part !== undefined)
-      .join('\n');
-  });
+  await output.show(
+    { ...toFleetReport(fleet, hosts), revisions: record.revisions, workers: listWorkers(name, hosts) },
+    () => {
+      const workers = renderTable(WORKER_COLUMNS, listWorkers(name, hosts), output);
+      const revisions = record.revisions.toReversed().map(({ revision, at, author, comment = '' }) => {
+        const mark = revision === state.good ? 'good' : '';
+        return {
+          revision: String(revision),
+          mark,
+          at: formatTime(at, Date.now()),
+          author,
+          comment: comment.split('\n')[0] ?? '',
+        };
+      });
+      const history = renderTable(REVISION_COLUMNS, revisions, output);
+      return [output.colors.bold(name), state.problem, workers, '', history]
+        .filter((part) => part !== undefined)
+        .join('\n');
+    },
+  );
   return EXIT_CODES.ok;
 }
 
-function reportOf(fleet: StoredFleet, hosts: readonly StoredHost[]): object {
+function toFleetReport(fleet: StoredFleet, hosts: readonly StoredHost[]): object {
   const { revision, spec } = latestOf(fleet.record);
   return { name: fleet.name, revision, ...progressOf(fleet, hosts), ...fleet.state, spec };
 }
 
-type Running = WorkerProcess & { readonly host: string };
+type HostedWorker = WorkerProcess & { readonly host: string };
 
-function workersOf(name: string, hosts: readonly StoredHost[]): readonly Running[] {
+function listWorkers(name: string, hosts: readonly StoredHost[]): readonly HostedWorker[] {
   return hosts
     .flatMap(({ host, agent }) => (agent?.workers ?? []).map((worker) => ({ ...worker, host })))
     .filter(({ fleet }) => fleet === name);
@@ -78,7 +81,7 @@ function columns(hosts: readonly StoredHost[]) {
       head: 'RELEASE',
       text: ({ record }: StoredFleet) => {
         const { release, handlers } = latestOf(record).spec;
-        return release?.slice(0, 12) ?? (handlers.length > 0 ? 'files of the hosts' : 'none: commands');
+        return release?.slice(0, 12) ?? (handlers.length > 0 ? 'host files' : 'none (commands)');
       },
     },
     { head: 'STATE', text: (fleet: StoredFleet) => stateText(fleet, hosts) },
@@ -88,16 +91,16 @@ function columns(hosts: readonly StoredHost[]) {
 function stateText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
   const { record, state } = fleet;
   if (state.problem !== undefined) return state.problem.split('\n')[0] ?? '';
-  if (isEmpty(progressOf(fleet, hosts))) return 'no workers wanted';
+  if (isEmpty(progressOf(fleet, hosts))) return 'scaled to zero';
   return state.good === latestOf(record).revision ? 'healthy' : 'rolling';
 }
 
 const WORKER_COLUMNS = [
-  { head: 'WORKER', text: ({ name }: Running) => name },
-  { head: 'HOST', text: ({ host }: Running) => host },
-  { head: 'PHASE', text: ({ phase }: Running) => phase },
-  { head: 'ENDED', text: ({ exits }: Running) => String(exits), align: 'right' as const },
-  { head: 'REASON', text: ({ reason = '' }: Running) => reason.split('\n')[0] ?? '' },
+  { head: 'WORKER', text: ({ name }: HostedWorker) => name },
+  { head: 'HOST', text: ({ host }: HostedWorker) => host },
+  { head: 'PHASE', text: ({ phase }: HostedWorker) => phase },
+  { head: 'EXITS', text: ({ exits }: HostedWorker) => String(exits), align: 'right' as const },
+  { head: 'REASON', text: ({ reason = '' }: HostedWorker) => reason.split('\n')[0] ?? '' },
 ];
 
 type Row = Readonly<Record<'revision' | 'mark' | 'at' | 'author' | 'comment', string>>;

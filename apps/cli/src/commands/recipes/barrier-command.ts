@@ -17,29 +17,29 @@ interface RawWait {
   readonly timeout?: number;
 }
 
-/** `reeve barrier …`: holds scripts back, or lets several begin together. `line` is what stands after "--". */
+/** `reeve barrier`. `line` holds the arguments after "--". */
 export function addBarrier(program: Command, act: Act, line?: readonly string[]): void {
   const barrier = program
     .command('barrier')
-    .summary('hold scripts back, or let several begin together')
-    .description('A barrier holds back who waits while it is closed, or lets several begin and end together.');
-  addPart(barrier, act, { verb: 'close', says: 'Closes a barrier: who waits at it stays until it is opened.' });
-  addPart(barrier, act, { verb: 'open', says: 'Opens a barrier: all who wait at it go on.' });
+    .summary('Synchronize scripts with a barrier')
+    .description('Block scripts until a barrier opens, or start and finish a group of commands together.');
+  addToggle(barrier, act, { verb: 'close', description: 'Close a barrier. Waiting clients block until it is opened.' });
+  addToggle(barrier, act, { verb: 'open', description: 'Open a barrier and release all waiting clients.' });
   addWait(barrier, act);
   addEnter(barrier, act, line);
 }
 
-interface Part {
+interface Toggle {
   readonly verb: 'open' | 'close';
-  readonly says: string;
+  readonly description: string;
 }
 
-function addPart(barrier: Command, act: Act, { verb, says }: Part): void {
+function addToggle(barrier: Command, act: Act, { verb, description }: Toggle): void {
   withSettings(
     barrier
       .command(verb)
-      .description(says)
-      .addArgument(nameArgument('barriers', '<name>', 'the barrier')),
+      .description(description)
+      .addArgument(nameArgument('barriers', '<name>', 'Barrier name')),
   )
     .addHelpText('after', examples(`reeve barrier ${verb} maintenance`))
     .action((name: string, _raw, self: Command) =>
@@ -55,9 +55,9 @@ function addPart(barrier: Command, act: Act, { verb, says }: Part): void {
 function addWait(barrier: Command, act: Act): void {
   const wait = barrier
     .command('wait')
-    .description('Waits while a barrier is closed; ends at once when it is open, or was never closed.')
-    .addArgument(nameArgument('barriers', '<name>', 'the barrier'))
-    .option('-t, --timeout <duration>', 'wait no longer than this; exit code 124 when that is over', duration);
+    .description('Wait until a barrier is open. Returns immediately if it is open or does not exist.')
+    .addArgument(nameArgument('barriers', '<name>', 'Barrier name'))
+    .option('-t, --timeout <duration>', 'Maximum time to wait; exits with 124 on timeout', duration);
   withSettings(wait)
     .addHelpText('after', examples('reeve barrier wait maintenance && ./nightly.sh'))
     .action((name: string, raw: RawWait, self: Command) => act(self, (context) => waitAt(context, name, raw)));
@@ -75,7 +75,10 @@ async function waitAt(context: Context, name: string, { timeout }: RawWait): Pro
       } catch (error) {
         if (context.stop.aborted) return EXIT_CODES.interrupted;
         if (codeOf(error) !== 'deadline_exceeded') throw error;
-        throw new CliError({ code: 'not_obtained', exitCode: EXIT_CODES.timedOut }, `the barrier "${name}" is closed`);
+        throw new CliError(
+          { code: 'not_obtained', exitCode: EXIT_CODES.timedOut },
+          `Timed out waiting for barrier "${name}" to open`,
+        );
       }
     }),
   );
@@ -85,17 +88,21 @@ function addEnter(barrier: Command, act: Act, line: readonly string[] | undefine
   const enter = barrier
     .command('enter')
     .description(
-      'Waits until --members have entered, then runs COMMAND, then waits until all of them have ended; ends with the ' +
-        'exit code of COMMAND. Without a COMMAND it ends when all are there.',
+      'Wait until --members clients have entered, run COMMAND, then wait until all of them have finished. Exits ' +
+        'with the exit code of COMMAND. Without COMMAND, exits once all members have entered.',
     )
     .usage('[options] NAME --members COUNT [-- COMMAND [ARG…]]')
-    .addArgument(nameArgument('barriers', '<name>', 'the barrier'))
-    .requiredOption('--members <count>', 'how many must be there', wholeNumber({ min: 1, max: 10_000 }))
-    .option('-t, --timeout <duration>', 'wait for the others no longer than this; exit code 124 then', duration);
+    .addArgument(nameArgument('barriers', '<name>', 'Barrier name'))
+    .requiredOption('--members <count>', 'Number of clients to wait for', wholeNumber({ min: 1, max: 10_000 }))
+    .option(
+      '-t, --timeout <duration>',
+      'Maximum time to wait for the other members; exits with 124 on timeout',
+      duration,
+    );
   withSettings(withHolding(enter))
     .addHelpText('after', examples('reeve barrier enter race --members 3 -- ./run.sh'))
     .action((name: string, raw: RawEnter, self: Command) => {
-      if (line?.length === 0) throw usageError('there is no command after "--"');
+      if (line?.length === 0) throw usageError('Missing command after "--"');
       return act(self, async (context) =>
         (await import('./barrier-enter.ts')).enterBarrier(context, { name, raw, line }),
       );

@@ -9,7 +9,7 @@ import { untilStopped } from '../../processes/until-stopped.ts';
 import type { RawHolding } from './lock-options.ts';
 import { graceMsOf, sessionOf } from './run-locked.ts';
 
-/** The options of `reeve barrier enter`, as commander gives them. */
+/** Parsed options of `reeve barrier enter`. */
 export interface RawEnter extends Pick<RawHolding, 'timeout' | 'sessionTimeout' | 'grace'> {
   readonly members: number;
 }
@@ -20,7 +20,7 @@ interface EnterLine {
   readonly line: readonly string[] | undefined;
 }
 
-/** `reeve barrier enter`: runs a command together with others. */
+/** `reeve barrier enter`. */
 export async function enterBarrier(context: Context, enter: EnterLine): Promise<ExitCode> {
   const { name, raw } = enter;
   const path = servicePath(context.settings.root, 'barriers', name);
@@ -51,11 +51,11 @@ async function runInside(context: Context, barrier: DoubleBarrier, enter: EnterL
     if (stop.aborted) return EXIT_CODES.interrupted;
     if (codeOf(error) !== 'deadline_exceeded') throw error;
     const facts = { code: 'not_obtained', exitCode: EXIT_CODES.timedOut } as const;
-    throw new CliError(facts, `fewer than ${raw.members} came to the barrier "${name}" in time`);
+    throw new CliError(facts, `Timed out waiting for ${raw.members} members at barrier "${name}"`);
   }
   if (line === undefined) return EXIT_CODES.ok;
   const graceMs = graceMsOf(raw);
-  // A session that ends ends nothing here: the others do not wait any longer, and that is told at the end.
+  // Session expiry does not stop the command. The other members stop waiting for it, which `leave` reports.
   const lost = new AbortController().signal;
   const end = await runHeld({ line, env: {}, lost, stop, graceMs, lostGraceMs: () => graceMs });
   if (end.by === 'stop') return EXIT_CODES.interrupted;
@@ -69,7 +69,7 @@ async function leave({ stop, output }: Context, barrier: DoubleBarrier, exitCode
   } catch (error) {
     if (stop.aborted) return EXIT_CODES.interrupted;
     if (codeOf(error) !== 'session_over') throw error;
-    output.note('the session ended before the command did: the others have not waited for it');
+    output.note('The session expired before the command finished, so the other members did not wait for it.');
     return exitCode;
   }
 }

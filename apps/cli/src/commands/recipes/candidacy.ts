@@ -10,10 +10,10 @@ import { untilStopped } from '../../processes/until-stopped.ts';
 import type { RawHolding } from './lock-options.ts';
 import { graceMsOf, LOSS_WORDS, lostGraceMsOf, safetyMsOf, sessionOf } from './run-locked.ts';
 
-/** How long to wait before a coordinator that did not answer is asked again, milliseconds. */
-const AGAIN_MS = 1_000;
+/** Delay before reconnecting to an unreachable coordinator. */
+const RECONNECT_MS = 1_000;
 
-/** What somebody stands for, and what runs when elected. */
+/** An election and the command to run as its leader. */
 export interface StandingOptions {
   readonly name: string;
   readonly path: string;
@@ -21,7 +21,7 @@ export interface StandingOptions {
   readonly line: readonly string[];
 }
 
-/** One who stands, again and again, until the command ends by itself or we are to stop. */
+/** Rejoins an election until the command exits by itself or this process is stopped. */
 export class Standing {
   readonly #context: Context;
   readonly #options: StandingOptions;
@@ -35,22 +35,22 @@ export class Standing {
     const { stop } = this.#context;
     for (let sessions = 1; ; sessions += 1) {
       try {
-        const end = await untilStopped(this.#context, (started) => this.#inOneSession(started));
+        const end = await untilStopped(this.#context, (started) => this.#runSession(started));
         if (end !== 'again') return end;
       } catch (error) {
-        // Whoever has stood before goes on standing while no coordinator answers.
+        // Only the first connection may fail. After that, keep retrying.
         if (sessions === 1 || codeOf(error) !== 'unreachable') throw error;
-        await sleep(AGAIN_MS, { signal: stop }).catch(() => undefined);
+        await sleep(RECONNECT_MS, { signal: stop }).catch(() => undefined);
       }
       if (stop.aborted) return EXIT_CODES.interrupted;
     }
   }
 
-  #inOneSession(started: () => void): Promise<ExitCode | 'again'> {
+  #runSession(started: () => void): Promise<ExitCode | 'again'> {
     const work = async (client: Client): Promise<ExitCode | 'again'> => {
       started();
       while (!isFinal(client.state)) {
-        const end = await this.#stand(client);
+        const end = await this.#campaign(client);
         if (end !== 'again') return end;
       }
       return 'again';
@@ -58,7 +58,7 @@ export class Standing {
     return withClient(this.#context, work, sessionOf(this.#options.raw));
   }
 
-  async #stand(client: Client): Promise<ExitCode | 'again'> {
+  async #campaign(client: Client): Promise<ExitCode | 'again'> {
     const { LeaderElection, selfDescription } = await import('@reeve/recipes');
     const { path } = this.#options;
     const election = new LeaderElection(client, { path, data: selfDescription(), safetyMs: safetyMsOf(client) });
@@ -67,17 +67,17 @@ export class Standing {
       if (event.kind === 'lost') lost.abort(event.reason);
     });
     try {
-      const candidate = await this.#elected(election, lost.signal);
+      const candidate = await this.#waitUntilElected(election, lost.signal);
       if (this.#context.stop.aborted) return EXIT_CODES.interrupted;
       if (candidate === undefined) return 'again';
-      return this.#after(await this.#lead(client, candidate, lost.signal), lost.signal.reason);
+      return this.#nextStep(await this.#lead(client, candidate, lost.signal), lost.signal.reason);
     } finally {
       await election.stop();
     }
   }
 
-  /** Resolves when elected; with nobody when that will not be, because we are to stop or the place in line is lost. */
-  async #elected(election: LeaderElection, lost: AbortSignal): Promise<Candidate | undefined> {
+  /** Resolves when elected, or with undefined if this process is stopping or its candidate znode is lost. */
+  async #waitUntilElected(election: LeaderElection, lost: AbortSignal): Promise<Candidate | undefined> {
     const { stop } = this.#context;
     const over = AbortSignal.any([stop, lost]);
     const elected = new Promise<void>((resolve) => {
@@ -88,7 +88,7 @@ export class Standing {
     try {
       await election.start({ signal: over });
     } catch (error) {
-      // What the coordinator refuses, it refuses again.
+      // A request that the coordinator rejected would be rejected again.
       const isRefused = error instanceof ClientError && !stop.aborted;
       if (!isRefused && (over.aborted || codeOf(error) === 'session_over')) return undefined;
       throw error;
@@ -105,11 +105,11 @@ export class Standing {
     return runHeld({ line, env, lost, stop, graceMs: graceMsOf(raw), lostGraceMs });
   }
 
-  #after({ by, exitCode }: HeldEnd, reason: LossReason): ExitCode | 'again' {
+  #nextStep({ by, exitCode }: HeldEnd, reason: LossReason): ExitCode | 'again' {
     if (by !== 'loss') return by === 'stop' ? EXIT_CODES.interrupted : exitCode;
     const { name } = this.#options;
     this.#context.output.note(
-      `no longer elected for "${name}", and the command ended: ${LOSS_WORDS[reason]}; stands again`,
+      `Lost leadership of "${name}" and stopped the command: ${LOSS_WORDS[reason]}. Rejoining the election.`,
     );
     return 'again';
   }

@@ -10,29 +10,29 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { commandLine, type RawHolding, withHolding } from './lock-options.ts';
 
-/** The options of `reeve elect`, as commander gives them. */
+/** Parsed options of `reeve elect`. */
 interface RawElect extends RawHolding {
   readonly who?: true;
 }
 
 const help = examples(
-  'reeve elect scheduler -- ./scheduler         # on several machines: it runs on one of them',
+  'reeve elect scheduler -- ./scheduler         # run on several machines; one is active',
   'reeve elect --who scheduler',
 );
 
-/** `reeve elect`: runs a command while elected. `line` is what stands after "--". */
+/** `reeve elect`. `line` holds the arguments after "--". */
 export function addElect(program: Command, act: Act, line: readonly string[] | undefined): void {
   const elect = program
     .command('elect')
-    .summary('run a command while elected')
+    .summary('Run a command as the elected leader')
     .description(
-      'Stands for election and runs COMMAND while elected. When the election is lost, COMMAND is ended before anybody else ' +
-        'can be elected, and we stand again, until Ctrl-C. When COMMAND ends by itself, so do we, with its exit code. ' +
-        'COMMAND finds a number in REEVE_FENCE that grows from one leader to the next.',
+      'Join a leader election and run COMMAND while this process is the leader. If leadership is lost, stop ' +
+        'COMMAND before another candidate is elected, then rejoin. If COMMAND exits, exit with its exit code. ' +
+        'REEVE_FENCE holds a fencing token that increases with each leader.',
     )
     .usage('[options] NAME -- COMMAND [ARG…]')
-    .addArgument(nameArgument('elections', '<name>', 'the election'))
-    .option('--who', 'say who leads and who stands');
+    .addArgument(nameArgument('elections', '<name>', 'Election name'))
+    .option('--who', 'List the leader and the other candidates');
   withSettings(withHolding(elect))
     .addHelpText('after', help)
     .action((name: string, raw: RawElect, self: Command) =>
@@ -46,7 +46,7 @@ async function runElect(
 ): Promise<ExitCode> {
   const path = servicePath(context.settings.root, 'elections', name);
   if (raw.who === true) {
-    if (line !== undefined) throw usageError('--who runs no command');
+    if (line !== undefined) throw usageError('--who cannot be combined with a command');
     return withClient(context, (client) => showCandidates(context, client, path));
   }
   const command = commandLine(line, `reeve elect ${name} -- ./scheduler`);

@@ -11,7 +11,7 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { commandLine, type RawHolding, withHolding, withWaiting } from './lock-options.ts';
 
-/** The options of `reeve lock`, as commander gives them. */
+/** Parsed options of `reeve lock`. */
 interface RawLock extends RawHolding {
   readonly shared?: true;
   readonly who?: true;
@@ -20,27 +20,27 @@ interface RawLock extends RawHolding {
 
 const help = examples(
   'reeve lock nightly-backup -- ./backup.sh',
-  'reeve lock --try report -- ./report.sh        # from cron on several machines: one of them runs it',
+  'reeve lock --try report -- ./report.sh        # from cron on several machines; one runs it',
   'reeve lock --timeout 30s deploy -- ./deploy.sh',
-  'reeve lock --shared catalogue -- ./read.sh    # many at once, while nobody holds it alone',
+  'reeve lock --shared catalogue -- ./read.sh    # read lock: many holders, no writer',
   'reeve lock --who deploy',
 );
 
-/** `reeve lock`: runs a command while a lock is held. `line` is what stands after "--". */
+/** `reeve lock`. `line` holds the arguments after "--". */
 export function addLock(program: Command, act: Act, line: readonly string[] | undefined): void {
   const lock = program
     .command('lock')
-    .summary('run a command while a lock is held')
+    .summary('Run a command while holding a distributed lock')
     .description(
-      'Waits for a lock and runs COMMAND while it is held; ends with the exit code of COMMAND. COMMAND finds a number in ' +
-        'REEVE_FENCE that grows from one holder to the next. When the lock is lost, COMMAND is ended before anybody else ' +
-        'can have it, and the exit code is 6.',
+      'Acquire a lock, run COMMAND, and exit with its exit code. REEVE_FENCE holds a fencing token that ' +
+        'increases with each holder. If the lock is lost, stop COMMAND before another client can acquire it, and ' +
+        'exit with 6.',
     )
     .usage('[options] NAME -- COMMAND [ARG…]')
-    .addArgument(nameArgument('locks', '<name>', 'the lock'))
-    .option('--shared', 'hold it together with others who share it')
-    .option('--who', 'say who holds it and who waits for it')
-    .option('--revoke', 'ask whoever holds it to give it back');
+    .addArgument(nameArgument('locks', '<name>', 'Lock name'))
+    .option('--shared', 'Acquire a shared (read) lock')
+    .option('--who', 'List the holders and waiters')
+    .option('--revoke', 'Ask the holders to release the lock');
   withSettings(withHolding(withWaiting(lock)))
     .addHelpText('after', help)
     .action((name: string, raw: RawLock, self: Command) =>
@@ -58,7 +58,7 @@ async function runLock(context: Context, { name, raw, line }: LockLine): Promise
   const path = servicePath(context.settings.root, 'locks', name);
   const { Mutex, ReadWriteLock } = await import('@reeve/recipes');
   if (line !== undefined && (raw.who === true || raw.revoke === true))
-    throw usageError('--who and --revoke run no command');
+    throw usageError('--who and --revoke cannot be combined with a command');
   if (raw.who === true) {
     await withClient(context, async (client) =>
       showParticipants(context.output, await new ReadWriteLock(client, { path }).participants()),
@@ -70,17 +70,18 @@ async function runLock(context: Context, { name, raw, line }: LockLine): Promise
   if (raw.revoke === true) return withClient(context, (client) => revoke(context, lockOn(client), name));
   const { runHolding } = await import('./run-locked.ts');
   const example = `reeve lock ${name} -- ./backup.sh`;
-  return runHolding(context, { what: `the lock "${name}"`, raw, line: commandLine(line, example), on: lockOn });
+  return runHolding(context, { what: `lock "${name}"`, raw, line: commandLine(line, example), on: lockOn });
 }
 
-/** Asks whoever holds it to give it back. */
+/** Asks the current holders to release the lock or lease. */
 export async function revoke(
   { output }: Context,
   held: { participants(): Promise<readonly Participant[]>; askToRevoke(): Promise<number> },
   name: string,
 ): Promise<ExitCode> {
   const asked = await held.askToRevoke();
-  const words = asked === 0 ? `nobody holds "${name}"` : `asked ${asked} to give "${name}" back`;
-  await output.show({ asked }, () => words);
+  const message =
+    asked === 0 ? `"${name}" is not held` : `Asked ${asked} ${asked === 1 ? 'holder' : 'holders'} to release "${name}"`;
+  await output.show({ asked }, () => message);
   return EXIT_CODES.ok;
 }

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
 
-/** The options of commands that run another one while they hold something, as commander gives them. */
+/** Parsed options of commands that run a user command under a lock, lease or election. */
 export interface RawHolding {
   readonly timeout?: number;
   readonly try?: true;
@@ -12,28 +12,28 @@ export interface RawHolding {
   readonly revocable?: true;
 }
 
-/** Adds the options of a command that runs another one while it holds something. */
+/** Adds `--session-timeout` and `--grace`. */
 export function withHolding(command: Command): Command {
   return command
     .option(
       '--session-timeout <duration>',
-      'how long the servers wait for a sign of life (default: 10s)',
+      'Heartbeat timeout before the session expires (default: 10s)',
       sessionDuration,
     )
-    .option('--grace <duration>', 'how long COMMAND has to end before it is killed (default: 10s)', duration);
+    .option('--grace <duration>', 'Time that COMMAND gets to exit before it is killed (default: 10s)', duration);
 }
 
-/** Adds the options that say how long to wait for it. */
+/** Adds the options that control waiting for a lock or lease. */
 export function withWaiting(command: Command): Command {
   return command
-    .option('-t, --timeout <duration>', 'wait no longer than this; exit code 124 when that is over', duration)
-    .option('-n, --try', 'do not wait at all')
-    .option('-q, --quiet', 'say nothing when it was not obtained')
-    .option('--revocable', 'end COMMAND, and release, when somebody asks for it with --revoke');
+    .option('-t, --timeout <duration>', 'Maximum time to wait; exits with 124 on timeout', duration)
+    .option('-n, --try', 'Fail immediately instead of waiting')
+    .option('-q, --quiet', 'Print no error if it cannot be acquired')
+    .option('--revocable', 'Stop COMMAND and release when another client runs --revoke');
 }
 
-/** The command line behind "--". Throws `usage` where there is none. */
+/** Returns the user command after "--". @throws CliError `usage` if there is none */
 export function commandLine(line: readonly string[] | undefined, example: string): readonly string[] {
   if (line !== undefined && line.length > 0) return line;
-  throw usageError('there is no command to run', `Put it behind "--": ${example}`);
+  throw usageError('No command to run', `Put it after "--": ${example}`);
 }

@@ -12,12 +12,15 @@ import type { RawTake } from './queue-take.ts';
 const priority = wholeNumber({ min: 0, max: 999 });
 const count = wholeNumber({ min: 1, max: 1_000_000 });
 
-/** `reeve queue …`: puts items into queues, takes them out, looks at them. `line` is what stands after "--". */
+/** `reeve queue`: the queue recipe for raw items. `line` holds the arguments after "--". */
 export function addQueue(program: Command, act: Act, line?: readonly string[]): void {
   const queue = program
     .command('queue')
-    .summary('put items into a queue, and take them out')
-    .description('Queues of items that are taken once, and come back when who took them fails or dies.');
+    .summary('Enqueue and dequeue raw items')
+    .description(
+      'Use a distributed queue of raw items. Each item goes to one consumer and is requeued if that consumer ' +
+        'fails. For task queues, see "reeve queues".',
+    );
   addPut(queue, act);
   addTake(queue, act, line);
   addLs(queue, act);
@@ -27,18 +30,18 @@ export function addQueue(program: Command, act: Act, line?: readonly string[]): 
 function addPut(queue: Command, act: Act): void {
   const put = queue
     .command('put')
-    .summary('put items into a queue')
+    .summary('Enqueue items')
     .description(
-      'Puts each DATA as an item: text as it stands, @FILE, or - for standard input, of 1,000,000 bytes at most.',
+      'Enqueue each DATA argument as an item of up to 1,000,000 bytes: literal text, @FILE, or - for standard input.',
     )
-    .addArgument(nameArgument('queues', '<name>', 'the queue; made when it is missing'))
-    .argument('[data...]', 'the items; standard input unless given')
-    .option('--lines', 'each line of standard input is an item of its own')
-    .option('--priority <number>', 'lower goes first, 0 to 999 (default: 100)', priority)
-    .option('--delay <duration>', 'cannot be taken before this time has passed, such as 30s', duration)
-    .option('--limit <count>', 'wait for room when there are so many items already', count)
-    .option('-t, --timeout <duration>', 'wait no longer than this; exit code 124 when that is over', duration)
-    .option('-n, --try', 'do not wait for room; exit code 5 when there is none');
+    .addArgument(nameArgument('queues', '<name>', 'Queue name; created if missing'))
+    .argument('[data...]', 'Items (default: standard input)')
+    .option('--lines', 'Enqueue each line of standard input as an item')
+    .option('--priority <number>', 'Priority from 0 to 999; lower goes first (default: 100)', priority)
+    .option('--delay <duration>', 'Delay before the item becomes available, such as 30s', duration)
+    .option('--limit <count>', 'Wait while the queue already holds this many items', count)
+    .option('-t, --timeout <duration>', 'Maximum time to wait; exits with 124 on timeout', duration)
+    .option('-n, --try', 'Exit with 5 instead of waiting if the queue is full');
   withSettings(put)
     .addHelpText(
       'after',
@@ -57,20 +60,24 @@ function addPut(queue: Command, act: Act): void {
 function addTake(queue: Command, act: Act, line: readonly string[] | undefined): void {
   const take = queue
     .command('take')
-    .summary('take items out of a queue')
+    .summary('Dequeue items')
     .description(
-      'Waits for an item and prints it, or gives it to COMMAND as its standard input. An item for which COMMAND ends with ' +
-        '0 is done; otherwise it goes back into the queue, also when this process dies. COMMAND finds REEVE_ITEM, ' +
-        'REEVE_ATTEMPT and REEVE_FENCE in its environment.',
+      'Wait for an item and print it, or pipe it to COMMAND. The item is acknowledged if COMMAND exits with 0, ' +
+        'and requeued if COMMAND fails or this process dies. COMMAND receives REEVE_ITEM, REEVE_ATTEMPT and ' +
+        'REEVE_FENCE in its environment.',
     )
     .usage('[options] NAME [-- COMMAND [ARG…]]')
-    .addArgument(nameArgument('queues', '<name>', 'the queue; made when it is missing'))
-    .option('--count <count>', 'take so many items, one after the other (default: 1)', count)
-    .option('-f, --follow', 'take one after the other until Ctrl-C, also when COMMAND fails')
-    .option('-t, --timeout <duration>', 'wait for each no longer than this; exit code 124 when that is over', duration)
-    .option('-n, --try', 'do not wait at all')
-    .option('--raw', 'print items as they are, without a line end behind each')
-    .option('--attempts <count>', 'an item that fails for the so-manieth time goes to the queue NAME.failed', count);
+    .addArgument(nameArgument('queues', '<name>', 'Queue name; created if missing'))
+    .option('--count <count>', 'Number of items to take, one at a time (default: 1)', count)
+    .option('-f, --follow', 'Keep taking items until interrupted, even if COMMAND fails')
+    .option('-t, --timeout <duration>', 'Maximum time to wait for each item; exits with 124 on timeout', duration)
+    .option('-n, --try', 'Fail immediately if the queue is empty')
+    .option('--raw', 'Print items without a trailing newline')
+    .option(
+      '--attempts <count>',
+      'Move an item to the dead-letter queue NAME.failed after this many failed attempts',
+      count,
+    );
   withSettings(withHolding(take))
     .addHelpText(
       'after',
@@ -88,10 +95,10 @@ function addTake(queue: Command, act: Act, line: readonly string[] | undefined):
 function addLs(queue: Command, act: Act): void {
   const ls = queue
     .command('ls')
-    .summary('list the queues, or the items of one')
-    .description('Lists the queues, or the items of one in the order in which they are taken.')
-    .addArgument(nameArgument('queues', '[name]', 'the queue'))
-    .option('--limit <count>', 'so many items at most (default: 100)', count);
+    .summary('List queues or the items in a queue')
+    .description('List all queues, or the items in one queue in delivery order.')
+    .addArgument(nameArgument('queues', '[name]', 'Queue name'))
+    .option('--limit <count>', 'Maximum number of items to list (default: 100)', count);
   withSettings(ls)
     .addHelpText('after', examples('reeve queue ls', 'reeve queue ls mails', 'reeve queue ls --json mails'))
     .action((name: string | undefined, raw: RawQueueLs, self: Command) =>
@@ -102,9 +109,9 @@ function addLs(queue: Command, act: Act): void {
 function addStats(queue: Command, act: Act): void {
   const stats = queue
     .command('stats')
-    .summary('count what is in a queue')
-    .description('Counts what is in a queue, and who waits.')
-    .addArgument(nameArgument('queues', '<name>', 'the queue'));
+    .summary('Show queue statistics')
+    .description('Show the item counts of a queue and the number of waiting clients.')
+    .addArgument(nameArgument('queues', '<name>', 'Queue name'));
   withSettings(stats)
     .addHelpText('after', examples('reeve queue stats mails', 'reeve queue stats --json mails'))
     .action((name: string, _raw, self: Command) =>

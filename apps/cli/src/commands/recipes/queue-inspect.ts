@@ -10,23 +10,23 @@ import { type Column, renderTable } from '../../output/table.ts';
 
 const ITEMS_DEFAULT = 100;
 
-/** The options of `reeve queue ls`, as commander gives them. */
+/** Parsed options of `reeve queue ls`. */
 export interface RawQueueLs {
   readonly limit?: number;
 }
 
-/** `reeve queue ls`: the queues, or the items of one. */
+/** `reeve queue ls`. */
 export async function listQueue(context: Context, name: string | undefined, raw: RawQueueLs): Promise<ExitCode> {
   return withClient(context, (client) =>
     name === undefined ? listQueues(context, client) : listItems(context, client, { name, raw }),
   );
 }
 
-/** `reeve queue stats`: how much there is, and who waits. */
+/** `reeve queue stats`. */
 export async function showQueueStats(context: Context, name: string): Promise<ExitCode> {
   const { output } = context;
   return withClient(context, async (client) => {
-    const stats = await statsOf(context, client, await known(context, client, name));
+    const stats = await readStats(context, client, await requireQueue(context, client, name));
     await output.show({ queue: name, ...stats }, () => statsText(stats, Date.now()));
     return EXIT_CODES.ok;
   });
@@ -38,13 +38,13 @@ interface QueueRow extends QueueStats {
 
 async function listQueues(context: Context, client: Client): Promise<ExitCode> {
   const { output, settings } = context;
-  const names = [...(await childrenOf(client, `${settings.root}/queues`))].sort();
+  const names = [...(await listChildren(client, `${settings.root}/queues`))].sort();
   const rows: QueueRow[] = [];
   for (const queue of names)
-    rows.push({ queue, ...(await statsOf(context, client, servicePath(settings.root, 'queues', queue))) });
+    rows.push({ queue, ...(await readStats(context, client, servicePath(settings.root, 'queues', queue))) });
   if (output.format === 'json') for (const row of rows) await output.json(row);
   else if (rows.length > 0) await output.line(renderTable(queueColumns, rows, output));
-  else output.note('no queues: make one with "reeve queue put"');
+  else output.note('No queues. Create one with "reeve queue put".');
   return EXIT_CODES.ok;
 }
 
@@ -54,32 +54,32 @@ async function listItems(
   { name, raw }: { readonly name: string; readonly raw: RawQueueLs },
 ): Promise<ExitCode> {
   const { output, signal } = context;
-  const path = await known(context, client, name);
+  const path = await requireQueue(context, client, name);
   const { Queue } = await import('@reeve/recipes');
   const count = raw.limit ?? ITEMS_DEFAULT;
   const items = await new Queue(client, { path }).list({ count: count + 1, signal });
   const shown = items.slice(0, count);
   if (output.format === 'json') for (const item of shown) await output.json(item);
   else if (shown.length > 0) await output.line(renderTable(itemColumns(Date.now()), shown, output));
-  else output.note(`the queue "${name}" is empty`);
-  if (items.length > count) output.note('there are more: see them with --limit');
+  else output.note(`Queue "${name}" is empty.`);
+  if (items.length > count) output.note('More items exist. Increase --limit to see them.');
   return EXIT_CODES.ok;
 }
 
-async function statsOf({ signal }: Context, client: Client, path: string): Promise<QueueStats> {
+async function readStats({ signal }: Context, client: Client, path: string): Promise<QueueStats> {
   const { Queue } = await import('@reeve/recipes');
   return new Queue(client, { path }).stats({ signal });
 }
 
-/** The path of a queue that is there. */
-async function known({ settings }: Context, client: Client, name: string): Promise<string> {
+/** Returns the path of a queue, and fails if the queue does not exist. */
+async function requireQueue({ settings }: Context, client: Client, name: string): Promise<string> {
   const path = servicePath(settings.root, 'queues', name);
   if ((await client.exists(path)) !== undefined) return path;
-  const advice = 'See which there are with "reeve queue ls"; "reeve queue put" makes one.';
-  throw new CliError({ code: 'usage', exitCode: EXIT_CODES.notFound, advice }, `there is no queue "${name}"`);
+  const advice = 'List queues with "reeve queue ls", or create one with "reeve queue put".';
+  throw new CliError({ code: 'usage', exitCode: EXIT_CODES.notFound, advice }, `Queue "${name}" not found`);
 }
 
-async function childrenOf(client: Client, path: string): Promise<readonly string[]> {
+async function listChildren(client: Client, path: string): Promise<readonly string[]> {
   try {
     return await client.getChildren(path);
   } catch (error) {
@@ -89,7 +89,7 @@ async function childrenOf(client: Client, path: string): Promise<readonly string
 }
 
 function statsText(stats: QueueStats, now: number): string {
-  const due = stats.nextDueMs === undefined ? '' : `, the next one due ${formatTime(stats.nextDueMs, now)}`;
+  const due = stats.nextDueMs === undefined ? '' : `, next due ${formatTime(stats.nextDueMs, now)}`;
   return [
     `ready    ${stats.ready}`,
     `taken    ${stats.taken}`,

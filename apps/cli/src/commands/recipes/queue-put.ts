@@ -7,10 +7,10 @@ import { servicePath } from '../../input/service-name.ts';
 import { textLines } from '../../input/text-lines.ts';
 import { untilStopped } from '../../processes/until-stopped.ts';
 
-/** Lines of standard input that are put at once. */
-const LINES_AT_ONCE = 256;
+/** Batch size for `--lines`. */
+const BATCH_LINES = 256;
 
-/** The options of `reeve queue put`, as commander gives them. */
+/** Parsed options of `reeve queue put`. */
 export interface RawPut {
   readonly lines?: true;
   readonly priority?: number;
@@ -26,13 +26,14 @@ interface PutLine {
   readonly raw: RawPut;
 }
 
-/** `reeve queue put`: puts items; says how many where there may be many. */
+/** `reeve queue put`. */
 export async function putIntoQueue(context: Context, line: PutLine): Promise<ExitCode> {
   const { name, raw } = line;
   const path = servicePath(context.settings.root, 'queues', name);
-  refuseContradictions(line);
+  validateOptions(line);
   const { Queue } = await import('@reeve/recipes');
-  const batches = raw.lines === true ? linesOf(process.stdin, context.stop) : [await itemsOf(line, context.stop)];
+  const batches =
+    raw.lines === true ? readLineBatches(process.stdin, context.stop) : [await readItems(line, context.stop)];
   return untilStopped(context, (started) =>
     withClient(context, async (client) => {
       started();
@@ -50,44 +51,47 @@ export async function putIntoQueue(context: Context, line: PutLine): Promise<Exi
         await queue.stop();
       }
       if (context.output.format === 'json') await context.output.json({ queue: name, items });
-      else if (raw.lines === true || items > 1) context.output.note(`put ${items} items`);
+      else if (raw.lines === true || items > 1) context.output.note(`Enqueued ${items} items`);
       return EXIT_CODES.ok;
     }),
   );
 }
 
-function refuseContradictions({ data, raw }: PutLine): void {
+function validateOptions({ data, raw }: PutLine): void {
   if (raw.lines === true && data.length > 0 && data.join() !== '-')
-    throw usageError('--lines reads items from standard input, but there is data as well', 'Leave one of them out.');
-  if (data.filter((word) => word === '-').length > 1) throw usageError('standard input can be one item only');
+    throw usageError('--lines reads standard input and cannot be combined with DATA arguments', 'Remove one of them.');
+  if (data.filter((word) => word === '-').length > 1) throw usageError('Standard input (-) can only be used once');
   if (raw.limit === undefined && (raw.try === true || raw.timeout !== undefined))
-    throw usageError('--try and --timeout are about room, but there is no limit', 'Say one with --limit.');
-  if (raw.try === true && raw.timeout !== undefined) throw usageError('--try does not wait: it takes no --timeout');
+    throw usageError('--try and --timeout require --limit', 'Without a limit, the queue is never full.');
+  if (raw.try === true && raw.timeout !== undefined) throw usageError('--try cannot be combined with --timeout');
 }
 
-async function itemsOf({ data, name }: PutLine, stop: AbortSignal): Promise<readonly Buffer[]> {
+async function readItems({ data, name }: PutLine, stop: AbortSignal): Promise<readonly Buffer[]> {
   const words = data.length === 0 ? ['-'] : data;
   if (data.length === 0 && process.stdin.isTTY === true)
-    throw usageError('nothing to put', `Say what: reeve queue put ${name} "some text"; or - to type it in.`);
+    throw usageError(
+      'No items to enqueue',
+      `Example: reeve queue put ${name} "some text". Use - to read standard input.`,
+    );
   const items: Buffer[] = [];
   for (const word of words) items.push(await readBytes(word, process.stdin, stop));
   return items;
 }
 
-async function* linesOf(input: Readable, signal: AbortSignal): AsyncGenerator<readonly Buffer[]> {
+async function* readLineBatches(input: Readable, signal: AbortSignal): AsyncGenerator<readonly Buffer[]> {
   let batch: Buffer[] = [];
   let failure: unknown;
   try {
     for await (const text of textLines(addAbortSignal(signal, input), 'standard input')) {
       batch.push(Buffer.from(text));
-      if (batch.length < LINES_AT_ONCE) continue;
+      if (batch.length < BATCH_LINES) continue;
       yield batch;
       batch = [];
     }
   } catch (error) {
     failure = error;
   }
-  // The lines before one that cannot be read, or before the end of patience, are items.
+  // Lines read before an error or an interrupt are still enqueued.
   yield batch;
   if (failure !== undefined && !signal.aborted) throw failure;
 }

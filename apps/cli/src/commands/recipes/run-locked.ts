@@ -10,73 +10,72 @@ import { type HeldEnd, runHeld } from '../../processes/gated-command.ts';
 import { untilStopped } from '../../processes/until-stopped.ts';
 import type { RawHolding } from './lock-options.ts';
 
-/** How long a command has to end unless the command line says something else, milliseconds. */
+/** Default of `--grace`. */
 const GRACE_MS = 10_000;
-/** A person at a terminal is told after so long what is waited for, milliseconds. */
-const TELL_AFTER_MS = 1_000;
+/** On a terminal, print the current holder after waiting this long. */
+const NOTICE_AFTER_MS = 1_000;
 
-/** What is to be held, and what runs meanwhile. */
-export interface Holding {
-  /** How it is called in messages, such as `the lock "backup"`. */
+/** A lock or lease, and the command to run while holding it. */
+export interface LockedCommand {
+  /** The name used in messages, such as `lock "backup"`. */
   readonly what: string;
   readonly raw: RawHolding;
   readonly line: readonly string[];
-  /** What waits for it, on a fresh client. */
-  readonly on: (client: Client, safetyMs: number) => Obtainable;
+  /** Creates the recipe on a new client. */
+  readonly on: (client: Client, safetyMs: number) => Acquirable;
 }
 
-/** Something that can be waited for and held. */
-interface Obtainable {
+/** A lock or semaphore. */
+interface Acquirable {
   acquire(options: WaitOptions): Promise<Lease>;
   participants(): Promise<readonly Participant[]>;
 }
 
-/** What the losses mean, for people. */
 export const LOSS_WORDS: Readonly<Record<LossReason, string>> = {
-  session_over: 'the session is over',
-  session_suspended: 'no coordinator answered for too long',
-  removed: 'somebody has deleted its znode',
-  refused: 'the coordinator refuses to show it any more',
+  session_over: 'the session expired',
+  session_suspended: 'the coordinator was unreachable for too long',
+  removed: 'its znode was deleted',
+  refused: 'the coordinator denied access to its znode',
 };
 
-/** The options of a client whose session is held on to. Out of touch, a quarter of the time-out is left to let go. */
+/** Client options for the session that holds the lock. */
 export function sessionOf({ sessionTimeout }: RawHolding): { readonly sessionTimeoutMs?: number } {
   return sessionTimeout === undefined ? {} : { sessionTimeoutMs: sessionTimeout };
 }
 
-/** When a holder that runs a command lets go: early enough to end the command. */
+/** The safety margin: a disconnected holder gives up this long before its session can expire, to stop the command. */
 export function safetyMsOf({ sessionTimeoutMs }: Client): number {
   return sessionTimeoutMs / 4;
 }
 
-/** How long a command may still run when what it holds is lost: a twelfth of the time-out before the session may end. */
+/** The grace period after a loss. It ends a twelfth of the session timeout before the session can expire. */
 export function lostGraceMsOf({ sessionDeadline, sessionTimeoutMs }: Client): number {
   const leftMs = sessionDeadline - sessionTimeoutMs / 12 - monotonicClock.now();
   return Math.max(0, Math.min(sessionTimeoutMs / 6, leftMs));
 }
 
-/** How long a command has to end when nothing hurries. */
+/** The grace period for a normal stop. */
 export function graceMsOf({ grace = GRACE_MS }: RawHolding): number {
   return grace;
 }
 
-/** Waits for something, runs a command line while it is held, and gives it back. Says what to exit with. */
-export async function runHolding(context: Context, holding: Holding): Promise<ExitCode> {
-  const { raw } = holding;
-  if (raw.try === true && raw.timeout !== undefined) throw usageError('--try does not wait: it takes no --timeout');
+/** Acquires a lock or lease, runs the command, and releases it. Returns the exit code. */
+export async function runHolding(context: Context, locked: LockedCommand): Promise<ExitCode> {
+  const { raw } = locked;
+  if (raw.try === true && raw.timeout !== undefined) throw usageError('--try cannot be combined with --timeout');
   const timeoutMs = raw.try === true ? 0 : raw.timeout;
   const giveUpAt = timeoutMs === undefined ? undefined : monotonicClock.now() + timeoutMs;
   for (;;) {
     const leftMs = giveUpAt === undefined ? undefined : Math.max(0, giveUpAt - monotonicClock.now());
     const end = await untilStopped(context, (started) =>
-      withClient(context, (client) => holdOnce(context, client, { ...holding, leftMs, started }), sessionOf(raw)),
+      withClient(context, (client) => holdOnce(context, client, { ...locked, leftMs, started }), sessionOf(raw)),
     );
     if (end !== 'again') return end;
-    context.output.note(`the place in line for ${holding.what} was lost: stands in line again`);
+    context.output.note(`Lost the position in the wait queue for ${locked.what}; waiting again.`);
   }
 }
 
-interface Attempt extends Holding {
+interface Attempt extends LockedCommand {
   readonly leftMs: number | undefined;
   readonly started: () => void;
 }
@@ -84,16 +83,16 @@ interface Attempt extends Holding {
 async function holdOnce(context: Context, client: Client, attempt: Attempt): Promise<ExitCode | 'again'> {
   attempt.started();
   const { stop } = context;
-  const obtainable = attempt.on(client, safetyMsOf(client));
+  const recipe = attempt.on(client, safetyMsOf(client));
   let lease: Lease;
   try {
-    lease = await telling(context, attempt, obtainable);
+    lease = await acquireWithNotice(context, attempt, recipe);
   } catch (error) {
     if (stop.aborted) return EXIT_CODES.interrupted;
     if (codeOf(error) === 'session_over' || codeOf(error) === 'lost') return 'again';
     if (codeOf(error) !== 'deadline_exceeded') throw error;
     if (attempt.raw.quiet === true) return EXIT_CODES.timedOut;
-    throw await notObtained(attempt, obtainable);
+    throw await notObtained(attempt, recipe);
   }
   try {
     return await runWith(context, client, { ...attempt, lease });
@@ -123,37 +122,37 @@ async function runWith(
     graceMs: graceMsOf(raw),
     lostGraceMs: () => lostGraceMsOf(client),
   });
-  return exitCodeOf(end, () => lostError(what, reason));
+  return toExitCode(end, () => lostError(what, reason));
 }
 
-function exitCodeOf({ by, exitCode }: HeldEnd, lost: () => CliError): ExitCode {
+function toExitCode({ by, exitCode }: HeldEnd, lost: () => CliError): ExitCode {
   if (by === 'loss') throw lost();
   return by === 'stop' ? EXIT_CODES.interrupted : exitCode;
 }
 
 function lostError(what: string, reason: LossReason): CliError {
-  const advice = 'What it had begun may be half done: look, before it runs again.';
+  const advice = 'Check for partial work before running the command again.';
   const facts = { code: 'lost', exitCode: EXIT_CODES.lost, advice } as const;
-  return new CliError(facts, `${what} was lost, and the command ended: ${LOSS_WORDS[reason]}`);
+  return new CliError(facts, `Lost ${what} and stopped the command: ${LOSS_WORDS[reason]}`);
 }
 
-/** Tells a person at a terminal, after a while, what is waited for. */
-async function telling({ output, stop }: Context, attempt: Attempt, obtainable: Obtainable): Promise<Lease> {
+/** Acquires the lease. On a terminal, prints the current holder if that takes a while. */
+async function acquireWithNotice({ output, stop }: Context, attempt: Attempt, recipe: Acquirable): Promise<Lease> {
   const timer = setTimeout(async () => {
     if (process.stderr.isTTY !== true) return;
-    const [first] = await obtainable.participants().catch(() => []);
-    if (first !== undefined) output.note(`waiting for ${attempt.what}, held by ${describeParticipant(first)}`);
-  }, TELL_AFTER_MS);
+    const [first] = await recipe.participants().catch(() => []);
+    if (first !== undefined) output.note(`Waiting for ${attempt.what}, held by ${describeParticipant(first)}`);
+  }, NOTICE_AFTER_MS);
   try {
-    return await obtainable.acquire({ signal: stop, timeoutMs: attempt.leftMs });
+    return await recipe.acquire({ signal: stop, timeoutMs: attempt.leftMs });
   } finally {
     clearTimeout(timer);
   }
 }
 
-async function notObtained({ what, raw }: Attempt, obtainable: Obtainable): Promise<CliError> {
-  const [first] = await obtainable.participants().catch(() => []);
+async function notObtained({ what, raw }: Attempt, recipe: Acquirable): Promise<CliError> {
+  const [first] = await recipe.participants().catch(() => []);
   const who = first === undefined ? '' : `: held by ${describeParticipant(first)}`;
-  const when = raw.try === true ? 'is not free' : 'was not obtained in time';
-  return new CliError({ code: 'not_obtained', exitCode: EXIT_CODES.timedOut }, `${what} ${when}${who}`);
+  const failure = raw.try === true ? 'Cannot acquire' : 'Timed out waiting for';
+  return new CliError({ code: 'not_obtained', exitCode: EXIT_CODES.timedOut }, `${failure} ${what}${who}`);
 }

@@ -14,7 +14,7 @@ import { commandLine, type RawHolding, withHolding, withWaiting } from './lock-o
 
 const LEASES_MAX = 1_000_000;
 
-/** The options of `reeve semaphore`, as commander gives them. */
+/** Parsed options of `reeve semaphore`. */
 interface RawSemaphore extends RawHolding {
   readonly leases?: number;
   readonly resize?: number;
@@ -25,25 +25,29 @@ interface RawSemaphore extends RawHolding {
 const help = examples(
   'reeve semaphore import --leases 3 -- ./import.sh a.csv',
   'reeve semaphore import --leases 3 --try -- ./import.sh a.csv',
-  'reeve semaphore import --resize 5        # from now on, for all, whatever their --leases',
+  'reeve semaphore import --resize 5        # overrides --leases for all clients',
   'reeve semaphore import --who',
 );
 
-/** `reeve semaphore`: runs a command while one of so many leases is held. `line` is what stands after "--". */
+/** `reeve semaphore`. `line` holds the arguments after "--". */
 export function addSemaphore(program: Command, act: Act, line: readonly string[] | undefined): void {
   const semaphore = program
     .command('semaphore')
-    .summary('run a command, but only so many at a time')
+    .summary('Run a command under a distributed concurrency limit')
     .description(
-      'Waits for one of so many leases and runs COMMAND while it is held; ends with the exit code of COMMAND. When the ' +
-        'lease is lost, COMMAND is ended before anybody else can have it, and the exit code is 6.',
+      'Acquire one of a limited number of leases, run COMMAND, and exit with its exit code. If the lease is ' +
+        'lost, stop COMMAND before another client can acquire it, and exit with 6.',
     )
     .usage('[options] NAME --leases COUNT -- COMMAND [ARG…]')
-    .addArgument(nameArgument('semaphores', '<name>', 'the semaphore'))
-    .option('--leases <count>', 'how many may run at once (default: 1); all should say the same', leases)
-    .option('--resize <count>', 'set, for all and for good, how many may run at once', leases)
-    .option('--who', 'say who holds a lease and who waits for one')
-    .option('--revoke', 'ask everybody who holds a lease to give it back');
+    .addArgument(nameArgument('semaphores', '<name>', 'Semaphore name'))
+    .option(
+      '--leases <count>',
+      'Maximum number of concurrent holders; use the same value in all clients (default: 1)',
+      leases,
+    )
+    .option('--resize <count>', 'Permanently set the number of leases for all clients', leases)
+    .option('--who', 'List the holders and waiters')
+    .option('--revoke', 'Ask all holders to release their leases');
   withSettings(withHolding(withWaiting(semaphore)))
     .addHelpText('after', help)
     .action((name: string, raw: RawSemaphore, self: Command) =>
@@ -63,19 +67,19 @@ async function runSemaphore(context: Context, { name, raw, line }: SemaphoreLine
   const on = (client: Client, safetyMs?: number) => new Semaphore(client, { path, leases: raw.leases ?? 1, safetyMs });
   const { who, resize } = raw;
   if (who === true || resize !== undefined || raw.revoke === true) {
-    if (line !== undefined) throw usageError('--who, --resize and --revoke run no command');
+    if (line !== undefined) throw usageError('--who, --resize and --revoke cannot be combined with a command');
     return withClient(context, async (client) => {
       const semaphore = on(client);
       if (resize !== undefined) await semaphore.resize(resize);
       if (raw.revoke === true) return revoke(context, semaphore, name);
       if (who === true) await showParticipants(context.output, await semaphore.participants());
-      else await context.output.show({ leases: resize }, () => `${resize} may hold "${name}" at once`);
+      else await context.output.show({ leases: resize }, () => `Semaphore "${name}" resized to ${resize}`);
       return EXIT_CODES.ok;
     });
   }
   const { runHolding } = await import('./run-locked.ts');
   const example = `reeve semaphore ${name} --leases 3 -- ./import.sh`;
-  return runHolding(context, { what: `a lease of "${name}"`, raw, line: commandLine(line, example), on });
+  return runHolding(context, { what: `a lease on "${name}"`, raw, line: commandLine(line, example), on });
 }
 
 const leases = wholeNumber({ min: 1, max: LEASES_MAX });

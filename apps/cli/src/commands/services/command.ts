@@ -12,7 +12,7 @@ import type { RawRegister } from './register.ts';
 import type { RawResolve } from './resolve.ts';
 
 const COUNT_MAX = 10_000;
-/** Said here again, so that a help text does not load what chooses. */
+/** Repeated here so that `--help` does not load the discovery package. */
 const policyNames = Object.keys({
   'round-robin': true,
   random: true,
@@ -21,12 +21,12 @@ const policyNames = Object.keys({
   hash: true,
 } satisfies Record<PolicyName, true>);
 
-/** `reeve service …`: who offers a service, and whom to call. `line` is what stands after "--". */
+/** `reeve service`: service discovery. `line` holds the arguments after "--". */
 export function addService(program: Command, act: Act, line?: readonly string[]): void {
   const service = program
     .command('service')
-    .summary('register, list, watch and resolve instances of services')
-    .description('Registers instances of services, and says which there are and whom to call.');
+    .summary('Register and discover service instances')
+    .description('Register, list, watch and resolve service instances.');
   addRegister(service, act, line);
   addList(service, act);
   addWatch(service, act);
@@ -43,22 +43,27 @@ function addRegister(service: Command, act: Act, line: readonly string[] | undef
   const command = service
     .command('register')
     .description(
-      'Registers an instance for as long as this runs, or the command behind "--". Ctrl-C drains it: callers are told, and it is gone after the grace.',
+      'Register an instance for as long as this process or the command after "--" runs. On Ctrl-C, the instance ' +
+        'is marked as draining and removed after the grace period.',
     )
     .usage('[options] NAME --address HOST:PORT [-- COMMAND [ARG…]]')
-    .addArgument(nameArgument('services', '<name>', 'the service'))
-    .option('-a, --address <host:port>', 'where callers reach it', address)
-    .option('--ssl-port <port>', 'where it speaks TLS', port)
-    .option('--id <id>', 'its name among the instances (default: drawn by chance)')
-    .option('--meta <name=value>', 'something to say of it; may be repeated', addPair)
-    .option('--label <name=value>', 'something to choose it by, such as zone=a; may be repeated', addPair)
-    .option('--weight <number>', 'its share of the calls beside that of others (default: 1)', positive)
-    .option('--uri-spec <text>', 'how to address it, such as {scheme}://{address}:{port}/v1')
-    .option('--probe <probe>', `look after it, and have it passed over while it is not well: ${PROBE_FORMS}`)
-    .option('--probe-interval <duration>', 'from one probe to the next (default: 5s)', duration)
-    .option('--probe-timeout <duration>', 'how long a probe may take (default: 2s)', duration)
-    .option('--grace <duration>', 'how long to go on while it drains (default: 5s)', duration)
-    .option('--session-timeout <duration>', 'how soon others notice when it is killed (default: 10s)', sessionDuration);
+    .addArgument(nameArgument('services', '<name>', 'Service name'))
+    .option('-a, --address <host:port>', 'Address at which clients reach the instance', address)
+    .option('--ssl-port <port>', 'TLS port of the instance', port)
+    .option('--id <id>', 'Instance id (default: random)')
+    .option('--meta <name=value>', 'Metadata entry (repeatable)', addPair)
+    .option('--label <name=value>', 'Label for selecting instances, such as zone=a (repeatable)', addPair)
+    .option('--weight <number>', 'Load-balancing weight (default: 1)', positive)
+    .option('--uri-spec <text>', 'URI template, such as {scheme}://{address}:{port}/v1')
+    .option('--probe <probe>', `Health check; clients skip the instance while it fails: ${PROBE_FORMS}`)
+    .option('--probe-interval <duration>', 'Interval between health checks (default: 5s)', duration)
+    .option('--probe-timeout <duration>', 'Timeout of each health check (default: 2s)', duration)
+    .option('--grace <duration>', 'Drain period on shutdown (default: 5s)', duration)
+    .option(
+      '--session-timeout <duration>',
+      'Heartbeat timeout before a crashed instance is removed (default: 10s)',
+      sessionDuration,
+    );
   withSettings(command)
     .addHelpText('after', help)
     .action((name: string, raw: RawRegister, self: Command) =>
@@ -70,8 +75,8 @@ function addList(service: Command, act: Act): void {
   withSettings(
     service
       .command('list')
-      .description('Lists the services, or the instances of one, whatever their state.')
-      .addArgument(nameArgument('services', '[name]', 'the service')),
+      .description('List all services, or all instances of one service.')
+      .addArgument(nameArgument('services', '[name]', 'Service name')),
   )
     .addHelpText('after', examples('reeve service list', 'reeve service list api --json | jq .address'))
     .action((name: string | undefined, _raw, self: Command) =>
@@ -84,9 +89,10 @@ function addWatch(service: Command, act: Act): void {
     service
       .command('watch')
       .description(
-        'Prints the instances of a service, or the names of all services, and each change of them, until Ctrl-C. Lives through lost connections.',
+        'Print the instances of a service, or all service names, and then each change until interrupted. ' +
+          'Reconnects automatically.',
       )
-      .addArgument(nameArgument('services', '[name]', 'the service')),
+      .addArgument(nameArgument('services', '[name]', 'Service name')),
   )
     .addHelpText('after', examples('reeve service watch api', 'reeve service watch api --json', 'reeve service watch'))
     .action((name: string | undefined, _raw, self: Command) =>
@@ -98,19 +104,19 @@ function addResolve(service: Command, act: Act): void {
   withSettings(
     service
       .command('resolve')
-      .description('Prints the address of an instance to call; exit code 3 when there is none that is up.')
-      .addArgument(nameArgument('services', '<name>', 'the service'))
-      .addOption(new Option('--policy <policy>', 'how to choose').choices(policyNames).default('two-choices'))
-      .option('--key <text>', 'the same instance for the same key (policy hash)')
-      .option('--prefer <label=value>', 'one with this label where there is one, such as zone=a', addPair)
+      .description('Print the address of a healthy instance. Exits with 3 if there is none.')
+      .addArgument(nameArgument('services', '<name>', 'Service name'))
+      .addOption(new Option('--policy <policy>', 'Load-balancing policy').choices(policyNames).default('two-choices'))
+      .option('--key <text>', 'Always pick the same instance for this key; implies --policy hash')
+      .option('--prefer <label=value>', 'Prefer instances with this label, such as zone=a', addPair)
       .option(
         '-n, --count <number>',
-        'so many different ones, fewer where there are not',
+        'Maximum number of distinct instances to print',
         wholeNumber({ min: 1, max: COUNT_MAX }),
         1,
       )
-      .option('--uri', 'print its URI instead of its address')
-      .option('--wait <duration>', 'wait until there is one, but no longer than this; exit code 124', duration),
+      .option('--uri', 'Print the URI instead of the address')
+      .option('--wait <duration>', 'Maximum time to wait for an instance; exits with 124 on timeout', duration),
   )
     .addHelpText(
       'after',
@@ -128,5 +134,5 @@ function addResolve(service: Command, act: Act): void {
 function positive(text: string): number {
   const number = Number(text);
   if (number > 0 && Number.isFinite(number)) return number;
-  throw new InvalidArgumentError('It must be a number above 0.');
+  throw new InvalidArgumentError('Expected a number greater than 0.');
 }

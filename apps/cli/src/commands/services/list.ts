@@ -7,7 +7,7 @@ import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 import { servicesRoot } from './sessions.ts';
 
-/** `reeve service list`: all services, or the instances of one. */
+/** `reeve service list`. */
 export function listInstances(context: Context, name: string | undefined): Promise<ExitCode | undefined> {
   return name === undefined ? listAll(context) : listOne(context, name);
 }
@@ -21,10 +21,10 @@ async function listAll(context: Context): Promise<ExitCode | undefined> {
   });
   const { output } = context;
   if (output.format === 'json') {
-    for (const listing of listings) await output.json(countsOf(listing));
-  } else if (listings.length === 0) output.note('no services: register an instance with "reeve service register"');
-  else await output.line(renderTable(serviceColumns, listings.map(countsOf), output));
-  for (const listing of listings) noteBroken(output, listing);
+    for (const listing of listings) await output.json(countInstances(listing));
+  } else if (listings.length === 0) output.note('No services. Register an instance with "reeve service register".');
+  else await output.line(renderTable(serviceColumns, listings.map(countInstances), output));
+  for (const listing of listings) warnAboutInvalid(output, listing);
   return undefined;
 }
 
@@ -36,14 +36,14 @@ async function listOne(context: Context, service: string): Promise<ExitCode | un
   if (output.format === 'json') {
     for (const instance of instances) await output.json(instance);
     for (const [id, problem] of broken) await output.json({ service, id, problem });
-  } else if (instances.length === 0) output.note(`no instance of ${service}`);
+  } else if (instances.length === 0) output.note(`Service ${service} has no instances.`);
   else await output.line(renderTable(instanceColumns(output.colors, Date.now()), instances, output));
-  noteBroken(output, listing);
+  warnAboutInvalid(output, listing);
   return undefined;
 }
 
-function noteBroken(output: Output, { service, broken }: ServiceListing): void {
-  for (const [id, reason] of broken) output.note(`${service}/${id} is no instance: ${reason}`);
+function warnAboutInvalid(output: Output, { service, broken }: ServiceListing): void {
+  for (const [id, reason] of broken) output.note(`Invalid instance record ${service}/${id}: ${reason}`);
 }
 
 interface Counts {
@@ -52,7 +52,7 @@ interface Counts {
   readonly up: number;
 }
 
-function countsOf({ service, instances }: ServiceListing): Counts {
+function countInstances({ service, instances }: ServiceListing): Counts {
   return { service, instances: instances.length, up: instances.filter(({ state }) => state === 'up').length };
 }
 
@@ -75,7 +75,6 @@ function instanceColumns(colors: Colors, now: number): readonly Column<ServiceIn
   ];
 }
 
-/** The colour of a state. */
 export function paintInstance(state: ServiceInstance['state'], colors: Colors): (text: string) => string {
   return { up: colors.green, draining: colors.yellow, down: colors.red }[state];
 }

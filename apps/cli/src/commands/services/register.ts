@@ -10,11 +10,11 @@ import { probeCheck } from '../../input/probe-line.ts';
 import { type RunningLine, runLine } from '../../processes/run-command.ts';
 import { servicesRoot, withSessions } from './sessions.ts';
 
-/** How long a person waits without a word before it is said what is waited for, milliseconds. */
-const PATIENCE_MS = 1_000;
+/** Print a notice if registration takes longer than this. */
+const NOTICE_AFTER_MS = 1_000;
 const GRACE_MS = 5_000;
 
-/** The options of `reeve service register`, as commander gives them. */
+/** Parsed options of `reeve service register`. */
 export interface RawRegister {
   readonly address?: Address;
   readonly sslPort?: number;
@@ -30,21 +30,21 @@ export interface RawRegister {
   readonly sessionTimeout?: number;
 }
 
-interface Asked {
+interface RegisterRequest {
   readonly name: string;
   readonly raw: RawRegister;
   readonly line: readonly string[] | undefined;
 }
 
-/** `reeve service register`: one instance, as long as this, or a command, runs. */
-export async function registerInstance(context: Context, asked: Asked): Promise<ExitCode> {
-  const { raw, line } = asked;
+/** `reeve service register`. */
+export async function registerInstance(context: Context, request: RegisterRequest): Promise<ExitCode> {
+  const { raw, line } = request;
   const { grace: graceMs = GRACE_MS } = raw;
-  const options = optionsOf(context, asked);
+  const options = toRegistrationOptions(context, request);
   const work = async (registration: Registration) => {
-    const running = line === undefined ? undefined : await runLine(line, environmentOf(registration));
+    const running = line === undefined ? undefined : await runLine(line, instanceEnvironment(registration));
     try {
-      return await offer(context, { registration, running, graceMs });
+      return await keepRegistered(context, { registration, running, graceMs });
     } finally {
       await registration.stop();
       await running?.end({ graceMs });
@@ -55,25 +55,30 @@ export async function registerInstance(context: Context, asked: Asked): Promise<
   });
 }
 
-interface Offer {
+interface RegisteredInstance {
   readonly registration: Registration;
   readonly running: RunningLine | undefined;
   readonly graceMs: number;
 }
 
-/** Registered until the command ends, or somebody stops us: then it drains, while the command goes on. */
-async function offer(context: Context, { registration, running, graceMs }: Offer): Promise<ExitCode> {
+/**
+ * Keeps the instance registered until the command exits. On a stop signal, drains it while the command keeps running.
+ */
+async function keepRegistered(
+  context: Context,
+  { registration, running, graceMs }: RegisteredInstance,
+): Promise<ExitCode> {
   const commandEnded = new AbortController();
   void running?.ended.then(() => commandEnded.abort());
   const lost = new Promise<never>((_, reject) => {
     registration.events.subscribe((event) => {
-      void tell(context, registration, event, running);
+      void printEvent(context, registration, event, running);
       if (event.kind === 'lost') reject(event.cause);
     });
   });
   lost.catch(() => undefined);
   const end = AbortSignal.any([context.stop, commandEnded.signal]);
-  const stillWaiting = setTimeout(() => context.output.note(waitingNote(registration)), PATIENCE_MS);
+  const stillWaiting = setTimeout(() => context.output.note(waitingNote(registration)), NOTICE_AFTER_MS);
   try {
     await registration.start({ signal: end });
   } catch (error) {
@@ -88,7 +93,7 @@ async function offer(context: Context, { registration, running, graceMs }: Offer
 }
 
 function waitingNote({ instance }: Registration): string {
-  return `not registered yet: ${instance.id} may be held by a session that has not ended, or no server is in touch`;
+  return `Not registered yet: another session may still hold id ${instance.id}, or the coordinator is unreachable.`;
 }
 
 function aborted(signal: AbortSignal): Promise<void> {
@@ -98,14 +103,14 @@ function aborted(signal: AbortSignal): Promise<void> {
   });
 }
 
-/** On standard output; beside that of a command on standard error. */
-async function tell(
+/** Prints to standard output, or to standard error when a user command owns standard output. */
+async function printEvent(
   { output }: Context,
   { instance }: Registration,
   event: RegistrationEvent,
   running: RunningLine | undefined,
 ): Promise<void> {
-  const text = `${instance.service}: ${wordsOf(event, instance)}`;
+  const text = `${instance.service}: ${formatEvent(event, instance)}`;
   if (running !== undefined) output.note(text);
   else if (event.kind !== 'lost') await output.show({ ...withMessage(event), instance, at: Date.now() }, () => text);
 }
@@ -114,12 +119,12 @@ function withMessage(event: RegistrationEvent): object {
   return 'cause' in event ? { ...event, cause: messageOf(event.cause) } : event;
 }
 
-function wordsOf(event: RegistrationEvent, instance: Registration['instance']): string {
+function formatEvent(event: RegistrationEvent, instance: Registration['instance']): string {
   switch (event.kind) {
     case 'registered':
       return `registered ${endpointOf(instance)} as ${instance.id}`;
     case 'interrupted':
-      return 'not registered any more; it will be again';
+      return 'registration interrupted; retrying';
     case 'state':
       return event.cause === undefined ? event.state : `${event.state}: ${messageOf(event.cause)}`;
     case 'lost':
@@ -127,7 +132,7 @@ function wordsOf(event: RegistrationEvent, instance: Registration['instance']): 
   }
 }
 
-function environmentOf({ instance }: Registration): Readonly<Record<string, string>> {
+function instanceEnvironment({ instance }: Registration): Readonly<Record<string, string>> {
   return {
     REEVE_SERVICE: instance.service,
     REEVE_INSTANCE: instance.id,
@@ -135,10 +140,13 @@ function environmentOf({ instance }: Registration): Readonly<Record<string, stri
   };
 }
 
-function optionsOf({ settings }: Context, { name, raw }: Asked): RegistrationOptions {
+function toRegistrationOptions({ settings }: Context, { name, raw }: RegisterRequest): RegistrationOptions {
   const { address: own, probe, probeInterval, probeTimeout } = raw;
   if (own === undefined)
-    throw usageError('--address is missing', 'Say where callers reach the instance: --address HOST:PORT.');
+    throw usageError(
+      '--address is required',
+      'Pass the address at which clients reach the instance: --address HOST:PORT.',
+    );
   const probing =
     probe === undefined
       ? undefined

@@ -5,7 +5,7 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import type { Pairs } from '../../input/pairs.ts';
 import { servicesRoot, withSessions } from './sessions.ts';
 
-/** The options of `reeve service resolve`, as commander gives them. */
+/** Parsed options of `reeve service resolve`. */
 export interface RawResolve {
   readonly policy: PolicyName;
   readonly key?: string;
@@ -15,17 +15,17 @@ export interface RawResolve {
   readonly wait?: number;
 }
 
-/** `reeve service resolve`: whom to call. */
+/** `reeve service resolve`. */
 export async function resolveService(context: Context, service: string, raw: RawResolve): Promise<ExitCode> {
   const { settings, output, signal } = context;
-  const policy = preferring(policyOf(policyNameOf(raw)), raw.prefer);
+  const policy = preferring(policyOf(choosePolicy(raw)), raw.prefer);
   return withSessions(context, async (sessions) => {
     const picker = new Picker(sessions, { root: servicesRoot(settings), service, policy });
     try {
       await picker.start({ signal });
       const { key, wait: timeoutMs } = raw;
       const first = timeoutMs === undefined ? picker.pick({ key }) : await picker.next({ key, signal, timeoutMs });
-      for (const instance of several(picker, first, raw)) {
+      for (const instance of pickSeveral(picker, first, raw)) {
         await output.show(instance, () => (raw.uri === true ? uriOf(instance) : endpointOf(instance)));
       }
       if (first !== undefined) return EXIT_CODES.ok;
@@ -36,19 +36,23 @@ export async function resolveService(context: Context, service: string, raw: Raw
   });
 }
 
-/** A key says by itself that the policy is to mind it. */
-function policyNameOf({ policy, key }: RawResolve): PolicyName {
+/** `--key` implies the hash policy. */
+function choosePolicy({ policy, key }: RawResolve): PolicyName {
   return key === undefined ? policy : 'hash';
 }
 
 function preferring(policy: ReturnType<typeof policyOf>, prefer: Pairs = {}) {
   const entries = Object.entries(prefer);
-  if (entries.length > 1) throw usageError('--prefer is given once', 'Say the label that counts most.');
+  if (entries.length > 1) throw usageError('--prefer can only be used once', 'Pass the most important label.');
   const [entry] = entries;
   return entry === undefined ? policy : new Locality({ label: entry[0], value: entry[1], near: policy });
 }
 
-function several(picker: Picker, first: ServiceInstance | undefined, { count, key }: RawResolve): ServiceInstance[] {
+function pickSeveral(
+  picker: Picker,
+  first: ServiceInstance | undefined,
+  { count, key }: RawResolve,
+): ServiceInstance[] {
   const all: ServiceInstance[] = [];
   const exclude = new Set<string>();
   for (let one = first; one !== undefined && all.length < count; one = picker.pick({ key, exclude })) {

@@ -5,12 +5,12 @@ import { interruptible } from '../../processes/interruptible.ts';
 import { reach } from '../../processes/wait-for-coordinator.ts';
 import type { Settings } from '../../settings.ts';
 
-/** The znode under which the services are. */
+/** The root znode of service discovery. */
 export function servicesRoot({ root }: Settings): string {
   return `${root}/services`;
 }
 
-/** Does `work` in one session after the other: it goes on when one has expired. Closes the last one. */
+/** Runs `work` with a session that is replaced when it expires, and closes the last one. */
 export async function withSessions<T>(
   { settings, stop }: Context,
   work: (sessions: Sessions) => Promise<T>,

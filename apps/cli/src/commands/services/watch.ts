@@ -12,7 +12,7 @@ import type { Output } from '../../output/output.ts';
 import { paintInstance } from './list.ts';
 import { servicesRoot, withSessions } from './sessions.ts';
 
-/** `reeve service watch`: who comes, goes, changes and returns. */
+/** `reeve service watch`. */
 export async function watchService(context: Context, service: string | undefined): Promise<ExitCode> {
   const root = servicesRoot(context.settings);
   return withSessions(context, async (sessions) => {
@@ -23,11 +23,11 @@ export async function watchService(context: Context, service: string | undefined
   });
 }
 
-type Told = ViewEvent | ServicesEvent;
+type WatchEvent = ViewEvent | ServicesEvent;
 
 async function showEvents({ output, signal }: Context, view: ServiceView | ServicesView): Promise<void> {
-  // Begun before the start, so that the instances found first are told.
-  const events: AsyncIterator<Told, undefined> = view.events[Symbol.asyncIterator]();
+  // Subscribe before starting, so that the initial instances are printed.
+  const events: AsyncIterator<WatchEvent, undefined> = view.events[Symbol.asyncIterator]();
   signal.addEventListener('abort', () => view.stop(), { once: true });
   await view.start({ signal });
   for (let next = await events.next(); next.done !== true; next = await events.next()) {
@@ -37,13 +37,13 @@ async function showEvents({ output, signal }: Context, view: ServiceView | Servi
   await view.stop();
 }
 
-async function showEvent(output: Output, event: Told): Promise<void> {
+async function showEvent(output: Output, event: WatchEvent): Promise<void> {
   const at = Date.now();
-  const words = () => ('service' in event ? `${event.kind.padEnd(8)}  ${event.service}` : wordsOf(event, output));
+  const words = () => ('service' in event ? `${event.kind.padEnd(8)}  ${event.service}` : formatEvent(event, output));
   await output.show({ ...event, at }, () => `${new Date(at).toTimeString().slice(0, 8)}  ${words()}`);
 }
 
-function wordsOf(event: ViewEvent, output: Output): string {
+function formatEvent(event: ViewEvent, output: Output): string {
   const { colors } = output;
   switch (event.kind) {
     case 'appeared':
@@ -56,9 +56,9 @@ function wordsOf(event: ViewEvent, output: Output): string {
     case 'broken':
       return `${colors.red('broken'.padEnd(8))}  ${event.id}: ${event.reason}`;
     case 'ready':
-      return colors.dim('in touch');
+      return colors.dim('connected');
     case 'stale':
-      return colors.yellow('out of touch: changes are told later');
+      return colors.yellow('disconnected; changes will be reported after reconnecting');
     case 'lost':
       return colors.red('lost');
   }

@@ -10,13 +10,13 @@ import { explainWaiting } from './explain-waiting.ts';
 /** A worker keeps so much of what a command writes, and puts `…` before it where there was more. */
 const KEPT_BYTES = 8 * 1024;
 
-/** A task to wait for, and how long. */
+/** A task and the options for waiting on it. */
 export interface Awaiting {
   readonly task: TaskHandle;
   readonly wait: CallOptions;
 }
 
-/** Waits for a task and prints what it came to: its result on standard output, the rest on standard error. */
+/** Waits for a task. Prints its result to standard output and its status to standard error. */
 export async function awaitTask({ output }: Context, { task, wait }: Awaiting): Promise<ExitCode> {
   const { taskId } = task;
   const status = await finalStatus(output, { task, wait });
@@ -31,22 +31,22 @@ export async function awaitTask({ output }: Context, { task, wait }: Awaiting): 
 }
 
 async function finalStatus(output: Output, { task, wait }: Awaiting): Promise<TaskStatus> {
-  const over = new AbortController();
+  const done = new AbortController();
   const bar = showTaskProgress(barStream(output));
   const notes = { note: (text: string) => bar.giveWay(() => output.note(text)) };
   const onReport = output.format === 'text' ? { onReport: ({ progress }: TaskReport) => bar.show(progress) } : {};
-  void explainWaiting(notes, { task: () => task, name: () => `task ${task.taskId}`, over: over.signal, ...onReport });
+  void explainWaiting(notes, { task: () => task, name: () => `task ${task.taskId}`, done: done.signal, ...onReport });
   try {
     return await task.finished(wait);
   } catch (error) {
     throw endedEarly(error, { tasks: [task], timeoutMs: wait.timeoutMs });
   } finally {
-    over.abort();
+    done.abort();
     bar.stop();
   }
 }
 
-/** What a task leaves: a command its output, byte by byte and each on its own stream, a handler its result as JSON. */
+/** Prints a command's output unchanged to the matching streams, or a handler's result as JSON. */
 async function printResult(output: Output, { result, error }: TaskStatus): Promise<void> {
   if (error === undefined && !isCommandOutput(result)) {
     if (result !== undefined && result !== null) await output.line(JSON.stringify(result, undefined, 2));
@@ -58,7 +58,7 @@ async function printResult(output: Output, { result, error }: TaskStatus): Promi
   const cut = [isCut(stdout) ? 'output' : [], isCut(stderr) ? 'error' : []].flat();
   if (cut.length === 0) return;
   const what = cut.map((stream) => `standard ${stream}`).join(' and ');
-  output.note(`only the last ${KEPT_BYTES / 1024} KiB of its ${what} are kept: have it write more to a file`);
+  output.note(`Only the last ${KEPT_BYTES / 1024} KiB of ${what} are stored. Write larger output to a file.`);
 }
 
 function isCut(text: string): boolean {

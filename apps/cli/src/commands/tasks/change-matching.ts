@@ -12,10 +12,10 @@ import { count } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
 import { FILTER_OPTIONS, filterOf, type RawFilter } from './filter-options.ts';
 
-/** What was begun when Ctrl-C came may go on for so long, milliseconds: so it can be said what was done. */
+/** After Ctrl-C, in-flight changes get this long to finish, so that the final count is accurate. */
 const GRACE_MS = 3_000;
 
-/** The options of a change of many tasks, as commander gives them. */
+/** Parsed options of a bulk change. */
 export interface RawChange extends RawFilter {
   readonly all?: true;
   readonly yes?: true;
@@ -28,29 +28,29 @@ export interface RawChange extends RawFilter {
   readonly to?: string;
 }
 
-/** They mean nothing where tasks are named. */
-const OF_MANY = [...FILTER_OPTIONS, 'all', 'dryRun', 'includeOnce', 'perSecond', 'limit', 'upTo'] as const;
+/** Options that cannot be combined with task ids. */
+const BULK_OPTIONS = [...FILTER_OPTIONS, 'all', 'dryRun', 'includeOnce', 'perSecond', 'limit', 'upTo'] as const;
 
-/** Whether a command names tasks, or says which. @throws CliError `usage` where it does both, or neither */
+/** Whether tasks are selected by filter rather than by id. @throws CliError `usage` for both or neither */
 export function isByFilter(ids: readonly string[], raw: RawChange): boolean {
-  const given = OF_MANY.filter((name) => raw[name] !== undefined);
+  const given = BULK_OPTIONS.filter((name) => raw[name] !== undefined);
   const isFiltered = raw.all === true || FILTER_OPTIONS.some((name) => raw[name] !== undefined);
   if (ids.length > 0 && given.length > 0)
-    throw usageError('ids of tasks and options that choose tasks do not go together', 'Give one or the other.');
+    throw usageError('Task ids cannot be combined with filter options', 'Pass either ids or filters.');
   if (ids.length === 0 && !isFiltered)
-    throw usageError(
-      'it does not say which tasks',
-      'Give their ids, or what they have in common: --state, --handler …, or --all.',
-    );
+    throw usageError('No tasks were selected', 'Pass task ids, filters such as --state or --handler, or --all.');
   return isFiltered;
 }
 
-/** Does one thing to all tasks that fit: says how many, and asks. */
+/** Counts the matching tasks, asks for confirmation, and applies the change. */
 export async function changeMatching(context: Context, what: Change, raw: RawChange): Promise<ExitCode> {
   const { output } = context;
-  const mayAsk = process.stdin.isTTY === true && output.format === 'text';
-  if (raw.yes === undefined && raw.dryRun === undefined && !mayAsk)
-    throw usageError('nobody is there to be asked: nothing was changed', 'Add --yes, or --dry-run to see how many.');
+  const isInteractive = process.stdin.isTTY === true && output.format === 'text';
+  if (raw.yes === undefined && raw.dryRun === undefined && !isInteractive)
+    throw usageError(
+      'Confirmation is required when not running interactively; nothing was changed',
+      'Pass --yes, or --dry-run to count the matching tasks.',
+    );
   const filter = (await filterOf(raw)) ?? {};
   const once = raw.includeOnce === true ? { once: 'too' as const } : {};
   const choice: ChangeChoice = { do: what, filter, upTo: raw.upTo ?? Date.now(), ...once };
@@ -63,7 +63,10 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
     else if (output.format === 'text') await output.line(countsText(counts, output));
     if (raw.dryRun === true || (counts.tasks === 0 && output.format === 'text')) return EXIT_CODES.ok;
     const tasks = Math.min(taskIds.length, limit);
-    if (raw.yes === undefined && !(await ask(context, questionOf(what, { ...raw, tasks, all: taskIds.length }))))
+    if (
+      raw.yes === undefined &&
+      !(await confirm(context, formatQuestion(what, { ...raw, tasks, all: taskIds.length })))
+    )
       return EXIT_CODES.ok;
     const some = { length: tasks, slice: (start: number, end: number) => taskIds.slice(start, Math.min(end, tasks)) };
     return changeAll(context, reeve, { raw, what, chosen, taskIds: some });
@@ -86,7 +89,7 @@ async function countTasks(
   ]);
   const counted = new ChangeCount(choice);
   const taskIds = new TaskIdList();
-  const progress = showProgress({ label: 'tasks looked at', total: 0, stream: barStream(output) });
+  const progress = showProgress({ label: 'tasks scanned', total: 0, stream: barStream(output) });
   try {
     for await (const index of new MatchingTasks(reeve, chosen).all(signal)) {
       counted.add(index.rows);
@@ -99,31 +102,35 @@ async function countTasks(
   return { taskIds, counts: counted.counts };
 }
 
-interface Asked {
+interface Confirmation {
   readonly tasks: number;
   readonly all: number;
   readonly to?: string;
 }
 
-function questionOf(what: Change, { tasks, all, to }: Asked): string {
+function formatQuestion(what: Change, { tasks, all, to }: Confirmation): string {
   const which = tasks < all ? `the newest ${count(tasks, 'task')}` : 'them';
   return QUESTIONS[what](which, to);
 }
 
-async function ask({ output, signal }: Context, question: string): Promise<boolean> {
+async function confirm({ output, signal }: Context, question: string): Promise<boolean> {
   if (/^y(es)?$/i.test(await askPerson(`${question} [y/N] `, signal))) return true;
-  output.note('nothing was changed');
+  output.note('Nothing was changed.');
   return false;
 }
 
-interface Work {
+interface BulkChange {
   readonly raw: RawChange;
   readonly what: Change;
   readonly chosen: IndexFilter;
   readonly taskIds: { readonly length: number; slice(start: number, end: number): readonly TaskId[] };
 }
 
-async function changeAll(context: Context, reeve: Reeve, { raw, what, chosen, taskIds }: Work): Promise<ExitCode> {
+async function changeAll(
+  context: Context,
+  reeve: Reeve,
+  { raw, what, chosen, taskIds }: BulkChange,
+): Promise<ExitCode> {
   const { output, signal: stop } = context;
   const { MatchingTasks, changeTasks } = await import('@reeve/sdk/changing');
   const now = new MatchingTasks(reeve, chosen);
@@ -135,12 +142,12 @@ async function changeAll(context: Context, reeve: Reeve, { raw, what, chosen, ta
   const order = { do: what, to, perSecond, reason, by: ownName(), taskIds, stillFitting };
   const progress = showProgress({ label: DONE[what], total: taskIds.length, stream: barStream(output) });
   let last: ChangeProgress = { done: 0, skipped: 0, failed: 0, tasks: taskIds.length };
-  const looked = ({ done, skipped, failed }: ChangeProgress) => done + skipped + failed;
+  const processed = ({ done, skipped, failed }: ChangeProgress) => done + skipped + failed;
   try {
-    for await (const told of changeTasks(reeve, order, { signal, stop })) {
-      progress.advance(looked(told) - looked(last));
-      last = told;
-      if (output.format === 'json') await output.json(told);
+    for await (const update of changeTasks(reeve, order, { signal, stop })) {
+      progress.advance(processed(update) - processed(last));
+      last = update;
+      if (output.format === 'json') await output.json(update);
     }
   } catch (error) {
     progress.stop();
@@ -150,6 +157,6 @@ async function changeAll(context: Context, reeve: Reeve, { raw, what, chosen, ta
     progress.stop();
   }
   output.note(outcomeText(what, last));
-  if (looked(last) < taskIds.length) return EXIT_CODES.interrupted;
+  if (processed(last) < taskIds.length) return EXIT_CODES.interrupted;
   return last.failed > 0 ? EXIT_CODES.refused : EXIT_CODES.ok;
 }

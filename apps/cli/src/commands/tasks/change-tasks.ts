@@ -10,22 +10,22 @@ import { changeEach } from '../change-each.ts';
 import { changeMatching, isByFilter, type RawChange } from './change-matching.ts';
 import { endedEarly } from './early-exit.ts';
 
-/** The options of `reeve tasks cancel`, as commander gives them. */
+/** Parsed options of `reeve tasks cancel`. */
 export interface RawCancel extends RawChange {
   readonly waitTimeout?: number;
 }
 
-/** The options of `reeve tasks move`, as commander gives them. */
+/** Parsed options of `reeve tasks move`. */
 export interface RawMove extends RawChange {
   readonly to: string;
 }
 
-/** `reeve tasks cancel`: asks for it; with a time-out, also waits until they have ended. */
+/** `reeve tasks cancel`. With `--wait-timeout`, also waits until the tasks have finished. */
 export async function cancelTasks(context: Context, ids: readonly string[], raw: RawCancel): Promise<ExitCode> {
   const { waitTimeout: waitTimeoutMs, reason } = raw;
   if (isByFilter(ids, raw)) {
     if (waitTimeoutMs === undefined) return changeMatching(context, 'cancel', raw);
-    throw usageError('--wait-timeout goes with ids of tasks', 'Leave it out: "reeve tasks list" says how they stand.');
+    throw usageError('--wait-timeout requires task ids', 'Remove it, and check progress with "reeve tasks list".');
   }
   const { signal } = context;
   const by = ownName();
@@ -62,8 +62,8 @@ export async function moveTasks(context: Context, ids: readonly string[], raw: R
   if (isByFilter(ids, raw)) return changeMatching(context, 'move', raw);
   const { to } = raw;
   return changeTasks(context, ids, async (task, reeve) => {
-    const moved = await inStore(context, reeve, (store, request) => store.move([task.taskId], to, request));
-    if (moved.length === 0) throw await unfit(task, 'only one that waits, and was never tried, can be moved');
+    const moved = await withChangesStore(context, reeve, (store, request) => store.move([task.taskId], to, request));
+    if (moved.length === 0) throw await wrongStateError(task, 'only waiting tasks with no attempts can be moved');
     return `moved to ${to}`;
   });
 }
@@ -72,15 +72,15 @@ export async function moveTasks(context: Context, ids: readonly string[], raw: R
 export async function deleteTasks(context: Context, ids: readonly string[], raw: RawChange): Promise<ExitCode> {
   if (isByFilter(ids, raw)) return changeMatching(context, 'delete', raw);
   return changeTasks(context, ids, async (task, reeve) => {
-    const deleted = await inStore(context, reeve, (store, request) => store.remove([task.taskId], request));
-    if (deleted.length === 0) throw await unfit(task, 'only one that has ended can be deleted');
+    const deleted = await withChangesStore(context, reeve, (store, request) => store.remove([task.taskId], request));
+    if (deleted.length === 0) throw await wrongStateError(task, 'only finished tasks can be deleted');
     return 'deleted';
   });
 }
 
 type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<readonly TaskId[]>;
 
-async function inStore({ signal }: Context, reeve: Reeve, work: StoreWork): Promise<readonly TaskId[]> {
+async function withChangesStore({ signal }: Context, reeve: Reeve, work: StoreWork): Promise<readonly TaskId[]> {
   const [{ getSession }, { TaskChangesStore: Store }] = await Promise.all([
     import('@reeve/sdk/following'),
     import('@reeve/task-store'),
@@ -89,12 +89,12 @@ async function inStore({ signal }: Context, reeve: Reeve, work: StoreWork): Prom
   return link.run((client, request) => work(new Store(client, layout), request), { signal });
 }
 
-/** Why a task stays as it is. @throws ReeveError `task_unknown` */
-async function unfit(task: TaskHandle, rule: string): Promise<CliError> {
+/** Builds the error for a task whose state does not allow the change. @throws ReeveError `task_unknown` */
+async function wrongStateError(task: TaskHandle, rule: string): Promise<CliError> {
   const { state } = await task.describe();
   return new CliError(
     { code: 'refused', exitCode: EXIT_CODES.refused, taskId: task.taskId },
-    `task ${task.taskId} is ${state}: ${rule}`,
+    `Task ${task.taskId} is ${state}: ${rule}`,
   );
 }
 

@@ -12,12 +12,12 @@ import { TASK_STATES, withFilter } from './filter-options.ts';
 import type { RawList } from './list-tasks.ts';
 import type { RawTaskLogs } from './task-logs.ts';
 
-/** `reeve tasks …`: look at tasks, follow them, call them off, run them again. */
+/** `reeve tasks`. */
 export function addTasks(program: Command, act: Act): void {
   const tasks = program
     .command('tasks')
-    .summary('list, follow, start, cancel, retry, move and delete tasks')
-    .description('Looks at tasks, follows them, calls them off, runs them again; some by their ids, or all that fit.');
+    .summary('List, watch, start, cancel, retry, move and delete tasks')
+    .description('Inspect and manage tasks, by id or in bulk by filter.');
   addList(tasks, act);
   addGet(tasks, act);
   addLogs(tasks, act);
@@ -33,13 +33,13 @@ function addList(tasks: Command, act: Act): void {
   withSettings(
     tasks
       .command('list')
-      .description('Lists tasks, the newest first.')
-      .addOption(new Option('-s, --state <state>', 'only those in this state').choices(TASK_STATES))
-      .addOption(nameOption('task_queue', '-q, --queue <name>', 'only those of this queue').argParser(queueName))
-      .addOption(nameOption('task', '--parent <id>', 'only those that this task has submitted'))
-      .option('--tag <name=value>', 'only those with this tag, such as customer=42; may be repeated', addTag)
-      .option('-n, --limit <number>', 'the most tasks to list', wholeNumber({ min: 1, max: 1_000_000 }), 20)
-      .addOption(nameOption('task', '--before <id>', 'only those submitted before this one: the next page')),
+      .description('List tasks, newest first.')
+      .addOption(new Option('-s, --state <state>', 'Filter by state').choices(TASK_STATES))
+      .addOption(nameOption('task_queue', '-q, --queue <name>', 'Filter by queue').argParser(queueName))
+      .addOption(nameOption('task', '--parent <id>', 'Filter by parent task'))
+      .option('--tag <name=value>', 'Filter by tag, such as customer=42 (repeatable)', addTag)
+      .option('-n, --limit <number>', 'Maximum number of tasks to list', wholeNumber({ min: 1, max: 1_000_000 }), 20)
+      .addOption(nameOption('task', '--before <id>', 'List tasks submitted before this one, for pagination')),
   )
     .addHelpText(
       'after',
@@ -58,8 +58,8 @@ function addGet(tasks: Command, act: Act): void {
   withSettings(
     tasks
       .command('get')
-      .description('Shows all that is known of a task, and why it waits.')
-      .addArgument(nameArgument('task', '<id>')),
+      .description('Show the details of a task, including why it is waiting.')
+      .addArgument(nameArgument('task', '<id>', 'Task id')),
   )
     .addHelpText('after', examples('reeve tasks get 01a1f9d8-ea13-7650-9fc1-40191144f53a'))
     .action((id: string, _raw, self: Command) =>
@@ -71,10 +71,10 @@ function addLogs(tasks: Command, act: Act): void {
   withSettings(
     tasks
       .command('logs')
-      .description('Prints what a task writes: its present attempt, or the last one.')
-      .addArgument(nameArgument('task', '<id>'))
-      .option('-f, --follow', 'go on as more is written, over all attempts, until the task has ended')
-      .option('--attempt <number>', 'that attempt, counted from 1', wholeNumber({ min: 1, max: 1_000_000 })),
+      .description("Print the output of a task's current or last attempt.")
+      .addArgument(nameArgument('task', '<id>', 'Task id'))
+      .option('-f, --follow', 'Stream output across attempts until the task finishes')
+      .option('--attempt <number>', 'Attempt to show, starting at 1', wholeNumber({ min: 1, max: 1_000_000 })),
   )
     .addHelpText(
       'after',
@@ -91,8 +91,8 @@ function addLogs(tasks: Command, act: Act): void {
 function addWatch(tasks: Command, act: Act): void {
   const command = tasks
     .command('watch')
-    .description('Prints each change of all tasks, until Ctrl-C; or of some, until all of them are finished.')
-    .addArgument(nameArgument('task', '[ids...]', 'tasks to follow'));
+    .description('Print task state changes until interrupted or, with ids, until those tasks finish.')
+    .addArgument(nameArgument('task', '[ids...]', 'Task ids (default: all tasks)'));
   withSettings(command)
     .addHelpText('after', examples('reeve tasks watch', 'reeve tasks watch $(reeve submit resize)'))
     .action((ids: readonly string[], _raw, self: Command) =>
@@ -103,11 +103,11 @@ function addWatch(tasks: Command, act: Act): void {
 function addCancel(tasks: Command, act: Act): void {
   const command = tasks
     .command('cancel')
-    .description('Calls tasks off: one that waits ends at once, one that runs when its handler gives up.')
-    .addArgument(nameArgument('task', '[ids...]', 'tasks, or options that say which'))
-    .option('--reason <text>', 'why, for those who ask later')
-    .option('--wait-timeout <duration>', 'with ids: wait until they have ended, but no longer than this', duration);
-  withSettings(withChange(command))
+    .description('Cancel tasks. A waiting task is cancelled immediately, and a running task once its handler stops.')
+    .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
+    .option('--reason <text>', 'Reason to record with the change')
+    .option('--wait-timeout <duration>', 'With ids, wait up to this long for the tasks to finish', duration);
+  withSettings(withBulkOptions(command))
     .addHelpText(
       'after',
       examples(
@@ -124,8 +124,8 @@ function addStart(tasks: Command, act: Act): void {
   withSettings(
     tasks
       .command('start')
-      .description('Starts tasks now that wait for their time, or for their next attempt.')
-      .addArgument(nameArgument('task', '<ids...>')),
+      .description('Start delayed tasks now, skipping their delay or retry backoff.')
+      .addArgument(nameArgument('task', '<ids...>', 'Task ids')),
   )
     .addHelpText('after', examples('reeve tasks start 01a1f9d8-ea13-7650-9fc1-40191144f53a'))
     .action((ids: readonly string[], _raw, self: Command) =>
@@ -136,10 +136,10 @@ function addStart(tasks: Command, act: Act): void {
 function addRetry(tasks: Command, act: Act): void {
   const command = tasks
     .command('retry')
-    .description('Runs finished tasks again, from the first attempt: failed and lost ones, or any other.')
-    .addArgument(nameArgument('task', '[ids...]', 'tasks, or options that say which'))
-    .option('--include-once', 'those as well that may run only once: they may have done their work already');
-  withSettings(withChange(command))
+    .description('Rerun finished tasks from the first attempt. Works for any outcome, not only failed and lost tasks.')
+    .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
+    .option('--include-once', 'Also retry at-most-once tasks, which may already have done their work');
+  withSettings(withBulkOptions(command))
     .addHelpText(
       'after',
       examples(
@@ -155,10 +155,12 @@ function addRetry(tasks: Command, act: Act): void {
 function addMove(tasks: Command, act: Act): void {
   const command = tasks
     .command('move')
-    .description('Puts tasks that wait, and were never tried, into another queue.')
-    .addArgument(nameArgument('task', '[ids...]', 'tasks, or options that say which'))
-    .addOption(nameOption('task_queue', '--to <queue>', 'the other queue').argParser(queueName).makeOptionMandatory());
-  withSettings(withChange(command))
+    .description('Move waiting tasks that have no attempts to another queue.')
+    .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'))
+    .addOption(
+      nameOption('task_queue', '--to <queue>', 'Destination queue').argParser(queueName).makeOptionMandatory(),
+    );
+  withSettings(withBulkOptions(command))
     .addHelpText('after', examples('reeve tasks move --queue images --to images-2'))
     .action((ids: readonly string[], raw: RawMove, self: Command) =>
       act(self, async (context) => (await import('./change-tasks.ts')).moveTasks(context, ids, raw)),
@@ -168,26 +170,30 @@ function addMove(tasks: Command, act: Act): void {
 function addDelete(tasks: Command, act: Act): void {
   const command = tasks
     .command('delete')
-    .description('Deletes tasks that have ended, with payloads, results and logs.')
-    .addArgument(nameArgument('task', '[ids...]', 'tasks, or options that say which'));
-  withSettings(withChange(command))
+    .description('Delete finished tasks with their payloads, results and logs.')
+    .addArgument(nameArgument('task', '[ids...]', 'Task ids; omit them to select tasks by filter'));
+  withSettings(withBulkOptions(command))
     .addHelpText('after', examples('reeve tasks delete --state succeeded --until 2d'))
     .action((ids: readonly string[], raw: RawChange, self: Command) =>
       act(self, async (context) => (await import('./change-tasks.ts')).deleteTasks(context, ids, raw)),
     );
 }
 
-/** Adds the options that choose tasks, and say how to change many. */
-function withChange(command: Command): Command {
+/** Adds the filter and bulk-change options. */
+function withBulkOptions(command: Command): Command {
   return withFilter(command)
-    .option('--all', 'all that it is possible for')
-    .option('-y, --yes', 'ask nothing: for scripts')
-    .option('--dry-run', 'only say how many there are, and which')
-    .option('--per-second <number>', 'change no more than so many a second', wholeNumber({ min: 1, max: 10_000 }))
-    .option('--limit <number>', 'only so many, the newest first', wholeNumber({ min: 1, max: 1_000_000_000 }))
+    .option('--all', 'Select all eligible tasks')
+    .option('-y, --yes', 'Skip the confirmation prompt')
+    .option('--dry-run', 'Count the matching tasks without changing them')
+    .option('--per-second <number>', 'Maximum number of changes per second', wholeNumber({ min: 1, max: 10_000 }))
+    .option(
+      '--limit <number>',
+      'Maximum number of tasks to change, newest first',
+      wholeNumber({ min: 1, max: 1_000_000_000 }),
+    )
     .option(
       '--up-to <ms>',
-      '"upTo" of a dry run: what came later is left alone',
+      'Ignore tasks after this timestamp; use the "upTo" value of a dry run',
       wholeNumber({ min: 0, max: 2 ** 48 }),
     );
 }

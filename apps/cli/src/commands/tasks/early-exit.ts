@@ -5,33 +5,32 @@ import { EXIT_CODES } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { count } from '../../output/format.ts';
 
-/** A wait that is over. */
+/** A wait that timed out or was interrupted. */
 export interface EarlyEnd {
-  /** The tasks that had not ended; at least one. */
+  /** The unfinished tasks; at least one. */
   readonly tasks: readonly TaskHandle[];
   readonly timeoutMs: number | undefined;
 }
 
-/** What to say of a wait that ended before its tasks: who waited must learn what goes on, and under which id. */
+/** Rewrites a timeout or interrupt error to say that the tasks continue, and under which id. */
 export function endedEarly(error: unknown, { tasks, timeoutMs }: EarlyEnd): unknown {
   const [first] = tasks;
   const code = codeOf(error);
   if (first === undefined || (code !== 'deadline_exceeded' && code !== 'aborted')) return error;
   const { taskId } = first;
   const isOne = tasks.length === 1;
-  const what = isOne ? `task ${taskId}` : `${count(tasks.length, 'task')}, the first of them ${taskId},`;
+  const what = isOne ? `task ${taskId}` : `${count(tasks.length, 'task')} (first: ${taskId})`;
   const facts = {
     taskId,
     advice: isOne
-      ? `Follow it with "reeve tasks watch ${taskId}", or call it off with "reeve tasks cancel ${taskId}".`
-      : 'See them with "reeve tasks list".',
+      ? `Watch it with "reeve tasks watch ${taskId}", or cancel it with "reeve tasks cancel ${taskId}".`
+      : 'List them with "reeve tasks list".',
   };
   if (code === 'aborted') {
-    const message = `interrupted; ${what} ${isOne ? 'goes' : 'go'} on`;
+    const message = `Interrupted; ${what} will continue`;
     return new CliError({ code: 'interrupted', exitCode: EXIT_CODES.interrupted, ...facts }, message, { cause: error });
   }
-  const verbs = isOne ? ['has', 'goes'] : ['have', 'go'];
-  const message = `${what} ${verbs[0]} not ended within ${formatDuration(timeoutMs ?? 0)}, and ${verbs[1]} on`;
+  const message = `Timed out after ${formatDuration(timeoutMs ?? 0)}; ${what} will continue`;
   const late = { code: 'deadline_exceeded', exitCode: EXIT_CODES.timedOut, ...facts } as const;
   return new CliError(late, message, { cause: error });
 }

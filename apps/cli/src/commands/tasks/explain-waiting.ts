@@ -3,50 +3,50 @@ import { sleep } from '@reeve/base/timers';
 import type { TaskHandle, TaskReport } from '@reeve/sdk';
 import type { Output } from '../../output/output.ts';
 
-/** Most tasks are done before anybody wonders, milliseconds. */
-const FIRST_LOOK_MS = 1_000;
-const NEXT_LOOK_MS = 2_000;
+/** Most tasks finish before the first poll. */
+const FIRST_POLL_MS = 1_000;
+const POLL_MS = 2_000;
 
-/** What somebody waits for. */
 export interface Awaited {
-  /** The task to look at: the first that has not ended; none when all have. */
+  /** Returns the first unfinished task, or undefined when all have finished. */
   readonly task: () => TaskHandle | undefined;
-  /** What it is called in a sentence, such as `task 01a…`. */
+  /** The name used in messages, such as `task 01a…`. */
   readonly name: () => string;
-  /** Fires when nobody waits any more. */
+  /** Aborted when the wait ends. */
   readonly over: AbortSignal;
-  /** Is handed all that is known of the task, at each look. */
+  /** Called with the task report on each poll. */
   readonly onReport?: (report: TaskReport) => void;
 }
 
-/** Says on standard error why a task does not run, as soon as somebody may wonder, and again when that changes. */
+/** Polls a task and prints why it is waiting to standard error, each time the reason changes. */
 export async function explainWaiting(
   output: Pick<Output, 'note'>,
   { task, name, over, onReport }: Awaited,
 ): Promise<void> {
-  let told = '';
-  for (let pauseMs = FIRST_LOOK_MS; ; pauseMs = NEXT_LOOK_MS) {
+  let lastPrinted = '';
+  for (let pauseMs = FIRST_POLL_MS; ; pauseMs = POLL_MS) {
     await sleep(pauseMs, { signal: over }).catch(() => undefined);
     const waited = over.aborted ? undefined : task();
     if (waited === undefined) return;
-    const why = await reasonOf(waited, over, onReport);
+    const why = await fetchReason(waited, over, onReport);
     if (over.aborted) return;
-    if (why !== told && (why !== '' || told !== '')) output.note(`${name()} ${why === '' ? 'is being run' : why}`);
-    told = why;
+    if (why !== lastPrinted && (why !== '' || lastPrinted !== ''))
+      output.note(`${name()} ${why === '' ? 'is running' : why}`);
+    lastPrinted = why;
   }
 }
 
-/** Why a task does not run; empty when it does, or when it is not known. */
-async function reasonOf(task: TaskHandle, signal: AbortSignal, onReport: Awaited['onReport']): Promise<string> {
+/** Returns why a task is waiting, or an empty string if it is running or the reason is unknown. */
+async function fetchReason(task: TaskHandle, signal: AbortSignal, onReport: Awaited['onReport']): Promise<string> {
   try {
-    const report = await task.describe({ signal, timeoutMs: NEXT_LOOK_MS });
+    const report = await task.describe({ signal, timeoutMs: POLL_MS });
     if (!signal.aborted) onReport?.(report);
     return waitingText(report);
   } catch (error) {
-    return codeOf(error) === 'deadline_exceeded' ? 'is still waited for, but no coordinator answers' : '';
+    return codeOf(error) === 'deadline_exceeded' ? 'has an unknown state: the coordinator is not responding' : '';
   }
 }
 
 function waitingText({ reason }: TaskReport): string {
-  return reason === undefined ? '' : `waits: ${reason.message}`;
+  return reason === undefined ? '' : `is waiting: ${reason.message}`;
 }

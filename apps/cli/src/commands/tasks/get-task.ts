@@ -16,7 +16,7 @@ export async function getTask(context: Context, id: string): Promise<ExitCode | 
   return undefined;
 }
 
-/** All that is known of a task, for people. */
+/** Formats the details of a task. */
 export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, now: number): string {
   const { spec, state, status } = task;
   const note = describeState(task);
@@ -28,20 +28,20 @@ export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, n
     [spec.work.kind, describeWork(spec)],
     ['queue', spec.priority === 0 ? spec.queue : `${spec.queue}, priority ${spec.priority}`],
     ['keys', spec.keys?.join(', ')],
-    ['unique', uniqueOf(spec.unique)],
+    ['unique', formatUnique(spec.unique)],
     ['tags', tagsText(spec.tags)],
-    ['only on', demandsText(spec)],
+    ['requires', demandsText(spec)],
     ['submitted', formatTime(spec.submittedAt, now)],
     ['by', spec.by],
-    ['by task', spec.parent],
+    ['parent', spec.parent],
     ['retry of', spec.retryOf],
     ['retried', retriedText(task, now)],
     ['not before', spec.notBefore > now ? formatTime(spec.notBefore, now) : undefined],
-    ['policy', policyOf(task)],
-    ['attempts', attemptsOf(task)],
-    ['history', historyOf(task, now)],
+    ['policy', formatPolicy(task)],
+    ['attempts', formatAttempts(task)],
+    ['history', formatHistory(task, now)],
     ['finished', status === undefined ? undefined : formatTime(status.finishedAt, now)],
-    ['worker', status?.workerId === undefined ? undefined : placeText(status)],
+    ['worker', status?.workerId === undefined ? undefined : formatWorker(status)],
     ['result', status?.result === undefined ? undefined : JSON.stringify(status.result, undefined, 2)],
     ['stdout', status?.error?.stdout || undefined],
     ['stderr', status?.error?.stderr || undefined],
@@ -50,19 +50,19 @@ export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, n
   return renderDetails(details, output);
 }
 
-function uniqueOf(unique: TaskReport['spec']['unique']): string | undefined {
+function formatUnique(unique: TaskReport['spec']['unique']): string | undefined {
   if (unique === undefined) return undefined;
-  const among = unique.scope === 'all' ? ', among all tasks' : '';
-  const until = unique.while === 'waiting' ? ', until a worker has it' : '';
+  const among = unique.scope === 'all' ? ', across all handlers' : '';
+  const until = unique.while === 'waiting' ? ', while waiting' : '';
   return `${unique.key}${among}${until}${unique.forMs === undefined ? '' : `, for at least ${formatDuration(unique.forMs)}`}`;
 }
 
-function policyOf({ spec }: TaskReport): string {
+function formatPolicy({ spec }: TaskReport): string {
   const { attemptsMax, backoffMs } = spec.retry;
   const retries =
-    attemptsMax === 1 ? 'no retries' : `${attemptsMax} attempts, ${formatDuration(backoffMs)} apart at first`;
-  const repeat = spec.repeat === 'once' ? ['never started twice'] : [];
-  const timeout = spec.timeoutMs === 0 ? [] : [`${formatDuration(spec.timeoutMs)} each`];
+    attemptsMax === 1 ? 'no retries' : `${attemptsMax} attempts, initial backoff ${formatDuration(backoffMs)}`;
+  const repeat = spec.repeat === 'once' ? ['at most once'] : [];
+  const timeout = spec.timeoutMs === 0 ? [] : [`timeout ${formatDuration(spec.timeoutMs)}`];
   return [retries, ...timeout, ...repeat].join(', ');
 }
 
@@ -71,26 +71,26 @@ function retriedText({ retried }: TaskReport, now: number): string | undefined {
   return `${formatTime(retried.at, now)}${retried.by === undefined ? '' : `, by ${retried.by}`}`;
 }
 
-/** The attempts that are over, a line for each; none where the last says all. */
-function historyOf({ attempts, status }: TaskReport, now: number): string | undefined {
+/** One line per finished attempt. Omitted if the final status already describes the only attempt. */
+function formatHistory({ attempts, status }: TaskReport, now: number): string | undefined {
   if (attempts.length === 0 || (status !== undefined && attempts.length === 1)) return undefined;
   const lines = attempts.map((past) => {
     const { attempt, startedAt, endedAt, code, message } = past;
     const took = startedAt === undefined ? '' : `, took ${formatDuration(Math.max(0, endedAt - startedAt))}`;
-    return `${attempt}  ${formatTime(endedAt, now)}${took}  ${placeText(past)}  ${code}${message === undefined ? '' : `: ${message}`}`;
+    return `${attempt}  ${formatTime(endedAt, now)}${took}  ${formatWorker(past)}  ${code}${message === undefined ? '' : `: ${message}`}`;
   });
   return lines.join('\n');
 }
 
-/** Where an attempt ran, and what: its worker may be gone. */
-function placeText({ workerId, host, release }: Partial<TaskReport['attempts'][number]>): string {
+/** Includes the host and release, because the worker may no longer exist. */
+function formatWorker({ workerId, host, release }: Partial<TaskReport['attempts'][number]>): string {
   const on = host === undefined || workerId?.startsWith(host) ? '' : ` on ${host}`;
   return `${workerId}${on}${release === undefined ? '' : `, release ${release}`}`;
 }
 
-function attemptsOf({ status, assignment, retry }: TaskReport): string {
+function formatAttempts({ status, assignment, retry }: TaskReport): string {
   const attempts = status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
   const lastError = status === undefined ? retry?.lastError : undefined;
-  const lost = retry === undefined || retry.workersLost === 0 ? '' : `, ${retry.workersLost} ended with their worker`;
-  return `${attempts}${lost}${lastError === undefined ? '' : `, the last failed: ${lastError.message}`}`;
+  const lost = retry === undefined || retry.workersLost === 0 ? '' : `, ${retry.workersLost} lost with their worker`;
+  return `${attempts}${lost}${lastError === undefined ? '' : `, last error: ${lastError.message}`}`;
 }

@@ -10,11 +10,11 @@ export async function listHandlers(context: Context): Promise<ExitCode> {
   const handlers = await readHandlers(context);
   if (output.format === 'json') for (const handler of handlers) await output.json(handler);
   else if (handlers.length > 0) await output.line(renderTable(COLUMNS, handlers, output));
-  else output.note('no worker has a handler: start one with "reeve worker --handlers FILE"');
+  else output.note('No handlers are loaded. Start a worker with "reeve worker --handlers FILE".');
   return EXIT_CODES.ok;
 }
 
-/** `reeve handlers pause`. A name that no worker knows may be one that was mistyped. */
+/** `reeve handlers pause`. Warns about names that no worker has loaded, which may be typos. */
 export async function pauseHandlers(context: Context, names: readonly string[], raw: RawPause): Promise<ExitCode> {
   const done = await pauseEach(
     context,
@@ -24,7 +24,8 @@ export async function pauseHandlers(context: Context, names: readonly string[], 
   const handlers = await readHandlers(context);
   for (const name of names) {
     const isLoaded = handlers.some(({ handler, workers }) => handler === name && workers > 0);
-    if (!isLoaded) context.output.note(`No worker has a handler ${name} at present: "reeve handlers list" shows all.`);
+    if (!isLoaded)
+      context.output.note(`No worker has loaded handler ${name}. Run "reeve handlers list" to see all handlers.`);
   }
   return done;
 }

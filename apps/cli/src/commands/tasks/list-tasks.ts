@@ -7,7 +7,7 @@ import { ago, describeStatus, describeWork, paintState, tagsText } from '../../o
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 
-/** The options of `reeve tasks list`, as commander gives them. */
+/** Parsed options of `reeve tasks list`. */
 export interface RawList {
   readonly state?: TaskState;
   readonly queue?: string;
@@ -18,8 +18,8 @@ export interface RawList {
 }
 
 const PAGE_MAX = 1_000;
-/** How much of a payload or command fits into a list on a terminal. */
-const WHAT_MAX = 40;
+/** Maximum width of the payload, command and tags columns on a terminal. */
+const COLUMN_WIDTH_MAX = 40;
 
 /** `reeve tasks list`. */
 export async function listTasks(context: Context, raw: RawList): Promise<ExitCode | undefined> {
@@ -36,35 +36,39 @@ export async function listTasks(context: Context, raw: RawList): Promise<ExitCod
       before = next;
       if (before === undefined) return undefined;
     }
-    output.note(output.colors.dim(`There are more: add --before ${before}, or a larger --limit.`));
+    output.note(output.colors.dim(`More tasks exist. Pass --before ${before}, or increase --limit.`));
     return undefined;
   });
 }
 
 async function print(output: Output, tasks: readonly TaskSummary[]): Promise<void> {
   if (output.format === 'json') for (const task of tasks) await output.json(task);
-  else if (tasks.length > 0) await output.line(renderTable(columnsOf(output, tasks, Date.now()), tasks, output));
+  else if (tasks.length > 0) await output.line(renderTable(buildColumns(output, tasks, Date.now()), tasks, output));
 }
 
-function columnsOf({ colors }: Output, tasks: readonly TaskSummary[], now: number): readonly Column<TaskSummary>[] {
+function buildColumns({ colors }: Output, tasks: readonly TaskSummary[], now: number): readonly Column<TaskSummary>[] {
   const haveTags = tasks.some(({ spec }) => spec?.tags !== undefined);
   const tags: Column<TaskSummary> = {
     head: 'TAGS',
     text: ({ spec }) => tagsText(spec?.tags) ?? '',
-    widthMax: WHAT_MAX,
+    widthMax: COLUMN_WIDTH_MAX,
   };
   return [
     { head: 'TASK', text: ({ taskId }) => taskId },
     { head: 'STATE', text: ({ state }) => state, paint: ({ state }) => paintState(state, colors) },
     { head: 'QUEUE', text: ({ spec }) => spec?.queue ?? '?' },
     { head: 'AGE', text: ({ spec }) => (spec === undefined ? '?' : ago(spec.submittedAt, now)), align: 'right' },
-    { head: 'WHAT', text: ({ spec }) => (spec === undefined ? '?' : describeWork(spec)), widthMax: WHAT_MAX },
+    {
+      head: 'HANDLER',
+      text: ({ spec }) => (spec === undefined ? '?' : describeWork(spec)),
+      widthMax: COLUMN_WIDTH_MAX,
+    },
     ...(haveTags ? [tags] : []),
-    { head: 'NOTE', text: noteOf },
+    { head: 'DETAILS', text: formatDetails },
   ];
 }
 
-function noteOf({ status, workerId, problem }: TaskSummary): string {
+function formatDetails({ status, workerId, problem }: TaskSummary): string {
   if (problem !== undefined) return problem;
   if (status !== undefined) return describeStatus(status);
   return workerId === undefined ? '' : `on ${workerId}`;

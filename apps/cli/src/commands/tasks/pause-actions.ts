@@ -6,32 +6,32 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { ownName } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 
-/** The options of `reeve queues pause` and `reeve handlers pause`, as commander gives them. */
+/** Parsed options of `reeve queues pause` and `reeve handlers pause`. */
 export interface RawPause {
   readonly reason?: string;
 }
 
-/** Has nobody be given tasks of these. */
+/** Pauses each queue or handler. */
 export async function pauseEach(context: Context, all: readonly Pausable[], { reason }: RawPause): Promise<ExitCode> {
   const { pauseTasks } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, all, async (client, layout, of) => {
     const paused = await pauseTasks(client, layout, { of, by: ownName(), reason, signal });
-    await output.show({ ...of, paused }, () => `${nameOf(of)}  paused`);
+    await output.show({ ...of, paused }, () => `${targetName(of)}  paused`);
   });
 }
 
-/** Lets these go on. */
+/** Resumes each queue or handler. */
 export async function resumeEach(context: Context, all: readonly Pausable[]): Promise<ExitCode> {
   const { resumeTasks } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, all, async (client, layout, of) => {
     const done = await resumeTasks(client, layout, { of, by: ownName(), signal });
-    await output.show({ ...of, done }, () => `${nameOf(of)}  ${done}`);
+    await output.show({ ...of, done }, () => `${targetName(of)}  ${done}`);
   });
 }
 
-/** For how long it is paused, by whom and why. */
+/** Formats the duration, author and reason of a pause. */
 export function pausedFor({ since, by, reason }: QueuePause): string {
   const who = by === undefined ? '' : ` by ${by}`;
   return `for ${ago(since, Date.now())}${who}${reason === undefined ? '' : `: ${reason}`}`;
@@ -39,7 +39,7 @@ export function pausedFor({ since, by, reason }: QueuePause): string {
 
 type Change<T> = (client: Client, layout: Layout, one: T) => Promise<void>;
 
-/** Changes one after the other, in one session. */
+/** Applies a change to each item in turn, in one session. */
 export async function withEach<T>(context: Context, all: readonly T[], change: Change<T>): Promise<ExitCode> {
   const { Layout } = await import('@reeve/tasks');
   const layout = new Layout(context.settings.root);
@@ -49,6 +49,6 @@ export async function withEach<T>(context: Context, all: readonly T[], change: C
   return EXIT_CODES.ok;
 }
 
-function nameOf(of: Pausable): string {
+function targetName(of: Pausable): string {
   return 'queue' in of ? of.queue : of.handler;
 }

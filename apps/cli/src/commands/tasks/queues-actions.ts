@@ -9,7 +9,7 @@ import { withThousands } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 import { pausedFor, withEach } from './pause-actions.ts';
 
-/** The options of `reeve queues set`, as commander gives them. */
+/** Parsed options of `reeve queues set`. */
 export interface RawSet {
   readonly limit?: number | 'none';
   readonly late?: number | 'none';
@@ -47,7 +47,7 @@ export async function listQueues(context: Context): Promise<ExitCode> {
   });
   if (output.format === 'json') for (const queue of queues) await output.json(queue);
   else if (queues.length > 0) await output.line(renderTable(COLUMNS, queues, output));
-  else output.note('nothing waits, and nothing runs');
+  else output.note('No waiting or running tasks.');
   return EXIT_CODES.ok;
 }
 
@@ -58,8 +58,8 @@ export async function setQueues(
   { limit, late }: RawSet,
 ): Promise<ExitCode> {
   if (limit === undefined && late === undefined)
-    throw usageError('nothing is to be set', 'Say --limit, --late or both.');
-  if (late === 0) throw usageError('a queue cannot be late at once', 'Say --late 1s or more.');
+    throw usageError('No setting was specified', 'Pass --limit, --late, or both.');
+  if (late === 0) throw usageError('--late must be greater than 0', 'Example: --late 30s.');
   const { limitQueue, setQueueLateness } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, names, async (client, layout, queue) => {
@@ -67,7 +67,7 @@ export async function setQueues(
     if (limit !== undefined) await limitQueue(client, layout, { ...change, limit });
     if (late !== undefined) await setQueueLateness(client, layout, { ...change, lateMs: late });
     const set = { ...(typeof limit === 'number' && { limit }), ...(typeof late === 'number' && { lateMs: late }) };
-    await output.show({ queue, ...set }, () => `${queue}  set`);
+    await output.show({ queue, ...set }, () => `${queue}  updated`);
   });
 }
 
@@ -80,7 +80,7 @@ const COLUMNS = [
     text: ({ limit }: Queue) => (limit === undefined ? '' : withThousands(limit)),
     align: 'right' as const,
   },
-  { head: 'LATE AFTER', text: ({ lateMs }: Queue) => (lateMs === undefined ? '' : formatDuration(lateMs)) },
+  { head: 'LATENCY ALERT', text: ({ lateMs }: Queue) => (lateMs === undefined ? '' : formatDuration(lateMs)) },
   { head: 'PAUSED', text: pauseText },
 ];
 

@@ -7,35 +7,35 @@ import { type Act, examples } from '../action.ts';
 import type { RawPause } from './pause-actions.ts';
 import type { RawSet } from './queues-actions.ts';
 
-/** `reeve queues …`: the queues in which tasks wait. Those of items are `reeve queue`. */
+/** `reeve queues`: task queues. `reeve queue` is the recipe for raw items. */
 export function addQueuesOfTasks(program: Command, act: Act): void {
   const queues = program
     .command('queues')
-    .summary('pause and limit the queues in which tasks wait')
-    .description('Queues in which tasks wait. Queues of items for programs are "reeve queue".');
-  withSettings(
-    queues.command('list').description('Lists the queues with open tasks, and those that something was set for.'),
-  )
+    .summary('List, pause and limit task queues')
+    .description('Manage task queues. For queues of raw items, see "reeve queue".');
+  withSettings(queues.command('list').description('List queues that have unfinished tasks or custom settings.'))
     .addHelpText('after', examples('reeve queues list'))
     .action((_raw, self: Command) =>
       act(self, async (context) => (await import('./queues-actions.ts')).listQueues(context)),
     );
   const pause = queues
     .command('pause')
-    .description('Gives no worker a task of these queues any more. Running tasks go on, and new ones may be submitted.')
-    .argument('<queues...>', 'their names', addQueue)
-    .option('-m, --reason <text>', 'why, for those who ask later');
+    .description(
+      'Stop assigning tasks from these queues. Running tasks continue, and new tasks can still be submitted.',
+    )
+    .argument('<queues...>', 'Queue names', addQueue)
+    .option('-m, --reason <text>', 'Reason to record with the change');
   withSettings(pause)
     .addHelpText('after', examples("reeve queues pause images -m 'disk full'"))
     .action((names: readonly string[], raw: RawPause, self: Command) =>
-      act(self, async (context) => (await import('./pause-actions.ts')).pauseEach(context, queuesOf(names), raw)),
+      act(self, async (context) => (await import('./pause-actions.ts')).pauseEach(context, toPauseTargets(names), raw)),
     );
   withSettings(
-    queues.command('resume').description('Lets queues go on.').argument('<queues...>', 'their names', addQueue),
+    queues.command('resume').description('Resume paused queues.').argument('<queues...>', 'Queue names', addQueue),
   )
     .addHelpText('after', examples('reeve queues resume images'))
     .action((names: readonly string[], _raw, self: Command) =>
-      act(self, async (context) => (await import('./pause-actions.ts')).resumeEach(context, queuesOf(names))),
+      act(self, async (context) => (await import('./pause-actions.ts')).resumeEach(context, toPauseTargets(names))),
     );
   addSet(queues, act);
 }
@@ -45,13 +45,17 @@ const LIMIT_MAX = 1_000_000;
 function addSet(queues: Command, act: Act): void {
   const set = queues
     .command('set')
-    .summary('limit queues, and say when they are late')
-    .description('Says how many tasks of these queues run at the same time, and how long the oldest may wait.')
-    .argument('<queues...>', 'their names', addQueue)
-    .option('--limit <number>', 'so many tasks at a time; "none": any', orNone(wholeNumber({ min: 0, max: LIMIT_MAX })))
+    .summary('Set the concurrency limit and latency threshold')
+    .description('Set the concurrency limit and the latency alert threshold of queues.')
+    .argument('<queues...>', 'Queue names', addQueue)
+    .option(
+      '--limit <number>',
+      'Maximum number of concurrent tasks; "none" removes the limit',
+      orNone(wholeNumber({ min: 0, max: LIMIT_MAX })),
+    )
     .option(
       '--late <duration>',
-      'longer than this, and the console tells it as a problem; "none": 5m, as for any queue',
+      'Report a problem when the oldest task has waited this long; "none" restores the default of 5m',
       orNone(duration),
     );
   withSettings(set)
@@ -68,7 +72,7 @@ function orNone(parse: (text: string) => number): (text: string) => number | 'no
   return (text) => (text === 'none' ? text : parse(text));
 }
 
-function queuesOf(names: readonly string[]) {
+function toPauseTargets(names: readonly string[]) {
   return names.map((queue) => ({ queue }));
 }
 

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import type { TaskRequest } from '@reeve/sdk';
 import type { Command } from 'commander';
-import { usageError } from '../../cli-error.ts';
+import { quote, usageError } from '../../cli-error.ts';
 import { nameArgument } from '../../completion/name-kinds.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -16,14 +16,14 @@ import { type RawTaskOptions, submitOptionsOf, withOwnTimeAndId, withTaskOptions
 import { UNIQUE_OPTIONS } from './unique-options.ts';
 import { type RawWork, withWork } from './work-options.ts';
 
-/** The options of `reeve submit`, as commander gives them. */
+/** Parsed options of `reeve submit`. */
 interface RawSubmit extends RawTaskOptions, RawWork {
   readonly from?: string;
   readonly wait?: true;
   readonly waitTimeout?: number;
 }
 
-/** What the command line asks for: options, the words before "--", and those after it where there is one. */
+/** A parsed command line: options, operands before "--", and the user command after it. */
 export interface SubmitLine {
   readonly raw: RawSubmit;
   readonly words: readonly string[];
@@ -41,19 +41,19 @@ const help = examples(
   'make-tasks | reeve submit --from - --json > ids.ndjson',
 );
 
-/** `reeve submit`: one task for a handler, one command, or a file of them. `command` is what stands after "--". */
+/** `reeve submit`. `command` holds the arguments after "--". */
 export function addSubmit(program: Command, act: Act, command: readonly string[] | undefined): void {
   const submitCommand = withWork(
     program
       .command('submit')
-      .summary('submit a task, a command, or a file of them')
-      .description('Submits a task and prints its id. From then on it will be done, whatever crashes.')
+      .summary('Enqueue a task, a command, or a file of tasks')
+      .description('Enqueue a task and print its id. Once the id is printed, the task is stored durably.')
       .usage('[options] HANDLER | -- COMMAND [ARG…] | --from FILE')
-      .addArgument(nameArgument('handler', '[handler...]', 'the handler to run')),
+      .addArgument(nameArgument('handler', '[handler...]', 'Handler to run')),
   )
-    .option('--from <file>', 'submit each line of a file (- for standard input): JSON objects with the same names')
-    .option('-w, --wait', 'wait until it is done, and print its result; exit code 1 unless it succeeded')
-    .option('--wait-timeout <duration>', 'wait no longer than this; exit code 124 when that is over', duration);
+    .option('--from <file>', 'Submit one task per line of an NDJSON file, or - for standard input')
+    .option('-w, --wait', 'Wait for the task and print its result; exits with 1 unless it succeeds')
+    .option('--wait-timeout <duration>', 'Like --wait, but exits with 124 after this time', duration);
   withSettings(withOwnTimeAndId(withTaskOptions(submitCommand)))
     .addHelpText('after', help)
     .action((words: readonly string[], raw: RawSubmit, self: Command) =>
@@ -72,7 +72,7 @@ async function submit(context: Context, line: SubmitLine): Promise<ExitCode> {
     async (reeve) => {
       const [task] = await reeve.submitAll([request], { signal: context.signal });
       if (task === undefined) return EXIT_CODES.failed;
-      if (task.joined) context.output.note('joined a task with the same unique key: nothing was submitted');
+      if (task.joined) context.output.note('A task with the same deduplication key already exists; using that task.');
       if (wait !== undefined) return awaitTask(context, { task, wait });
       await context.output.show(idOf(task), () => task.taskId);
       return EXIT_CODES.ok;
@@ -81,23 +81,23 @@ async function submit(context: Context, line: SubmitLine): Promise<ExitCode> {
   );
 }
 
-/** The one task that a command line asks for. Throws `usage` when it asks for none, or for several things at once. */
+/** Builds the request for a single task. @throws CliError `usage` if the arguments describe no task, or several */
 export async function requestOf({ raw, words, command }: SubmitLine, stdin: Readable): Promise<TaskRequest> {
   const options = submitOptionsOf(raw);
   const [handler, ...more] = words;
   if (more.length > 0)
-    throw usageError(`"${more[0]}" is one word too many`, 'A command goes after "--": reeve submit -- ls -l');
+    throw usageError(`Unexpected argument ${quote(more[0] ?? '')}`, 'Put a command after "--": reeve submit -- ls -l');
   if (command === undefined && raw.shell === undefined) {
     if (handler === undefined)
-      throw usageError('nothing to submit', 'Name a handler, or a command after "--"; see reeve submit --help.');
-    refuse(raw, ['cwd', 'env'], 'is for commands, not for handlers');
+      throw usageError('Nothing to submit', 'Pass a handler name, or a command after "--". See "reeve submit --help".');
+    refuse(raw, ['cwd', 'env'], 'applies only to commands, not to handlers');
     const payload = raw.payload === undefined ? null : await readPayload(raw.payload, stdin);
     return { ...options, handler, payload };
   }
   if (handler !== undefined)
-    throw usageError(`"${handler}" is a handler, but there is a command as well`, 'Submit one of them.');
-  if (command?.length === 0) throw usageError('there is no command after "--"');
-  refuse(raw, ['payload'], 'is for handlers, not for commands');
+    throw usageError(`Cannot submit both handler ${quote(handler)} and a command`, 'Remove one of them.');
+  if (command?.length === 0) throw usageError('Missing command after "--"');
+  refuse(raw, ['payload'], 'applies only to handlers, not to commands');
   return {
     ...options,
     argv: command ?? [],
@@ -107,14 +107,15 @@ export async function requestOf({ raw, words, command }: SubmitLine, stdin: Read
   };
 }
 
-/** The file of tasks; whatever says how one task runs stands in its lines. */
+/** Returns the `--from` file. Per-task options belong in its lines. */
 function fileOf({ raw, words, command }: SubmitLine): string {
-  if (words.length > 0 || command !== undefined) throw usageError('--from takes the place of a handler or command');
+  if (words.length > 0 || command !== undefined)
+    throw usageError('--from cannot be combined with a handler or command');
   const single = ['payload', 'shell', 'cwd', 'env', 'id', 'queue', 'priority', 'delay', 'timeout'] as const;
   refuse(
     raw,
     [...single, 'retries', 'backoff', 'once', 'key', 'on', 'memory', 'notify', 'retryOf', ...UNIQUE_OPTIONS],
-    'cannot be combined with --from: say it in the lines of the file',
+    'cannot be combined with --from; set it in each line of the file',
   );
   return raw.from ?? '-';
 }

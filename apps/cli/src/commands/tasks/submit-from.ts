@@ -12,11 +12,11 @@ import { overElections } from './election-wait.ts';
 import { explainWaiting } from './explain-waiting.ts';
 import { idOf } from './submitted-id.ts';
 
-/** `reeve submit --from`: every line of a file, in batches; waits for all of them where `wait` is given. */
+/** `reeve submit --from`: submits the lines of a file in batches, and waits for the tasks if `wait` is set. */
 export async function submitFrom(context: Context, file: string, wait: CallOptions | undefined): Promise<ExitCode> {
   const input = await openRepeatable(file, { stdin: process.stdin, signal: context.signal });
   try {
-    // It is read twice, so that each wrong line is found before anything is submitted.
+    // The input is read twice, so that every invalid line is reported before anything is submitted.
     const total = await countTasks(input);
     return await withReeve(
       context,
@@ -36,7 +36,6 @@ export async function submitFrom(context: Context, file: string, wait: CallOptio
 interface Submission {
   readonly reeve: Reeve;
   readonly input: RepeatableInput;
-  /** How many there are. */
   readonly total: number;
   readonly onSubmitted: (tasks: readonly TaskHandle[]) => void;
 }
@@ -59,14 +58,14 @@ async function submitAll({ output, signal }: Context, { reeve, input, total, onS
   } finally {
     progress.stop();
   }
-  const others = joined === 0 ? '' : `; ${joined} more joined one with the same unique key`;
-  output.note(`submitted ${count(submitted - joined, 'task')} in ${formatDuration(Date.now() - startedAt)}${others}`);
+  const others = joined === 0 ? '' : `; ${joined} more deduplicated`;
+  output.note(`Submitted ${count(submitted - joined, 'task')} in ${formatDuration(Date.now() - startedAt)}${others}`);
 }
 
-/** Says of a stream that went wrong how much of it is submitted. */
+/** Adds the number of tasks already submitted to an input error. */
 function withCount(error: unknown, submitted: number): unknown {
   if (!(error instanceof CliError) || submitted === 0) return error;
-  const advice = `${count(submitted, 'task')} of the lines before it are submitted: mend it, and go on from there.`;
+  const advice = `${count(submitted, 'task')} before this line were submitted. Fix it and resume from there.`;
   return new CliError({ ...error.facts, advice }, error.message);
 }
 

@@ -8,13 +8,13 @@ import { fleetToken } from '../../fleets/fleet-access.ts';
 import { count } from '../../output/format.ts';
 import { LogPrinter } from '../../output/log-printer.ts';
 
-/** The options of `reeve tasks logs`, as commander gives them. */
+/** Parsed options of `reeve tasks logs`. */
 export interface RawTaskLogs {
   readonly follow?: true;
   readonly attempt?: number;
 }
 
-/** `reeve tasks logs`: what a task writes, from its workers as long as they have it, and else what its record keeps. */
+/** `reeve tasks logs`: reads the log from the worker while it has it, and otherwise the tail stored with the task. */
 export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): Promise<ExitCode> {
   const { output, signal } = context;
   const taskId = taskIdOf(id);
@@ -23,19 +23,19 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
     const started = startedOf(await task.describe({ signal }));
     if (raw.attempt !== undefined && raw.attempt > started) throw noSuchAttempt(taskId, started);
     const access = { workers: () => reeve.workers({ signal }), token: () => fleetToken(context) };
-    const log = new ShownLog(context, { task, logs: new AttemptLogs(access, taskId) });
+    const log = new TaskLogView(context, { task, logs: new AttemptLogs(access, taskId) });
     for (let attempt = raw.attempt ?? Math.max(1, started); ; attempt += 1) {
       const report = await log.show(attempt, raw.follow === true ? 'to its end' : 'so far');
       if (report === undefined) return output.gone.aborted ? EXIT_CODES.ok : EXIT_CODES.interrupted;
-      output.note(remarkOn(report, attempt));
+      output.note(describeAttempt(report, attempt));
       const isFinished = report.status !== undefined && attempt >= startedOf(report);
       if (raw.follow !== true || raw.attempt !== undefined || isFinished) return EXIT_CODES.ok;
     }
   });
 }
 
-/** The log of a task while it is printed. */
-class ShownLog {
+/** Prints the log of one task. */
+class TaskLogView {
   readonly #context: Context;
   readonly #sources: LogSources;
   readonly #printer: LogPrinter;
@@ -46,7 +46,7 @@ class ShownLog {
     this.#printer = new LogPrinter(context.output, sources.task.taskId);
   }
 
-  /** Prints what an attempt writes, and says how the task stood before the last look; undefined when it was called off. */
+  /** Prints the log of an attempt. Returns the task report from before the last read, or undefined if interrupted. */
   async show(attempt: number, until: 'so far' | 'to its end'): Promise<TaskReport | undefined> {
     const parts = attemptText(this.#sources, { attempt, until, signal: this.#context.signal });
     for (;;) {
@@ -62,28 +62,28 @@ class ShownLog {
 
   async #print(attempt: number, part: LogPart): Promise<void> {
     const { output } = this.#context;
-    if (part.kind === 'gap') output.note(`${count(part.bytes, 'byte')} in between are not kept`);
-    else if (part.kind === 'end_only') output.note(`only the end of what attempt ${attempt} wrote is kept`);
+    if (part.kind === 'gap') output.note(`${count(part.bytes, 'byte')} of output were dropped here`);
+    else if (part.kind === 'end_only') output.note(`Only the end of the output of attempt ${attempt} is stored.`);
     else await this.#printer.print(attempt, part.bytes);
   }
 }
 
 function noSuchAttempt(taskId: string, started: number): CliError {
   const facts = { code: 'not_found', exitCode: EXIT_CODES.notFound, taskId } as const;
-  return new CliError(facts, `task ${taskId} has had ${started === 0 ? 'no attempt yet' : count(started, 'attempt')}`);
+  return new CliError(facts, `Attempt not found: task ${taskId} has had ${count(started, 'attempt')}`);
 }
 
-function remarkOn(report: TaskReport, attempt: number): string {
+function describeAttempt(report: TaskReport, attempt: number): string {
   const { state, workerId } = placeOf(report, attempt);
-  if (state === 'waiting') return `attempt ${attempt} has not started yet`;
-  if (state === 'running') return `attempt ${attempt} runs on ${workerId}: --follow shows what comes`;
-  if (attempt > startedOf(report)) return `the task ended ${report.state} before an attempt had started`;
+  if (state === 'waiting') return `Attempt ${attempt} has not started yet`;
+  if (state === 'running') return `Attempt ${attempt} is running on ${workerId}. Pass --follow to stream its output.`;
+  if (attempt > startedOf(report)) return `The task finished (${report.state}) before an attempt started`;
   const past = report.attempts.find((one) => one.attempt === attempt);
   const how = past === undefined || past.code === 'succeeded' ? '' : `: ${past.message ?? past.code}`;
-  if (report.status === undefined) return `attempt ${attempt} is over${how}; the task ${waitsOrRuns(report)}`;
-  return `attempt ${attempt}${how}; the task ended ${report.state}`;
+  if (report.status === undefined) return `Attempt ${attempt} finished${how}; the task ${describeNextAttempt(report)}`;
+  return `Attempt ${attempt}${how}; task ${report.state}`;
 }
 
-function waitsOrRuns({ assignment }: TaskReport): string {
-  return assignment === undefined ? 'waits for the next' : `runs again, as attempt ${assignment.attempt}`;
+function describeNextAttempt({ assignment }: TaskReport): string {
+  return assignment === undefined ? 'is waiting for a retry' : `is running attempt ${assignment.attempt}`;
 }

@@ -30,35 +30,31 @@ export interface RawTaskOptions extends RawUnique {
 /** Adds the options that say where and how often a task runs. */
 export function withTaskOptions(command: Command): Command {
   const told = command
-    .addOption(nameOption('task_queue', '-q, --queue <name>', 'queue to wait in (default: "default")'))
+    .addOption(nameOption('task_queue', '-q, --queue <name>', 'Queue to submit to (default: "default")'))
     .option(
       '--priority <number>',
-      `higher goes first, ${-PRIORITY_MAX} to ${PRIORITY_MAX} (default: 0)`,
+      `Priority from ${-PRIORITY_MAX} to ${PRIORITY_MAX}; higher goes first (default: 0)`,
       wholeNumber({ min: -PRIORITY_MAX, max: PRIORITY_MAX }),
     )
-    .option('--timeout <duration>', 'the most time that one attempt may take (default: no limit)', duration)
+    .option('--timeout <duration>', 'Timeout per attempt (default: none)', duration)
     .option(
       '--retries <number>',
-      'try again so often after a failure (default: 0)',
+      'Number of retries after a failure (default: 0)',
       wholeNumber({ min: 0, max: RETRIES_MAX }),
     )
-    .option(
-      '--backoff <duration>',
-      'wait before the first retry; doubles each time, up to a minute (default: 1s)',
-      duration,
-    )
-    .option('--on <name=value>', 'only on workers with this label, such as zone=a; may be repeated', addOnce)
+    .option('--backoff <duration>', 'Delay before the first retry; doubles each time, up to 1m (default: 1s)', duration)
+    .option('--on <name=value>', 'Run only on workers with this label, such as zone=a (repeatable)', addOnce)
     .option(
       '--memory <amount>',
-      'only on workers that offer each task so much memory, such as 2G',
+      'Run only on workers that offer this much memory per task, such as 2G',
       memoryWithin({ min: 1, max: MEMORY_MB_MAX }),
     )
-    .option('--tag <name=value>', 'find it by this, such as customer=42; may be repeated', addTag)
-    .option('--notify <url>', 'tell this address when it has ended, by a signed webhook; a console delivers it')
-    .option('--once', 'never start it twice, whatever happens: it ends "lost" if its worker is lost')
+    .option('--tag <name=value>', 'Searchable tag, such as customer=42 (repeatable)', addTag)
+    .option('--notify <url>', 'Signed webhook to call when the task finishes; requires a running console')
+    .option('--once', 'Run at most once; the task ends as "lost" if its worker dies')
     .option(
       '--key <family:value>',
-      'limit how many tasks with this key run at the same time; "serial:…" admits one. Up to 4 times',
+      'Concurrency key; tasks with the same "serial:…" key run one at a time (repeatable, up to 4)',
       (key: string, before: readonly string[] = []) => [...before, key],
     );
   return withUniqueOptions(told);
@@ -67,14 +63,14 @@ export function withTaskOptions(command: Command): Command {
 /** Adds the options of a task that is submitted once. */
 export function withOwnTimeAndId(command: Command): Command {
   return command
-    .option('--delay <duration>', 'do not start before this time has passed, such as 30s', duration)
-    .option('--id <id>', 'a task id of your own (UUID version 7): submitting it again changes nothing')
-    .addOption(nameOption('task', '--retry-of <id>', 'the task that this one repeats, with changes'));
+    .option('--delay <duration>', 'Delay before the task can start, such as 30s', duration)
+    .option('--id <id>', 'Task id (UUIDv7); submitting the same id again has no effect')
+    .addOption(nameOption('task', '--retry-of <id>', 'Mark the task as an edited rerun of this task'));
 }
 
 /** What the options mean to the SDK. */
 export function submitOptionsOf(raw: RawTaskOptions): SubmitOptions {
-  if (raw.once === true && (raw.retries ?? 0) > 0) throw usageError('--once and --retries contradict each other');
+  if (raw.once === true && (raw.retries ?? 0) > 0) throw usageError('--once cannot be combined with --retries');
   return {
     ...(raw.id === undefined ? {} : { id: raw.id }),
     ...(raw.queue === undefined ? {} : { queue: raw.queue }),

@@ -33,27 +33,26 @@ export const UNIQUE_OPTIONS = [
 /** Adds the options that say of what there is to be one task at most. */
 export function withUniqueOptions(command: Command): Command {
   return command
-    .option('--unique <key>', 'submit it only if no task of this handler with the same key is unfinished')
+    .option(
+      '--unique <key>',
+      'Deduplication key; skip the submit if this handler has an unfinished task with the same key',
+    )
     .addOption(
       new Option(
         '--unique-then <what>',
-        'if there is one: join it, which prints its id; refuse; or replace it, if no worker has it yet (default: join)',
+        'On a duplicate: join it and print its id, refuse, or replace it if it is still waiting (default: join)',
       ).choices(UNIQUE_THENS),
     )
-    .option(
-      '--unique-within <duration>',
-      'with replace and --delay: start at the latest so long after the first that was replaced',
-      duration,
-    )
+    .option('--unique-within <duration>', 'Maximum debounce wait, with --unique-then replace and --delay', duration)
     .addOption(
       new Option(
         '--unique-while <state>',
-        'keep the key while the task is unfinished, or only while it is waiting for a worker (default: unfinished)',
+        'Hold the key until the task finishes, or only while it is waiting (default: unfinished)',
       ).choices(UNIQUE_WHILES),
     )
-    .option('--unique-for <duration>', 'keep the key for at least so long, however soon the task is finished', duration)
+    .option('--unique-for <duration>', 'Minimum time to hold the key, even after the task finishes', duration)
     .addOption(
-      new Option('--unique-scope <scope>', 'among which tasks the key is unique (default: handler)').choices(
+      new Option('--unique-scope <scope>', 'Deduplicate per handler or across all tasks (default: handler)').choices(
         UNIQUE_SCOPES,
       ),
     );
@@ -64,10 +63,10 @@ export function uniqueOptionsOf(raw: RawUnique): Pick<SubmitOptions, 'unique'> {
   const { unique: key, uniqueThen, uniqueWithin, uniqueWhile, uniqueFor, uniqueScope } = raw;
   if (key === undefined) {
     if (UNIQUE_OPTIONS.every((name) => raw[name] === undefined)) return {};
-    throw usageError('there is no unique key', 'Name it with --unique.');
+    throw usageError('The --unique-* options require a deduplication key', 'Add --unique KEY.');
   }
   if (uniqueWithin !== undefined && uniqueThen !== 'replace')
-    throw usageError('--unique-within is for tasks that replace others', 'Add --unique-then replace.');
+    throw usageError('--unique-within requires --unique-then replace', 'Add --unique-then replace.');
   return {
     unique: {
       key,

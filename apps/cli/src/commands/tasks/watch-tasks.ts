@@ -5,7 +5,7 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { describeProgress, describeState, describeStatus, paintState } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 
-/** `reeve tasks watch`: all tasks until it is stopped, or some until they are finished. */
+/** `reeve tasks watch`. */
 export async function watchTasks(context: Context, ids: readonly string[]): Promise<ExitCode> {
   const { output, signal } = context;
   const open = new Set(ids.map(taskIdOf));
@@ -14,7 +14,7 @@ export async function watchTasks(context: Context, ids: readonly string[]): Prom
     const taskIds = ids.length === 0 ? {} : { taskIds: [...open] };
     for await (const change of reeve.watch({ ...taskIds, progress: true, signal })) {
       if (change.kind === 'armed') {
-        if (ids.length === 0) output.note(output.colors.dim('Watching all tasks; Ctrl-C ends it.'));
+        if (ids.length === 0) output.note(output.colors.dim('Watching all tasks. Press Ctrl-C to stop.'));
         armedAt = change.at;
         await showStates(reeve, output, open);
       } else if (ids.length === 0 || change.at > armedAt || open.has(change.taskId)) await showChange(output, change);
@@ -25,12 +25,12 @@ export async function watchTasks(context: Context, ids: readonly string[]): Prom
   });
 }
 
-/** How the tasks stand when the watch begins. Those that are finished need no watching. */
+/** Prints the initial state of each task, and stops tracking the finished ones. */
 async function showStates(reeve: Reeve, output: Output, open: Set<TaskId>): Promise<void> {
   for (const taskId of [...open]) {
     const task = await reeve.task(taskId).describe();
     await output.show({ kind: 'state', ...task }, () =>
-      lineOf({
+      formatLine({
         at: Date.now(),
         taskId,
         what: paintState(task.state, output.colors)(task.state),
@@ -42,20 +42,22 @@ async function showStates(reeve: Reeve, output: Output, open: Set<TaskId>): Prom
 }
 
 async function showChange(output: Output, change: Exclude<TaskChange, { readonly kind: 'armed' }>): Promise<void> {
-  await output.show(change, () => lineOf({ at: change.at, taskId: change.taskId, ...wordsOf(change, output) }));
+  await output.show(change, () =>
+    formatLine({ at: change.at, taskId: change.taskId, ...describeChange(change, output) }),
+  );
 }
 
-interface Words {
+interface ChangeText {
   readonly what: string;
   readonly note: string;
 }
 
-const whyWaiting = { submitted: 'submitted', released: 'taken back from its worker', redriven: 'to be run again' };
+const WAITING_REASONS = { submitted: 'submitted', released: 'requeued from its worker', redriven: 'retried manually' };
 
-function wordsOf(change: Exclude<TaskChange, { readonly kind: 'armed' }>, { colors }: Output): Words {
+function describeChange(change: Exclude<TaskChange, { readonly kind: 'armed' }>, { colors }: Output): ChangeText {
   switch (change.kind) {
     case 'waiting':
-      return { what: colors.yellow('waiting'), note: whyWaiting[change.reason] };
+      return { what: colors.yellow('waiting'), note: WAITING_REASONS[change.reason] };
     case 'assigned':
       return { what: colors.blue('assigned'), note: `to ${change.workerId}` };
     case 'cancel_requested':
@@ -70,7 +72,7 @@ function wordsOf(change: Exclude<TaskChange, { readonly kind: 'armed' }>, { colo
   }
 }
 
-function lineOf({ at, taskId, what, note }: Words & { readonly at: number; readonly taskId: TaskId }): string {
+function formatLine({ at, taskId, what, note }: ChangeText & { readonly at: number; readonly taskId: TaskId }): string {
   const time = new Date(at).toTimeString().slice(0, 8);
   return `${time}  ${taskId}  ${what}${note === '' ? '' : `  ${note}`}`;
 }

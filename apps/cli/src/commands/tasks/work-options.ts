@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { addPair, type Pairs } from '../../input/pairs.ts';
 
-/** What a task runs beside the name of a handler or a command line, as commander gives it. */
+/** Parsed options that describe the work, apart from the handler name or command. */
 export interface RawWork {
   readonly payload?: string;
   readonly shell?: string;
@@ -9,11 +9,11 @@ export interface RawWork {
   readonly env?: Pairs;
 }
 
-/** Adds the options that say what a task runs. */
+/** Adds `--payload`, `--shell`, `--cwd` and `--env`. */
 export function withWork(command: Command): Command {
   return command
-    .option('-p, --payload <json>', 'what the handler is given: JSON, @FILE, or - for standard input')
-    .option('--shell <line>', 'run a line by /bin/sh; what follows "--" becomes $0, $1, …')
-    .option('--cwd <directory>', 'directory of the command, at the worker')
-    .option('--env <name=value>', 'a variable for the command; may be repeated', addPair);
+    .option('-p, --payload <json>', 'Handler payload: JSON, @FILE, or - for standard input')
+    .option('--shell <line>', 'Run this line with /bin/sh; arguments after "--" become $0, $1, …')
+    .option('--cwd <directory>', 'Working directory of the command on the worker')
+    .option('--env <name=value>', 'Environment variable for the command (repeatable)', addPair);
 }

@@ -15,14 +15,14 @@ const LINES_DEFAULT = 1_000;
 const version = wholeNumber({ min: 0, max: 0x7fffffff });
 const depth = wholeNumber({ min: 0, max: 10_000 });
 const lines = wholeNumber({ min: 1, max: 10_000_000 });
-const DATA_ARGUMENT = 'text, @file, or - for standard input';
+const DATA_ARGUMENT = 'Data: literal text, @FILE, or - for standard input';
 
-/** `reeve znode …`: looks at znodes and changes them, one by one or as trees. */
+/** `reeve znode`. */
 export function addZnode(program: Command, act: Act, line?: readonly string[]): void {
   const znode = program
     .command('znode')
-    .summary('look at znodes, follow and change them')
-    .description('Looks at znodes, follows them, changes them. Paths begin at the root of the service, not at --root.');
+    .summary('Read, write and watch znodes')
+    .description('Read, write and watch znodes. Paths are absolute and ignore --root.');
   addLs(znode, act);
   addGet(znode, act);
   addTree(znode, act);
@@ -37,10 +37,10 @@ export function addZnode(program: Command, act: Act, line?: readonly string[]): 
 function addLs(znode: Command, act: Act): void {
   const command = znode
     .command('ls')
-    .summary('list the children of a znode')
-    .description('Lists the children of a znode by name.')
-    .addArgument(nameArgument('znode', '[path]', 'the znode').default('/'))
-    .option('-l, --long', 'with size, children, version, time and owner');
+    .summary('List the children of a znode')
+    .description('List the children of a znode, sorted by name.')
+    .addArgument(nameArgument('znode', '[path]', 'Znode path').default('/'))
+    .option('-l, --long', 'Show size, child count, version, modification time and owner');
   withSettings(command)
     .addHelpText('after', examples('reeve znode ls', 'reeve znode ls -l /shop/tills'))
     .action((path: string, raw: RawLs, self: Command) =>
@@ -51,10 +51,10 @@ function addLs(znode: Command, act: Act): void {
 function addGet(znode: Command, act: Act): void {
   const command = znode
     .command('get')
-    .summary('print what a znode holds')
-    .description('Prints what a znode holds, byte by byte and nothing else.')
-    .addArgument(nameArgument('znode', '<path>'))
-    .option('--stat', 'print what the service knows of the znode instead');
+    .summary('Print the data of a znode')
+    .description('Print the raw data of a znode.')
+    .addArgument(nameArgument('znode', '<path>', 'Znode path'))
+    .option('--stat', 'Print the metadata and ACL instead');
   withSettings(command)
     .addHelpText(
       'after',
@@ -72,11 +72,11 @@ function addGet(znode: Command, act: Act): void {
 function addTree(znode: Command, act: Act): void {
   const command = znode
     .command('tree')
-    .summary('draw a znode and all below it')
-    .description('Draws a znode and all below it, with sizes.')
-    .addArgument(nameArgument('znode', '[path]', 'the znode').default('/'))
-    .option('-d, --depth <levels>', 'no deeper than this', depth)
-    .option('-n, --limit <number>', 'the most znodes to draw', lines, LINES_DEFAULT);
+    .summary('Print a subtree')
+    .description('Print a znode and its descendants as a tree, with sizes.')
+    .addArgument(nameArgument('znode', '[path]', 'Znode path').default('/'))
+    .option('-d, --depth <levels>', 'Maximum depth', depth)
+    .option('-n, --limit <number>', 'Maximum number of znodes to print', lines, LINES_DEFAULT);
   withSettings(command)
     .addHelpText('after', examples('reeve znode tree /shop', 'reeve znode tree --depth 1'))
     .action((path: string, raw: RawTree, self: Command) =>
@@ -87,25 +87,29 @@ function addTree(znode: Command, act: Act): void {
 function addCreate(znode: Command, act: Act, line: readonly string[] | undefined): void {
   const command = znode
     .command('create')
-    .summary('create a znode, for good or for a while')
+    .summary('Create a znode')
     .description(
-      'Creates a znode and prints its path. An ephemeral one is there while a command behind "--" runs, which finds ' +
-        'its path in REEVE_ZNODE, or with --hold until Ctrl-C.',
+      'Create a znode and print its path. An ephemeral znode exists while the command after "--" runs, or with ' +
+        '--hold until interrupted. The command receives the path in REEVE_ZNODE.',
     )
-    .addArgument(nameArgument('znode', '<path>'))
+    .addArgument(nameArgument('znode', '<path>', 'Znode path'))
     .argument('[data]', DATA_ARGUMENT)
-    .option('-p, --parents', 'create what is missing above it too')
-    .option('-s, --sequential', 'have the service append a number that grows')
-    .option('-e, --ephemeral', 'gone with the session of this command')
-    .option('--hold', 'keep an ephemeral znode until Ctrl-C')
+    .option('-p, --parents', 'Create missing parents')
+    .option('-s, --sequential', 'Append a sequence number to the name')
+    .option('-e, --ephemeral', 'Delete the znode when this session ends')
+    .option('--hold', 'Keep an ephemeral znode until interrupted')
     .option(
       '--session-timeout <duration>',
-      'how long an ephemeral znode outlives a command that was killed',
+      'How long an ephemeral znode survives if this process is killed',
       sessionDuration,
     )
-    .option('--container', 'gone some time after its last child')
-    .option('--ttl <duration>', 'gone when it has had no children and was not written for so long', duration)
-    .option('--acl <entry>', 'who may do what, scheme:id:perms; may be repeated (default: world:anyone:rwcda)', addAcl);
+    .option('--container', 'Delete the znode some time after its last child is deleted')
+    .option(
+      '--ttl <duration>',
+      'Delete the znode once it has no children and has not been modified for this long',
+      duration,
+    )
+    .option('--acl <entry>', 'ACL entry as scheme:id:perms (repeatable; default: world:anyone:rwcda)', addAcl);
   withSettings(command)
     .addHelpText(
       'after',
@@ -123,12 +127,12 @@ function addCreate(znode: Command, act: Act, line: readonly string[] | undefined
 function addSet(znode: Command, act: Act): void {
   const command = znode
     .command('set')
-    .summary('write what a znode holds')
-    .description('Writes what a znode holds.')
-    .addArgument(nameArgument('znode', '<path>'))
+    .summary('Set the data of a znode')
+    .description('Set the data of a znode.')
+    .addArgument(nameArgument('znode', '<path>', 'Znode path'))
     .argument('<data>', DATA_ARGUMENT)
-    .option('--version <number>', 'only when this is its version', version)
-    .option('--create', 'create it first when it is missing, and what is missing above it');
+    .option('--version <number>', 'Fail unless the znode has this version', version)
+    .option('--create', 'Create the znode and its parents if they are missing');
   withSettings(command)
     .addHelpText(
       'after',
@@ -142,11 +146,11 @@ function addSet(znode: Command, act: Act): void {
 function addDelete(znode: Command, act: Act): void {
   const command = znode
     .command('delete')
-    .summary('delete a znode, or a tree')
-    .description('Deletes a znode, with --recursive all below it as well. It does not ask.')
-    .addArgument(nameArgument('znode', '<path>'))
-    .option('-r, --recursive', 'with all below it, the deepest first; not one transaction')
-    .option('--version <number>', 'only when this is its version', version);
+    .summary('Delete a znode or subtree')
+    .description('Delete a znode, or a subtree with --recursive. Does not ask for confirmation.')
+    .addArgument(nameArgument('znode', '<path>', 'Znode path'))
+    .option('-r, --recursive', 'Also delete all descendants, deepest first; not atomic')
+    .option('--version <number>', 'Fail unless the znode has this version', version);
   withSettings(command)
     .addHelpText('after', examples('reeve znode delete /shop/limits', 'reeve znode delete --recursive /shop'))
     .action((path: string, raw: RawDelete, self: Command) =>
@@ -157,18 +161,18 @@ function addDelete(znode: Command, act: Act): void {
 function addWatch(znode: Command, act: Act): void {
   const command = znode
     .command('watch')
-    .summary('tell what happens to a znode and below it')
+    .summary('Watch a subtree for changes')
     .description(
-      'Prints what happens to a znode and all below it: + created, * written, - deleted. Goes on over lost connections ' +
-        'and sessions, and then tells what was missed. Changes of one znode that come close together may be one line.',
+      'Print changes to a znode and its descendants: + created, * modified, - deleted. Reconnects automatically ' +
+        'and reports missed changes. Rapid changes to one znode may be merged.',
     )
-    .addArgument(nameArgument('znode', '<path>', 'the znode; it need not be there'))
-    .option('-d, --depth <levels>', 'no deeper than this; 0: the znode alone', depth)
-    .option('--data', 'with what the znodes hold')
-    .option('--names', 'read names alone, for large trees: writes that were missed are not told then')
-    .option('--initial', 'tell first what is there')
-    .option('-n, --count <number>', 'end after so many changes', lines)
-    .option('--timeout <duration>', 'end after so long, with exit code 124', duration);
+    .addArgument(nameArgument('znode', '<path>', 'Znode path; it does not have to exist'))
+    .option('-d, --depth <levels>', 'Maximum depth; 0 watches only the znode itself', depth)
+    .option('--data', 'Also print znode data')
+    .option('--names', 'Track only names, for large trees; modifications missed while disconnected are not reported')
+    .option('--initial', 'Print the existing znodes first')
+    .option('-n, --count <number>', 'Exit after this many changes', lines)
+    .option('--timeout <duration>', 'Exit with 124 after this time', duration);
   withSettings(command)
     .addHelpText('after', examples('reeve znode watch /shop', 'reeve znode watch --depth 0 --count 1 /shop/limits'))
     .action((path: string, raw: RawWatch, self: Command) =>
@@ -179,14 +183,14 @@ function addWatch(znode: Command, act: Act): void {
 function addExport(znode: Command, act: Act): void {
   const command = znode
     .command('export')
-    .summary('write a tree as lines of JSON')
+    .summary('Export a subtree as NDJSON')
     .description(
-      'Writes a znode and all below it as lines of JSON, with access lists, parents first and by name. Ephemerals stay ' +
-        'out. It is no snapshot; sequence counters, containers and times to live are not in it ("reeve migrate", ' +
-        '"reeve coordinator backup").',
+      'Export a subtree with its ACLs as NDJSON, parents first. This is not a consistent snapshot. It skips ' +
+        'ephemeral znodes and does not preserve sequence counters, containers or TTLs; for those, use "reeve ' +
+        'migrate" or "reeve coordinator backup".',
     )
-    .addArgument(nameArgument('znode', '<path>'))
-    .option('-o, --out <file>', 'write into this file, as a whole or not at all');
+    .addArgument(nameArgument('znode', '<path>', 'Znode path'))
+    .option('-o, --out <file>', 'Write to this file atomically');
   withSettings(command)
     .addHelpText(
       'after',
@@ -200,19 +204,18 @@ function addExport(znode: Command, act: Act): void {
 function addImport(znode: Command, act: Act): void {
   const command = znode
     .command('import')
-    .summary('create what an export holds')
+    .summary('Import an exported subtree')
     .description(
-      'Creates what an export holds. What is there already and the same is no conflict: an import that was interrupted ' +
-        'is finished by running it again.',
+      'Create the znodes in an export. Identical znodes are skipped, so running the import again resumes it.',
     )
-    .argument('<file>', 'what "reeve znode export" has written, or - for standard input')
-    .addOption(nameOption('znode', '--into <path>', 'where to; the path that was exported unless given'))
+    .argument('<file>', 'Output of "reeve znode export", or - for standard input')
+    .addOption(nameOption('znode', '--into <path>', 'Destination path (default: the exported path)'))
     .addOption(
-      new Option('--conflicts <choice>', 'what to do with what is there and different')
+      new Option('--conflicts <choice>', 'How to handle existing znodes that differ')
         .choices(CONFLICT_CHOICES)
-        .default('refuse', 'refuse, before anything is written'),
+        .default('refuse', 'refuse, before writing anything'),
     )
-    .option('--dry-run', 'say what would be done, and write nothing');
+    .option('--dry-run', 'Show the changes without writing');
   withSettings(command)
     .addHelpText(
       'after',

@@ -14,10 +14,10 @@ import { type Visited, walk } from '../../znodes/walk.ts';
 import { about, ZnodeError } from '../../znodes/znode-error.ts';
 import { znodePath } from '../../znodes/znode-path.ts';
 
-/** Lists of names and data may be long. */
+/** Child lists and data can be large. */
 export const REPLY_BYTES_MAX = 256 * 1024 * 1024;
 
-/** The options of `reeve znode ls`, as commander gives them. */
+/** Parsed options of `reeve znode ls`. */
 export interface RawLs {
   readonly long?: true;
 }
@@ -57,18 +57,18 @@ function columns({ colors }: Output, now: number): readonly Column<Row>[] {
     { head: 'BYTES', text: ({ stat }) => String(stat.dataLength), align: 'right' },
     { head: 'CHILDREN', text: ({ stat }) => String(stat.numChildren), align: 'right' },
     { head: 'VERSION', text: ({ stat }) => String(stat.version), align: 'right' },
-    { head: 'WRITTEN', text: ({ stat }) => formatTime(stat.mtime, now) },
+    { head: 'MODIFIED', text: ({ stat }) => formatTime(stat.mtime, now) },
     { head: 'OWNER', text: ({ stat }) => ownerOf(stat) ?? '', paint: () => colors.yellow },
     { head: 'NAME', text: ({ name }) => name },
   ];
 }
 
-/** The options of `reeve znode get`, as commander gives them. */
+/** Parsed options of `reeve znode get`. */
 export interface RawGet {
   readonly stat?: true;
 }
 
-/** `reeve znode get`: the bytes as they are, or all about them. */
+/** `reeve znode get`. */
 export async function getZnode(
   context: Context,
   text: string,
@@ -80,14 +80,14 @@ export async function getZnode(
     const { data, stat } = await about(path, client.getData(path, { signal }));
     if (output.format === 'json') return output.json({ path, ...toDataText(data), stat });
     if (isStat === undefined) return output.bytes(data ?? Buffer.alloc(0));
-    const acl = await accessList(client, path, signal);
+    const acl = await readAcl(client, path, signal);
     return output.line(renderDetails(statDetails(stat, acl, Date.now()), output));
   });
   return undefined;
 }
 
-/** Who may read a znode may not always know who else may. */
-async function accessList(client: Client, path: string, signal: AbortSignal) {
+/** Returns undefined without permission: read access to a znode does not always include its ACL. */
+async function readAcl(client: Client, path: string, signal: AbortSignal) {
   try {
     return (await client.getAcl(path, { signal })).acl;
   } catch (error) {
@@ -96,13 +96,13 @@ async function accessList(client: Client, path: string, signal: AbortSignal) {
   }
 }
 
-/** The options of `reeve znode tree`, as commander gives them. */
+/** Parsed options of `reeve znode tree`. */
 export interface RawTree {
   readonly depth?: number;
   readonly limit: number;
 }
 
-/** `reeve znode tree`: draws a tree, as far as the limit goes. */
+/** `reeve znode tree`. */
 export async function drawTree(
   context: Context,
   text: string,
@@ -115,13 +115,13 @@ export async function drawTree(
     for await (const visited of walk(client, { root, depth, read: 'stat' })) {
       if (signal.aborted) return;
       if (drawn === limit) {
-        const hint = `There are more than ${count(limit, 'znode')}: see more with --limit, or less with --depth.`;
+        const hint = `Stopped after ${count(limit, 'znode')}. Increase --limit or reduce --depth.`;
         return output.note(output.colors.dim(hint));
       }
       drawn += 1;
       await output.show({ path: visited.path, stat: visited.stat }, () => treeLine(visited, root, output));
     }
-    if (drawn === 0) throw new ZnodeError({ code: 'no_node', path: root }, `there is no znode ${root}`);
+    if (drawn === 0) throw new ZnodeError({ code: 'no_node', path: root }, `Znode ${root} not found`);
   });
   return undefined;
 }
@@ -134,13 +134,13 @@ function treeLine({ path, level, lasts, stat, below }: Visited, root: string, { 
   const facts = [];
   if (stat !== undefined && stat.dataLength > 0) facts.push(count(stat.dataLength, 'byte'));
   if (stat !== undefined && ownerOf(stat) !== undefined) facts.push('ephemeral');
-  if (stat !== undefined && below === 'too_deep' && stat.numChildren > 0) facts.push(`${stat.numChildren} below`);
-  if (below === 'hidden') facts.push('may not be read');
+  if (stat !== undefined && below === 'too_deep' && stat.numChildren > 0) facts.push(`children: ${stat.numChildren}`);
+  if (below === 'hidden') facts.push('permission denied');
   const name = level === 0 ? root : baseName(path);
   return `${colors.dim(stems.join(''))}${name}${facts.length === 0 ? '' : `  ${colors.dim(facts.join(', '))}`}`;
 }
 
-/** Opens a session for a command about znodes. */
+/** Runs `work` in a session that accepts large replies. */
 export function atClient<T>(context: Context, work: (client: Client) => Promise<T>): Promise<T> {
   return withClient(context, work, { replyBytesMax: REPLY_BYTES_MAX });
 }

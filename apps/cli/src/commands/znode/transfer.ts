@@ -29,12 +29,12 @@ import { about, ZnodeError } from '../../znodes/znode-error.ts';
 import { znodePath } from '../../znodes/znode-path.ts';
 import { atClient } from './read.ts';
 
-/** The service's own, which no other service wants. */
-const ownNames: ReadonlySet<string> = new Set(['zookeeper']);
-/** How many conflicts are named. */
-const NAMED_MAX = 10;
+/** The server's own subtree, which is not exported. */
+const SYSTEM_ZNODES: ReadonlySet<string> = new Set(['zookeeper']);
+/** Maximum number of conflicts to list. */
+const LISTED_MAX = 10;
 
-/** The options of `reeve znode export`, as commander gives them. */
+/** Parsed options of `reeve znode export`. */
 export interface RawExport {
   readonly out?: string;
 }
@@ -51,30 +51,30 @@ export async function exportZnodes(context: Context, text: string, { out }: RawE
   const { output } = context;
   const counts = await atClient(context, async (client) => {
     if (out === undefined) return exportTo(context, { client, root, line: (line) => output.line(line) });
-    return intoFile(out, (file) =>
+    return writeAtomically(out, (file) =>
       exportTo(context, { client, root, line: async (line) => void (await file.write(`${line}\n`)) }),
     );
   });
   const left = [];
-  if (counts.ephemerals > 0) left.push(`${count(counts.ephemerals, 'ephemeral znode')} left out`);
-  if (counts.hidden > 0) left.push(`${count(counts.hidden, 'znode')} may not be read`);
+  if (counts.ephemerals > 0) left.push(`${count(counts.ephemerals, 'ephemeral znode')} skipped`);
+  if (counts.hidden > 0) left.push(`${count(counts.hidden, 'znode')} not readable`);
   const summary = [`${count(counts.written, 'znode')} exported`, ...left].join(', ');
   output.note(counts.hidden > 0 ? output.colors.red(summary) : summary);
   return counts.hidden > 0 ? EXIT_CODES.refused : undefined;
 }
 
-interface Exporting {
+interface ExportTarget {
   readonly client: Client;
   readonly root: string;
   readonly line: (text: string) => Promise<void>;
 }
 
-async function exportTo({ signal, output }: Context, { client, root, line }: Exporting): Promise<Counts> {
+async function exportTo({ signal, output }: Context, { client, root, line }: ExportTarget): Promise<Counts> {
   const counts: Counts = { written: 0, ephemerals: 0, hidden: 0 };
-  const without = root === '/' ? ownNames : new Set<string>();
+  const without = root === '/' ? SYSTEM_ZNODES : new Set<string>();
   let met = 0;
   for await (const visited of walk(client, { root, read: 'everything', without })) {
-    // Who reads it may have seen enough.
+    // The reader closed the pipe.
     if (output.gone.aborted) return counts;
     if (signal.aborted) throw interrupted();
     if (met === 0) await line(headLine({ path: root, exportedAt: new Date().toISOString() }));
@@ -82,26 +82,26 @@ async function exportTo({ signal, output }: Context, { client, root, line }: Exp
     if (visited.stat !== undefined && visited.stat.ephemeralOwner !== NO_SESSION) counts.ephemerals += 1;
     else if (visited.znode === undefined || visited.below === 'hidden') counts.hidden += 1;
     else {
-      await line(lineOf(visited, root));
+      await line(toExportLine(visited, root));
       counts.written += 1;
     }
   }
-  if (met === 0) throw new ZnodeError({ code: 'no_node', path: root }, `there is no znode ${root}`);
+  if (met === 0) throw new ZnodeError({ code: 'no_node', path: root }, `Znode ${root} not found`);
   await line(endLine(counts.written));
   return counts;
 }
 
-function lineOf({ path, znode, acl }: Visited, root: string): string {
+function toExportLine({ path, znode, acl }: Visited, root: string): string {
   const below = root === '/' ? (path === '/' ? '' : path) : path.slice(root.length);
   const own = acl === undefined || aclText(acl) === aclText(OPEN_ACL) ? undefined : acl;
   return znodeLine({ path: below, data: znode?.data ?? null, acl: own });
 }
 
-/** Writes a file that is there as a whole, or not at all. */
-async function intoFile<T>(name: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
+/** Writes a file atomically. */
+async function writeAtomically<T>(name: string, work: (file: FileHandle) => Promise<T>): Promise<T> {
   const part = `${name}.part`;
   const file = await open(part, 'w').catch((error) => {
-    throw usageError(`cannot write ${name}: ${messageOf(error)}`);
+    throw usageError(`Cannot write ${name}: ${messageOf(error)}`);
   });
   try {
     const made = await work(file);
@@ -116,7 +116,7 @@ async function intoFile<T>(name: string, work: (file: FileHandle) => Promise<T>)
   }
 }
 
-/** The options of `reeve znode import`, as commander gives them. */
+/** Parsed options of `reeve znode import`. */
 export interface RawImport {
   readonly into?: string;
   readonly conflicts: ConflictChoice;
@@ -127,19 +127,19 @@ export interface RawImport {
 export async function importZnodes(context: Context, file: string, raw: RawImport): Promise<ExitCode | undefined> {
   const { output, signal } = context;
   const into = raw.into === undefined ? undefined : znodePath(raw.into);
-  const exported = await readFileOf(file, signal);
+  const exported = await readExportFile(file, signal);
   const root = into ?? znodePath(exported.path);
   return atClient(context, async (client) => {
     const access = new AccessRules();
     await access.follow(client, context.settings.root);
     const options: ImportOptions = { client, root, conflicts: raw.conflicts, signal, aclOf: access.aclOf };
-    const plan = await planOf(options, exported, root);
+    const plan = await buildPlan(options, exported, root);
     if (raw.dryRun) return showPlan(output, plan);
     refuseConflicts(plan, raw.conflicts);
     if (root !== '/' && parentPath(root) !== '/') await about(root, ensurePath(client, parentPath(root)));
     const report = await carryOut(options, plan);
     await output.show({ path: root, ...report }, () => `${root}  ${reportText(report)}`);
-    for (const { path, code } of report.failed) output.note(output.colors.red(`${path} was not imported: ${code}`));
+    for (const { path, code } of report.failed) output.note(output.colors.red(`Failed to import ${path}: ${code}`));
     await noteRole(
       context,
       report.failed.map((failed) => ({ ...failed, op: 'create' })),
@@ -149,25 +149,25 @@ export async function importZnodes(context: Context, file: string, raw: RawImpor
   });
 }
 
-async function readFileOf(file: string, signal: AbortSignal): Promise<Export> {
+async function readExportFile(file: string, signal: AbortSignal): Promise<Export> {
   const source = file === '-' ? 'standard input' : file;
   try {
     const input = file === '-' ? process.stdin : createReadStream(file);
     return await readExport(textLines(addAbortSignal(signal, input), source), source);
   } catch (error) {
-    // Called off, it looks cut off.
+    // An interrupted read looks like a truncated file.
     if (signal.aborted) throw interrupted();
     if (error instanceof CliError || error instanceof TextError) throw error;
-    throw usageError(`cannot read ${source}: ${messageOf(error)}`);
+    throw usageError(`Cannot read ${source}: ${messageOf(error)}`);
   }
 }
 
-async function planOf(options: ImportOptions, { znodes }: Export, root: string): Promise<readonly Planned[]> {
+async function buildPlan(options: ImportOptions, { znodes }: Export, root: string): Promise<readonly Planned[]> {
   const plan: Planned[] = [];
   try {
     for await (const planned of planImport(options, znodes)) plan.push(planned);
   } catch (error) {
-    throw options.signal.aborted ? interrupted() : await about(root, Promise.reject(error)).catch((told) => told);
+    throw options.signal.aborted ? interrupted() : await about(root, Promise.reject(error)).catch((mapped) => mapped);
   }
   return plan;
 }
@@ -175,12 +175,12 @@ async function planOf(options: ImportOptions, { znodes }: Export, root: string):
 function refuseConflicts(plan: readonly Planned[], conflicts: ConflictChoice): void {
   const met = plan.filter(({ action }) => action === 'conflict').map(({ path }) => path);
   if (conflicts !== 'refuse' || met.length === 0) return;
-  const named = met.slice(0, NAMED_MAX).join(', ');
-  const more = met.length > NAMED_MAX ? ` and ${met.length - NAMED_MAX} more` : '';
+  const named = met.slice(0, LISTED_MAX).join(', ');
+  const more = met.length > LISTED_MAX ? ` and ${met.length - LISTED_MAX} more` : '';
   const advice =
-    'Nothing was written. Choose with --conflicts overwrite or --conflicts skip, or import elsewhere with --into.';
+    'Nothing was written. Pass --conflicts overwrite or --conflicts skip, or choose another path with --into.';
   const facts = { code: 'different', exitCode: EXIT_CODES.refused, advice } as const;
-  throw new CliError(facts, `there already, and different: ${named}${more}`);
+  throw new CliError(facts, `Existing znodes differ from the export: ${named}${more}`);
 }
 
 async function showPlan(output: Output, plan: readonly Planned[]): Promise<undefined> {

@@ -10,7 +10,7 @@ import { about } from '../../znodes/znode-error.ts';
 import { znodePath } from '../../znodes/znode-path.ts';
 import { REPLY_BYTES_MAX } from './read.ts';
 
-/** The options of `reeve znode watch`, as commander gives them. */
+/** Parsed options of `reeve znode watch`. */
 export interface RawWatch {
   readonly depth?: number;
   readonly names?: true;
@@ -20,10 +20,10 @@ export interface RawWatch {
   readonly timeout?: number;
 }
 
-/** `reeve znode watch`: until Ctrl-C, until so many changes were told, or until the time is up. */
+/** `reeve znode watch`: runs until Ctrl-C, `--count` changes or `--timeout`. */
 export async function watchZnodes(context: Context, text: string, raw: RawWatch): Promise<ExitCode> {
   const root = znodePath(text);
-  if (raw.names && raw.data) throw usageError('--names and --data exclude each other');
+  if (raw.names && raw.data) throw usageError('--names cannot be combined with --data');
   const { output } = context;
   const timeUp = raw.timeout === undefined ? new AbortController().signal : timeoutSignal(raw.timeout);
   const signal = AbortSignal.any([context.signal, timeUp]);
@@ -31,14 +31,14 @@ export async function watchZnodes(context: Context, text: string, raw: RawWatch)
   const changes = new Changes({ root, depth: raw.depth, data: raw.names ? 'ignored' : 'kept', open, signal });
   const read = changes.read();
   let left = raw.count ?? Number.POSITIVE_INFINITY;
-  let phase: 'first read' | 'following' = 'first read';
+  let isLoaded = false;
   for (let next = await about(root, read.next()); next.done !== true; next = await about(root, read.next())) {
     const change = next.value;
     if (change.kind === 'ready' || change.kind === 'stale') {
-      if (change.kind === 'ready') phase = 'following';
-      await tellState(output, change, root);
-    } else if (phase === 'following' || raw.initial) {
-      await tellChange(output, change, raw);
+      if (change.kind === 'ready') isLoaded = true;
+      await printState(output, change, root);
+    } else if (isLoaded || raw.initial) {
+      await printChange(output, change, raw);
       left -= 1;
     }
     if (left <= 0) {
@@ -52,15 +52,17 @@ export async function watchZnodes(context: Context, text: string, raw: RawWatch)
 
 type WatchState = Extract<Change, { readonly kind: 'ready' | 'stale' }>;
 
-async function tellState(output: Output, change: WatchState, root: string): Promise<void> {
+async function printState(output: Output, change: WatchState, root: string): Promise<void> {
   if (output.format === 'json') return output.json({ ...change, at: Date.now() });
-  const following = () => `Following ${root}: ${count((change as { znodes: number }).znodes, 'znode')}.`;
-  output.note(output.colors.dim(change.kind === 'stale' ? 'No server is in touch; waiting.' : following()));
+  const following = () => `Watching ${root}: ${count((change as { znodes: number }).znodes, 'znode')}.`;
+  output.note(
+    output.colors.dim(change.kind === 'stale' ? 'Disconnected from the coordinator; reconnecting.' : following()),
+  );
 }
 
 const MARKS = { created: '+', changed: '*', deleted: '-' } as const;
 
-async function tellChange(output: Output, change: Exclude<Change, WatchState>, { data }: RawWatch): Promise<void> {
+async function printChange(output: Output, change: Exclude<Change, WatchState>, { data }: RawWatch): Promise<void> {
   const { kind, path } = change;
   const at = Date.now();
   const znode = 'znode' in change ? change.znode : undefined;

@@ -15,12 +15,12 @@ import { about, ZnodeError } from '../../znodes/znode-error.ts';
 import { znodePath } from '../../znodes/znode-path.ts';
 import { atClient } from './read.ts';
 
-/** How long a command that stands behind an ephemeral znode has to end when that is lost, milliseconds. */
+/** Grace period for the user command after its ephemeral znode is lost. */
 const GRACE_MS = 5_000;
-/** Times that a tree is gone through again because somebody adds to it while it is deleted. */
+/** Maximum number of passes when other clients add znodes during a recursive delete. */
 const PASSES_MAX = 10;
 
-/** The options of `reeve znode set`, as commander gives them. */
+/** Parsed options of `reeve znode set`. */
 export interface RawSet {
   readonly version?: number;
   readonly create?: true;
@@ -29,7 +29,7 @@ export interface RawSet {
 /** `reeve znode set`. */
 export async function setZnode(context: Context, [text, argument]: [string, string], raw: RawSet): Promise<undefined> {
   const path = znodePath(text);
-  if (raw.create && raw.version !== undefined) throw usageError('--create and --version exclude each other');
+  if (raw.create && raw.version !== undefined) throw usageError('--create cannot be combined with --version');
   const { output, signal } = context;
   const data = await readBytes(argument, process.stdin, signal);
   const version = raw.version === undefined ? {} : { version: raw.version };
@@ -44,7 +44,7 @@ async function createIfMissing(client: Client, path: string, signal: AbortSignal
   if ((await about(path, client.exists(path, { signal }))) === undefined) await about(path, ensurePath(client, path));
 }
 
-/** The options of `reeve znode create`, as commander gives them. */
+/** Parsed options of `reeve znode create`. */
 export interface RawCreate {
   readonly sequential?: true;
   readonly container?: true;
@@ -56,20 +56,20 @@ export interface RawCreate {
   readonly acl?: readonly Acl[];
 }
 
-/** What `reeve znode create` is to do. */
+/** The arguments of `reeve znode create`. */
 export interface Creation {
   readonly path: string;
-  /** The data as it was given. */
+  /** The unparsed data argument. */
   readonly argument: string | undefined;
   readonly raw: RawCreate;
-  /** What stands after "--". */
+  /** The user command after "--". */
   readonly line: readonly string[] | undefined;
 }
 
 /** `reeve znode create`. */
 export async function createZnode(context: Context, creation: Creation): Promise<ExitCode | undefined> {
   const { raw, argument, line } = creation;
-  const mode = modeOf(creation);
+  const mode = chooseMode(creation);
   const path = znodePath(creation.path, raw.sequential ? 'numbered' : 'whole');
   const { output, signal } = context;
   const data = argument === undefined ? null : await readBytes(argument, process.stdin, signal);
@@ -79,23 +79,23 @@ export async function createZnode(context: Context, creation: Creation): Promise
     const create = client.create(path, data, { mode, signal, ...more });
     const created = await about(path, create).catch((error) => Promise.reject(parentMissing(error, path)));
     if (line === undefined) await output.show({ path: created }, () => created);
-    return raw.ephemeral ? keep(context, { client, path: created, line }) : undefined;
+    return raw.ephemeral ? holdEphemeral(context, { client, path: created, line }) : undefined;
   };
   return withClient(context, work, raw.sessionTimeout === undefined ? {} : { sessionTimeoutMs: raw.sessionTimeout });
 }
 
-function modeOf({ raw, line }: Creation): CreateMode {
+function chooseMode({ raw, line }: Creation): CreateMode {
   const { sequential, container, ephemeral, ttl, hold } = raw;
   const kinds = [container && '--container', ephemeral && '--ephemeral', ttl !== undefined && '--ttl'].filter(Boolean);
-  if (kinds.length > 1) throw usageError(`${kinds.join(' and ')} exclude each other`);
-  if (container && sequential) throw usageError('--container and --sequential exclude each other');
+  if (kinds.length > 1) throw usageError(`${kinds.join(' and ')} cannot be combined`);
+  if (container && sequential) throw usageError('--container cannot be combined with --sequential');
   const isKept = hold !== undefined || line !== undefined;
   if (ephemeral && !isKept) {
-    const advice = 'Keep it with --hold until Ctrl-C, or while a command runs: … --ephemeral -- CMD.';
-    throw usageError('an ephemeral znode goes with the session of this command, at once', advice);
+    const advice = 'Add --hold to keep it until Ctrl-C, or keep it while a command runs: --ephemeral -- COMMAND.';
+    throw usageError('An ephemeral znode would be deleted as soon as this command exits', advice);
   }
-  if (isKept && !ephemeral) throw usageError('--hold and a command after "--" go with --ephemeral');
-  if (hold && line !== undefined) throw usageError('--hold and a command after "--" exclude each other');
+  if (isKept && !ephemeral) throw usageError('--hold and a command after "--" require --ephemeral');
+  if (hold && line !== undefined) throw usageError('--hold cannot be combined with a command after "--"');
   if (container) return 'container';
   if (ttl !== undefined) return sequential ? 'persistent_sequential_with_ttl' : 'persistent_with_ttl';
   if (ephemeral) return sequential ? 'ephemeral_sequential' : 'ephemeral';
@@ -109,18 +109,18 @@ async function ensureParent(client: Client, path: string): Promise<void> {
 
 function parentMissing(error: unknown, path: string): unknown {
   if (!(error instanceof ZnodeError) || error.code !== 'no_node') return error;
-  const facts = { code: 'no_node', path, advice: 'Create what is missing above it with --parents.' };
-  return new ZnodeError(facts, `the parent of ${path} is missing`, { cause: error });
+  const facts = { code: 'no_node', path, advice: 'Pass --parents to create it.' };
+  return new ZnodeError(facts, `The parent of ${path} does not exist`, { cause: error });
 }
 
-interface Kept {
+interface EphemeralZnode {
   readonly client: Client;
   readonly path: string;
   readonly line: readonly string[] | undefined;
 }
 
-/** Keeps the session, and so the znode, while a command runs, or until Ctrl-C. */
-async function keep({ stop, output }: Context, { client, path, line }: Kept): Promise<ExitCode> {
+/** Keeps the session and its ephemeral znode alive while the command runs, or until Ctrl-C. */
+async function holdEphemeral({ stop, output }: Context, { client, path, line }: EphemeralZnode): Promise<ExitCode> {
   const lost = new AbortController();
   const unsubscribe = client.onSession(({ to }) => {
     if (isFinal(to)) lost.abort();
@@ -128,37 +128,37 @@ async function keep({ stop, output }: Context, { client, path, line }: Kept): Pr
   try {
     const code =
       line === undefined
-        ? await held(AbortSignal.any([stop, lost.signal]), path, output)
-        : await runBehind(line, { path, stop, lost: lost.signal });
+        ? await holdUntilStopped(AbortSignal.any([stop, lost.signal]), path, output)
+        : await runWithEphemeral(line, { path, stop, lost: lost.signal });
     if (!lost.signal.aborted) return stop.aborted ? EXIT_CODES.interrupted : code;
     throw new CliError(
       { code: 'command_failed', exitCode: EXIT_CODES.lost },
-      `the session is over, and ${path} is gone`,
+      `The session expired and ${path} was deleted`,
     );
   } finally {
     unsubscribe();
   }
 }
 
-async function held(over: AbortSignal, path: string, output: Context['output']): Promise<ExitCode> {
-  output.note(output.colors.dim(`${path} is there until Ctrl-C.`));
+async function holdUntilStopped(over: AbortSignal, path: string, output: Context['output']): Promise<ExitCode> {
+  output.note(output.colors.dim(`Holding ${path}. Press Ctrl-C to release it.`));
   if (!over.aborted) await new Promise((resolve) => over.addEventListener('abort', resolve, { once: true }));
   return EXIT_CODES.ok;
 }
 
-interface Behind {
+interface EphemeralCommand {
   readonly path: string;
   readonly stop: AbortSignal;
   readonly lost: AbortSignal;
 }
 
-async function runBehind(line: readonly string[], { path, stop, lost }: Behind): Promise<number> {
+async function runWithEphemeral(line: readonly string[], { path, stop, lost }: EphemeralCommand): Promise<number> {
   const env = { REEVE_ZNODE: path };
   const { exitCode } = await runHeld({ line, env, lost, stop, graceMs: GRACE_MS, lostGraceMs: () => GRACE_MS });
   return exitCode;
 }
 
-/** The options of `reeve znode delete`, as commander gives them. */
+/** Parsed options of `reeve znode delete`. */
 export interface RawDelete {
   readonly recursive?: true;
   readonly version?: number;
@@ -168,7 +168,7 @@ export interface RawDelete {
 export async function deleteZnode(context: Context, text: string, raw: RawDelete): Promise<ExitCode | undefined> {
   const path = znodePath(text);
   if (path === '/' || path === '/zookeeper' || path.startsWith('/zookeeper/')) {
-    throw usageError(`${path} belongs to the service, and is not to be deleted`);
+    throw usageError(`Cannot delete system znode ${path}`);
   }
   const { output, signal } = context;
   return atClient(context, async (client) => {
@@ -182,7 +182,7 @@ export async function deleteZnode(context: Context, text: string, raw: RawDelete
     const deletion = new TreeDeletion(client, path, signal);
     const outcome = await deletion.run(raw.version);
     await output.show({ path, ...outcome }, () => `${path}  ${count(outcome.deleted, 'znode')} deleted`);
-    for (const kept of outcome.kept) output.note(output.colors.red(`${kept.path} is still there: ${kept.code}`));
+    for (const kept of outcome.kept) output.note(output.colors.red(`Failed to delete ${kept.path}: ${kept.code}`));
     await noteRole(
       context,
       outcome.kept.map((kept) => ({ ...kept, op: 'delete' })),
@@ -192,10 +192,10 @@ export async function deleteZnode(context: Context, text: string, raw: RawDelete
   });
 }
 
-/** What has come of the deletion of a tree. */
+/** The result of a recursive delete. */
 interface Deleted {
   readonly deleted: number;
-  /** What the service would not delete, and why; what is above it is still there too. */
+  /** Znodes that could not be deleted, with the error code. Their ancestors remain too. */
   readonly kept: readonly { readonly path: string; readonly code: string }[];
 }
 
@@ -205,7 +205,7 @@ async function expectVersion(client: Client, path: string, version: number): Pro
     throw new ZnodeError({ code: 'bad_version', path }, `${path} has version ${stat.version}`);
 }
 
-/** Deletes a tree, the deepest first. It is not one transaction: who looks meanwhile sees part of it. */
+/** Deletes a subtree, deepest first. Not atomic: other clients can see a partial tree. */
 class TreeDeletion {
   readonly #client: Client;
   readonly #root: string;
@@ -224,8 +224,8 @@ class TreeDeletion {
       this.#kept.clear();
       const paths = await this.#list();
       if (paths.length === 0 && pass === 1) await about(this.#root, this.#client.getData(this.#root));
-      for (const level of levelsOf(paths)) await this.#deleteAll(level, version);
-      // Only what somebody has added meanwhile is worth another look.
+      for (const level of groupByDepth(paths)) await this.#deleteAll(level, version);
+      // Another pass only helps if children were added concurrently.
       if (![...this.#kept.values()].includes('not_empty') || this.#isRefused()) break;
     }
     const kept = [...this.#kept].map(([path, code]) => ({ path, code }));
@@ -258,7 +258,7 @@ class TreeDeletion {
   async #deleteOne(path: string, expected: { readonly version?: number }): Promise<void> {
     try {
       const retry = { client: this.#client, path, stopped: this.#signal };
-      // One whose answer was lost may have been done: then there is nothing left to delete.
+      // A delete whose reply was lost may have succeeded, in which case the retry gets no_node.
       await retrying(retry, () => this.#client.delete(path, expected));
       this.#deleted += 1;
     } catch (error) {
@@ -272,8 +272,8 @@ class TreeDeletion {
 
 const refusals: ReadonlySet<string> = new Set(['not_empty', 'no_auth', 'bad_version']);
 
-/** The paths by depth, the deepest first. */
-function levelsOf(paths: readonly string[]): readonly (readonly string[])[] {
+/** Groups paths by depth, deepest first. */
+function groupByDepth(paths: readonly string[]): readonly (readonly string[])[] {
   const levels: string[][] = [];
   for (const path of paths) {
     const depth = path.split('/').length;

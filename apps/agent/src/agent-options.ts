@@ -4,31 +4,30 @@ import { type Logger, silent } from '@reeve/base';
 import type { AuthInfo, ClientTls } from '@reeve/client';
 import { AgentError } from './agent-error.ts';
 
-/** What an agent is started with. */
 export interface AgentOptions {
   /** `host:port,host:port/chroot` of the coordinators. */
   readonly connect: string;
-  /** The znode under which the platform lives; `/reeve` unless given. */
+  /** The root znode. Defaults to `/reeve`. */
   readonly root?: string;
   readonly auth?: readonly AuthInfo[];
   readonly tls?: ClientTls;
-  /** What starts a `reeve` command: program and first arguments. */
+  /** The program and leading arguments that run `reeve`. */
   readonly command: readonly string[];
-  /** The environment of workers, beside that of the agent: who they are to the coordinators. */
+  /** Extra environment variables for workers, such as their credentials. */
   readonly env?: Readonly<Record<string, string | undefined>>;
-  /** The name of this machine among the hosts; that of the system unless given. */
+  /** The name of this host. Defaults to the system host name. */
   readonly host?: string;
   readonly labels?: Readonly<Record<string, string>>;
-  /** What its workers may take together, mebibytes; three quarters of the machine's memory unless given. */
+  /** Total memory for workers in MiB. Defaults to 75% of system memory. */
   readonly memoryMb?: number;
-  /** Where releases, logs and what is known of workers lie. */
+  /** The directory for releases, logs and worker state. */
   readonly directory: string;
-  /** The address on which it serves releases and logs; that by which it reaches the coordinators unless given. */
+  /** The address for serving releases and logs. Defaults to the address used to reach the coordinators. */
   readonly listenHost?: string;
   readonly listenPort?: number;
-  /** Ends the workers when the agent stops, within so long. Unless given they go on, and the next agent takes them over. */
+  /** On shutdown, stop the workers within this time. By default they keep running and the next agent adopts them. */
   readonly stopWorkersMs?: number;
-  /** Where it ends them: how long they may take while a task runs that may run only once. An hour. */
+  /** With `stopWorkersMs`, how long running at-most-once tasks may take. Defaults to one hour. */
   readonly finishOnceMs?: number;
   readonly sessionTimeoutMs?: number;
   readonly logger?: Logger;
@@ -36,15 +35,15 @@ export interface AgentOptions {
 
 type Optional = 'tls' | 'listenHost' | 'stopWorkersMs';
 
-/** The options of an agent, complete and checked. */
+/** Validated options with defaults applied. */
 export type AgentSettings = Required<Omit<AgentOptions, Optional>> & Pick<AgentOptions, Optional>;
 
 const NAME = /^[A-Za-z0-9._-]{1,64}$/;
 const WORKERS_SHARE = 0.75;
-/** How long workers that are ended with their agent may take for tasks that may run only once. */
+/** The default of `finishOnceMs`. */
 export const FINISH_ONCE_MS = 3_600_000;
 
-/** Fills in the defaults and checks the options. @throws AgentError `agent_options_invalid` */
+/** Applies defaults and validates the options. @throws AgentError `agent_options_invalid` */
 export function completeOptions(options: AgentOptions): AgentSettings {
   const settings = {
     root: '/reeve',
@@ -61,7 +60,7 @@ export function completeOptions(options: AgentOptions): AgentSettings {
     directory: resolve(options.directory),
   };
   if (!NAME.test(settings.host)) {
-    const rule = `the name of a host must be 1 to 64 of A-Z a-z 0-9 . _ -, not "${settings.host}"`;
+    const rule = `Invalid host name "${settings.host.slice(0, 200)}": expected 1 to 64 of A-Z a-z 0-9 . _ -`;
     throw new AgentError({ code: 'agent_options_invalid', option: 'host' }, rule);
   }
   return settings;

@@ -8,36 +8,35 @@ import { type AgentRecord, decodeRecord, encodeRecord, FleetPlaces, type FleetSp
 import { NodeMirror, PersistentEphemeral } from '@reeve/recipes';
 import { type AgentOptions, type AgentSettings, completeOptions } from './agent-options.ts';
 import { AgentServer } from './agent-server.ts';
-import { noteSession, takeDirectory } from './agent-state-file.ts';
-import { endLife } from './expire-session.ts';
+import { claimDirectory, recordSession } from './agent-state-file.ts';
+import { expireSession } from './expire-session.ts';
 import { localAddress } from './local-address.ts';
 import { ReleaseStore } from './release-store.ts';
 import { Supervisor } from './supervisor.ts';
 import { newToken } from './token-server.ts';
 import type { WorkerStatus } from './worker-status.ts';
 
-/** How often workers are looked after: those that an earlier agent has started tell nobody of their end. */
-const LOOK_MS = 250;
-/** An agent that stops waits so long until the sessions of workers that it had to kill are ended. */
-const BURIAL_MS_MAX = 3_000;
-/** No host is called so. */
-const NOBODY = ' ';
-/** The wait before this host is registered again, when that has failed. */
+/** Polling interval for workers. Adopted workers are not child processes, so there is no exit event for them. */
+const POLL_MS = 250;
+/** On shutdown, the maximum wait for expiring the sessions of killed workers. */
+const CLEANUP_MS_MAX = 3_000;
+/** Never a valid host name. */
+const INVALID_HOST = ' ';
+/** Backoff for registering this host. */
 const registerBackoff: Backoff = { baseMs: 500, factor: 2, ceilingMs: 30_000, jitter: 0.5 };
 
-/** An agent that runs. */
 export interface RunningAgent {
   readonly host: string;
-  /** Where it serves releases and logs. */
+  /** The address that serves releases and logs. */
   readonly address: string;
-  /** Leaves; with `stopWorkersMs`, when its workers have ended. */
+  /** Stops the agent. With `stopWorkersMs`, first waits for the workers to exit. */
   stop(): Promise<void>;
 }
 
 /**
- * Runs an agent: what the primary plans for this machine runs here, and nothing else of any fleet.
+ * Starts an agent, which runs exactly the fleet workers that the primary plans for this host.
  *
- * @throws AgentError for an option that is not legal; ClientError when no coordinator answers
+ * @throws AgentError for invalid options, or ClientError if no coordinator is reachable
  */
 export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
   const agent = new Agent(completeOptions(options));
@@ -49,39 +48,39 @@ class Agent implements RunningAgent, Guest {
   readonly path: string;
   readonly #settings: AgentSettings;
   readonly #logger: Logger;
-  readonly #places: FleetPlaces;
+  readonly #paths: FleetPlaces;
   readonly #releases: ReleaseStore;
   readonly #supervisor: Supervisor;
   readonly #startedAt = Date.now();
-  /** Left behind by a dead agent. */
-  readonly #orphaned: SessionKey | undefined;
+  /** The session of a previous agent. */
+  readonly #staleSession: SessionKey | undefined;
   #server: AgentServer | undefined;
   #address = '';
   #token: string | undefined;
   #sessions: Sessions | undefined;
   #presence: PersistentEphemeral | undefined;
-  /** Sessions of dead workers that are being ended. */
-  readonly #burials = new Set<Promise<void>>();
-  #looking: NodeJS.Timeout | undefined;
-  #told = '';
-  #phase: 'running' | 'stopping' = 'running';
+  /** Sessions of dead workers that are being expired. */
+  readonly #pendingCleanups = new Set<Promise<void>>();
+  #pollTimer: NodeJS.Timeout | undefined;
+  #publishedRecord = '';
+  #isStopping = false;
 
   constructor(settings: AgentSettings) {
     const { root, host, directory, command, env, logger } = settings;
     this.#settings = settings;
     this.#logger = logger;
-    this.#places = new FleetPlaces(root);
-    this.path = this.#places.path('agents', host);
-    this.#orphaned = takeDirectory(directory);
+    this.#paths = new FleetPlaces(root);
+    this.path = this.#paths.path('agents', host);
+    this.#staleSession = claimDirectory(directory);
     this.#releases = new ReleaseStore(join(directory, 'releases'));
     this.#supervisor = new Supervisor({
       directory: join(directory, 'workers'),
       command,
-      // The root is that of the namespace already.
+      // `root` already includes the namespace.
       env: { ...env, REEVE_CONNECT: settings.connect, REEVE_ROOT: root, REEVE_NAMESPACE: undefined },
       labels: settings.labels,
-      folderOf: (spec) => this.#folderOf(spec),
-      onDead: (status) => this.#buried(status),
+      releaseDirectory: (spec) => this.#releaseDirectory(spec),
+      onDead: (status) => this.#cleanUpAfter(status),
       logger,
     });
   }
@@ -98,30 +97,34 @@ class Agent implements RunningAgent, Guest {
     const { connect: servers, sessionTimeoutMs, listenPort } = this.#settings;
     const options = { ...this.#access, sessionTimeoutMs, logger: this.#logger };
     const open = () => openAt(this.#settings.root, (aclOf) => connect({ ...options, aclOf }));
-    this.#sessions = await Sessions.open(async () => this.#noted(await open()));
+    this.#sessions = await Sessions.open(async () => this.#recordSession(await open()));
     await this.#requireRole(this.#sessions);
-    // Otherwise this host is away until it has expired.
-    if (this.#orphaned !== undefined) await endLife({ session: this.#orphaned }, this.#access).catch(() => undefined);
+    // Otherwise this host could not register until the old session times out.
+    if (this.#staleSession !== undefined)
+      await expireSession({ session: this.#staleSession }, this.#access).catch(() => undefined);
     const host = this.#settings.listenHost ?? (await localAddress(servers));
     this.#server = new AgentServer({
       host,
       port: listenPort,
       token: () => this.#token,
-      problem: () => (this.#presence?.state === 'present' ? undefined : 'no session with a coordinator'),
+      problem: () => (this.#presence?.state === 'present' ? undefined : 'not connected to a coordinator'),
       releases: this.#releases,
-      logOf: (worker) => this.#supervisor.logOf(worker),
+      logPath: (worker) => this.#supervisor.logPath(worker),
       logger: this.#logger,
     });
     await this.#server.start();
     this.#address = this.#server.address;
     this.#sessions.welcome(this);
-    this.#looking = setInterval(() => this.#look(), LOOK_MS);
+    this.#pollTimer = setInterval(() => this.#poll(), POLL_MS);
   }
 
-  /** Who may not register would try for ever: what deletes nothing is refused for the same reason. */
+  /**
+   * Fails fast without the worker role, instead of retrying registration forever. A no-op delete needs the same
+   * permission.
+   */
   async #requireRole(sessions: Sessions): Promise<void> {
     try {
-      await sessions.client.delete(this.#places.path('agents', NOBODY));
+      await sessions.client.delete(this.#paths.path('agents', INVALID_HOST));
     } catch (error) {
       if (codeOf(error) !== 'no_auth') return;
       await sessions.close();
@@ -130,40 +133,40 @@ class Agent implements RunningAgent, Guest {
   }
 
   async stop(): Promise<void> {
-    this.#phase = 'stopping';
+    this.#isStopping = true;
     const { stopWorkersMs } = this.#settings;
     if (stopWorkersMs !== undefined) await this.#stopWorkers(stopWorkersMs);
-    clearInterval(this.#looking);
+    clearInterval(this.#pollTimer);
     await this.#server?.stop();
     await this.#sessions?.close();
   }
 
   async #stopWorkers(withinMs: number): Promise<void> {
     const { finishOnceMs: onceWithinMs } = this.#settings;
-    // Others are started elsewhere as these end.
+    // Deregister first, so that replacements start on other hosts.
     await this.#presence?.stop().catch(() => undefined);
     this.#supervisor.stopAll({ withinMs, onceWithinMs });
-    let isTold = false;
+    let hasLogged = false;
     while (!this.#supervisor.isEmpty) {
-      await sleep(LOOK_MS);
-      if (isTold || !this.#supervisor.report().some(({ once }) => once === 'running')) continue;
-      isTold = true;
+      await sleep(POLL_MS);
+      if (hasLogged || !this.#supervisor.report().some(({ once }) => once === 'running')) continue;
+      hasLogged = true;
       this.#logger.info(
         { event: 'agent_waits_for_once', onceWithinMs },
-        'waiting for tasks that may run only once; a second signal ends only the agent, and they go on',
+        'Waiting for at-most-once tasks to finish; a second signal stops only the agent and leaves them running',
       );
     }
-    await Promise.race([Promise.all(this.#burials), sleep(BURIAL_MS_MAX, { ref: false })]);
+    await Promise.race([Promise.all(this.#pendingCleanups), sleep(CLEANUP_MS_MAX, { ref: false })]);
   }
 
-  /** A session begins: the machine shows itself, and learns what it is to run. */
+  /** Called for each new session: registers the host and watches its plan. */
   begin(client: Coordination): void {
-    void this.#keepEntering(client);
+    void this.#registerWithRetry(client);
   }
 
   over(cause: unknown): void {
-    if (this.#phase === 'stopping') return;
-    this.#logger.error({ event: 'agent_session_over', reason: messageOf(cause) }, 'the agent has no session any more');
+    if (this.#isStopping) return;
+    this.#logger.error({ event: 'agent_session_over', reason: messageOf(cause) }, 'The agent lost its session');
   }
 
   get #access() {
@@ -171,68 +174,68 @@ class Agent implements RunningAgent, Guest {
     return { servers, auth, ...(tls && { tls }) };
   }
 
-  #noted(client: Client): Client {
-    noteSession(this.#settings.directory, client.sessionKey);
+  #recordSession(client: Client): Client {
+    recordSession(this.#settings.directory, client.sessionKey);
     return client;
   }
 
-  async #keepEntering(client: Coordination): Promise<void> {
-    const isOver = () => this.#phase === 'stopping' || isFinal(client.state);
+  async #registerWithRetry(client: Coordination): Promise<void> {
+    const isOver = () => this.#isStopping || isFinal(client.state);
     for (let failures = 1; !isOver(); failures += 1) {
       try {
-        return await this.#enter(client);
+        return await this.#register(client);
       } catch (error) {
         if (isOver()) return;
         const waitMs = backoffMs(registerBackoff, failures, Math.random);
         const facts = { host: this.host, code: codeOf(error), reason: messageOf(error), waitMs };
         this.#logger.error(
           { event: 'agent_not_registered', ...facts },
-          'cannot register this host; its workers go on; retrying',
+          'Cannot register this host; retrying while its workers keep running',
         );
         await sleep(waitMs, { ref: false });
       }
     }
   }
 
-  async #enter(client: Coordination): Promise<void> {
+  async #register(client: Coordination): Promise<void> {
     this.#token = await new FleetStore(client, this.#settings.root).ensureToken(newToken());
     await this.#presence?.stop();
-    this.#told = '';
+    this.#publishedRecord = '';
     this.#presence = new PersistentEphemeral(client, { path: this.path, data: this.#record() });
     await this.#presence.start();
-    const plan = new NodeMirror(client, { path: this.#places.path('host-plans', this.host) });
+    const plan = new NodeMirror(client, { path: this.#paths.path('host-plans', this.host) });
     plan.events.subscribe(({ kind }) => {
-      if (kind !== 'stale' && kind !== 'lost') this.#planned(plan.znode?.data);
+      if (kind !== 'stale' && kind !== 'lost') this.#applyPlan(plan.znode?.data);
     });
     await plan.start();
-    this.#planned(plan.znode?.data);
-    this.#logger.info({ event: 'agent_registered', host: this.host, address: this.#address }, 'agent registered');
+    this.#applyPlan(plan.znode?.data);
+    this.#logger.info({ event: 'agent_registered', host: this.host, address: this.#address }, 'Agent registered');
   }
 
-  #planned(data: Buffer | null | undefined): void {
-    if (this.#phase === 'stopping') return;
+  #applyPlan(data: Buffer | null | undefined): void {
+    if (this.#isStopping) return;
     try {
       const plan = data === undefined ? { workers: [], specs: {} } : decodeRecord('host plan', data);
       this.#supervisor.follow(plan);
-      this.#releases.forget(new Set(Object.values(plan.specs).flatMap(({ release }) => release ?? [])));
+      this.#releases.prune(new Set(Object.values(plan.specs).flatMap(({ release }) => release ?? [])));
     } catch (error) {
       this.#logger.error(
         { event: 'host_plan_unusable', reason: messageOf(error) },
-        'cannot read what this host is to run; its workers go on as they are',
+        'Cannot decode the host plan; leaving the current workers unchanged',
       );
     }
-    this.#look();
+    this.#poll();
   }
 
-  /** Looks after the workers, and tells the primary what has changed. */
-  #look(): void {
-    this.#supervisor.look();
+  /** Polls the workers and publishes the agent record if it changed. */
+  #poll(): void {
+    this.#supervisor.poll();
     const record = this.#record();
-    if (this.#presence?.state !== 'present' || String(record) === this.#told) return;
-    this.#told = String(record);
+    if (this.#presence?.state !== 'present' || String(record) === this.#publishedRecord) return;
+    this.#publishedRecord = String(record);
     this.#presence.update(record).catch((error: unknown) => {
-      this.#told = '';
-      this.#logger.debug({ reason: messageOf(error) }, 'cannot tell what runs here; retrying');
+      this.#publishedRecord = '';
+      this.#logger.debug({ reason: messageOf(error) }, 'Cannot update the agent record; retrying');
     });
   }
 
@@ -251,31 +254,31 @@ class Agent implements RunningAgent, Guest {
     return encodeRecord('agent', { ...own, workers: this.#supervisor.report() });
   }
 
-  async #folderOf({ release, url }: FleetSpec): Promise<string> {
+  async #releaseDirectory({ release, url }: FleetSpec): Promise<string> {
     if (release === undefined) return this.#settings.directory;
-    return this.#releases.folderOf(release, { peers: await this.#peers(), token: this.#token ?? '', url });
+    return this.#releases.releaseDirectory(release, { peers: await this.#peers(), token: this.#token ?? '', url });
   }
 
   async #peers(): Promise<readonly string[]> {
     const client = this.#sessions?.client;
     if (client === undefined) return [];
-    const hosts = (await client.getChildren(this.#places.folder('agents'))).filter((host) => host !== this.host);
+    const hosts = (await client.getChildren(this.#paths.folder('agents'))).filter((host) => host !== this.host);
     const found = await client.multiRead(
-      hosts.map((host) => ({ op: 'getData' as const, path: this.#places.path('agents', host) })),
+      hosts.map((host) => ({ op: 'getData' as const, path: this.#paths.path('agents', host) })),
     );
     return found.flatMap((result) => ('data' in result ? [decodeRecord('agent', result.data).address] : []));
   }
 
-  #buried(status: WorkerStatus): void {
+  #cleanUpAfter(status: WorkerStatus): void {
     const { workerId } = status;
-    const burial = endLife(status, this.#access)
+    const cleanup = expireSession(status, this.#access)
       .catch((error: unknown) => {
         this.#logger.warn(
           { event: 'worker_session_not_ended', workerId, reason: messageOf(error) },
-          'cannot end the session of a dead worker; its tasks move on when it has expired',
+          'Cannot expire the session of a dead worker; its tasks will be reassigned after the session timeout',
         );
       })
-      .finally(() => this.#burials.delete(burial));
-    this.#burials.add(burial);
+      .finally(() => this.#pendingCleanups.delete(cleanup));
+    this.#pendingCleanups.add(cleanup);
   }
 }

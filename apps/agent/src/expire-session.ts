@@ -1,17 +1,17 @@
 import { type ClientOptions, endSession, type SessionKey } from '@reeve/client';
-import { untilOrphansGone } from './orphans.ts';
+import { waitForOrphans } from './orphans.ts';
 
-/** What a process leaves behind when it dies. */
-export interface Life {
+/** The resources of a process that must be cleaned up when it dies. */
+export interface ProcessResources {
   readonly session: SessionKey;
-  /** The processes in which its tasks run. */
+  /** The pids of its task runners. */
   readonly runners?: readonly number[];
 }
 
 /**
- * Ends the session of a dead process as soon as nothing of it runs any more: its tasks move on, or the next master takes over,
- * without waiting for the session to expire. Never call it while the process may live.
+ * Expires the session of a dead process once its runners have exited, so that reassignment or failover does not wait
+ * for the session timeout. Never call this while the process may be alive.
  */
-export async function endLife({ session, runners = [] }: Life, access: ClientOptions): Promise<void> {
-  if (await untilOrphansGone(runners)) await endSession(access, session);
+export async function expireSession({ session, runners = [] }: ProcessResources, access: ClientOptions): Promise<void> {
+  if (await waitForOrphans(runners)) await endSession(access, session);
 }

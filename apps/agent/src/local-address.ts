@@ -2,8 +2,8 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 
 /**
- * The address of this machine by which others find it that use the same coordinators. Nothing is sent: the system is asked
- * which way it would send.
+ * Returns the local address that routes to the coordinators, which their other clients can probably reach too.
+ * Connecting a UDP socket sends no packets.
  *
  * @param connect `host:port[,host:port…]`
  */

@@ -1,25 +1,25 @@
 import { closeSync, copyFileSync, existsSync, fstatSync, openSync, readSync, renameSync, truncateSync } from 'node:fs';
 
-/** A log is put aside above this size, and so many of them are kept. */
+/** The size at which a log is rotated, and the number of rotated files to keep. */
 const BYTES_MAX = 10 * 1024 * 1024;
-const KEPT = 9;
-/** Of a log, so much is looked at to find its last lines. */
+const ROTATED_MAX = 9;
+/** The number of bytes to read when looking for the last lines. */
 const TAIL_BYTES = 64 * 1024;
 
 /**
- * Puts a log aside when it has grown too long. Who writes it appends to an open file, so the file stays and is emptied;
- * what is written in that moment may be lost.
+ * Rotates an oversized log by copying and truncating it, because the writer keeps the file open. Lines written in
+ * between can be lost.
  */
 export function rotate(file: string): void {
-  if (sizeOf(file) < BYTES_MAX) return;
-  for (let n = KEPT - 1; n >= 1; n -= 1) {
+  if (fileSize(file) < BYTES_MAX) return;
+  for (let n = ROTATED_MAX - 1; n >= 1; n -= 1) {
     if (existsSync(`${file}.${n}`)) renameSync(`${file}.${n}`, `${file}.${n + 1}`);
   }
   copyFileSync(file, `${file}.1`);
   truncateSync(file);
 }
 
-/** The last lines of a log, of those behind the byte `from`. */
+/** Returns the last lines of a log after the byte offset `from`. */
 export function lastLines(
   file: string,
   { count, from = 0 }: { readonly count: number; readonly from?: number },
@@ -38,7 +38,7 @@ export function lastLines(
   }
 }
 
-function sizeOf(file: string): number {
+function fileSize(file: string): number {
   if (!existsSync(file)) return 0;
   const descriptor = openSync(file, 'r');
   try {

@@ -1,32 +1,32 @@
 import { sleep } from '@reeve/base/timers';
-import { identityOf, isAlive } from './process-identity.ts';
+import { identifyProcess, isAlive } from './process-identity.ts';
 
-const LOOK_MS = 5;
-/** They end with their lease at the latest, which is shorter than a session. */
+const POLL_MS = 5;
+/** Runners exit at the latest when their lease expires, which is sooner than the session. */
 const WAIT_MS_MAX = 60_000;
 
 /**
- * Waits until the processes have ended in which a dead worker ran its tasks, and ends what those have left behind: before
- * that the tasks must not run elsewhere.
+ * Waits for the runners of a dead worker to exit, then kills their descendants. Its tasks must not be reassigned before
+ * that.
  *
- * @returns whether all of them are gone
+ * @returns whether all runners have exited
  */
-export async function untilOrphansGone(pids: readonly number[]): Promise<boolean> {
+export async function waitForOrphans(pids: readonly number[]): Promise<boolean> {
   const giveUpAt = performance.now() + WAIT_MS_MAX;
-  let left = pids.flatMap((pid) => identityOf(pid) ?? []);
+  let left = pids.flatMap((pid) => identifyProcess(pid) ?? []);
   while (left.length > 0 && performance.now() < giveUpAt) {
-    await sleep(LOOK_MS);
+    await sleep(POLL_MS);
     left = left.filter(isAlive);
   }
-  // Each leads a process group of its own.
-  for (const pid of pids) endGroup(pid);
+  // Each runner leads its own process group.
+  for (const pid of pids) killGroup(pid);
   return left.length === 0;
 }
 
-function endGroup(pid: number): void {
+function killGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {
-    // Nothing is left of it.
+    // The group is already empty.
   }
 }

@@ -8,27 +8,27 @@ import { setTimeout, timeoutSignal } from '@reeve/base/timers';
 import { AgentError } from './agent-error.ts';
 import { unpack } from './unpack.ts';
 
-/** An archive may be so long. */
+/** Maximum size of a compressed release. */
 const ARCHIVE_BYTES_MAX = 512 * 1024 * 1024;
-/** So many releases are kept that nothing runs. */
-const IDLE_KEPT = 3;
-/** How long an agent may take to begin to answer, and to send a release. */
+/** The number of unused releases to keep. */
+const UNUSED_MAX = 3;
+/** Timeouts for the response headers and for the whole download. */
 const ANSWER_MS_MAX = 5_000;
 const FETCH_MS_MAX = 5 * 60_000;
 
-/** Where a release may be had. */
+/** Where to download a release from. */
 export interface ReleaseSources {
   /** Addresses of other agents. */
   readonly peers: readonly string[];
-  /** What they want to hear. */
+  /** The bearer token for other agents. */
   readonly token: string;
   readonly url?: string | undefined;
 }
 
-/** The releases that this host has, each an archive and a folder named after the SHA-256 of the archive. */
+/** The releases on this host. Each is an archive and a directory, named after the archive's SHA-256. */
 export class ReleaseStore {
   readonly #directory: string;
-  readonly #underWay = new Map<string, Promise<string>>();
+  readonly #inFlight = new Map<string, Promise<string>>();
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -36,96 +36,93 @@ export class ReleaseStore {
   }
 
   has(digest: string): boolean {
-    return existsSync(this.archiveOf(digest));
+    return existsSync(this.archivePath(digest));
   }
 
-  archiveOf(digest: string): string {
+  archivePath(digest: string): string {
     return join(this.#directory, `${digest}.tar.gz`);
   }
 
-  /** The folder with the files of a release, got from others where it is not here. */
-  folderOf(digest: string, sources: ReleaseSources): Promise<string> {
-    const before = this.#underWay.get(digest);
+  /** Returns the directory of a release, downloading and unpacking it if needed. */
+  releaseDirectory(digest: string, sources: ReleaseSources): Promise<string> {
+    const before = this.#inFlight.get(digest);
     if (before !== undefined) return before;
-    const getting = this.#get(digest, sources).finally(() => this.#underWay.delete(digest));
-    this.#underWay.set(digest, getting);
+    const getting = this.#get(digest, sources).finally(() => this.#inFlight.delete(digest));
+    this.#inFlight.set(digest, getting);
     return getting;
   }
 
-  /** Keeps an archive, if it is the one that it is said to be. */
-  async keep(digest: string, archive: AsyncIterable<Uint8Array>): Promise<void> {
-    const unfinished = `${this.archiveOf(digest)}.${process.hrtime.bigint()}`;
+  /** Stores an archive after verifying its digest. */
+  async store(digest: string, archive: AsyncIterable<Uint8Array>): Promise<void> {
+    const temporary = `${this.archivePath(digest)}.${process.hrtime.bigint()}`;
     const hash = createHash('sha256');
     let bytes = 0;
     const checked = new Transform({
       transform(chunk: Buffer, _encoding, done) {
         hash.update(chunk);
         bytes += chunk.length;
-        done(bytes > ARCHIVE_BYTES_MAX ? refusal(digest, 'it is longer than 512 MiB') : null, chunk);
+        done(bytes > ARCHIVE_BYTES_MAX ? rejection(digest, 'it is larger than 512 MiB') : null, chunk);
       },
     });
     try {
-      await pipeline(archive, checked, createWriteStream(unfinished));
-      if (hash.digest('hex') !== digest) throw refusal(digest, 'its contents are not those that were asked for');
-      renameSync(unfinished, this.archiveOf(digest));
+      await pipeline(archive, checked, createWriteStream(temporary));
+      if (hash.digest('hex') !== digest) throw rejection(digest, 'its SHA-256 does not match');
+      renameSync(temporary, this.archivePath(digest));
     } finally {
-      rmSync(unfinished, { force: true });
+      rmSync(temporary, { force: true });
     }
   }
 
-  /** Forgets releases that are not in use, but for the latest: whoever goes back to them should not have to wait. */
-  forget(inUse: ReadonlySet<string>): void {
+  /** Deletes unused releases, except the newest few, which make a rollback fast. */
+  prune(inUse: ReadonlySet<string>): void {
     const archives = readdirSync(this.#directory).filter((name) => name.endsWith('.tar.gz'));
     const idle = archives.map((name) => name.slice(0, -'.tar.gz'.length)).filter((digest) => !inUse.has(digest));
-    const age = (digest: string) => Date.now() - statSync(this.archiveOf(digest)).mtimeMs;
-    for (const digest of idle.toSorted((a, b) => age(a) - age(b)).slice(IDLE_KEPT)) {
-      if (this.#underWay.has(digest)) continue;
-      rmSync(this.archiveOf(digest), { force: true });
+    const age = (digest: string) => Date.now() - statSync(this.archivePath(digest)).mtimeMs;
+    for (const digest of idle.toSorted((a, b) => age(a) - age(b)).slice(UNUSED_MAX)) {
+      if (this.#inFlight.has(digest)) continue;
+      rmSync(this.archivePath(digest), { force: true });
       rmSync(join(this.#directory, digest), { recursive: true, force: true });
     }
   }
 
   async #get(digest: string, sources: ReleaseSources): Promise<string> {
-    const folder = join(this.#directory, digest);
-    if (existsSync(folder)) return folder;
+    const directory = join(this.#directory, digest);
+    if (existsSync(directory)) return directory;
     if (!this.has(digest)) await this.#fetch(digest, sources);
     try {
-      await unpack(this.archiveOf(digest), folder);
+      await unpack(this.archivePath(digest), directory);
     } catch (error) {
-      throw refusal(digest, messageOf(error));
+      throw rejection(digest, messageOf(error));
     }
-    return folder;
+    return directory;
   }
 
-  /** Takes it from the first that gives it: who is frozen, or breaks off, does not stand in the way of the others. */
+  /** Tries each source in turn, so that one stalled or broken source does not block the others. */
   async #fetch(digest: string, { peers, token, url }: ReleaseSources): Promise<void> {
-    const places = peers.map((peer) => ({
+    const peerSources = peers.map((peer) => ({
       url: `${peer}/releases/${digest}`,
       headers: { authorization: `Bearer ${token}` },
     }));
     const problems: string[] = [];
-    for (const place of url === undefined ? places : [...places, { url, headers: {} }]) {
+    for (const source of url === undefined ? peerSources : [...peerSources, { url, headers: {} }]) {
       try {
-        const archive = await download(place.url, place.headers);
-        if (archive !== undefined) return await this.keep(digest, archive);
+        const archive = await download(source.url, source.headers);
+        if (archive !== undefined) return await this.store(digest, archive);
       } catch (error) {
-        problems.push(`\n${new URL(place.url).host}: ${messageOf(error)}`);
+        problems.push(`\n${new URL(source.url).host}: ${messageOf(error)}`);
       }
     }
-    const message = `no other host has release ${digest.slice(0, 12)}${problems.join('')}`;
+    const message = `Release ${digest.slice(0, 12)} is not available from any other host${problems.join('')}`;
     throw new AgentError({ code: 'release_missing', release: digest }, message);
   }
 }
 
-/** What stands at this address; undefined when there is nothing. */
+/** Returns the response body, or undefined for an error status. */
 async function download(url: string, headers: Readonly<Record<string, string>>): Promise<Readable | undefined> {
-  const silence = new AbortController();
-  const impatient = setTimeout(
-    () => silence.abort(new DOMException('it does not answer', 'TimeoutError')),
-    ANSWER_MS_MAX,
-  );
-  const signal = AbortSignal.any([silence.signal, timeoutSignal(FETCH_MS_MAX)]);
-  const answer = await fetch(url, { headers, signal }).finally(() => clearTimeout(impatient));
+  const headersTimeout = new AbortController();
+  const timer = setTimeout(() => headersTimeout.abort(new DOMException('no response', 'TimeoutError')), ANSWER_MS_MAX);
+  const signal = AbortSignal.any([headersTimeout.signal, timeoutSignal(FETCH_MS_MAX)]);
+  const answer = await fetch(url, { headers, signal }).finally(() => clearTimeout(timer));
   if (answer.ok && answer.body !== null) {
     return Readable.fromWeb(answer.body as Parameters<typeof Readable.fromWeb>[0]);
   }
@@ -133,9 +130,9 @@ async function download(url: string, headers: Readonly<Record<string, string>>):
   return undefined;
 }
 
-function refusal(release: string, reason: string): AgentError {
+function rejection(release: string, reason: string): AgentError {
   return new AgentError(
     { code: 'release_refused', release, reason },
-    `release ${release.slice(0, 12)} is refused: ${reason}`,
+    `Rejected release ${release.slice(0, 12)}: ${reason}`,
   );
 }

@@ -10,65 +10,64 @@ import {
   type WorkerProcess,
 } from '@reeve/fleets';
 import { lastLines, rotate } from './log-file.ts';
-import { identityOf, isAlive, type ProcessIdentity } from './process-identity.ts';
-import { removeWorkerNote, type WorkerNote, writeWorkerNote } from './worker-state-file.ts';
+import { identifyProcess, isAlive, type ProcessIdentity } from './process-identity.ts';
+import { removeWorkerState, type WorkerState, writeWorkerState } from './worker-state-file.ts';
 import { readWorkerStatus, type WorkerStatus, waitsForOnce } from './worker-status.ts';
 
-/** A worker is started again after a second, later after a minute at most; it is never given up. */
+/** Restart backoff. The agent never gives up on a worker. */
 const restartBackoff: Backoff = { baseMs: 1_000, factor: 2, ceilingMs: 60_000, jitter: 0.5 };
-/** After so long in health, its earlier ends are forgotten. */
-const FORGIVEN_MS = 60_000;
-/** So many ends before it was healthy once, or in a row later, are a bad sign. */
+/** After this long without a crash, the count of consecutive exits resets. */
+const STABLE_MS = 60_000;
+/** Consecutive exits that mark a worker as failing: before it was ever healthy, and afterwards. */
 const EARLY_EXITS_MAX = 3;
 const EXITS_MAX = 5;
-/** What a worker may take beyond its drain, for its last writes. */
+/** Extra time after the drain timeout for the worker's last writes. */
 const STOP_MS_MAX = 20_000;
-/** A worker that is told to stop says so soon after that whether it has a task that may run only once. */
-const HEARD_MS = 2_000;
-/** So many of its last lines tell why a worker ended. */
+/** Time for a stopping worker to report whether it runs an at-most-once task. */
+const STATUS_DELAY_MS = 2_000;
+/** The number of log lines to include in the failure reason. */
 const REASON_LINES = 50;
 const REASON_CHARS_MAX = 4_000;
 
-/** What a worker is started with. */
+/** How to start a worker process. */
 export interface Launch {
   readonly argv: readonly string[];
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-/** How long a worker that is stopped may take, whatever its fleet allows. */
+/** Limits on the shutdown time that override the fleet's drain timeout. */
 export interface StopLimits {
   readonly withinMs: number;
-  /** The same while a task runs that may run only once. */
+  /** The limit while an at-most-once task is running. */
   readonly onceWithinMs: number;
 }
 
-/** What a supervised worker works with. */
-export interface SupervisedParts {
+export interface SupervisedWorkerOptions {
   readonly worker: PlannedWorker;
   readonly spec: FleetSpec;
-  /** Its own, for its log and what is known of its process. */
+  /** The worker's own directory, for its log and state files. */
   readonly directory: string;
-  /** The process that an earlier agent has started for it, which lives. */
-  readonly found?: WorkerNote | undefined;
-  /** Prepares a start; rejects where that is not possible now. */
+  /** A running process to adopt from a previous agent. */
+  readonly found?: WorkerState | undefined;
+  /** Prepares a start. Rejects if the worker cannot be started now. */
   readonly prepare: (statusFile: string) => Promise<Launch>;
-  /** Called when the process is dead: its session is nobody's any more. */
+  /** Called after the process has died, so that its session can be expired. */
   readonly onDead: (status: WorkerStatus) => void;
   readonly logger: Logger;
-  /** Milliseconds that never jump. */
+  /** A monotonic clock in milliseconds. */
   readonly now: () => number;
 }
 
-/** Where it keeps what it is, in its directory. */
+/** The status file that the worker writes in its directory. */
 export const STATUS_FILE = 'status.json';
 
-/** One worker of a fleet on this machine: started, started again when it ends, and stopped when it is not wanted any more. */
+/** Starts one fleet worker, restarts it when it exits, and stops it when it is removed from the plan. */
 export class SupervisedWorker {
-  readonly #parts: SupervisedParts;
+  readonly #options: SupervisedWorkerOptions;
   readonly #since: number;
   #process: ProcessIdentity | undefined;
-  /** The process, where this agent has started it itself. */
+  /** Set only if this agent started the process. */
   #child: ChildProcess | undefined;
   #state: 'waiting' | 'preparing' | 'running' | 'stopping' | 'stopped' = 'waiting';
   #status: WorkerStatus | undefined;
@@ -77,20 +76,20 @@ export class SupervisedWorker {
   #exits = 0;
   #exitsInRow = 0;
   #startAt = 0;
-  /** Then it is ended, whatever it runs. */
+  /** When to kill the worker regardless of its tasks. */
   #killAt = Number.POSITIVE_INFINITY;
-  /** Then its drain is over: it is ended unless it waits for a task that may run only once. */
-  #lateAt = Number.POSITIVE_INFINITY;
+  /** When to kill the worker unless it is running an at-most-once task. */
+  #drainDeadline = Number.POSITIVE_INFINITY;
   #attempts: WorkerProcess['attempts'];
   #reason: string | undefined;
-  /** Where in its log the present process began. */
+  /** The log offset at which the current process started. */
   #logStart = 0;
 
-  constructor(parts: SupervisedParts) {
-    this.#parts = parts;
-    this.#since = parts.now();
-    mkdirSync(parts.directory, { recursive: true });
-    if (parts.found !== undefined) this.#adopt(parts.found);
+  constructor(options: SupervisedWorkerOptions) {
+    this.#options = options;
+    this.#since = options.now();
+    mkdirSync(options.directory, { recursive: true });
+    if (options.found !== undefined) this.#adopt(options.found);
   }
 
   get isStopped(): boolean {
@@ -98,16 +97,16 @@ export class SupervisedWorker {
   }
 
   get logFile(): string {
-    return join(this.#parts.directory, 'log');
+    return join(this.#options.directory, 'log');
   }
 
-  /** What the primary is told of it. */
+  /** The worker's entry in the agent record. */
   report(): WorkerProcess {
     const phase = this.#phase();
     const once = this.#status?.once;
-    const reason = phase === 'stopping' && once ? 'it waits for a task that may run only once' : this.#reason;
+    const reason = phase === 'stopping' && once ? 'waiting for an at-most-once task to finish' : this.#reason;
     return {
-      ...this.#parts.worker,
+      ...this.#options.worker,
       phase,
       exits: this.#exits,
       ...(this.#process && { pid: this.#process.pid }),
@@ -117,43 +116,43 @@ export class SupervisedWorker {
     };
   }
 
-  /** Has it take nothing new, and end when its tasks have ended, or within these limits. */
+  /** Starts a graceful shutdown, optionally with tighter limits. */
   stop(limits?: StopLimits): void {
     if (limits !== undefined) this.#limit(limits);
     if (this.#state === 'stopping' || this.#state === 'stopped') return;
-    // One that is just being prepared is not started any more.
+    // A worker that is still being prepared is never started.
     if (this.#process === undefined) return this.#finish();
-    const { worker, spec, directory, now } = this.#parts;
+    const { worker, spec, directory, now } = this.#options;
     this.#state = 'stopping';
-    this.#lateAt = Math.min(this.#lateAt, now() + spec.drainMs + STOP_MS_MAX);
-    writeWorkerNote(directory, { worker, spec, process: this.#process, stoppedAt: Date.now() });
+    this.#drainDeadline = Math.min(this.#drainDeadline, now() + spec.drainMs + STOP_MS_MAX);
+    writeWorkerState(directory, { worker, spec, process: this.#process, stoppedAt: Date.now() });
     this.#signal('SIGTERM');
   }
 
   #limit({ withinMs, onceWithinMs }: StopLimits): void {
-    const now = this.#parts.now();
-    this.#lateAt = Math.min(this.#lateAt, now + Math.max(withinMs, HEARD_MS));
+    const now = this.#options.now();
+    this.#drainDeadline = Math.min(this.#drainDeadline, now + Math.max(withinMs, STATUS_DELAY_MS));
     this.#killAt = now + Math.max(withinMs, onceWithinMs);
   }
 
-  /** Looks after it: to be called again and again. */
-  look(): void {
+  /** Polls the process and advances the state machine. Call it periodically. */
+  poll(): void {
     if (this.#state === 'stopped' || this.#state === 'preparing') return;
-    if (this.#process !== undefined && !isAlive(this.#process)) this.#ended();
-    if (this.#state === 'waiting' && this.#parts.now() >= this.#startAt) void this.#start();
+    if (this.#process !== undefined && !isAlive(this.#process)) this.#onExit();
+    if (this.#state === 'waiting' && this.#options.now() >= this.#startAt) void this.#start();
     if (this.#process !== undefined) this.#readStatus();
-    const now = this.#parts.now();
-    if (now >= this.#killAt || (now >= this.#lateAt && !waitsForOnce(this.#statusFile))) this.#signal('SIGKILL');
+    const now = this.#options.now();
+    if (now >= this.#killAt || (now >= this.#drainDeadline && !waitsForOnce(this.#statusFile))) this.#signal('SIGKILL');
     rotate(this.logFile);
   }
 
   #phase(): WorkerPhase {
     if (this.#state === 'stopping' || this.#state === 'stopped') return 'stopping';
-    const { healthyMs, deadlineMs } = this.#parts.spec.roll;
-    const now = this.#parts.now();
+    const { healthyMs, deadlineMs } = this.#options.spec.roll;
+    const now = this.#options.now();
     if (this.#readyAt !== undefined && now - this.#readyAt >= healthyMs) {
       this.#wasHealthy = true;
-      if (now - this.#readyAt >= FORGIVEN_MS) this.#exitsInRow = 0;
+      if (now - this.#readyAt >= STABLE_MS) this.#exitsInRow = 0;
       return 'healthy';
     }
     if (this.#exitsInRow >= (this.#wasHealthy ? EXITS_MAX : EARLY_EXITS_MAX)) return 'failing';
@@ -164,25 +163,25 @@ export class SupervisedWorker {
 
   #whyNotReady(): string {
     const missing = this.#missingHandlers();
-    if (missing.length > 0) return `it has no handler ${missing.join(', ')}`;
-    return withLastLines(`it was not ready within ${this.#parts.spec.roll.deadlineMs} ms`, this.#lastWords());
+    if (missing.length > 0) return `missing handlers: ${missing.join(', ')}`;
+    return withLastLines(`not ready within ${this.#options.spec.roll.deadlineMs} ms`, this.#logTail());
   }
 
   #missingHandlers(): readonly string[] {
     const { handlers } = this.#status ?? {};
-    return handlers === undefined ? [] : this.#parts.spec.offers.filter((name) => !handlers.includes(name));
+    return handlers === undefined ? [] : this.#options.spec.offers.filter((name) => !handlers.includes(name));
   }
 
   async #start(): Promise<void> {
     this.#state = 'preparing';
     try {
       rmSync(this.#statusFile, { force: true });
-      const launch = await this.#parts.prepare(this.#statusFile);
-      // It may have been stopped meanwhile.
+      const launch = await this.#options.prepare(this.#statusFile);
+      // `stop` may have been called in the meantime.
       if ((this.#state as string) !== 'preparing') return;
       this.#launch(launch);
     } catch (error) {
-      this.#failed(messageOf(error));
+      this.#recordFailure(messageOf(error));
     }
   }
 
@@ -190,29 +189,27 @@ export class SupervisedWorker {
     const log = openSync(this.logFile, 'a');
     this.#logStart = fstatSync(log).size;
     try {
-      // A process group of its own, and no pipe: it outlives this agent, and the next one takes it over.
+      // With its own process group and no pipes, the worker outlives this agent and can be adopted by the next one.
       const child = spawn(program, args, { cwd, env, detached: true, stdio: ['ignore', log, log] });
-      child.once('error', (error) => this.#failed(messageOf(error)));
-      child.once('exit', () => this.look());
+      child.once('error', (error) => this.#recordFailure(messageOf(error)));
+      child.once('exit', () => this.poll());
       child.unref();
       this.#child = child;
-      this.#process = child.pid === undefined ? undefined : identityOf(child.pid);
+      this.#process = child.pid === undefined ? undefined : identifyProcess(child.pid);
     } finally {
       closeSync(log);
     }
     this.#state = 'running';
-    const { worker, spec, directory, logger } = this.#parts;
-    if (this.#process !== undefined) writeWorkerNote(directory, { worker, spec, process: this.#process });
-    logger.info(
-      { event: 'fleet_worker_started', ...worker, workerPid: this.#process?.pid },
-      'worker of a fleet started',
-    );
+    const { worker, spec, directory, logger } = this.#options;
+    if (this.#process !== undefined) writeWorkerState(directory, { worker, spec, process: this.#process });
+    logger.info({ event: 'fleet_worker_started', ...worker, workerPid: this.#process?.pid }, 'Fleet worker started');
   }
 
-  #adopt({ process: found, spec, stoppedAt }: WorkerNote): void {
+  #adopt({ process: found, spec, stoppedAt }: WorkerState): void {
     this.#process = found;
     this.#state = stoppedAt === undefined ? 'running' : 'stopping';
-    if (stoppedAt !== undefined) this.#lateAt = this.#parts.now() + stoppedAt - Date.now() + spec.drainMs + STOP_MS_MAX;
+    if (stoppedAt !== undefined)
+      this.#drainDeadline = this.#options.now() + stoppedAt - Date.now() + spec.drainMs + STOP_MS_MAX;
     this.#readStatus();
   }
 
@@ -220,56 +217,53 @@ export class SupervisedWorker {
     this.#status = readWorkerStatus(this.#statusFile) ?? this.#status;
     this.#countAttempts();
     if (this.#readyAt === undefined && this.#status !== undefined && this.#missingHandlers().length === 0) {
-      this.#readyAt = this.#parts.now();
+      this.#readyAt = this.#options.now();
     }
   }
 
-  /** The first ones tell whether a release works; the primary need not hear of all that follow. */
+  /** Only the first attempts judge a release, so later ones are not published. */
   #countAttempts(): void {
     const { succeeded = 0, failed = 0 } = this.#attempts ?? {};
-    const isOpen = this.#parts.spec.roll.failuresMax !== undefined && succeeded + failed < FIRST_ATTEMPTS;
+    const isOpen = this.#options.spec.roll.failuresMax !== undefined && succeeded + failed < FIRST_ATTEMPTS;
     if (isOpen) this.#attempts = this.#status?.attempts;
   }
 
-  #ended(): void {
-    const { worker, logger } = this.#parts;
+  #onExit(): void {
+    const { worker, logger } = this.#options;
     const { pid } = this.#process ?? {};
     this.#closeSession();
     this.#process = undefined;
     if (this.#state === 'stopping') return this.#finish();
-    const exit = exitOf(this.#child);
-    this.#failed(withLastLines(`it ended ${exit}`.trimEnd(), this.#lastWords()));
+    const exit = describeExit(this.#child);
+    this.#recordFailure(withLastLines(`exited ${exit}`.trimEnd(), this.#logTail()));
     const facts = { ...worker, workerPid: pid, exit, exits: this.#exits };
-    logger.warn(
-      { event: 'fleet_worker_ended', ...facts },
-      'a worker of a fleet has ended by itself; starting it again',
-    );
+    logger.warn({ event: 'fleet_worker_ended', ...facts }, 'Fleet worker exited unexpectedly; restarting it');
   }
 
-  /** Its tasks are to move on at once, not when its session is over. */
+  /** Expires the session, so that the worker's tasks are reassigned without waiting for the timeout. */
   #closeSession(): void {
     const status = readWorkerStatus(this.#statusFile);
     rmSync(this.#statusFile, { force: true });
-    if (status !== undefined) this.#parts.onDead(status);
+    if (status !== undefined) this.#options.onDead(status);
   }
 
-  #failed(reason: string): void {
+  #recordFailure(reason: string): void {
     if (this.#state === 'stopped') return;
     this.#reason = reason;
     this.#readyAt = undefined;
     this.#status = undefined;
     this.#exits += 1;
     this.#exitsInRow += 1;
-    this.#startAt = this.#parts.now() + backoffMs(restartBackoff, this.#exitsInRow, Math.random);
+    this.#startAt = this.#options.now() + backoffMs(restartBackoff, this.#exitsInRow, Math.random);
     this.#state = 'waiting';
   }
 
   #finish(): void {
     this.#state = 'stopped';
-    const { worker, directory, logger } = this.#parts;
-    removeWorkerNote(directory);
+    const { worker, directory, logger } = this.#options;
+    removeWorkerState(directory);
     rmSync(this.#statusFile, { force: true });
-    logger.info({ event: 'fleet_worker_stopped', ...worker }, 'worker of a fleet stopped');
+    logger.info({ event: 'fleet_worker_stopped', ...worker }, 'Fleet worker stopped');
   }
 
   #signal(signal: NodeJS.Signals): void {
@@ -278,27 +272,27 @@ export class SupervisedWorker {
     try {
       process.kill(signal === 'SIGKILL' ? -pid : pid, signal);
     } catch {
-      // It has ended in this moment.
+      // The process has just exited.
     }
   }
 
-  #lastWords(): readonly string[] {
+  #logTail(): readonly string[] {
     return lastLines(this.logFile, { count: REASON_LINES, from: this.#logStart });
   }
 
   get #statusFile(): string {
-    return join(this.#parts.directory, STATUS_FILE);
+    return join(this.#options.directory, STATUS_FILE);
   }
 }
 
-/** Of many lines the last ones: they say why. */
+/** Appends the last log lines, which usually contain the cause. */
 function withLastLines(what: string, lines: readonly string[]): string {
   const kept = [...lines];
   while (kept.length > 1 && kept.join('\n').length > REASON_CHARS_MAX) kept.shift();
   return [what, ...kept].join('\n').slice(0, 2 * REASON_CHARS_MAX);
 }
 
-function exitOf(child: ChildProcess | undefined): string {
-  if (child?.signalCode != null) return `by ${child.signalCode}`;
+function describeExit(child: ChildProcess | undefined): string {
+  if (child?.signalCode != null) return `on ${child.signalCode}`;
   return child?.exitCode == null ? '' : `with exit code ${child.exitCode}`;
 }

@@ -12,53 +12,52 @@ import {
 import { AgentError } from './agent-error.ts';
 import { isAlive } from './process-identity.ts';
 import { type Launch, STATUS_FILE, type StopLimits, SupervisedWorker } from './supervised-worker.ts';
-import { readWorkerNote, removeWorkerNote, type WorkerNote } from './worker-state-file.ts';
+import { readWorkerState, removeWorkerState, type WorkerState } from './worker-state-file.ts';
 import type { WorkerStatus } from './worker-status.ts';
 
-/** So many folders of workers are kept that are not there any more, for their logs. */
-const GONE_KEPT = 20;
+/** The number of directories of removed workers to keep for their logs. */
+const REMOVED_DIRECTORIES_MAX = 20;
 
-/** What a supervisor works with. */
-export interface SupervisorParts {
-  /** Has a folder for each worker. */
+export interface SupervisorOptions {
+  /** Contains one directory per worker. */
   readonly directory: string;
-  /** What starts a `reeve` command. */
+  /** The program and leading arguments that run `reeve`. */
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Those of this machine, which its workers have too. */
+  /** The host's labels, which its workers inherit. */
   readonly labels: Readonly<Record<string, string>>;
-  /** The folder with the files of a release. */
-  readonly folderOf: (spec: FleetSpec) => Promise<string>;
+  /** Returns the directory of the fleet's release. */
+  readonly releaseDirectory: (spec: FleetSpec) => Promise<string>;
   readonly onDead: (status: WorkerStatus) => void;
   readonly logger: Logger;
 }
 
-/** The workers of fleets on this machine: those that are planned run, all others end. */
+/** Reconciles the fleet workers on this host with the host plan. */
 export class Supervisor {
-  readonly #parts: SupervisorParts;
+  readonly #options: SupervisorOptions;
   readonly #workers = new Map<string, SupervisedWorker>();
 
-  constructor(parts: SupervisorParts) {
-    this.#parts = parts;
-    mkdirSync(parts.directory, { recursive: true });
-    for (const name of readdirSync(parts.directory)) {
-      const note = readWorkerNote(join(parts.directory, name));
-      if (note !== undefined) this.#takeOver(note);
+  constructor(options: SupervisorOptions) {
+    this.#options = options;
+    mkdirSync(options.directory, { recursive: true });
+    for (const name of readdirSync(options.directory)) {
+      const state = readWorkerState(join(options.directory, name));
+      if (state !== undefined) this.#adopt(state);
     }
   }
 
   /**
-   * One that has died meanwhile is started again when it is still planned. Its session ends by itself: nobody knows
-   * whether the ids of its processes are still theirs.
+   * Adopts a live worker. A dead one is restarted if it is still planned; its session is left to time out, because its
+   * runners' pids may have been reused.
    */
-  #takeOver(note: WorkerNote): void {
-    if (isAlive(note.process)) return this.#supervise(note.worker, note.spec, note);
-    const folder = join(this.#parts.directory, note.worker.name);
-    rmSync(join(folder, STATUS_FILE), { force: true });
-    removeWorkerNote(folder);
+  #adopt(state: WorkerState): void {
+    if (isAlive(state.process)) return this.#supervise(state.worker, state.spec, state);
+    const workerDirectory = join(this.#options.directory, state.worker.name);
+    rmSync(join(workerDirectory, STATUS_FILE), { force: true });
+    removeWorkerState(workerDirectory);
   }
 
-  /** Runs what is planned, and stops what is not. */
+  /** Starts planned workers and stops the others. */
   follow({ workers, specs }: HostPlan): void {
     const planned = new Set(workers.map(({ name }) => name));
     for (const [name, worker] of this.#workers) if (!planned.has(name)) worker.stop();
@@ -66,25 +65,27 @@ export class Supervisor {
       const spec = specs[specKey(worker)];
       if (spec !== undefined && !this.#workers.has(worker.name)) this.#supervise(worker, spec);
     }
-    this.look();
+    this.poll();
   }
 
-  /** Looks after all of them: to be called again and again. */
-  look(): void {
+  /** Polls all workers. Call it periodically. */
+  poll(): void {
     for (const [name, worker] of this.#workers) {
-      worker.look();
+      worker.poll();
       if (!worker.isStopped) continue;
       this.#workers.delete(name);
-      this.#forgetOldest();
+      this.#pruneDirectories();
     }
   }
 
-  #forgetOldest(): void {
-    const { directory } = this.#parts;
+  #pruneDirectories(): void {
+    const { directory } = this.#options;
     const gone = readdirSync(directory).filter((name) => !this.#workers.has(name));
     const changedAt = (name: string) => statSync(join(directory, name)).mtimeMs;
     const oldest =
-      gone.length <= GONE_KEPT ? [] : gone.toSorted((a, b) => changedAt(b) - changedAt(a)).slice(GONE_KEPT);
+      gone.length <= REMOVED_DIRECTORIES_MAX
+        ? []
+        : gone.toSorted((a, b) => changedAt(b) - changedAt(a)).slice(REMOVED_DIRECTORIES_MAX);
     for (const name of oldest) rmSync(join(directory, name), { recursive: true, force: true });
   }
 
@@ -92,7 +93,7 @@ export class Supervisor {
     return [...this.#workers.values()].map((worker) => worker.report()).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** Has all of them end, within these limits. */
+  /** Stops all workers within the limits. */
   stopAll(limits: StopLimits): void {
     for (const worker of this.#workers.values()) worker.stop(limits);
   }
@@ -101,13 +102,13 @@ export class Supervisor {
     return this.#workers.size === 0;
   }
 
-  /** The log of a worker that is or was here. */
-  logOf(name: string): string | undefined {
-    return /^[\w.-]+$/.test(name) && !name.startsWith('.') ? join(this.#parts.directory, name, 'log') : undefined;
+  /** Returns the log path of a current or removed worker, or undefined for an invalid name. */
+  logPath(name: string): string | undefined {
+    return /^[\w.-]+$/.test(name) && !name.startsWith('.') ? join(this.#options.directory, name, 'log') : undefined;
   }
 
-  #supervise(worker: PlannedWorker, spec: FleetSpec, found?: WorkerNote): void {
-    const { directory, onDead, logger } = this.#parts;
+  #supervise(worker: PlannedWorker, spec: FleetSpec, found?: WorkerState): void {
+    const { directory, onDead, logger } = this.#options;
     const supervised = new SupervisedWorker({
       worker,
       spec,
@@ -122,11 +123,11 @@ export class Supervisor {
   }
 
   async #prepare({ worker, spec, statusFile }: Start): Promise<Launch> {
-    const cwd = await this.#parts.folderOf(spec);
-    const secrets = Object.entries(spec.secrets).map(([variable, file]) => [variable, secretIn(variable, file)]);
-    const env = { ...process.env, ...spec.env, ...Object.fromEntries(secrets), ...this.#parts.env };
-    const labels = workerLabels(spec, this.#parts);
-    return { argv: [...this.#parts.command, ...workerArgs({ worker, spec, statusFile, labels })], cwd, env };
+    const cwd = await this.#options.releaseDirectory(spec);
+    const secrets = Object.entries(spec.secrets).map(([variable, file]) => [variable, readSecret(variable, file)]);
+    const env = { ...process.env, ...spec.env, ...Object.fromEntries(secrets), ...this.#options.env };
+    const labels = workerLabels(spec, this.#options);
+    return { argv: [...this.#options.command, ...workerArgs({ worker, spec, statusFile, labels })], cwd, env };
   }
 }
 
@@ -136,7 +137,12 @@ interface Start {
   readonly statusFile: string;
 }
 
-function workerArgs({ worker, spec, statusFile, labels }: Start & Pick<SupervisorParts, 'labels'>): readonly string[] {
+function workerArgs({
+  worker,
+  spec,
+  statusFile,
+  labels,
+}: Start & Pick<SupervisorOptions, 'labels'>): readonly string[] {
   const labelled = Object.entries(labels).flatMap(([name, value]) => ['--label', `${name}=${value}`]);
   return [
     ...['worker', '--name', worker.name, '--fleet', worker.fleet],
@@ -151,11 +157,11 @@ function workerArgs({ worker, spec, statusFile, labels }: Start & Pick<Superviso
   ];
 }
 
-function secretIn(variable: string, file: string): string {
+function readSecret(variable: string, file: string): string {
   try {
     return readFileSync(file, 'utf8').replace(/\r?\n$/, '');
   } catch (cause) {
-    const message = `the file ${file} for ${variable} cannot be read on this host`;
+    const message = `Cannot read secret file ${file} for ${variable} on this host`;
     throw new AgentError({ code: 'secret_missing', variable, file }, message, { cause });
   }
 }

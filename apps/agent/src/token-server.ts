@@ -5,56 +5,55 @@ import { type Logger, messageOf } from '@reeve/base';
 
 const TOKEN_BYTES = 32;
 
-/** A token for an installation that has none. */
+/** Generates a fleet token. */
 export function newToken(): string {
   return randomBytes(TOKEN_BYTES).toString('hex');
 }
 
-/** A request that is answered: where it goes, word by word, and what it says beside that. */
-export interface Asked {
+/** An authenticated request, with its path segments and query. */
+export interface AuthorizedRequest {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  readonly words: readonly string[];
+  readonly segments: readonly string[];
   readonly query: URLSearchParams;
 }
 
-/** What is served, and to whom. */
-export interface TokenServerParts {
+export interface TokenServerOptions {
   readonly host: string;
   readonly port: number;
-  /** Only who knows it is answered: it stands in the tree. */
+  /** The fleet token that requests must present. */
   readonly token: () => string | undefined | Promise<string>;
-  /** Paths that everybody may ask for. */
+  /** Paths that need no token. */
   readonly open?: readonly string[];
-  readonly answer: (asked: Asked) => Promise<void> | void;
+  readonly answer: (incoming: AuthorizedRequest) => Promise<void> | void;
   readonly logger: Logger;
 }
 
-/** Answers over HTTP whoever can prove that they may read the tree. */
+/** An HTTP server that requires the fleet token, which proves that the client can read the cluster's znodes. */
 export class TokenServer {
-  readonly #parts: TokenServerParts;
+  readonly #options: TokenServerOptions;
   readonly #server: Server;
 
-  constructor(parts: TokenServerParts) {
-    this.#parts = parts;
+  constructor(options: TokenServerOptions) {
+    this.#options = options;
     this.#server = createServer((request, response) => {
       this.#answer(request, response).catch((error: unknown) => this.#failed(response, error));
     });
   }
 
-  /** Where others find it, when it has started. */
+  /** `http://host:port`. Valid after `start`. */
   get address(): string {
-    const { host } = this.#parts;
+    const { host } = this.#options;
     const { port } = this.#server.address() as AddressInfo;
     return `http://${host.includes(':') ? `[${host}]` : host}:${port}`;
   }
 
   start(): Promise<void> {
-    const { host, port } = this.#parts;
+    const { host, port } = this.#options;
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject);
       this.#server.listen({ host, port }, resolve);
-      // A process that cannot do its work is not to stay for this.
+      // The server alone must not keep the process alive.
       this.#server.unref();
     });
   }
@@ -65,32 +64,32 @@ export class TokenServer {
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { open = [], answer } = this.#parts;
+    const { open = [], answer } = this.#options;
     const isOpen = open.includes(request.url ?? '');
-    if (!isOpen && !(await this.#knows(request.headers.authorization)))
-      return say(response, 401, 'who asks must know the token of the fleets');
+    if (!isOpen && !(await this.#isAuthorized(request.headers.authorization)))
+      return sendText(response, 401, 'Missing or invalid fleet token');
     const { pathname, searchParams: query } = new URL(request.url ?? '/', 'http://agent');
-    const words = pathname.split('/').slice(1).map(decodeURIComponent);
-    await answer({ request, response, words, query });
+    const segments = pathname.split('/').slice(1).map(decodeURIComponent);
+    await answer({ request, response, segments, query });
   }
 
-  async #knows(authorization: string | undefined): Promise<boolean> {
+  async #isAuthorized(authorization: string | undefined): Promise<boolean> {
     if (authorization === undefined) return false;
-    const token = await this.#parts.token();
+    const token = await this.#options.token();
     if (token === undefined) return false;
     const [given, wanted] = [Buffer.from(authorization), Buffer.from(`Bearer ${token}`)];
     return given.length === wanted.length && timingSafeEqual(given, wanted);
   }
 
   #failed(response: ServerResponse, error: unknown): void {
-    this.#parts.logger.debug({ reason: messageOf(error) }, 'a request for releases or logs failed');
+    this.#options.logger.debug({ reason: messageOf(error) }, 'Request for a release or log failed');
     if (response.headersSent) response.destroy();
-    else say(response, 400, messageOf(error));
+    else sendText(response, 400, messageOf(error));
   }
 }
 
-/** Answers with a text. */
-export function say(response: ServerResponse, status: number, text: string): void {
+/** Sends a plain text response. */
+export function sendText(response: ServerResponse, status: number, text: string): void {
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' });
   response.end(text);
 }

@@ -2,7 +2,7 @@ import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { posix } from 'node:path';
 import { type ReadEntry, x } from 'tar';
 
-/** How much a release may hold when it is unpacked, and how many files. */
+/** Limits on the unpacked size and entry count of a release. */
 export interface UnpackLimits {
   readonly bytesMax: number;
   readonly entriesMax: number;
@@ -10,55 +10,57 @@ export interface UnpackLimits {
 
 const RELEASE_LIMITS: UnpackLimits = { bytesMax: 512 * 1024 * 1024, entriesMax: 50_000 };
 
-/** What an archive may not hold; the text says why. */
-type Fault = string | undefined;
+/** Why an archive is rejected, if it is. */
+type Problem = string | undefined;
 
 /**
- * Unpacks the archive of a release into `folder`, which is there only when all of it is.
+ * Unpacks a release atomically: `directory` only appears once it is complete.
  *
- * @throws what is wrong with the archive
+ * @throws if the archive is invalid or exceeds the limits
  */
 export async function unpack(
   archive: string,
-  folder: string,
+  directory: string,
   { bytesMax, entriesMax }: UnpackLimits = RELEASE_LIMITS,
 ): Promise<void> {
-  const unfinished = `${folder}.unfinished`;
-  rmSync(unfinished, { recursive: true, force: true });
-  mkdirSync(unfinished, { recursive: true });
-  let fault: Fault;
+  const temporary = `${directory}.unfinished`;
+  rmSync(temporary, { recursive: true, force: true });
+  mkdirSync(temporary, { recursive: true });
+  let problem: Problem;
   let bytes = 0;
   let entries = 0;
   const filter = (_path: string, entry: unknown) => {
     bytes += (entry as ReadEntry).size;
     entries += 1;
-    fault ??= faultOf(entry as ReadEntry);
-    if (bytes > bytesMax) fault ??= `it holds more than ${formatBytes(bytesMax)}`;
-    if (entries > entriesMax) fault ??= `it holds more than ${entriesMax} files`;
-    return fault === undefined;
+    problem ??= checkEntry(entry as ReadEntry);
+    if (bytes > bytesMax) problem ??= `it contains more than ${formatBytes(bytesMax)}`;
+    if (entries > entriesMax) problem ??= `it contains more than ${entriesMax} files`;
+    return problem === undefined;
   };
   try {
-    // Root would give the files to whoever packed them, who may be another user of this machine.
-    await x({ file: archive, cwd: unfinished, strict: true, preservePaths: false, preserveOwner: false, filter });
-    if (fault !== undefined) throw new RangeError(fault);
-    rmSync(folder, { recursive: true, force: true });
-    renameSync(unfinished, folder);
+    // As root, tar would restore the packer's uid, which may belong to another user on this host.
+    await x({ file: archive, cwd: temporary, strict: true, preservePaths: false, preserveOwner: false, filter });
+    if (problem !== undefined) throw new RangeError(problem);
+    rmSync(directory, { recursive: true, force: true });
+    renameSync(temporary, directory);
   } finally {
-    rmSync(unfinished, { recursive: true, force: true });
+    rmSync(temporary, { recursive: true, force: true });
   }
 }
 
-/** Files, folders, and links that stay inside. */
-function faultOf({ path, type, linkpath }: ReadEntry): Fault {
-  if (leavesFolder(path)) return `"${path}" is not inside of it`;
+/** Allows only files, directories, and links that stay inside the release. */
+function checkEntry({ path, type, linkpath }: ReadEntry): Problem {
+  if (escapesRoot(path)) return `"${path}" is outside the release`;
   if (type === 'File' || type === 'OldFile' || type === 'Directory') return undefined;
-  // A hard link names its file from the top, a symbolic one from where it is.
+  // A hard link's target is relative to the archive root; a symbolic link's is relative to its directory.
   const target = type === 'Link' ? (linkpath ?? '') : posix.join(posix.dirname(path), linkpath ?? '');
-  if (type !== 'SymbolicLink' && type !== 'Link') return `"${path}" is no file, folder or link`;
-  return posix.isAbsolute(linkpath ?? '') || leavesFolder(target) ? `"${path}" is a link out of it` : undefined;
+  if (type !== 'SymbolicLink' && type !== 'Link') return `"${path}" is not a file, directory or link`;
+  return posix.isAbsolute(linkpath ?? '') || escapesRoot(target)
+    ? `"${path}" links to a path outside the release`
+    : undefined;
 }
 
-function leavesFolder(path: string): boolean {
+function escapesRoot(path: string): boolean {
   const normal = posix.normalize(path);
   return posix.isAbsolute(normal) || normal === '..' || normal.startsWith('../');
 }

@@ -5,28 +5,28 @@ import type { ProcessIdentity } from './process-identity.ts';
 
 const FILE = 'worker.json';
 
-/** What is written down of a worker that runs, for the agent that follows this one. */
-export interface WorkerNote {
+/** The state that a successor agent needs to adopt a running worker. */
+export interface WorkerState {
   readonly worker: PlannedWorker;
   readonly spec: FleetSpec;
   readonly process: ProcessIdentity;
-  /** When it was told to stop, milliseconds since the epoch: a second time would end it as it is. */
+  /** When the worker was sent SIGTERM, in epoch milliseconds. A second signal would make it exit immediately. */
   readonly stoppedAt?: number;
 }
 
-/** Reads what an earlier agent has written down; undefined where there is nothing. */
-export function readWorkerNote(directory: string): WorkerNote | undefined {
+/** Returns undefined if the file is missing or unreadable. */
+export function readWorkerState(directory: string): WorkerState | undefined {
   try {
-    return JSON.parse(readFileSync(join(directory, FILE), 'utf8')) as WorkerNote;
+    return JSON.parse(readFileSync(join(directory, FILE), 'utf8')) as WorkerState;
   } catch {
     return undefined;
   }
 }
 
-export function writeWorkerNote(directory: string, note: WorkerNote): void {
-  writeFileSync(join(directory, FILE), JSON.stringify(note));
+export function writeWorkerState(directory: string, state: WorkerState): void {
+  writeFileSync(join(directory, FILE), JSON.stringify(state));
 }
 
-export function removeWorkerNote(directory: string): void {
+export function removeWorkerState(directory: string): void {
   rmSync(join(directory, FILE), { force: true });
 }

@@ -1,23 +1,23 @@
 import { readFileSync, statSync } from 'node:fs';
 import type { SessionKey } from '@reeve/client';
 
-/** What a worker says of itself in a file, for the agent that started it, and for the one that follows it. */
+/** The status file that a worker writes for its agent. */
 export interface WorkerStatus {
   readonly workerId: string;
   readonly session: SessionKey;
   readonly handlers: readonly string[];
-  /** Ended attempts since the worker started. */
+  /** Finished attempts since the worker started. */
   readonly attempts: { readonly succeeded: number; readonly failed: number };
-  /** The processes in which its tasks run. */
+  /** The pids of its task runners. */
   readonly runners?: readonly number[];
-  /** A task that may run only once has been running there for a while. */
+  /** Set when an at-most-once task has been running for a while. */
   readonly once?: 'running';
 }
 
-/** A worker that is being stopped says every second that it still waits. */
+/** A stopping worker rewrites its status every second. After this long without a write, it counts as hung. */
 const SILENT_MS_MAX = 30_000;
 
-/** Reads it; undefined while there is none. It is replaced as a whole, so that it never is half written. */
+/** Returns undefined until the file exists. The worker replaces it atomically. */
 export function readWorkerStatus(file: string): WorkerStatus | undefined {
   try {
     return JSON.parse(readFileSync(file, 'utf8')) as WorkerStatus;
@@ -26,7 +26,7 @@ export function readWorkerStatus(file: string): WorkerStatus | undefined {
   }
 }
 
-/** Whether a worker that is being stopped is alive, and waits for a task that may run only once. */
+/** Whether a stopping worker is responsive and waiting for an at-most-once task. */
 export function waitsForOnce(file: string): boolean {
   const writtenAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   return Date.now() - writtenAt < SILENT_MS_MAX && readWorkerStatus(file)?.once === 'running';

@@ -6,13 +6,13 @@ import { silent } from '@reeve/base';
 import { atTestEnd, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { AgentServer } from '../src/agent-server.ts';
 import { ReleaseStore } from '../src/release-store.ts';
-import { archiveOf } from './archive.ts';
+import { writeArchive } from './archive.ts';
 
 const TOKEN = 'known';
-const archive = readFileSync(archiveOf([{ path: 'handlers.js', text: 'export const one = () => 1;' }]));
+const archive = readFileSync(writeArchive([{ path: 'handlers.js', text: 'export const one = () => 1;' }]));
 const digest = createHash('sha256').update(archive).digest('hex');
 
-/** An agent's server on a port of its own, with the releases that it has. */
+/** Starts an agent server on a free port. */
 async function serve(releases = new ReleaseStore(temporaryDirectory()), problem?: string) {
   const server = new AgentServer({
     host: '127.0.0.1',
@@ -20,7 +20,7 @@ async function serve(releases = new ReleaseStore(temporaryDirectory()), problem?
     token: () => TOKEN,
     problem: () => problem,
     releases,
-    logOf: () => undefined,
+    logPath: () => undefined,
     logger: silent,
   });
   await server.start();
@@ -31,12 +31,12 @@ async function serve(releases = new ReleaseStore(temporaryDirectory()), problem?
   return { address, releases, ask, stop: () => server.stop() };
 }
 
-describe('an agent answers nobody', () => {
+describe('AgentServer rejects a request with', () => {
   test.each<[string, Record<string, string>]>([
-    ['who has no token', {}],
-    ['who has another token', { authorization: 'Bearer other' }],
-    ['who has one that begins like it', { authorization: `Bearer ${TOKEN.slice(0, -1)}` }],
-    ['who has it without saying what it is', { authorization: TOKEN }],
+    ['no token', {}],
+    ['a wrong token', { authorization: 'Bearer other' }],
+    ['a prefix of the token', { authorization: `Bearer ${TOKEN.slice(0, -1)}` }],
+    ['the token but no scheme', { authorization: TOKEN }],
   ])('%s', async (_, headers) => {
     const { ask, releases } = await serve();
     for (const path of [`/releases/${digest}`, '/logs/w-1', '/']) {
@@ -50,17 +50,17 @@ describe('an agent answers nobody', () => {
 test.each([
   [undefined, 200, 'ok\n'],
   ['no session', 503, 'no session\n'],
-])('an agent tells everybody how it is: with the problem %p by status %i', async (problem, status, text) => {
+])('/healthz needs no token: problem %p gives status %i', async (problem, status, text) => {
   const { address } = await serve(undefined, problem);
   const response = await fetch(`${address}/healthz`);
   expect([response.status, await response.text()]).toEqual([status, text]);
 });
 
-test('an agent keeps a release only when it is what it is said to be', async () => {
+test('AgentServer stores a release only if its digest matches', async () => {
   const { ask, releases } = await serve();
   const other = '0'.repeat(64);
   const refused = await ask(`/releases/${other}`, { method: 'PUT', body: archive });
-  expect([refused.status, await refused.text()]).toEqual([400, expect.stringMatching(/contents are not those/)]);
+  expect([refused.status, await refused.text()]).toEqual([400, expect.stringMatching(/SHA-256 does not match/)]);
   expect(releases.has(other)).toBe(false);
   expect((await ask(`/releases/${digest}`, { method: 'HEAD' })).status).toBe(404);
   expect((await ask(`/releases/${digest}`, { method: 'PUT', body: archive })).status).toBe(201);
@@ -69,28 +69,28 @@ test('an agent keeps a release only when it is what it is said to be', async () 
 });
 
 test.each(['/releases/../../etc/passwd', '/releases/%2e%2e%2fx', '/releases/%zz', '/logs/', '/other'])(
-  'an agent has nothing at %s',
+  'AgentServer serves nothing at %s',
   async (path) => {
     const { ask } = await serve();
     expect([400, 404]).toContain((await ask(path)).status);
   },
 );
 
-test('a host gets a release from another one that has it, past those that have not or have broken ones', async () => {
+test('ReleaseStore downloads from a peer, skipping those with a missing or corrupt copy', async () => {
   const [without, having, broken, stopped] = [await serve(), await serve(), await serve(), await serve()];
   await having.ask(`/releases/${digest}`, { method: 'PUT', body: archive });
-  writeFileSync(broken.releases.archiveOf(digest), archive.subarray(0, 50));
+  writeFileSync(broken.releases.archivePath(digest), archive.subarray(0, 50));
   await stopped.stop();
   const store = new ReleaseStore(temporaryDirectory());
   const sources = { token: TOKEN, peers: [stopped, without, broken, having].map(({ address }) => address) };
-  const folders = await Promise.all([store.folderOf(digest, sources), store.folderOf(digest, sources)]);
+  const folders = await Promise.all([store.releaseDirectory(digest, sources), store.releaseDirectory(digest, sources)]);
   expect(new Set(folders).size).toBe(1);
   expect(existsSync(join(folders[0] as string, 'handlers.js'))).toBe(true);
   expect(store.has(digest)).toBe(true);
-  await expect(store.folderOf('0'.repeat(64), sources)).rejects.toMatchObject({ code: 'release_missing' });
+  await expect(store.releaseDirectory('0'.repeat(64), sources)).rejects.toMatchObject({ code: 'release_missing' });
 });
 
-test('a process that has nothing else to do is not kept by its server', async () => {
+test('TokenServer does not keep an idle process alive', async () => {
   const module = new URL('../dist/token-server.js', import.meta.url);
   const code = `import { TokenServer } from '${module}';
     await new TokenServer({ host: '127.0.0.1', port: 0 }).start();

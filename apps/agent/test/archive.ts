@@ -6,11 +6,11 @@ import { Header, type HeaderData } from 'tar';
 
 const BLOCK = 512;
 
-/** One entry as it stands in the archive; `text` is what a file holds. */
+/** An archive entry. `text` is the content of a file. */
 export type Entry = HeaderData & { readonly text?: string };
 
-/** Writes an archive with just these entries, whatever they are: tools that pack leave out or change what is unsafe. */
-export function archiveOf(entries: readonly Entry[]): string {
+/** Writes an archive with exactly these entries. Packing tools would drop or rewrite the unsafe ones. */
+export function writeArchive(entries: readonly Entry[]): string {
   const parts = entries.flatMap(({ text = '', ...data }) => {
     const head = Buffer.alloc(BLOCK);
     new Header({ mode: 0o644, size: Buffer.byteLength(text), type: 'File', ...data }).encode(head, 0);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { unpack } from '../src/unpack.ts';
-import { archiveOf, type Entry } from './archive.ts';
+import { type Entry, writeArchive } from './archive.ts';
 
 const LIMITS = { bytesMax: 100, entriesMax: 3 };
 
@@ -14,33 +14,33 @@ async function unpacked(archive: string): Promise<{ readonly parent: string; rea
   return { parent, folder };
 }
 
-describe('a release is refused that holds', () => {
+describe('unpack() rejects an archive with', () => {
   const good: Entry = { path: 'good.js', text: 'good' };
   test.each<[string, readonly Entry[], RegExp]>([
-    [
-      'a file with an absolute path',
-      [{ path: '/tmp/reeve-escaped', text: 'x' }],
-      /"\/tmp\/reeve-escaped" is not inside/,
-    ],
-    ['a file above it', [{ path: '../escaped', text: 'x' }], /"\.\.\/escaped" is not inside/],
-    ['a file above it, by a detour', [{ path: 'a/../../escaped', text: 'x' }], /is not inside/],
+    ['a file with an absolute path', [{ path: '/tmp/reeve-escaped', text: 'x' }], /"\/tmp\/reeve-escaped" is outside/],
+    ['a file outside the root', [{ path: '../escaped', text: 'x' }], /"\.\.\/escaped" is outside/],
+    ['a file outside the root, through a subdirectory', [{ path: 'a/../../escaped', text: 'x' }], /is outside/],
     [
       'a link with an absolute target',
       [{ path: 'a', type: 'SymbolicLink', linkpath: '/etc' }],
-      /"a" is a link out of it/,
+      /"a" links to a path outside/,
     ],
     [
-      'a link to what is above it',
+      'a link to a path outside the root',
       [{ path: 'a/b', type: 'SymbolicLink', linkpath: '../../up' }],
-      /is a link out of it/,
+      /links to a path outside/,
     ],
-    ['a hard link to what is above it', [{ path: 'a/b', type: 'Link', linkpath: '../up' }], /is a link out of it/],
+    [
+      'a hard link to a path outside the root',
+      [{ path: 'a/b', type: 'Link', linkpath: '../up' }],
+      /links to a path outside/,
+    ],
     [
       'a device',
       [{ path: 'null', type: 'CharacterDevice', devmaj: 1, devmin: 3 }],
-      /"null" is no file, folder or link/,
+      /"null" is not a file, directory or link/,
     ],
-    ['a pipe', [{ path: 'pipe', type: 'FIFO' }], /"pipe" is no file, folder or link/],
+    ['a pipe', [{ path: 'pipe', type: 'FIFO' }], /"pipe" is not a file, directory or link/],
     [
       'a file that is written through a link',
       [
@@ -52,7 +52,7 @@ describe('a release is refused that holds', () => {
     ],
     ['too many files', ['a', 'b', 'c', 'd'].map((path) => ({ path })), /more than 3 files/],
     [
-      'too much',
+      'too many bytes',
       [
         { path: 'a', text: 'x'.repeat(60) },
         { path: 'b', text: 'x'.repeat(60) },
@@ -61,7 +61,7 @@ describe('a release is refused that holds', () => {
     ],
   ])('%s', async (_, entries, reason) => {
     const parent = temporaryDirectory();
-    const archive = archiveOf(entries.length > 2 ? entries : [good, ...entries]);
+    const archive = writeArchive(entries.length > 2 ? entries : [good, ...entries]);
     await expect(unpack(archive, join(parent, 'release'), LIMITS)).rejects.toThrow(reason);
     expect(readdirSync(parent)).toEqual([]);
     expect(existsSync('/tmp/reeve-escaped')).toBe(false);
@@ -69,20 +69,20 @@ describe('a release is refused that holds', () => {
 });
 
 test.each<[string, (file: string) => void]>([
-  ['is no archive', (file) => writeFileSync(file, 'const good = 1;\n')],
+  ['is not an archive', (file) => writeFileSync(file, 'const good = 1;\n')],
   ['is empty', (file) => writeFileSync(file, '')],
-  ['is cut off', (file) => writeFileSync(file, readFileSync(file).subarray(0, 40))],
-])('a file that %s leaves nothing behind', async (_, damage) => {
-  const archive = archiveOf([{ path: 'good.js', text: 'good'.repeat(20) }]);
+  ['is truncated', (file) => writeFileSync(file, readFileSync(file).subarray(0, 40))],
+])('unpack() leaves nothing behind for a file that %s', async (_, damage) => {
+  const archive = writeArchive([{ path: 'good.js', text: 'good'.repeat(20) }]);
   damage(archive);
   const parent = temporaryDirectory();
   await expect(unpack(archive, join(parent, 'release'), LIMITS)).rejects.toThrow();
   expect(readdirSync(parent)).toEqual([]);
 });
 
-test('files, folders and links that stay inside are unpacked, and belong to who unpacks them', async () => {
+test('unpack() extracts files, directories and internal links as the current user', async () => {
   const { folder } = await unpacked(
-    archiveOf([
+    writeArchive([
       { path: './lib/größe.js', text: 'good', uid: 12_345, gid: 12_345 },
       { path: 'lib/link.js', type: 'SymbolicLink', linkpath: '../lib/größe.js' },
       { path: 'hard.js', type: 'Link', linkpath: 'lib/größe.js' },

@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { groups } from './command-table.ts';
 import { type Act, examples } from './commands/action.ts';
-import { withPlace } from './settings.ts';
+import { withConnectionOptions } from './settings.ts';
 
 const EXIT_CODES_HELP = `
 Exit codes:
@@ -18,7 +18,7 @@ Exit codes:
 `;
 
 /** The commander program and the arguments for it to parse. */
-export interface Built {
+export interface BuiltProgram {
   readonly program: Command;
   /** The arguments without the user's command after "--", which the action already holds. */
   readonly own: readonly string[];
@@ -32,7 +32,7 @@ interface ProgramOptions {
 }
 
 /** Builds the program with only the command that `words` names, or with all commands if it names no known one. */
-export async function buildProgram(words: readonly string[], { act, version }: ProgramOptions): Promise<Built> {
+export async function buildProgram(words: readonly string[], { act, version }: ProgramOptions): Promise<BuiltProgram> {
   const program = new Command('reeve')
     .description('Reeve is a distributed task scheduler with a built-in, ZooKeeper-compatible coordinator.')
     .configureOutput({ writeErr: () => {} })
@@ -40,7 +40,7 @@ export async function buildProgram(words: readonly string[], { act, version }: P
     .showSuggestionAfterError()
     .helpOption('-h, --help', 'Show help')
     .addHelpText('after', examples('reeve up', 'reeve submit --wait -- echo hello', 'reeve status') + EXIT_CODES_HELP);
-  withPlace(program);
+  withConnectionOptions(program);
   const argv = expandNamespaceFlag(program, words);
   const [name = '', part = ''] = findOperands(program, argv);
   const isKnown = groups.some(({ rows }) => rows.some(({ names }) => names.includes(name)));

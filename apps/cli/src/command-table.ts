@@ -47,12 +47,12 @@ export const groups: readonly Group[] = [
         load: async () => (await import('./commands/schedules/command.ts')).addSchedules,
       },
       { names: ['workflows'], load: async () => (await import('./commands/workflows/command.ts')).addWorkflows },
-      { names: ['queues'], load: async () => (await import('./commands/tasks/queues-command.ts')).addQueuesOfTasks },
+      { names: ['queues'], load: async () => (await import('./commands/tasks/queues-command.ts')).addTaskQueues },
       { names: ['handlers'], load: async () => (await import('./commands/tasks/handlers-command.ts')).addHandlers },
       { names: ['status'], load: async () => (await import('./commands/cluster/status-command.ts')).addStatus },
       {
         names: ['workers', 'masters'],
-        load: async () => (await import('./commands/cluster/members-command.ts')).addFleet,
+        load: async () => (await import('./commands/cluster/members-command.ts')).addMembers,
       },
       { names: ['fleet'], load: async () => (await import('./commands/fleets/command.ts')).addFleets },
       {

@@ -3,17 +3,17 @@ import { clientTls } from './input/tls-files.ts';
 import type { Settings } from './settings.ts';
 
 /** Why a session could not be opened. */
-export interface NoSession {
+export interface Diagnosis {
   readonly cause: 'nobody_answers' | 'no_quorum' | 'no_writes' | 'too_busy';
   readonly message: string;
   readonly advice: string;
 }
 
 /** Queries the coordinators to explain a failed connection. `reason` is the error of the last attempt. */
-export async function whyNoSession({ connect, tls }: Target, reason: string): Promise<NoSession> {
+export async function diagnoseConnection({ connect, tls }: Target, reason: string): Promise<Diagnosis> {
   const secured = clientTls(tls).tls;
   const members = await Promise.all(placesOf(connect).map((place) => askMember(place, secured)));
-  return noSession(connect, { members, reason });
+  return diagnose(connect, { members, reason });
 }
 
 type Target = Pick<Settings, 'connect' | 'tls'>;
@@ -25,7 +25,7 @@ export interface Findings {
 }
 
 /** Derives the cause from the state that the coordinators report. */
-export function noSession(connect: string, { members, reason }: Findings): NoSession {
+export function diagnose(connect: string, { members, reason }: Findings): Diagnosis {
   const reachable = members.filter(({ state }) => state !== 'unreachable');
   if (reachable.length === 0) return unreachable(connect, reason);
   if (reachable.some(({ role }) => role === 'read-only')) {
@@ -50,7 +50,7 @@ export function noSession(connect: string, { members, reason }: Findings): NoSes
   return { cause: 'no_quorum', message: `The coordinators at ${connect} have no quorum`, advice };
 }
 
-function unreachable(connect: string, reason: string): NoSession {
+function unreachable(connect: string, reason: string): Diagnosis {
   const message = `Cannot reach a coordinator at ${connect}`;
   return { cause: 'nobody_answers', message, advice: adviceFor(reason) };
 }

@@ -6,8 +6,8 @@ import { clientTls } from './input/tls-files.ts';
 import { colorsFor } from './output/colors.ts';
 import { Output } from './output/output.ts';
 import { interruptible } from './processes/interruptible.ts';
-import { type Reach, reach } from './processes/wait-for-coordinator.ts';
-import { type RawSettings, type Settings, settingsOf } from './settings.ts';
+import { type ConnectTarget, withConnectionDiagnosis } from './processes/wait-for-coordinator.ts';
+import { type RawSettings, resolveSettings, type Settings } from './settings.ts';
 
 /** The settings, output and abort signals of a running command. */
 export interface Context {
@@ -19,9 +19,9 @@ export interface Context {
   readonly signal: AbortSignal;
 }
 
-export function contextOf(raw: RawSettings, stop: AbortSignal): Context {
+export function createContext(raw: RawSettings, stop: AbortSignal): Context {
   const { stdout, stderr, env } = process;
-  const settings = settingsOf(raw, env);
+  const settings = resolveSettings(raw, env);
   const isTTY = stdout.isTTY === true;
   const output = new Output({
     stdout,
@@ -37,7 +37,7 @@ export function contextOf(raw: RawSettings, stop: AbortSignal): Context {
 }
 
 /** How long a command waits for a connection. */
-export interface Patience extends Pick<Reach, 'election'> {
+export interface ConnectWait extends Pick<ConnectTarget, 'election'> {
   readonly connectTimeoutMs?: number;
 }
 
@@ -45,13 +45,13 @@ export interface Patience extends Pick<Reach, 'election'> {
 export async function withReeve<T>(
   { settings, stop }: Context,
   work: (reeve: Reeve) => Promise<T>,
-  { connectTimeoutMs, ...wait }: Patience = {},
+  { connectTimeoutMs, ...wait }: ConnectWait = {},
 ): Promise<T> {
   const { connect } = await import('@reeve/sdk/reeve');
   const { connect: servers, place, auth, tls } = settings;
   const options = { connect: servers, ...place, auth, connectTimeoutMs, ...clientTls(tls) };
   const reeve = await interruptible(
-    reach({ ...settings, ...wait }, () => connect(options)),
+    withConnectionDiagnosis({ ...settings, ...wait }, () => connect(options)),
     stop,
   );
   try {
@@ -67,7 +67,7 @@ export async function openClient({ settings, stop }: Context, options: SessionOp
   const { connect: servers, root, auth, tls } = settings;
   const secured = clientTls(tls);
   const open = () => openAt(root, (aclOf) => connect({ ...options, servers, auth, ...secured, aclOf }));
-  const connecting = reach(settings, open);
+  const connecting = withConnectionDiagnosis(settings, open);
   const client = await interruptible(connecting, stop);
   try {
     await requireNamespace(client, settings);
@@ -91,7 +91,7 @@ export async function checkNamespace(context: Context): Promise<void> {
 }
 
 /** Returns a context for cluster-wide operations, which ignore the selected namespace. */
-export function atPlatform(context: Context): Context {
+export function withoutNamespace(context: Context): Context {
   const { root } = context.settings.place;
   return { ...context, settings: { ...context.settings, root, place: { root, namespace: NAMESPACE_DEFAULT } } };
 }

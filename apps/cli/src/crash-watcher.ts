@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
-import { endLife, type Life } from '@reeve/agent/end-life';
-import { identityOf, isAlive } from '@reeve/agent/process-identity';
+import { expireSession, type ProcessResources } from '@reeve/agent/expire-session';
+import { identifyProcess, isAlive } from '@reeve/agent/process-identity';
 import { sleep } from '@reeve/base/timers';
 import { clientTls } from './input/tls-files.ts';
 import type { Watched } from './processes/crash-watch.ts';
@@ -16,19 +16,19 @@ const POLL_MS = 20;
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.on(signal, () => {});
 
 let watched: Watched | undefined;
-let life: Life | undefined;
+let resources: ProcessResources | undefined;
 let exitedCleanly = false;
 
 for await (const line of createInterface({ input: process.stdin })) {
-  const message = JSON.parse(line) as Watched | Life | 'bye';
+  const message = JSON.parse(line) as Watched | ProcessResources | 'bye';
   if (message === 'bye') exitedCleanly = true;
-  else if ('session' in message) life = message;
+  else if ('session' in message) resources = message;
   else watched = message;
 }
 
-if (!exitedCleanly && watched !== undefined && life !== undefined) {
+if (!exitedCleanly && watched !== undefined && resources !== undefined) {
   const { pid, connect: servers, auth, tls } = watched;
-  for (let owner = identityOf(pid); owner !== undefined && isAlive(owner); ) await sleep(POLL_MS);
+  for (let owner = identifyProcess(pid); owner !== undefined && isAlive(owner); ) await sleep(POLL_MS);
   const identities = auth.map(({ scheme, auth: text }) => ({ scheme, auth: Buffer.from(text, 'base64') }));
-  await endLife(life, { servers, auth: identities, ...clientTls(tls) });
+  await expireSession(resources, { servers, auth: identities, ...clientTls(tls) });
 }

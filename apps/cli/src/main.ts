@@ -1,13 +1,13 @@
 #!/usr/bin/env node
 import { readFileSync } from 'node:fs';
 import { setTimeout } from '@reeve/base/timers';
-import { hideSecrets } from './processes/redact-secrets.ts';
+import { redactSecrets } from './processes/redact-secrets.ts';
 import { stopSignal } from './processes/stop-signal.ts';
 
 /** Time allowed for flushing output after the command has finished. */
 const LINGER_MS = 500;
 
-hideSecrets();
+redactSecrets();
 const stop = stopSignal();
 // The reader of a help text may close the pipe early.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {

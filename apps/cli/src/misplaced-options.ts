@@ -1,5 +1,5 @@
 import type { Command, Option } from 'commander';
-import type { Built } from './build-program.ts';
+import type { BuiltProgram } from './build-program.ts';
 
 /** One of Reeve's options on a command line. */
 interface OwnOption {
@@ -13,7 +13,11 @@ interface OwnOption {
  * Finds Reeve's long options and their values, even on an invalid command line. Option values and the options of a user
  * command are not mistaken for them.
  */
-export function ownOptions({ program, own, acceptsUserCommand }: Built): ReadonlyMap<string, string | undefined> {
+export function findOwnOptions({
+  program,
+  own,
+  acceptsUserCommand,
+}: BuiltProgram): ReadonlyMap<string, string | undefined> {
   const found: OwnOption[] = [];
   let command = program;
   let wordsBefore = 0;

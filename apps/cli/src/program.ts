@@ -4,14 +4,14 @@ import { buildProgram } from './build-program.ts';
 import { type CliError, interrupted, usageError } from './cli-error.ts';
 import type { Act, Work } from './commands/action.ts';
 import { COMPLETE } from './completion/scripts.ts';
-import { contextOf } from './context.ts';
+import { createContext } from './context.ts';
 import { EXIT_CODES, type ExitCode } from './exit-codes.ts';
-import { ownOptions } from './misplaced-options.ts';
+import { findOwnOptions } from './misplaced-options.ts';
 import { colorsFor } from './output/colors.ts';
 import { plainText, terminalJson, terminalText } from './output/terminal-text.ts';
-import { speaksForUs, tellParent } from './processes/parent.ts';
-import { besides, formatReport, reportOf } from './report-error.ts';
-import { namingRole } from './role-hint.ts';
+import { isSupervised, sendToParent } from './processes/parent.ts';
+import { errorDetails, formatReport, toReport } from './report-error.ts';
+import { addRoleHint } from './role-hint.ts';
 
 export interface RunOptions {
   readonly version: string;
@@ -23,11 +23,11 @@ export interface RunOptions {
 export async function run(argv: readonly string[], { version, stop }: RunOptions): Promise<ExitCode> {
   let exitCode: ExitCode = EXIT_CODES.ok;
   const act: Act = async (command: Command, work: Work) => {
-    const context = contextOf(command.optsWithGlobals(), stop);
+    const context = createContext(command.optsWithGlobals(), stop);
     try {
       exitCode = (await work(context)) ?? EXIT_CODES.ok;
     } catch (error) {
-      throw await namingRole(error, context.settings.root, command.name());
+      throw await addRoleHint(error, context.settings.root, command.name());
     }
   };
   let options: ReadonlyMap<string, string | undefined> = new Map();
@@ -35,22 +35,25 @@ export async function run(argv: readonly string[], { version, stop }: RunOptions
     if (argv[0] === COMPLETE) return await (await import('./completion/complete.ts')).complete(argv.slice(1), stop);
     const built = await buildProgram(argv, { act, version });
     const { program, own } = built;
-    options = ownOptions(built);
+    options = findOwnOptions(built);
     if (own.length === 0) program.outputHelp();
     else await parse(program, own);
     return exitCode;
   } catch (error) {
     // An abort after a stop signal is an interrupt, not a failure.
     const isInterrupt = stop.aborted && codeOf(error) === 'aborted';
-    return fail(isInterrupt ? interrupted(error instanceof CodedError ? besides(error.facts) : {}) : error, options);
+    return fail(
+      isInterrupt ? interrupted(error instanceof CodedError ? errorDetails(error.facts) : {}) : error,
+      options,
+    );
   }
 }
 
 /** Reports an error to the parent process or on standard error. */
 async function fail(error: unknown, options: ReadonlyMap<string, string | undefined>): Promise<ExitCode> {
-  const report = reportOf(error);
-  await tellParent({ kind: 'failed', report });
-  if (speaksForUs()) return report.exitCode;
+  const report = toReport(error);
+  await sendToParent({ kind: 'failed', report });
+  if (isSupervised()) return report.exitCode;
   const { stderr, env } = process;
   const isDebug = options.get('--log-level') === 'debug' && error instanceof Error;
   const text = formatReport(report, colorsFor({ isTTY: stderr.isTTY === true, env }));

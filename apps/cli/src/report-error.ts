@@ -111,16 +111,16 @@ const EXIT_CODE_BY_ERROR: Readonly<Record<string, ExitCode>> = {
 };
 
 /** Converts any error to a report. */
-export function reportOf(error: unknown): Report {
+export function toReport(error: unknown): Report {
   // Drop a stack trace from user code that is quoted in the message.
   const [message = ''] = withoutPasswords(messageOf(error)).split(/\n\s+at /, 1);
   if (error instanceof CliError) {
-    return { exitCode: error.facts.exitCode, code: error.code, message, ...besides(error.facts) };
+    return { exitCode: error.facts.exitCode, code: error.code, message, ...errorDetails(error.facts) };
   }
   // Other coded errors count as refusals. Their message or advice explains the fix.
   if (error instanceof CodedError) {
     const { code, facts } = error;
-    return { exitCode: EXIT_CODE_BY_ERROR[code] ?? EXIT_CODES.refused, code, message, ...besides(facts) };
+    return { exitCode: EXIT_CODE_BY_ERROR[code] ?? EXIT_CODES.refused, code, message, ...errorDetails(facts) };
   }
   const advice = 'This is a bug in Reeve. Please report it with the output of --log-level debug.';
   return { exitCode: EXIT_CODES.failed, code: codeOf(error) ?? 'internal_error', message, advice };
@@ -133,7 +133,7 @@ export function formatReport(report: Report, colors: Colors): string {
 }
 
 /** Extracts the advice and task id from the facts of an error. */
-export function besides(facts: object): Pick<Report, 'advice' | 'taskId'> {
+export function errorDetails(facts: object): Pick<Report, 'advice' | 'taskId'> {
   return {
     ...('advice' in facts && typeof facts.advice === 'string' ? { advice: facts.advice } : {}),
     ...('taskId' in facts && typeof facts.taskId === 'string' ? { taskId: facts.taskId } : {}),

@@ -8,7 +8,7 @@ import { EXIT_CODES } from './exit-codes.ts';
 const ROLES_OF_PROCESSES: Readonly<Record<string, string>> = { master: 'master', worker: 'worker', agent: 'worker' };
 
 /** Replaces a `no_auth` error with one that names the missing role. Returns other errors unchanged. */
-export async function namingRole(error: unknown, root: string, command = ''): Promise<unknown> {
+export async function addRoleHint(error: unknown, root: string, command = ''): Promise<unknown> {
   if (codeOf(error) !== 'no_auth') return error;
   const { missingRole } = await import('@reeve/access');
   const missing = missingRole(error, root, ROLES_OF_PROCESSES[command]);
@@ -23,7 +23,10 @@ interface FailedOperation extends Refused {
 }
 
 /** Prints the missing role if any operation failed with `no_auth`. */
-export async function noteRole({ output, settings }: Context, failures: readonly FailedOperation[]): Promise<void> {
+export async function printRoleHint(
+  { output, settings }: Context,
+  failures: readonly FailedOperation[],
+): Promise<void> {
   const refused = failures.find(({ code }) => code === 'no_auth');
   if (refused === undefined) return;
   const { missingRoleFor } = await import('@reeve/access');

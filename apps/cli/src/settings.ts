@@ -9,7 +9,7 @@ import {
 import type { Command, Option } from 'commander';
 import { quote, usageError } from './cli-error.ts';
 import { nameOption } from './completion/name-kinds.ts';
-import { addIdentity, identitiesIn } from './input/identities.ts';
+import { addIdentity, parseIdentities } from './input/identities.ts';
 import type { TlsFiles } from './input/tls-files.ts';
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
@@ -57,7 +57,7 @@ export function withOutputOptions(command: Command): Command {
 }
 
 /** Adds `--connect`, `--root`, `--namespace` and the output options. */
-export function withPlace(command: Command): Command {
+export function withConnectionOptions(command: Command): Command {
   command
     .option(
       '-c, --connect <hosts>',
@@ -80,7 +80,7 @@ function namespaceOption({ parent, options }: Command): Option {
 
 /** Adds all options of a command that connects to a coordinator. */
 export function withSettings(command: Command): Command {
-  return withIdentity(withPlace(command));
+  return withIdentity(withConnectionOptions(command));
 }
 
 /** Adds the authentication and TLS options. */
@@ -117,7 +117,7 @@ export function identityEnvironment({ auth, tls }: Pick<Settings, 'auth' | 'tls'
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Resolves each setting from the options, then the environment, then the default. */
-export function settingsOf(raw: RawSettings, env: Environment): Settings {
+export function resolveSettings(raw: RawSettings, env: Environment): Settings {
   const place = {
     root: checkedRoot(raw.root ?? env.REEVE_ROOT ?? DEFAULT_ROOT),
     // An empty variable counts as unset.
@@ -127,7 +127,7 @@ export function settingsOf(raw: RawSettings, env: Environment): Settings {
     connect: raw.connect ?? env.REEVE_CONNECT ?? DEFAULT_CONNECT,
     root: namespaceRoot(place),
     place,
-    auth: raw.auth ?? identitiesIn(env.REEVE_AUTH ?? '', 'REEVE_AUTH'),
+    auth: raw.auth ?? parseIdentities(env.REEVE_AUTH ?? '', 'REEVE_AUTH'),
     tls: tlsFiles(raw, env),
     format: raw.json === true ? 'json' : 'text',
     logLevel: checkedLevel(raw.logLevel ?? env.REEVE_LOG_LEVEL ?? 'info'),

@@ -4,12 +4,12 @@ import { expect, jest, test } from '@jest/globals';
 
 const randomBytes = jest.fn<(count: number) => Buffer>();
 jest.unstable_mockModule('node:crypto', () => ({ ...crypto, randomBytes }));
-const { certify, makeAuthority } = await import('../src/cluster/certificates.ts');
+const { issueCertificate, createAuthority } = await import('../src/cluster/certificates.ts');
 
 test.each(['0001', '0000', '80', 'ffff'])('certificates are taken when chance draws the bytes %s', async (drawn) => {
   randomBytes.mockImplementation((count) => Buffer.alloc(count, drawn, 'hex'));
-  const authority = await makeAuthority('ours');
-  const { certificate: cert, key } = await certify('10.0.0.1', authority);
+  const authority = await createAuthority('ours');
+  const { certificate: cert, key } = await issueCertificate('10.0.0.1', authority);
   createSecureContext({ cert, key });
   const read = new crypto.X509Certificate(cert);
   expect(read.verify(new crypto.X509Certificate(authority.certificate).publicKey)).toBe(true);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { CodedError } from '@reeve/base';
 import type { Overview } from '@reeve/sdk';
-import { monitorLine, type Verdict, verdictOn, verdictOnFailure } from '../src/commands/cluster/check-status.ts';
+import { type CheckResult, checkFailure, checkOverview, monitorLine } from '../src/commands/cluster/check-status.ts';
 
 const well: Overview = {
   primary: { masterId: 'm1', host: 'box', pid: 1, since: 0, epoch: 3 },
@@ -17,7 +17,7 @@ const { primary: _primary, ...headless } = well;
 const stuck = { code: 'queue_not_served', message: 'no worker serves queue a', tasks: 2 };
 
 describe('a monitor is told', () => {
-  test.each<[string, Overview, Verdict['status'], readonly string[]]>([
+  test.each<[string, Overview, CheckResult['status'], readonly string[]]>([
     ['that busy workers are well', well, 'ok', []],
     ['that nobody decides', headless, 'critical', ['no master decides']],
     ['that nobody works', { ...well, workers: 0 }, 'critical', ['no worker is there']],
@@ -40,7 +40,7 @@ describe('a monitor is told', () => {
       ['no master decides', expect.any(String) as never],
     ],
   ])('%s', (_what, overview, status, problems) => {
-    expect(verdictOn(overview)).toEqual({ status, problems });
+    expect(checkOverview(overview)).toEqual({ status, problems });
   });
 
   test.each([
@@ -48,11 +48,11 @@ describe('a monitor is told', () => {
     ['deadline_exceeded', 'critical'],
     ['auth_failed', 'unknown'],
   ])('after the failure %s: %s', (code, status) => {
-    expect(verdictOnFailure(new CodedError({ code }, 'because')).status).toBe(status);
+    expect(checkFailure(new CodedError({ code }, 'because')).status).toBe(status);
   });
 
   test('all of it in one line, with figures behind the only bar', () => {
-    const verdict: Verdict = { status: 'warning', problems: ['no worker has a|b\nor c', 'more'] };
+    const verdict: CheckResult = { status: 'warning', problems: ['no worker has a|b\nor c', 'more'] };
     expect(monitorLine(verdict, well)).toBe(
       'REEVE WARNING - no worker has a/b or c (and 1 more) | waiting=3 running=4 masters=2 workers=1 slots=4',
     );

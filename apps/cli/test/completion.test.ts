@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { bashReplies, readBashLine } from '../src/completion/bash-line.ts';
-import { completionOf } from '../src/completion/complete.ts';
+import { completionReply } from '../src/completion/complete.ts';
 
 /** `COMP_WORDBREAKS` unless somebody has changed it. */
 const BREAKS = ' \t\n"\'><=;|&(:';
@@ -35,11 +35,11 @@ describe('what can stand at the end of a line', () => {
     ['reeve nothing ', 'words', []],
     ['reeve status ', 'words', []],
   ])('%s', async (line, mode, replies) => {
-    expect(await completionOf(['bash', line, BREAKS], new AbortController().signal)).toEqual([mode, ...replies]);
+    expect(await completionReply(['bash', line, BREAKS], new AbortController().signal)).toEqual([mode, ...replies]);
   });
 
   test('has what it is beside it, for shells that show it', async () => {
-    const answer = await completionOf(['fish', 'tasks', ''], new AbortController().signal);
+    const answer = await completionReply(['fish', 'tasks', ''], new AbortController().signal);
     expect(answer).toContain('list\tLists tasks, the newest first.');
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { descendantsIn } from '../src/processes/descendants.ts';
+import { parseDescendants } from '../src/processes/descendants.ts';
 
 const LIST = `
     1     0
@@ -11,7 +11,7 @@ const LIST = `
 `;
 
 test('what a process has started is found, and what that has started', () => {
-  expect(descendantsIn(LIST, 10)).toEqual([11, 12, 120]);
-  expect(descendantsIn(LIST, 20)).toEqual([]);
-  expect(descendantsIn('', 1)).toEqual([]);
+  expect(parseDescendants(LIST, 10)).toEqual([11, 12, 120]);
+  expect(parseDescendants(LIST, 20)).toEqual([]);
+  expect(parseDescendants('', 1)).toEqual([]);
 });

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals';
 import { Command } from 'commander';
-import { filterOf, type RawFilter, withFilter } from '../src/commands/tasks/filter-options.ts';
+import { type RawFilter, toFilter, withFilter } from '../src/commands/tasks/filter-options.ts';
 
 function given(...words: readonly string[]) {
   const command = withFilter(new Command()).exitOverride();
-  return filterOf(command.parse(words, { from: 'user' }).opts<RawFilter>());
+  return toFilter(command.parse(words, { from: 'user' }).opts<RawFilter>());
 }
 
 test.each([

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { FleetSpec, StoredFleet, StoredHost } from '@reeve/fleets';
-import { progressOf } from '../src/fleets/follow-rollout.ts';
+import { rolloutProgress } from '../src/fleets/follow-rollout.ts';
 
 const NOW = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;
@@ -24,6 +24,6 @@ describe('how many workers a fleet with two on each host wants', () => {
     { host: 'is drained for another hour', drain: { since: NOW, until: NOW + HOUR_MS }, wanted: 0 },
     { host: 'was drained for an hour that is over', drain: { since: NOW - HOUR_MS, until: NOW }, wanted: 2 },
   ])('of a host that $host: $wanted', ({ drain, wanted }) => {
-    expect(progressOf(fleet, [hostWith(drain)], NOW).wanted).toBe(wanted);
+    expect(rolloutProgress(fleet, [hostWith(drain)], NOW).wanted).toBe(wanted);
   });
 });

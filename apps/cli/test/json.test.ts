@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { readJson } from '@reeve/base';
 import fc from 'fast-check';
-import { assignmentsOf } from '../src/commands/config/assignments.ts';
+import { parseAssignments } from '../src/commands/config/assignments.ts';
 
 describe('JSON that is given to a command', () => {
   test.each([
@@ -39,7 +39,7 @@ describe('JSON that is given to a command', () => {
 
 describe('a value of config set', () => {
   const taken = async (text: string, form: 'json' | 'text' = 'json') =>
-    (await assignmentsOf([`build/tag=${text}`], { form, stdin: Readable.from([]) }))['build/tag'];
+    (await parseAssignments([`build/tag=${text}`], { form, stdin: Readable.from([]) }))['build/tag'];
 
   test.each([
     ['5', 5],
@@ -65,6 +65,6 @@ describe('a value of config set', () => {
 
   test('from standard input can be that of two keys', async () => {
     const stdin = Readable.from([Buffer.from('{"max": 5}')]);
-    expect(await assignmentsOf(['a=-', 'b=-'], { form: 'json', stdin })).toEqual({ a: { max: 5 }, b: { max: 5 } });
+    expect(await parseAssignments(['a=-', 'b=-'], { form: 'json', stdin })).toEqual({ a: { max: 5 }, b: { max: 5 } });
   });
 });

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { buildProgram } from '../src/build-program.ts';
-import { ownOptions } from '../src/misplaced-options.ts';
+import { findOwnOptions } from '../src/misplaced-options.ts';
 
 async function optionsOf(line: string) {
-  return ownOptions(await buildProgram(line.split(' '), { act: async () => {}, version: '1.2.3' }));
+  return findOwnOptions(await buildProgram(line.split(' '), { act: async () => {}, version: '1.2.3' }));
 }
 
 test.each([

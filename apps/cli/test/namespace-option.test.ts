@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { buildProgram } from '../src/build-program.ts';
-import { type RawSettings, settingsOf } from '../src/settings.ts';
+import { type RawSettings, resolveSettings } from '../src/settings.ts';
 
 /** The settings that a command gets by this line. */
 async function settingsBy(line: string, env: Readonly<Record<string, string>> = {}) {
@@ -10,7 +10,7 @@ async function settingsBy(line: string, env: Readonly<Record<string, string>> = 
   };
   const { program, own } = await buildProgram(line.split(' '), { act, version: '1.2.3' });
   await program.parseAsync([...own], { from: 'user' });
-  return settingsOf(raw ?? {}, env);
+  return resolveSettings(raw ?? {}, env);
 }
 
 test.each([

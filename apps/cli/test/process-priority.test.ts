@@ -1,6 +1,6 @@
 import os from 'node:os';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import { stepBack } from '../src/processes/process-priority.ts';
+import { lowerProcessPriority } from '../src/processes/process-priority.ts';
 
 let priority: number;
 
@@ -29,7 +29,7 @@ test.each([
   ['127.0.0.1:2181', 0, -5, -5],
 ])('a worker of %s that is told %s goes from %i to %i', (connect, told, before, after) => {
   priority = before;
-  stepBack(connect, told);
+  lowerProcessPriority(connect, told);
   expect(priority).toBe(after);
 });
 
@@ -37,6 +37,6 @@ test('where it is forbidden, only a worker that was told to step back fails', ()
   jest.spyOn(os, 'setPriority').mockImplementation(() => {
     throw new RangeError('EPERM');
   });
-  stepBack('127.0.0.1:2181');
-  expect(() => stepBack('127.0.0.1:2181', 3)).toThrow('--nice 3: this process may not change its priority');
+  lowerProcessPriority('127.0.0.1:2181');
+  expect(() => lowerProcessPriority('127.0.0.1:2181', 3)).toThrow('--nice 3: this process may not change its priority');
 });

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { secretsIn } from '../src/processes/redact-secrets.ts';
+import { findSecrets } from '../src/processes/redact-secrets.ts';
 
 test.each<[string, readonly string[], readonly string[]]>([
   [
@@ -17,5 +17,5 @@ test.each<[string, readonly string[], readonly string[]]>([
   ['nothing else', ['reeve', '--author', 'ada', 'MY_REEVE_AUTH=x', '--auth'], []],
 ])('finds %s', (_, texts, secrets) => {
   const shown = Buffer.from(texts.map((text) => `${text}\0`).join(''));
-  expect(secretsIn(shown).map(({ start, end }) => shown.toString('latin1', start, end))).toEqual(secrets);
+  expect(findSecrets(shown).map(({ start, end }) => shown.toString('latin1', start, end))).toEqual(secrets);
 });

@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { create } from 'tar';
 import { packRelease } from '../src/fleets/pack.ts';
-import { lackOf, needsIn } from '../src/fleets/release-dependencies.ts';
+import { findUnmetRequirement, parseRequirements } from '../src/fleets/release-dependencies.ts';
 
 const host = { node: '22.11.0', platform: 'linux-x64' };
 
@@ -20,8 +20,8 @@ test.each<[object, RegExp | undefined]>([
   [{ os: ['!win32'], cpu: ['any'] }, undefined],
   [{ cpu: ['arm64'] }, /^has a processor x64, not arm64$/],
 ])('of a host with Node 22.11 on Linux, a release with %j misses %p', (manifest, lack) => {
-  const needs = needsIn(JSON.stringify(manifest));
-  const found = needs && lackOf(needs, host);
+  const needs = parseRequirements(JSON.stringify(manifest));
+  const found = needs && findUnmetRequirement(needs, host);
   if (lack === undefined) expect(found).toBeUndefined();
   else expect(found).toMatch(lack);
 });

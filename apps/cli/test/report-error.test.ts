@@ -3,7 +3,7 @@ import { CodedError } from '@reeve/base';
 import { ReeveError } from '@reeve/sdk';
 import { interrupted, usageError } from '../src/cli-error.ts';
 import { colorsFor } from '../src/output/colors.ts';
-import { formatReport, reportOf } from '../src/report-error.ts';
+import { formatReport, toReport } from '../src/report-error.ts';
 
 const colors = colorsFor({ isTTY: false, env: {} });
 
@@ -21,15 +21,15 @@ describe('a failure', () => {
     [new CodedError({ code: 'config_invalid' }, 'wrong'), 2, 'config_invalid'],
     [new TypeError('x is undefined'), 1, 'internal_error'],
   ])('%s ends with exit code %d and says %s', (error, exitCode, code) => {
-    expect(reportOf(error)).toMatchObject({ exitCode, code, message: error.message });
+    expect(toReport(error)).toMatchObject({ exitCode, code, message: error.message });
   });
 
   test('is told in one line, with advice in two, and without a stack', () => {
-    expect(formatReport(reportOf(usageError('wrong')), colors)).toBe('reeve: wrong');
-    expect(formatReport(reportOf(usageError('wrong', 'Do it right.')), colors)).toBe('reeve: wrong\nDo it right.');
+    expect(formatReport(toReport(usageError('wrong')), colors)).toBe('reeve: wrong');
+    expect(formatReport(toReport(usageError('wrong', 'Do it right.')), colors)).toBe('reeve: wrong\nDo it right.');
   });
 
   test('that nobody foresaw asks to be reported', () => {
-    expect(formatReport(reportOf(new TypeError('x')), colors)).toContain('please report it');
+    expect(formatReport(toReport(new TypeError('x')), colors)).toContain('please report it');
   });
 });

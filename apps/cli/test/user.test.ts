@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
-import { userIn } from '../src/input/user.ts';
+import { findUser } from '../src/input/user.ts';
 
 const LINES = 'root:x:0:0:root:/root:/bin/bash\nada:x:1001:1002:Ada,,,:/home/ada:/bin/sh\n';
 
 test('a user is found by name and by number', () => {
   const ada = { name: 'ada', uid: 1001, gid: 1002, home: '/home/ada' };
-  expect(['ada', '1001', 'Ada', '1002', ''].map((text) => userIn(LINES, text))).toEqual([ada, ada, ...Array(3)]);
+  expect(['ada', '1001', 'Ada', '1002', ''].map((text) => findUser(LINES, text))).toEqual([ada, ada, ...Array(3)]);
 });

@@ -2,8 +2,8 @@ import { createServer, type Socket } from 'node:net';
 import { describe, expect, test } from '@jest/globals';
 import { connect } from '@reeve/client';
 import { atTestEnd } from '@reeve/testkit';
-import { type Findings, noSession } from '../src/connection-diagnosis.ts';
-import { reach } from '../src/processes/wait-for-coordinator.ts';
+import { diagnose, type Findings } from '../src/connection-diagnosis.ts';
+import { withConnectionDiagnosis } from '../src/processes/wait-for-coordinator.ts';
 
 const SERVING = { state: 'serving', role: 'leader' } as const;
 const READ_ONLY = { state: 'serving', role: 'read-only' } as const;
@@ -21,7 +21,7 @@ describe('where there is no session, the cause is', () => {
     [[GONE, READ_ONLY], REFUSED, 'no_writes', /disk is full/],
     [[LOOKING, SERVING], 'the server closed the connection', 'too_busy', /^Try again/],
   ])('of %j with "%s": %s', (members, reason, cause, advice) => {
-    expect(noSession('a:1', { members, reason })).toMatchObject({ cause, advice: expect.stringMatching(advice) });
+    expect(diagnose('a:1', { members, reason })).toMatchObject({ cause, advice: expect.stringMatching(advice) });
   });
 });
 
@@ -43,7 +43,9 @@ async function memberWithoutQuorum(): Promise<string> {
 describe('coordinators that have no quorum', () => {
   test('are no reason to start another', async () => {
     const servers = await memberWithoutQuorum();
-    const reaching = reach({ connect: servers, tls: undefined }, () => connect({ servers, sessionTimeoutMs: 200 }));
+    const reaching = withConnectionDiagnosis({ connect: servers, tls: undefined }, () =>
+      connect({ servers, sessionTimeoutMs: 200 }),
+    );
     await expect(reaching).rejects.toMatchObject({
       code: 'unreachable',
       message: `the coordinators at ${servers} have no quorum`,
@@ -59,7 +61,7 @@ describe('coordinators that have no quorum', () => {
       return tries === 3 ? 'a session' : connect({ servers, sessionTimeoutMs: 200 });
     };
     const election = { waitMs: 60_000, onWait: ({ cause }: { readonly cause: string }) => told.push(cause) };
-    expect(await reach({ connect: servers, tls: undefined, election }, start)).toBe('a session');
+    expect(await withConnectionDiagnosis({ connect: servers, tls: undefined, election }, start)).toBe('a session');
     expect(told).toEqual(['no_quorum']);
   });
 });

@@ -17,13 +17,13 @@ const DNS = 2;
 const IP = 7;
 
 /** Creates a self-signed certificate authority. */
-export function makeAuthority(name: string): Promise<Certificate> {
+export function createAuthority(name: string): Promise<Certificate> {
   const use = { name: 'keyUsage', critical: true, keyCertSign: true, cRLSign: true };
   return createCertificate({ name, extensions: [{ name: 'basicConstraints', critical: true, cA: true }, use] });
 }
 
 /** Issues a server and client certificate for a host name or IP address. */
-export function certify(host: string, authority: Certificate): Promise<Certificate> {
+export function issueCertificate(host: string, authority: Certificate): Promise<Certificate> {
   const altName = isIP(host) === 0 ? { type: DNS, value: host } : { type: IP, ip: host };
   const extensions = [
     { name: 'basicConstraints', cA: false },

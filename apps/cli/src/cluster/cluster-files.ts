@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { ROLES, type Role } from '@reeve/access';
-import { certify, makeAuthority } from './certificates.ts';
+import { createAuthority, issueCertificate } from './certificates.ts';
 
 /** The TLS client port of the coordinators. */
 const CLIENT_PORT = 2281;
@@ -16,7 +16,7 @@ export type ClusterFiles = ReadonlyMap<string, string>;
  * @param directory where the files will be written; the client settings refer to it
  */
 export async function clusterFiles(hosts: readonly string[], directory: string): Promise<ClusterFiles> {
-  const authority = await makeAuthority('Reeve');
+  const authority = await createAuthority('Reeve');
   const passwords = new Map(ROLES.map((role) => [role, randomBytes(PASSWORD_BYTES).toString('hex')]));
   const login = (role: Role) => `REEVE_AUTH=sasl:${role}:${passwords.get(role)}\n`;
   const connect = hosts.map((host) => `${bracketed(host)}:${CLIENT_PORT}`).join();
@@ -31,7 +31,7 @@ export async function clusterFiles(hosts: readonly string[], directory: string):
   }
   const users = [...passwords].map(([role, password]) => ` user_${role}="${password}"`).join('');
   for (const [at, host] of hosts.entries()) {
-    const { certificate, key } = await certify(host, authority);
+    const { certificate, key } = await issueCertificate(host, authority);
     const own: Readonly<Record<string, string>> = {
       'ca.pem': authority.certificate,
       'tls.pem': `${key}${certificate}`,

@@ -1,10 +1,10 @@
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
-import { formatReport, reportOf } from '../report-error.ts';
-import { namingRole } from '../role-hint.ts';
+import { formatReport, toReport } from '../report-error.ts';
+import { addRoleHint } from '../role-hint.ts';
 
 /** The result of one change, as a JSON value and as a line of text. */
-export interface ChangeResult {
+export interface Changed {
   readonly value: object;
   readonly text: string;
 }
@@ -13,7 +13,7 @@ export interface ChangeResult {
 export async function changeEach<T>(
   { output, signal, settings }: Context,
   items: readonly T[],
-  { change, about }: { readonly change: (item: T) => Promise<ChangeResult>; readonly about: (item: T) => object },
+  { change, about }: { readonly change: (item: T) => Promise<Changed>; readonly about: (item: T) => object },
 ): Promise<ExitCode> {
   let exitCode: ExitCode = EXIT_CODES.ok;
   for (const item of items) {
@@ -22,7 +22,7 @@ export async function changeEach<T>(
       const { value, text } = await change(item);
       await output.show(value, () => text);
     } catch (error) {
-      const report = reportOf(await namingRole(error, settings.root));
+      const report = toReport(await addRoleHint(error, settings.root));
       const { exitCode: own, ...facts } = report;
       if (output.format === 'json') await output.json({ ...about(item), error: facts });
       else output.note(formatReport(report, output.colors));

@@ -1,11 +1,11 @@
 import { timeoutSignal } from '@reeve/base/timers';
 import { Command } from 'commander';
 import { buildProgram } from '../build-program.ts';
-import { contextOf } from '../context.ts';
+import { createContext } from '../context.ts';
 import { interruptible } from '../processes/interruptible.ts';
 import { type RawSettings, withSettings } from '../settings.ts';
-import { type Candidate, type Place, placeOf } from './cursor.ts';
-import { type NameKind, nameKindOf } from './name-kinds.ts';
+import { type Candidate, type Expected, expectedAt } from './cursor.ts';
+import { getNameKind, type NameKind } from './name-kinds.ts';
 
 /** Maximum time that completion waits for names from the cluster. */
 const LOOKUP_MS_MAX = 500;
@@ -29,23 +29,23 @@ export interface Completions {
 }
 
 /** Finds the completions at the end of a line. Names that cannot be fetched in time are omitted. */
-export async function answerTo({ words, current }: Line, stop: AbortSignal): Promise<Completions> {
+export async function findCompletions({ words, current }: Line, stop: AbortSignal): Promise<Completions> {
   const { program, own } = await buildProgram(words, { act: async () => {}, version: '' });
   if (own.length < words.length) return { mode: 'files', candidates: [] };
-  const place = placeOf(program, own, current);
+  const place = expectedAt(program, own, current);
   if (place.kind === 'words') return { mode: 'words', candidates: place.words };
   const { of, before, given } = place;
   const values = (candidates: readonly Candidate[]) =>
     candidates.filter(({ word }) => !given.includes(word)).map((one) => ({ ...one, word: before + one.word }));
   if (of.argChoices !== undefined)
     return { mode: 'words', candidates: values(of.argChoices.map((word) => ({ word }))) };
-  const kind = nameKindOf(of);
+  const kind = getNameKind(of);
   if (kind === undefined) return { mode: isFile(of) ? 'files' : 'words', candidates: [] };
   const names = await lookUpNames({ kind, typed: current.slice(before.length), words: own }, stop);
   return { mode: OPEN_KINDS.includes(kind) ? 'open' : 'words', candidates: values(names) };
 }
 
-function isFile(of: Extract<Place, { kind: 'value' }>['of']): boolean {
+function isFile(of: Extract<Expected, { kind: 'value' }>['of']): boolean {
   const name = 'flags' in of ? (/<([^>.]+)/.exec(of.flags)?.[1] ?? '') : of.name();
   return FILE_NAME.test(name);
 }
@@ -58,10 +58,10 @@ interface NameQuery {
 }
 
 async function lookUpNames({ kind, typed, words }: NameQuery, stop: AbortSignal): Promise<readonly Candidate[]> {
-  const { askerOf } = await import('./name-lookup.ts');
-  const lookup = await askerOf(kind);
+  const { loadLookup } = await import('./name-lookup.ts');
+  const lookup = await loadLookup(kind);
   const deadline = AbortSignal.any([stop, timeoutSignal(LOOKUP_MS_MAX)]);
-  const run = async () => lookup(contextOf(parseConnectionOptions(words), deadline), typed);
+  const run = async () => lookup(createContext(parseConnectionOptions(words), deadline), typed);
   return interruptible(run(), deadline).catch(() => []);
 }
 

@@ -1,11 +1,11 @@
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
 import { bashReplies, readBashLine } from './bash-line.ts';
-import { answerTo } from './candidates.ts';
+import { findCompletions } from './candidates.ts';
 import type { Candidate } from './cursor.ts';
 
 /** Prints the completions and exits at once, so that a lingering connection cannot block the shell. */
 export async function complete(request: readonly string[], stop: AbortSignal): Promise<ExitCode> {
-  const lines = await completionOf(request, stop);
+  const lines = await completionReply(request, stop);
   await new Promise((resolve) => process.stdout.write(`${lines.join('\n')}\n`, resolve));
   return process.exit(EXIT_CODES.ok);
 }
@@ -15,14 +15,17 @@ export async function complete(request: readonly string[], stop: AbortSignal): P
  * sends its line and word breaks, and receives escaped replacements. Other shells send unquoted words, and receive
  * unquoted candidates, each followed by a tab and a description.
  */
-export async function completionOf([shell, ...args]: readonly string[], stop: AbortSignal): Promise<readonly string[]> {
+export async function completionReply(
+  [shell, ...args]: readonly string[],
+  stop: AbortSignal,
+): Promise<readonly string[]> {
   if (shell === 'bash') {
     const line = readBashLine(args[0] ?? '', args[1] ?? '');
-    const { mode, candidates } = await answerTo({ words: line.words.slice(1), current: line.current }, stop);
+    const { mode, candidates } = await findCompletions({ words: line.words.slice(1), current: line.current }, stop);
     const names = candidates.filter(isOneLine).map(({ word }) => word);
     return [mode, ...bashReplies(line, names)];
   }
-  const { mode, candidates } = await answerTo({ words: args.slice(0, -1), current: args.at(-1) ?? '' }, stop);
+  const { mode, candidates } = await findCompletions({ words: args.slice(0, -1), current: args.at(-1) ?? '' }, stop);
   return [mode, ...candidates.filter(isOneLine).map(({ word, about = '' }) => `${word}\t${inOneLine(about)}`)];
 }
 

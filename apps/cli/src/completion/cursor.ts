@@ -7,7 +7,7 @@ export interface Candidate {
 }
 
 /** What the command line expects at the cursor. */
-export type Place =
+export type Expected =
   | { readonly kind: 'words'; readonly words: readonly Candidate[] }
   /** A value, which follows `before` in the same word. */
   | {
@@ -17,10 +17,10 @@ export type Place =
       readonly given: readonly string[];
     };
 
-const NOTHING: Place = { kind: 'words', words: [] };
+const NOTHING: Expected = { kind: 'words', words: [] };
 
 /** Determines from the command definitions what is expected at `current`, after `words`. */
-export function placeOf(program: Command, words: readonly string[], current: string): Place {
+export function expectedAt(program: Command, words: readonly string[], current: string): Expected {
   let command = program;
   let given: string[] = [];
   /** The option that expects a value next. */
@@ -51,7 +51,7 @@ function findValueOption(command: Command, word: string): Option | undefined {
   return visibleOptions(command).find((option) => option.required && (option.long === word || option.short === word));
 }
 
-function expectOption(command: Command, current: string): Place {
+function expectOption(command: Command, current: string): Expected {
   const options = visibleOptions(command);
   const [name = '', value] = current.split('=', 2);
   if (value === undefined)
@@ -63,7 +63,7 @@ function expectOption(command: Command, current: string): Place {
   return option === undefined ? NOTHING : { kind: 'value', of: option, before: `${name}=`, given: [] };
 }
 
-function expectOperand(command: Command, given: readonly string[]): Place {
+function expectOperand(command: Command, given: readonly string[]): Expected {
   if (command.commands.length > 0) {
     if (given.some((word) => word !== 'help')) return NOTHING;
     const commands = command.createHelp().visibleCommands(command);

@@ -37,6 +37,6 @@ export function nameOption(kind: NameKind, flags: string, description?: string):
 }
 
 /** Returns the kind of name that an argument or option takes, if any. */
-export function nameKindOf(named: Argument | Option): NameKind | undefined {
+export function getNameKind(named: Argument | Option): NameKind | undefined {
   return kinds.get(named);
 }

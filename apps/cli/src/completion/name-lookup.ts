@@ -1,7 +1,7 @@
 import type { Client } from '@reeve/client';
 import type { Reeve } from '@reeve/sdk';
 import { configPath } from '../commands/config/config-access.ts';
-import { atPlatform, type Context, withClient, withReeve } from '../context.ts';
+import { type Context, withClient, withoutNamespace, withReeve } from '../context.ts';
 import { describeWork } from '../output/format.ts';
 import type { Candidate } from './cursor.ts';
 import type { NameKind } from './name-kinds.ts';
@@ -35,7 +35,7 @@ const lookups: Readonly<Record<NameKind, () => Promise<NameLookup>>> = {
 /**
  * Loads the lookup for a kind of name. Imports are slow on a busy machine, so they do not count towards the timeout.
  */
-export function askerOf(kind: NameKind): Promise<NameLookup> {
+export function loadLookup(kind: NameKind): Promise<NameLookup> {
   return lookups[kind]();
 }
 
@@ -56,15 +56,15 @@ async function childNames(name: string): Promise<NameLookup> {
 }
 
 async function hostNames(): Promise<NameLookup> {
-  const [{ hostsOf }] = await Promise.all([import('../commands/fleets/hosts-actions.ts'), import('@reeve/client')]);
+  const [{ readHosts }] = await Promise.all([import('../commands/fleets/hosts-actions.ts'), import('@reeve/client')]);
   return (context) =>
-    withClient(context, async (client) => asCandidates((await hostsOf(context, client)).map(({ host }) => host)));
+    withClient(context, async (client) => asCandidates((await readHosts(context, client)).map(({ host }) => host)));
 }
 
 async function namespaceNames(): Promise<NameLookup> {
   const [{ NamespaceStore }] = await Promise.all([import('@reeve/task-store'), import('@reeve/client')]);
   return (context) =>
-    withClient(atPlatform(context), async (client) =>
+    withClient(withoutNamespace(context), async (client) =>
       asCandidates(await new NamespaceStore(client, context.settings.place.root).names()),
     );
 }

@@ -90,15 +90,15 @@ export class Cluster {
     const env = identityEnvironment({ auth: [], tls: undefined });
     const child = new Child({ name, args: [...args, '--log-level', 'info'], log: this.#log, env, stop: this.#stop });
     this.#children.add(child);
-    void child.exited.then(() => this.#endLife(child));
+    void child.exited.then(() => this.#expireSession(child));
     return child;
   }
 
   /** Expires the session of a killed process immediately, as `reeve up` and the crash watcher do. */
-  async #endLife({ life }: Child): Promise<void> {
-    if (life === undefined || this.#isStopped) return;
-    const { endLife } = await import('@reeve/agent/end-life');
+  async #expireSession({ resources }: Child): Promise<void> {
+    if (resources === undefined || this.#isStopped) return;
+    const { expireSession } = await import('@reeve/agent/expire-session');
     // If this fails, the session expires on its own.
-    await endLife(life, { servers: this.connect }).catch(() => undefined);
+    await expireSession(resources, { servers: this.connect }).catch(() => undefined);
   }
 }

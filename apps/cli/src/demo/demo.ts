@@ -6,8 +6,8 @@ import { interruptible } from '../processes/interruptible.ts';
 import { Cluster } from './cluster.ts';
 import { type Corpus, findCorpus } from './corpus.ts';
 import { hashedBytesPerMs } from './measure.ts';
-import { type DemoEvent, type Recovery, Story } from './scenario.ts';
-import { type Evidence, gatherEvidence } from './verification.ts';
+import { type DemoEvent, type Recovery, Scenario } from './scenario.ts';
+import { type Verification, verify } from './verification.ts';
 
 export interface DemoOptions {
   /** Where to find text files. Defaults to Reeve's own installation. */
@@ -17,7 +17,7 @@ export interface DemoOptions {
   readonly signal: AbortSignal;
   /** Called once the files have been found. */
   readonly begin: (plan: Plan) => void;
-  readonly tell: (event: DemoEvent) => void;
+  readonly onEvent: (event: DemoEvent) => void;
 }
 
 export interface Plan {
@@ -28,7 +28,7 @@ export interface Plan {
 }
 
 export interface DemoResult {
-  readonly evidence: Evidence;
+  readonly evidence: Verification;
   readonly recovery: Recovery;
   readonly tookMs: number;
 }
@@ -39,7 +39,7 @@ const SLOTS = 2;
 const PARALLEL_MAX = 8;
 
 /** Runs the demo in a temporary directory, and always cleans up. */
-export async function runDemo({ directory, coordinators, signal, begin, tell }: DemoOptions): Promise<DemoResult> {
+export async function runDemo({ directory, coordinators, signal, begin, onEvent }: DemoOptions): Promise<DemoResult> {
   const startedAt = Date.now();
   const corpus = await findCorpus(directory);
   const taskMs = (WORK_MS * Math.min(cpus().length, PARALLEL_MAX)) / corpus.files.length;
@@ -53,9 +53,9 @@ export async function runDemo({ directory, coordinators, signal, begin, tell }: 
     const files = await copyFiles(corpus, join(work, 'files'));
     const ledger = join(work, 'ledger.ndjson');
     const hashedBytes = Math.round(hashedBytesPerMs() * taskMs);
-    const scenario = Story.tell({ cluster, coordinators, files, hashedBytes, ledger, signal, tell });
+    const scenario = Scenario.run({ cluster, coordinators, files, hashedBytes, ledger, signal, onEvent });
     const outcome = await interruptible(scenario, signal);
-    const evidence = await gatherEvidence(outcome, { files, ledger });
+    const evidence = await verify(outcome, { files, ledger });
     return { evidence, recovery: outcome.recovery, tookMs: Date.now() - startedAt };
   } finally {
     await cluster.end();

@@ -5,7 +5,7 @@ import { EXIT_CODES } from '../exit-codes.ts';
 import type { Child } from '../processes/child.ts';
 import type { Cluster, Member } from './cluster.ts';
 import { measureText } from './handlers.ts';
-import { Chronicle } from './timeline.ts';
+import { Timeline } from './timeline.ts';
 
 export type DemoEvent =
   | { readonly kind: 'starting'; readonly processes: number }
@@ -15,7 +15,7 @@ export type DemoEvent =
   | { readonly kind: 'killed'; readonly what: string; readonly pid: number | undefined }
   | { readonly kind: 'recovered'; readonly what: string; readonly ms: number };
 
-export interface StoryOptions {
+export interface ScenarioOptions {
   readonly cluster: Cluster;
   readonly coordinators: number;
   /** One task is submitted per file. */
@@ -24,7 +24,7 @@ export interface StoryOptions {
   readonly hashedBytes: number;
   readonly ledger: string;
   readonly signal: AbortSignal;
-  readonly tell: (event: DemoEvent) => void;
+  readonly onEvent: (event: DemoEvent) => void;
 }
 
 /** Recovery times. */
@@ -40,7 +40,7 @@ export interface Recovery {
 }
 
 /** The outcome of the scenario. */
-export interface Ending {
+export interface ScenarioResult {
   readonly taskIds: readonly TaskId[];
   /** The final status of each task, in the order of the files. */
   readonly statuses: readonly TaskStatus[];
@@ -62,32 +62,32 @@ const POLL_MS = 20;
 const STEP_TIMEOUT_MS = 60_000;
 
 /** The demo scenario: submits tasks and kills a master, a worker and a coordinator. */
-export class Story {
-  readonly #options: StoryOptions;
+export class Scenario {
+  readonly #options: ScenarioOptions;
   readonly #workers: Member[] = [];
   readonly #masters: Member[] = [];
   readonly #reeve: Reeve;
-  readonly #timeline: Chronicle;
+  readonly #timeline: Timeline;
   #finished = 0;
 
-  private constructor(options: StoryOptions, parts: { readonly reeve: Reeve; readonly timeline: Chronicle }) {
+  private constructor(options: ScenarioOptions, parts: { readonly reeve: Reeve; readonly timeline: Timeline }) {
     this.#options = options;
     this.#reeve = parts.reeve;
     this.#timeline = parts.timeline;
   }
 
   /** Starts the cluster and runs the scenario. */
-  static async run(options: StoryOptions): Promise<Ending> {
+  static async run(options: ScenarioOptions): Promise<ScenarioResult> {
     const { cluster } = options;
-    options.tell({ kind: 'starting', processes: options.coordinators + MASTERS + WORKERS });
+    options.onEvent({ kind: 'starting', processes: options.coordinators + MASTERS + WORKERS });
     await cluster.coordinators.start();
     const masters = await Promise.all(
       Array.from({ length: MASTERS }, (_, at) => cluster.startMaster(`master-${at + 1}`)),
     );
     const workers = await Promise.all(Array.from({ length: WORKERS }, () => cluster.startWorker()));
     const reeve = await connect({ connect: cluster.connect });
-    const timeline = await Chronicle.open(cluster.connect);
-    const scenario = new Story(options, { reeve, timeline });
+    const timeline = await Timeline.open(cluster.connect);
+    const scenario = new Scenario(options, { reeve, timeline });
     scenario.#masters.push(...masters);
     scenario.#workers.push(...workers);
     try {
@@ -97,9 +97,9 @@ export class Story {
     }
   }
 
-  async #run(): Promise<Ending> {
-    const { cluster, tell } = this.#options;
-    tell({ kind: 'serving', primary: await this.#primary(), connect: cluster.connect });
+  async #run(): Promise<ScenarioResult> {
+    const { cluster, onEvent } = this.#options;
+    onEvent({ kind: 'serving', primary: await this.#primary(), connect: cluster.connect });
     const tasks = await this.#submit();
     const finishing = Promise.all(tasks.map((task) => this.#finish(task, tasks.length)));
     // If a step fails, the pending waits reject too. Ignore those rejections.
@@ -117,18 +117,18 @@ export class Story {
   }
 
   async #submit(): Promise<readonly TaskHandle[]> {
-    const { files, hashedBytes, ledger, signal, tell } = this.#options;
+    const { files, hashedBytes, ledger, signal, onEvent } = this.#options;
     const startedAt = Date.now();
     const requests = files.map((file) => ({ handler: measureText.name, payload: { file, hashedBytes, ledger } }));
     const tasks = await this.#reeve.submitAll(requests, { signal, batchMax: BATCH });
-    tell({ kind: 'submitted', tasks: tasks.length, ms: Date.now() - startedAt });
+    onEvent({ kind: 'submitted', tasks: tasks.length, ms: Date.now() - startedAt });
     return tasks;
   }
 
   async #finish(task: TaskHandle, tasks: number): Promise<TaskStatus> {
     const status = await task.finished({ signal: this.#options.signal });
     this.#finished += 1;
-    this.#options.tell({ kind: 'progress', finished: this.#finished, tasks });
+    this.#options.onEvent({ kind: 'progress', finished: this.#finished, tasks });
     return status;
   }
 
@@ -141,7 +141,7 @@ export class Story {
     const first = () => this.#timeline.firstAssigned(({ term }) => term > terms);
     await this.#until(() => first() !== undefined, 'another master to assign tasks');
     const failoverMs = (first()?.at ?? killedAt) - killedAt;
-    this.#options.tell({ kind: 'recovered', what: `${await this.#primary()} is primary`, ms: failoverMs });
+    this.#options.onEvent({ kind: 'recovered', what: `${await this.#primary()} is primary`, ms: failoverMs });
     return failoverMs;
   }
 
@@ -159,7 +159,7 @@ export class Story {
     await this.#until(() => taskIds.every(isSettled), 'the tasks of the killed worker to be reassigned');
     const moved = taskIds.map(movedAt).filter((at) => at !== undefined);
     const reassignmentMs = Math.max(0, ...moved.map((at) => at - killedAt));
-    this.#options.tell({ kind: 'recovered', what: `${moved.length} tasks reassigned`, ms: reassignmentMs });
+    this.#options.onEvent({ kind: 'recovered', what: `${moved.length} tasks reassigned`, ms: reassignmentMs });
     return { reassignmentMs, reassigned: moved.length };
   }
 
@@ -167,7 +167,7 @@ export class Story {
    * Kills the only coordinator or the leader, and restarts it. An ensemble recovers without waiting for the restart.
    */
   async #killCoordinator(): Promise<number> {
-    const { cluster, coordinators, tell, signal } = this.#options;
+    const { cluster, coordinators, onEvent, signal } = this.#options;
     const { what, child } = await cluster.coordinators.leader();
     const killedAt = this.#kill(what, child);
     if (coordinators === 1) await cluster.coordinators.restart(child);
@@ -175,7 +175,7 @@ export class Story {
     await this.#timeline.reachQuorum();
     const outageMs = Date.now() - killedAt;
     const how = coordinators === 1 ? 'the coordinator restarted from its log' : 'the other coordinators took over';
-    tell({ kind: 'recovered', what: how, ms: outageMs });
+    onEvent({ kind: 'recovered', what: how, ms: outageMs });
     if (coordinators > 1) await cluster.coordinators.restart(child);
     return outageMs;
   }
@@ -183,7 +183,7 @@ export class Story {
   #kill(what: string, child: Child | undefined): number {
     const killedAt = Date.now();
     child?.kill();
-    this.#options.tell({ kind: 'killed', what, pid: child?.pid });
+    this.#options.onEvent({ kind: 'killed', what, pid: child?.pid });
     return killedAt;
   }
 

@@ -14,7 +14,7 @@ export interface Assigned {
 }
 
 /** Records timestamped cluster events, using a dedicated client. */
-export class Chronicle {
+export class Timeline {
   readonly #client: Client;
   readonly #layout = new Layout();
   readonly #assigned: Assigned[] = [];
@@ -27,9 +27,9 @@ export class Chronicle {
     this.#client = client;
   }
 
-  static async open(servers: string): Promise<Chronicle> {
+  static async open(servers: string): Promise<Timeline> {
     const client = await connect({ servers });
-    const timeline = new Chronicle(client);
+    const timeline = new Timeline(client);
     await client.watch(timeline.#layout.root, 'persistent_recursive', (event) => timeline.#record(event));
     return timeline;
   }

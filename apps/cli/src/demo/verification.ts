@@ -2,10 +2,10 @@ import { readFile } from 'node:fs/promises';
 import type { TaskId } from '@reeve/sdk';
 import * as z from 'zod';
 import { measureFile, type TextMeasure } from './measure.ts';
-import type { Ending } from './scenario.ts';
+import type { ScenarioResult } from './scenario.ts';
 
 /** Compares task results with a direct computation, and counts attempts from the ledger. */
-export interface Evidence {
+export interface Verification {
   readonly asked: number;
   readonly done: number;
   /** Tasks that did not succeed. */
@@ -32,10 +32,10 @@ const measureSchema = z.object({ lines: z.number(), words: z.number(), sha256: z
 const entrySchema = z.object({ what: z.enum(['started', 'ending']), taskId: z.string(), fence: z.number() });
 type Entry = z.infer<typeof entrySchema>;
 
-export async function gatherEvidence(
-  { taskIds, statuses, finishedTwice }: Ending,
+export async function verify(
+  { taskIds, statuses, finishedTwice }: ScenarioResult,
   { files, ledger }: { readonly files: readonly string[]; readonly ledger: string },
-): Promise<Evidence> {
+): Promise<Verification> {
   const direct = await Promise.all(files.map(measureFile));
   const measured = statuses.map(({ result }) => measureSchema.safeParse(result).data);
   const started = (await readLedger(ledger)).filter(({ what }) => what === 'started');
@@ -54,7 +54,7 @@ export async function gatherEvidence(
 }
 
 /** Whether all guarantees held. */
-export function holds(evidence: Evidence): boolean {
+export function isVerified(evidence: Verification): boolean {
   const { asked, done, lost, finishedTwice, wrong, fencesBroken } = evidence;
   return asked > 0 && done === asked && lost + finishedTwice + wrong + fencesBroken === 0;
 }

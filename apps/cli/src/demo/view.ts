@@ -5,7 +5,7 @@ import type { Output } from '../output/output.ts';
 import { SESSION_TIMEOUT_MS } from './cluster.ts';
 import type { DemoResult, Plan } from './demo.ts';
 import type { DemoEvent } from './scenario.ts';
-import { holds } from './verification.ts';
+import { isVerified } from './verification.ts';
 
 /** The recovery bound: the session timeout plus time to detect the expiry and react. */
 const BOUND_MS = SESSION_TIMEOUT_MS + 300;
@@ -60,7 +60,7 @@ export class DemoView {
 
   async result(result: DemoResult): Promise<void> {
     const output = this.#output;
-    if (output.format === 'json') return output.json({ kind: 'result', ok: holds(result.evidence), ...result });
+    if (output.format === 'json') return output.json({ kind: 'result', ok: isVerified(result.evidence), ...result });
     await output.line(`\n${renderResult(result, output)}`);
   }
 
@@ -130,7 +130,7 @@ export function renderResult({ evidence, recovery, tookMs }: DemoResult, output:
     ],
     output,
   );
-  const verdict = holds(evidence)
+  const verdict = isVerified(evidence)
     ? green(bold(`No task was lost, and none finished twice. (${formatDuration(tookMs)})`))
     : red(bold('Verification failed.'));
   return `${details}\n\n${verdict}`;

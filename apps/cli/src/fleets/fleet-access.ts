@@ -20,7 +20,7 @@ export async function fleetToken(context: Context): Promise<string> {
 }
 
 /** @throws CliError `not_found` */
-export async function fleetNamed(store: FleetStore, name: string): Promise<StoredFleet> {
+export async function requireFleet(store: FleetStore, name: string): Promise<StoredFleet> {
   const found = await store.fleet(name);
   if (found !== undefined) return found;
   const facts = {
@@ -32,7 +32,7 @@ export async function fleetNamed(store: FleetStore, name: string): Promise<Store
 }
 
 /** Repeats a read-modify-write until it succeeds without a conflict. */
-export async function untilWritten(write: () => Promise<FleetWritten>): Promise<void> {
+export async function retryOnConflict(write: () => Promise<FleetWritten>): Promise<void> {
   for (let tries = 1; ; tries += 1) {
     const written = await write();
     if (written === 'written') return;
@@ -50,6 +50,6 @@ export async function untilWritten(write: () => Promise<FleetWritten>): Promise<
 }
 
 /** Returns `--author`, or user@host by default. */
-export function authorOf({ author }: { readonly author?: string }): string {
+export function resolveAuthor({ author }: { readonly author?: string }): string {
   return author ?? ownName();
 }

@@ -3,7 +3,7 @@ import type { FleetSpec } from '@reeve/fleets';
 import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
 import { quote, usageError } from '../cli-error.ts';
-import { durationIn, memoryIn, type Reading, readAs } from '../input/task-object.ts';
+import { durationIn, memoryField, type Reading, readAs } from '../input/task-object.ts';
 import { readYaml } from '../input/yaml.ts';
 
 /** A fleet as defined in a fleet file. */
@@ -57,7 +57,7 @@ const fleet = z.strictObject({
   labels: texts.optional(),
   env: texts.optional(),
   secrets: z.record(z.string(), secret).optional(),
-  memoryMb: memoryIn.pipe(z.int().min(16)).optional(),
+  memoryMb: memoryField.pipe(z.int().min(16)).optional(),
   roll: z
     .strictObject({
       parallel: z.int().min(1).optional(),

@@ -24,7 +24,7 @@ export interface FleetProgress {
 }
 
 /** Computes the progress of a fleet towards its latest revision. */
-export function progressOf(
+export function rolloutProgress(
   { name, record, state }: StoredFleet,
   hosts: readonly StoredHost[],
   now = Date.now(),
@@ -47,7 +47,7 @@ export function progressOf(
 }
 
 /** Prints progress until each rollout finishes. Returns a failure exit code if any of them fails. */
-export async function followRoll(
+export async function followRollout(
   { output, signal }: Context,
   store: FleetStore,
   names: readonly string[],
@@ -75,7 +75,7 @@ export async function followRoll(
 }
 
 function progressText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
-  const { healthy, wanted, old } = progressOf(fleet, hosts);
+  const { healthy, wanted, old } = rolloutProgress(fleet, hosts);
   const rest = old === 0 ? '' : `, ${old} old`;
   const { problem } = fleet.state;
   return `${healthy} of ${wanted} healthy${rest}${problem === undefined ? '' : `: ${problem}`}`;
@@ -104,7 +104,7 @@ function rolloutOutcome(
   if (latest.revision !== applied)
     return { text: latest.comment ?? `superseded by revision ${latest.revision}`, succeeded: false };
   if (state.good === applied) return { text: `revision ${applied} is healthy`, succeeded: true };
-  if (latest.spec.per === 'fleet' && isEmpty(progressOf(fleet, hosts)))
+  if (latest.spec.per === 'fleet' && isEmpty(rolloutProgress(fleet, hosts)))
     return { text: `revision ${applied} is scaled to zero`, succeeded: true };
   const staysFailed = latest.spec.roll.onFailure === 'stop' || state.good === undefined;
   if (state.failed?.revision === applied && staysFailed)

@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { messageOf } from '@reeve/base';
 import type { ReadEntry } from 'tar';
 import { usageError } from '../cli-error.ts';
-import { needsIn, type ReleaseNeeds } from './release-dependencies.ts';
+import { parseRequirements, type ReleaseRequirements } from './release-dependencies.ts';
 
 const MANIFEST = 'package.json';
 
@@ -17,7 +17,7 @@ export interface PackedRelease {
   readonly digest: string;
   readonly bytes: number;
   /** What its `package.json` asks of hosts, where it has one. */
-  readonly needs?: ReleaseNeeds | undefined;
+  readonly needs?: ReleaseRequirements | undefined;
   /** Removes what was made for it. */
   remove(): void;
 }
@@ -33,7 +33,7 @@ export async function packRelease(place: string, handlers: readonly string[] = [
   if (!statSync(place).isDirectory()) {
     const { files, manifest } = await lookInto(place);
     requireFiles(place, { handlers, files });
-    return { ...(await described(place, () => undefined)), needs: needsIn(manifest) };
+    return { ...(await described(place, () => undefined)), needs: parseRequirements(manifest) };
   }
   const directory = mkdtempSync(join(tmpdir(), 'reeve-release-'));
   const remove = () => rmSync(directory, { recursive: true, force: true });
@@ -46,7 +46,7 @@ export async function packRelease(place: string, handlers: readonly string[] = [
     const same = { portable: true, noDirRecurse: true, mtime: new Date(0), gzip: { level: 6 } };
     await create({ ...same, file, cwd: place }, [...files]);
     const manifest = files.includes(MANIFEST) ? readFileSync(join(place, MANIFEST), 'utf8') : '';
-    return { ...(await described(file, remove)), needs: needsIn(manifest) };
+    return { ...(await described(file, remove)), needs: parseRequirements(manifest) };
   } catch (error) {
     remove();
     throw error;

@@ -3,7 +3,7 @@ import semver from 'semver';
 import * as z from 'zod';
 
 /** The host requirements in a release's `package.json`. Other fields are ignored. */
-export interface ReleaseNeeds {
+export interface ReleaseRequirements {
   /** A Node.js version range, such as `>=22`. */
   readonly node?: string | undefined;
   /** Such as `linux`, or `!win32`. */
@@ -20,7 +20,7 @@ const manifest = z.object({
 });
 
 /** Parses the requirements. An invalid `package.json` has none. */
-export function needsIn(packageJson: string): ReleaseNeeds | undefined {
+export function parseRequirements(packageJson: string): ReleaseRequirements | undefined {
   try {
     const { engines, os, cpu } = manifest.parse(JSON.parse(packageJson));
     return { node: engines.node, os, cpu };
@@ -30,8 +30,8 @@ export function needsIn(packageJson: string): ReleaseNeeds | undefined {
 }
 
 /** Describes an unmet requirement, or returns undefined if the host can run the release. */
-export function lackOf(
-  { node, os, cpu }: ReleaseNeeds,
+export function findUnmetRequirement(
+  { node, os, cpu }: ReleaseRequirements,
   host: Pick<AgentRecord, 'node' | 'platform'>,
 ): string | undefined {
   const [system = '', ...processor] = host.platform.split('-');

@@ -13,7 +13,7 @@ const REQUEST_MS_MAX = 10_000;
 const SEND_MS_MAX = 10 * 60_000;
 
 /** Uploads a release to a few agents, from which the others download it. Skips agents that already have it. */
-export async function shipRelease(store: FleetStore, release: PackedRelease): Promise<void> {
+export async function uploadRelease(store: FleetStore, release: PackedRelease): Promise<void> {
   const token = (await store.token()) ?? '';
   const agents = (await store.hosts()).flatMap(({ agent }) => agent ?? []);
   if (agents.length === 0) {

@@ -5,22 +5,22 @@ import { EXIT_CODES } from '../exit-codes.ts';
 import { readTask } from './task-object.ts';
 
 /** The location of a line, for error messages. */
-export interface LinePlace {
+export interface LineLocation {
   readonly source: string;
   /** Starts at 1. */
   readonly line: number;
 }
 
 /** Parses one line of a task file. @throws CliError `input_invalid` with the line number */
-export function parseBulkLine(text: string, place: LinePlace): TaskRequest {
+export function parseBulkLine(text: string, place: LineLocation): TaskRequest {
   const json = readJson(text);
   const read = 'problem' in json ? json : readTask(json.value);
   if ('value' in read) return read.value;
-  throw wrongTasks(`${place.source}: line ${place.line} ${read.problem}`);
+  throw invalidTaskFile(`${place.source}: line ${place.line} ${read.problem}`);
 }
 
 /** Creates the error for an invalid task file. */
-export function wrongTasks(message: string): CliError {
+export function invalidTaskFile(message: string): CliError {
   const advice = 'Write one task per line, such as {"handler": "resize", "payload": {…}} or {"argv": ["ls", "-l"]}.';
   return new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice }, message);
 }

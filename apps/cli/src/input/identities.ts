@@ -14,7 +14,7 @@ export function addIdentity(text: string, before: readonly AuthInfo[] = []): rea
 }
 
 /** Parses the `SCHEME:CREDENTIALS` lines of the environment variable `name`. @throws CliError `usage` */
-export function identitiesIn(text: string, name: string): readonly AuthInfo[] {
+export function parseIdentities(text: string, name: string): readonly AuthInfo[] {
   try {
     return text.split('\n').flatMap((line) => (line.trim() === '' ? [] : parse(line.trim())));
   } catch (error) {

@@ -2,7 +2,7 @@ import { messageOf } from '@reeve/base';
 import type { TaskRequest } from '@reeve/sdk';
 import { checkTask } from '@reeve/sdk/requests';
 import { CliError } from '../cli-error.ts';
-import { type LinePlace, parseBulkLine, wrongTasks } from './bulk-line.ts';
+import { invalidTaskFile, type LineLocation, parseBulkLine } from './bulk-line.ts';
 import type { RepeatableInput } from './repeatable-input.ts';
 import { textLines } from './text-lines.ts';
 
@@ -25,10 +25,10 @@ export async function countTasks(input: RepeatableInput): Promise<number> {
   }
   if (problems.length === 0) return tasks;
   const more = problems.length > LISTED_MAX ? [`and ${problems.length - LISTED_MAX} more invalid lines`] : [];
-  throw wrongTasks([...problems.slice(0, LISTED_MAX), ...more].join('\n'));
+  throw invalidTaskFile([...problems.slice(0, LISTED_MAX), ...more].join('\n'));
 }
 
-function validateLine(text: string, place: LinePlace): string | undefined {
+function validateLine(text: string, place: LineLocation): string | undefined {
   try {
     checkTask(parseBulkLine(text, place));
     return undefined;
@@ -37,7 +37,7 @@ function validateLine(text: string, place: LinePlace): string | undefined {
   }
 }
 
-async function* taskLines({ source, chunks }: RepeatableInput): AsyncGenerator<{ text: string; place: LinePlace }> {
+async function* taskLines({ source, chunks }: RepeatableInput): AsyncGenerator<{ text: string; place: LineLocation }> {
   let line = 0;
   for await (const text of textLines(chunks(), source)) {
     line += 1;

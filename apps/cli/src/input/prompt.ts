@@ -3,7 +3,7 @@ import { codeOf } from '@reeve/base';
 import { interrupted } from '../cli-error.ts';
 
 /** Prompts on the terminal and returns the answer. @throws CliError `interrupted` on Ctrl-C and Ctrl-D */
-export async function askPerson(question: string, signal: AbortSignal): Promise<string> {
+export async function prompt(question: string, signal: AbortSignal): Promise<string> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   try {
     return (await terminal.question(question, { signal })).trim();

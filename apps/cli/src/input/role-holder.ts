@@ -10,7 +10,7 @@ const OTHERS = /^(sasl|x509|ip):.+$/s;
  *
  * @throws CliError `usage`
  */
-export function roleHolder(text: string): string {
+export function parseIdentity(text: string): string {
   const given = text.trim();
   const [, user, secret] = DIGEST.exec(given) ?? [];
   if (user !== undefined && secret !== undefined) {

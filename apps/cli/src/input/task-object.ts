@@ -13,7 +13,7 @@ export type Reading<T> = { readonly value: T } | { readonly problem: string };
 /** A duration in a file: a string such as `5m`, or milliseconds. */
 export const durationIn = amountIn(z.int().min(0).max(DURATION_MS_MAX), parseDuration);
 /** A memory size in a file: a string such as `2G`, or MiB. */
-export const memoryIn = amountIn(z.int(), parseMemory);
+export const memoryField = amountIn(z.int(), parseMemory);
 
 /** Accepts a number, or a string that `parse` converts to one. */
 function amountIn(number: z.ZodInt, parse: (text: string) => number) {
@@ -53,7 +53,7 @@ const settings = {
   keys: z.array(z.string()).optional(),
   unique: z.union([z.string(), unique], 'must be a key, or an object with one').optional(),
   on: z.record(z.string(), z.string('must be text: put it in quotes')).optional(),
-  memory: memoryIn.optional(),
+  memory: memoryField.optional(),
   tags: z.record(z.string(), z.string('must be text: put it in quotes')).optional(),
   notify: z.string().optional(),
   retryOf: z.string().optional(),

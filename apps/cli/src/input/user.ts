@@ -6,7 +6,7 @@ import { optionValue } from './option-value.ts';
 
 /** Parser for `--run-as`: a local user name or uid. */
 export const runnerUser = optionValue((text: string): RunnerUser => {
-  const user = userIn(readFileSync('/etc/passwd', 'utf8'), text) ?? userIn(directoryEntry(text), text);
+  const user = findUser(readFileSync('/etc/passwd', 'utf8'), text) ?? findUser(directoryEntry(text), text);
   if (user === undefined) throw usageError(`User ${quote(text)} does not exist on this machine`);
   const ownId = process.getuid?.();
   if (ownId === 0 || ownId === user.uid) return user;
@@ -14,7 +14,7 @@ export const runnerUser = optionValue((text: string): RunnerUser => {
 });
 
 /** Finds a user in /etc/passwd format. */
-export function userIn(lines: string, nameOrId: string): RunnerUser | undefined {
+export function findUser(lines: string, nameOrId: string): RunnerUser | undefined {
   for (const line of lines.split('\n')) {
     const [name = '', , uid = '', gid, , home = '/'] = line.split(':');
     if (name !== '' && (name === nameOrId || uid === nameOrId))

@@ -9,7 +9,7 @@ export interface RawMetrics {
 }
 
 /** The address of the metrics and health endpoints. */
-export interface MetricsPlace {
+export interface MetricsAddress {
   readonly port: number;
   readonly host: string;
 }
@@ -31,7 +31,7 @@ export function withMetrics(command: Command): Command {
 }
 
 /** Returns undefined if metrics are disabled. @throws CliError `usage` */
-export function metricsPlace({ metricsPort, metricsHost }: RawMetrics): MetricsPlace | undefined {
+export function metricsAddress({ metricsPort, metricsHost }: RawMetrics): MetricsAddress | undefined {
   if (metricsPort !== undefined) return { port: metricsPort, host: metricsHost ?? DEFAULT_HOST };
   if (metricsHost === undefined) return undefined;
   throw usageError('--metrics-host requires --metrics-port', 'Add --metrics-port PORT.');

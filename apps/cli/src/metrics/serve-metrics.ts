@@ -1,6 +1,6 @@
 import type { Logger } from '@reeve/base';
 import type { Registry } from 'prom-client';
-import { metricsPlace, type RawMetrics } from './metrics-options.ts';
+import { metricsAddress, type RawMetrics } from './metrics-options.ts';
 
 /** Idle timeout of connections. */
 const IDLE_MS = 30_000;
@@ -33,7 +33,7 @@ export async function serveMetrics<M extends ProcessMetrics>(
   load: () => Promise<M>,
   logger: Logger,
 ): Promise<ServedMetrics<M> | undefined> {
-  const place = metricsPlace(raw);
+  const place = metricsAddress(raw);
   if (place === undefined) return undefined;
   const { plain, serveHttp } = await import('@reeve/admin');
   const metrics = await load();

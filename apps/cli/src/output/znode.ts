@@ -16,7 +16,7 @@ export function aclText(acl: readonly Acl[]): string {
 }
 
 /** Returns the owning session of an ephemeral znode, or undefined for other znodes. */
-export function ownerOf({ ephemeralOwner }: Stat): string | undefined {
+export function ownerSession({ ephemeralOwner }: Stat): string | undefined {
   return ephemeralOwner === NO_SESSION ? undefined : `0x${ephemeralOwner.replace(/^0+/, '')}`;
 }
 
@@ -29,7 +29,7 @@ export function statDetails(stat: Stat, acl: readonly Acl[] | undefined, now: nu
     ['created', `${formatTime(stat.ctime, now)}, zxid ${zxidText(stat.czxid)}`],
     ['modified', `${formatTime(stat.mtime, now)}, zxid ${zxidText(stat.mzxid)}`],
     ['last child', `zxid ${zxidText(stat.pzxid)}`],
-    ['ephemeral', ownerOf(stat) === undefined ? undefined : `owned by session ${ownerOf(stat)}`],
+    ['ephemeral', ownerSession(stat) === undefined ? undefined : `owned by session ${ownerSession(stat)}`],
     ['acl', acl === undefined ? undefined : aclText(acl)],
   ];
 }

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { Life } from '@reeve/agent/end-life';
+import type { ProcessResources } from '@reeve/agent/expire-session';
 import { messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { CliError } from '../cli-error.ts';
@@ -42,7 +42,7 @@ export class Child {
   readonly #stop: AbortSignal;
   #isReady = false;
   #hasExited = false;
-  #life: Life | undefined;
+  #resources: ProcessResources | undefined;
 
   constructor({ name, args, log, env, stop }: ChildOptions) {
     this.#stop = stop;
@@ -72,8 +72,8 @@ export class Child {
   }
 
   /** The session and runner processes to clean up if the child dies. */
-  get life(): Life | undefined {
-    return this.#life;
+  get resources(): ProcessResources | undefined {
+    return this.#resources;
   }
 
   get pid(): number | undefined {
@@ -121,8 +121,8 @@ export class Child {
       child.on('message', (message: ToParent) => {
         if (message.kind === 'ready') return resolve(message.facts);
         if (message.kind === 'signalled') return this.#onSignalled();
-        if (message.kind === 'life') {
-          this.#life = message.life;
+        if (message.kind === 'resources') {
+          this.#resources = message.resources;
           return;
         }
         const { exitCode, advice, message: reason } = message.report;

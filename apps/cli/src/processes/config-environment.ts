@@ -3,7 +3,7 @@ import type { JsonValue } from '@reeve/configuration';
 /**
  * Maps config values to environment variables: `billing/limits/max` to `BILLING_LIMITS_MAX`. Non-strings become JSON.
  */
-export function environmentOf(
+export function toEnvironment(
   values: ReadonlyMap<string, JsonValue>,
   prefix: string,
 ): Readonly<Record<string, string>> {

@@ -6,7 +6,7 @@ import { messageOf } from '@reeve/base';
 import type { JsonValue } from '@reeve/configuration';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
-import { environmentOf } from './config-environment.ts';
+import { toEnvironment } from './config-environment.ts';
 import { openTemplate } from './config-template.ts';
 import { fileInCommand } from './file-in-command.ts';
 
@@ -95,7 +95,7 @@ async function createRenderer({ file, template }: ConfigFileOptions): Promise<Re
 }
 
 function envLines(values: ReadonlyMap<string, JsonValue>): string {
-  const lines = Object.entries(environmentOf(values, '')).map(([name, value]) => `${name}=${quoted(value)}\n`);
+  const lines = Object.entries(toEnvironment(values, '')).map(([name, value]) => `${name}=${quoted(value)}\n`);
   return lines.join('');
 }
 

@@ -1,10 +1,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { Life } from '@reeve/agent/end-life';
+import type { ProcessResources } from '@reeve/agent/expire-session';
 import { type Backoff, backoffMs } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { Settings } from '../settings.ts';
-import { speaksForUs, tellParent } from './parent.ts';
+import { isSupervised, sendToParent } from './parent.ts';
 
 /** The first message to the watcher process. */
 export interface Watched {
@@ -23,7 +23,7 @@ const backoff: Backoff = { baseMs: 100, factor: 4, ceilingMs: 60_000, jitter: 0.
  */
 export class CrashWatch {
   readonly #settings: Pick<Settings, 'connect' | 'auth' | 'tls'>;
-  #session: Life['session'] | undefined;
+  #session: ProcessResources['session'] | undefined;
   #runners: readonly number[] = [];
   #watcher: ChildProcess | undefined;
   #deaths = 0;
@@ -32,7 +32,7 @@ export class CrashWatch {
     this.#settings = settings;
   }
 
-  session(session: Life['session']): void {
+  session(session: ProcessResources['session']): void {
     this.#session = session;
     this.#notify();
   }
@@ -50,11 +50,11 @@ export class CrashWatch {
 
   #notify(): void {
     if (this.#session === undefined) return;
-    const life: Life = { session: this.#session, runners: this.#runners };
-    if (speaksForUs()) void tellParent({ kind: 'life', life });
+    const resources: ProcessResources = { session: this.#session, runners: this.#runners };
+    if (isSupervised()) void sendToParent({ kind: 'resources', resources });
     else {
       this.#watcher ??= this.#start();
-      this.#watcher.stdin?.write(`${JSON.stringify(life)}\n`);
+      this.#watcher.stdin?.write(`${JSON.stringify(resources)}\n`);
     }
   }
 

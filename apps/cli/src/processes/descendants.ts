@@ -4,13 +4,13 @@ import { spawnSync } from 'node:child_process';
 const LIST_MS_MAX = 1_000;
 
 /** Returns all descendants of a process, or none if `ps` is unavailable. */
-export function descendantsOf(pid: number): readonly number[] {
+export function findDescendants(pid: number): readonly number[] {
   const { stdout } = spawnSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8', timeout: LIST_MS_MAX });
-  return stdout ? descendantsIn(stdout, pid) : [];
+  return stdout ? parseDescendants(stdout, pid) : [];
 }
 
 /** Finds descendants in a process list with a `pid ppid` pair on each line. */
-export function descendantsIn(list: string, pid: number): readonly number[] {
+export function parseDescendants(list: string, pid: number): readonly number[] {
   const childrenOf = new Map<number, number[]>();
   for (const line of list.split('\n')) {
     const [child, parent] = line.trim().split(/\s+/).map(Number);

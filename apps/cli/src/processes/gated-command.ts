@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { runLine } from './run-command.ts';
+import { runCommand } from './run-command.ts';
 
 /** A command that may only run while a lock, lease or similar is held. */
-export interface HeldLine {
+export interface GatedCommand {
   readonly line: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   /** The command's standard input. Inherited by default. */
@@ -20,7 +20,7 @@ export interface HeldLine {
 }
 
 /** The exit code of the command, and what caused it to exit. */
-export interface HeldEnd {
+export interface GatedExit {
   readonly by: 'itself' | 'loss' | 'stop' | 'request';
   readonly exitCode: number;
 }
@@ -28,11 +28,11 @@ export interface HeldEnd {
 /**
  * Runs a command and stops it on loss, revocation or shutdown.
  *
- * @throws the errors of `runLine`
+ * @throws the errors of `runCommand`
  */
-export async function runHeld(held: HeldLine): Promise<HeldEnd> {
+export async function runGated(held: GatedCommand): Promise<GatedExit> {
   const { lost, stop, asked, graceMs } = held;
-  const running = await runLine(held.line, held.env, held.input);
+  const running = await runCommand(held.line, held.env, held.input);
   const ended = new AbortController();
   const { signal } = ended;
   const fired = (what: AbortSignal) => (what.aborted ? Promise.resolve() : once(what, 'abort', { signal }));

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
-import type { Life } from '@reeve/agent/end-life';
+import type { ProcessResources } from '@reeve/agent/expire-session';
 import { messageOf } from '@reeve/base';
 import getPort from 'get-port';
 import { clientTls } from '../input/tls-files.ts';
 import { identityEnvironment, type LogLevel, type Settings } from '../settings.ts';
 import { CONSOLE_PORT } from './console-port.ts';
-import { type KeptEvent, KeptProcess } from './supervised-process.ts';
+import { SupervisedProcess, type SupervisorEvent } from './supervised-process.ts';
 
-export interface BoxOptions {
+export interface LocalClusterOptions {
   readonly dataDir: string;
   readonly port: number;
   readonly host: string;
@@ -45,18 +45,18 @@ const graceMs = { console: 2_000, worker: 8_000, agent: 11_000, master: 3_000, c
 const CONSOLE_HOST = '127.0.0.1';
 
 /** Runs and supervises a coordinator, masters, workers, an agent and a console as child processes. */
-export class Box {
-  readonly #options: BoxOptions;
-  readonly #onEvent: (event: KeptEvent) => void;
-  #coordinator: KeptProcess | undefined;
-  #masters: readonly KeptProcess[] = [];
-  #workers: readonly KeptProcess[] = [];
-  #agent: KeptProcess | undefined;
-  #console: KeptProcess | undefined;
+export class LocalCluster {
+  readonly #options: LocalClusterOptions;
+  readonly #onEvent: (event: SupervisorEvent) => void;
+  #coordinator: SupervisedProcess | undefined;
+  #masters: readonly SupervisedProcess[] = [];
+  #workers: readonly SupervisedProcess[] = [];
+  #agent: SupervisedProcess | undefined;
+  #console: SupervisedProcess | undefined;
   #consoleLink: string | undefined;
   #port: number;
 
-  constructor(options: BoxOptions, onEvent: (event: KeptEvent) => void) {
+  constructor(options: LocalClusterOptions, onEvent: (event: SupervisorEvent) => void) {
     this.#options = options;
     this.#onEvent = onEvent;
     this.#port = options.port;
@@ -142,14 +142,14 @@ export class Box {
     }
   }
 
-  #superviseMany(count: number, kind: string, args: (name: string) => readonly string[]): readonly KeptProcess[] {
+  #superviseMany(count: number, kind: string, args: (name: string) => readonly string[]): readonly SupervisedProcess[] {
     return Array.from({ length: count }, (_, at) => {
       const name = `${kind}-${at + 1}`;
       return this.#supervise(name, () => args(name));
     });
   }
 
-  #supervise(name: string, args: () => readonly string[]): KeptProcess {
+  #supervise(name: string, args: () => readonly string[]): SupervisedProcess {
     // The namespace selected in the user's shell must not apply to the cluster.
     const env = { ...identityEnvironment(this.#options), REEVE_NAMESPACE: undefined };
     const child = () => ({
@@ -159,14 +159,18 @@ export class Box {
       env,
       stop: this.#options.stop,
     });
-    return new KeptProcess({ child, onEvent: this.#onEvent, onDead: (life) => void this.#endLife(life) });
+    return new SupervisedProcess({
+      child,
+      onEvent: this.#onEvent,
+      onDead: (resources) => void this.#expireSession(resources),
+    });
   }
 
   /** Expires a dead process's session, so that failover is immediate. If this fails, the session times out. */
-  async #endLife(life: Life): Promise<void> {
-    const { endLife } = await import('@reeve/agent/end-life');
+  async #expireSession(resources: ProcessResources): Promise<void> {
+    const { expireSession } = await import('@reeve/agent/expire-session');
     const { auth, tls } = this.#options;
-    await endLife(life, { servers: this.connect, auth, ...clientTls(tls) }).catch(() => undefined);
+    await expireSession(resources, { servers: this.connect, auth, ...clientTls(tls) }).catch(() => undefined);
   }
 
   #coordinatorArgs(): readonly string[] {

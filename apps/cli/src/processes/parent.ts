@@ -1,4 +1,4 @@
-import type { Life } from '@reeve/agent/end-life';
+import type { ProcessResources } from '@reeve/agent/expire-session';
 import type { Report } from '../report-error.ts';
 
 /** An IPC message from a child to the `reeve` that started it. */
@@ -8,7 +8,7 @@ export type ToParent =
   /** The child failed. */
   | { readonly kind: 'failed'; readonly report: Report }
   /** What to clean up if the child dies. */
-  | { readonly kind: 'life'; readonly life: Life }
+  | { readonly kind: 'resources'; readonly resources: ProcessResources }
   /** The child received a stop signal, and the parent decides what to do. */
   | { readonly kind: 'signalled' };
 
@@ -27,7 +27,7 @@ export function parentEnvironment(): Readonly<Record<string, string>> {
  * Whether the parent is a `reeve` that reports errors for this process. Both checks are needed: other programs also
  * open IPC channels, and processes started by tasks inherit the variable.
  */
-export function speaksForUs(): boolean {
+export function isSupervised(): boolean {
   return hasParent() && process.env[PARENT_VARIABLE] === String(process.ppid);
 }
 
@@ -37,7 +37,7 @@ function hasParent(): boolean {
 }
 
 /** Sends a message to the parent, if there is one. Resolves once it is sent. */
-export function tellParent(message: ToParent): Promise<void> {
+export function sendToParent(message: ToParent): Promise<void> {
   return new Promise((resolve) => {
     if (hasParent()) process.send?.(message, undefined, undefined, () => resolve());
     else resolve();
@@ -50,7 +50,7 @@ export function onParentGone(listener: () => void): void {
 }
 
 /** Calls `listener` when the parent `reeve` requests a stop or exits, or at once if it has already exited. */
-export function onStopOrder(listener: () => void): void {
+export function onStopRequest(listener: () => void): void {
   if (process.send === undefined || process.env[PARENT_VARIABLE] === undefined) return;
   if (process.connected !== true) return listener();
   process.once('disconnect', listener);

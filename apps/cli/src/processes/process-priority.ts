@@ -9,7 +9,7 @@ const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/;
  * Lowers the CPU priority of this process and its children; never raises it. By default this applies only when the
  * coordinator is local, because all tasks depend on the coordinator. A value of 0 leaves the priority unchanged.
  */
-export function stepBack(connect: string, nice?: number): void {
+export function lowerProcessPriority(connect: string, nice?: number): void {
   const niceness = nice ?? defaultNiceness(connect);
   if (niceness === 0) return;
   try {

@@ -12,7 +12,7 @@ const ARGUMENTS_AT = 45;
  * Overwrites passwords in the command line and environment that /proc exposes, where tasks could read them. The process
  * keeps its own copies. Does nothing where this is not permitted, such as outside Linux.
  */
-export function hideSecrets(): void {
+export function redactSecrets(): void {
   const { REEVE_AUTH } = process.env;
   // Assigning copies the value out of the original environment block.
   if (REEVE_AUTH !== undefined) process.env.REEVE_AUTH = REEVE_AUTH;
@@ -26,7 +26,7 @@ export function hideSecrets(): void {
     const memory = openSync('/proc/self/mem', 'r+');
     const shown = Buffer.alloc(to - from);
     readSync(memory, shown, 0, shown.length, from);
-    for (const { start, end } of secretsIn(shown))
+    for (const { start, end } of findSecrets(shown))
       writeSync(memory, Buffer.alloc(end - start, '*'), 0, end - start, from + start);
     closeSync(memory);
   } catch {
@@ -35,7 +35,7 @@ export function hideSecrets(): void {
 }
 
 /** Finds the secrets in a block of null-terminated arguments and variables. */
-export function secretsIn(shown: Buffer): readonly { readonly start: number; readonly end: number }[] {
+export function findSecrets(shown: Buffer): readonly { readonly start: number; readonly end: number }[] {
   const found: { start: number; end: number }[] = [];
   let isValue = false;
   for (let at = 0; at < shown.length; ) {

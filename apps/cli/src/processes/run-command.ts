@@ -6,7 +6,7 @@ import { setTimeout, sleep } from '@reeve/base/timers';
 import { startFailure } from '@reeve/worker/start-failure';
 import { CliError, usageError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
-import { descendantsOf } from './descendants.ts';
+import { findDescendants } from './descendants.ts';
 
 /** Shells report death by signal as 128 plus the signal number. */
 const SIGNALLED = 128;
@@ -36,11 +36,11 @@ export interface EndOptions {
  * @throws CliError `command_failed` with exit code 127 if the command is not found or 126 if it is not executable;
  * `usage` if the command is empty
  */
-export async function runLine(
+export async function runCommand(
   line: readonly string[],
   env: Readonly<Record<string, string | undefined>> = {},
   input?: Uint8Array,
-): Promise<RunningLine> {
+): Promise<RunningCommand> {
   const [file = '', ...rest] = line;
   if (file === '') throw usageError('Missing command after "--"');
   // On a terminal the command stays in this process group, so that it can read input and receive Ctrl-C.
@@ -55,11 +55,11 @@ export async function runLine(
   });
   // The command may exit without reading all its input.
   child.stdin?.on('error', () => undefined).end(input);
-  return new RunningLine(child, group);
+  return new RunningCommand(child, group);
 }
 
 /** A running user command and its descendants. They do not outlive this process, even if it is killed. */
-export class RunningLine {
+export class RunningCommand {
   readonly pid: number;
   /** Resolves with the exit code, or 128 plus the signal number. Never rejects. */
   readonly ended: Promise<number>;
@@ -88,7 +88,7 @@ export class RunningLine {
    * all have exited. SIGINT is not forwarded on a terminal, which has already sent it to the whole group.
    */
   async end({ graceMs, signal = 'SIGTERM' }: EndOptions): Promise<number> {
-    const started = this.#group === 'ours' ? descendantsOf(this.pid) : [];
+    const started = this.#group === 'ours' ? findDescendants(this.pid) : [];
     const all = this.#group === 'ours' ? [this.pid, ...started] : [-this.pid];
     if (this.#group === 'own' || signal !== 'SIGINT') for (const id of all) send(id, signal);
     let reapDeadline = Number.POSITIVE_INFINITY;

@@ -3,14 +3,14 @@ import { sleep } from '@reeve/base/timers';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
-import { onParentGone, tellParent } from './parent.ts';
+import { onParentGone, sendToParent } from './parent.ts';
 
 /** A long-running server process. */
 export interface Service {
   /** Start-up facts, sent to the parent and printed with --json. */
   readonly facts: Readonly<Record<string, unknown>>;
   /** The start-up message for text output. */
-  readonly sentence: string;
+  readonly message: string;
   /** Shuts down gracefully. */
   stop(): Promise<void>;
   /** Aborted with the error if the service fails. */
@@ -27,8 +27,8 @@ export interface Service {
 export async function serve({ output, stop }: Context, service: Service): Promise<ExitCode> {
   const parentGone = new AbortController();
   onParentGone(() => parentGone.abort());
-  await tellParent({ kind: 'ready', facts: service.facts });
-  await output.show(service.facts, () => service.sentence);
+  await sendToParent({ kind: 'ready', facts: service.facts });
+  await output.show(service.facts, () => service.message);
   // A closed standard output does not stop a service.
   const { failed } = service;
   const end = AbortSignal.any([stop, parentGone.signal, ...(failed === undefined ? [] : [failed])]);

@@ -1,5 +1,5 @@
 import { EXIT_CODES } from '../exit-codes.ts';
-import { onStopOrder, speaksForUs, tellParent } from './parent.ts';
+import { isSupervised, onStopRequest, sendToParent } from './parent.ts';
 
 /**
  * Signals this close together count as one. systemd signals every process of a service, a terminal signals the whole
@@ -21,8 +21,8 @@ export function stopSignal(): AbortSignal {
   };
   for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     // A parent `reeve` stops its children in order, even if all of them were signalled.
-    process.on(name, () => (speaksForUs() ? void tellParent({ kind: 'signalled' }) : onSignal(name)));
+    process.on(name, () => (isSupervised() ? void sendToParent({ kind: 'signalled' }) : onSignal(name)));
   }
-  onStopOrder(() => stop.abort('SIGTERM'));
+  onStopRequest(() => stop.abort('SIGTERM'));
   return stop.signal;
 }

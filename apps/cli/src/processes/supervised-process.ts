@@ -1,4 +1,4 @@
-import type { Life } from '@reeve/agent/end-life';
+import type { ProcessResources } from '@reeve/agent/expire-session';
 import { type Backoff, backoffMs } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { Child, type ChildOptions, type Exit } from './child.ts';
@@ -7,28 +7,28 @@ const restartBackoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 10_000, jit
 /** After this much uptime, the restart backoff resets. */
 const RECOVERED_MS = 30_000;
 
-export type KeptEvent =
+export type SupervisorEvent =
   | { readonly kind: 'died'; readonly name: string; readonly exit: Exit; readonly restartInMs: number }
   | { readonly kind: 'not_started'; readonly name: string; readonly reason: string }
   | { readonly kind: 'restarted'; readonly name: string; readonly pid: number | undefined };
 
-export interface KeptOptions {
+export interface SupervisorOptions {
   /** Called before each start. */
   readonly child: () => ChildOptions;
-  readonly onEvent: (event: KeptEvent) => void;
+  readonly onEvent: (event: SupervisorEvent) => void;
   /** Called when the process dies, with the session and runners to clean up. */
-  readonly onDead?: (life: Life) => void;
+  readonly onDead?: (resources: ProcessResources) => void;
 }
 
 /** A child process that is restarted with backoff when it exits. */
-export class KeptProcess {
-  readonly #options: KeptOptions;
+export class SupervisedProcess {
+  readonly #options: SupervisorOptions;
   readonly #stopping = new AbortController();
   #child: Child;
   #startedAt = Date.now();
 
   /** Starts the process. */
-  constructor(options: KeptOptions) {
+  constructor(options: SupervisorOptions) {
     this.#options = options;
     this.#child = new Child(options.child());
   }
@@ -62,7 +62,7 @@ export class KeptProcess {
     for (let failures = 1; ; failures += 1) {
       const exit = await this.#child.exited;
       if (signal.aborted) return;
-      if (this.#child.life !== undefined) this.#options.onDead?.(this.#child.life);
+      if (this.#child.resources !== undefined) this.#options.onDead?.(this.#child.resources);
       if (Date.now() - this.#startedAt > RECOVERED_MS) failures = 1;
       const restartInMs = backoffMs(restartBackoff, failures, Math.random);
       this.#options.onEvent({ kind: 'died', name: this.#child.name, exit, restartInMs });

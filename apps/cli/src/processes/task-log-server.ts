@@ -1,4 +1,4 @@
-import type { Asked, TokenServer } from '@reeve/agent/token-server';
+import type { AuthorizedRequest, TokenServer } from '@reeve/agent/token-server';
 import { type Logger, messageOf } from '@reeve/base';
 import type { TaskId } from '@reeve/tasks';
 import type { ServedTaskLogs, TaskLogs } from '@reeve/worker';
@@ -85,8 +85,8 @@ export class TaskLogServer implements ServedTaskLogs {
 }
 
 /** `GET /tasks/ID/ATTEMPT?worker=ID&from=BYTE`: returns a chunk of the log, starting at or after that offset. */
-async function answer(logs: TaskLogs, { request, response, words, query }: Asked): Promise<void> {
-  const [resource, taskId = '', attempt = ''] = words;
+async function answer(logs: TaskLogs, { request, response, segments, query }: AuthorizedRequest): Promise<void> {
+  const [resource, taskId = '', attempt = ''] = segments;
   const asked = { taskId: taskId as TaskId, attempt: Number(attempt), workerId: query.get('worker') ?? '' };
   const from = Number.parseInt(query.get('from') ?? '', 10) || 0;
   const piece = request.method === 'GET' && resource === 'tasks' ? await logs.read(asked, from) : undefined;

@@ -1,20 +1,20 @@
 import { CodedError, codeOf } from '@reeve/base';
 import { CliError } from '../cli-error.ts';
-import { type NoSession, whyNoSession } from '../connection-diagnosis.ts';
+import { type Diagnosis, diagnoseConnection } from '../connection-diagnosis.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { Settings } from '../settings.ts';
 
 /** The coordinator address and how long to wait for it. */
-export interface Reach extends Pick<Settings, 'connect' | 'tls'> {
+export interface ConnectTarget extends Pick<Settings, 'connect' | 'tls'> {
   /** If set, retry for `waitMs` during a leader election, and call `onWait` once. */
-  readonly election?: { readonly waitMs: number; readonly onWait: (why: NoSession) => void };
+  readonly election?: { readonly waitMs: number; readonly onWait: (why: Diagnosis) => void };
 }
 
 /**
  * Runs `start` and replaces a connection failure with a diagnosis. Takes a callback so that this module does not import
  * the client, which commands that never connect should not load.
  */
-export async function reach<T>(target: Reach, start: () => Promise<T>): Promise<T> {
+export async function withConnectionDiagnosis<T>(target: ConnectTarget, start: () => Promise<T>): Promise<T> {
   const { election } = target;
   const giveUpAt = performance.now() + (election?.waitMs ?? 0);
   for (let tries = 1; ; tries += 1) {
@@ -24,7 +24,7 @@ export async function reach<T>(target: Reach, start: () => Promise<T>): Promise<
       const reason = findConnectionError(error);
       if (reason === undefined) throw error;
       if (reason.code === 'auth_failed') throw refused(target.connect, reason.text, error);
-      const why = await whyNoSession(target, reason.text);
+      const why = await diagnoseConnection(target, reason.text);
       const isTransient = why.cause === 'no_quorum' || why.cause === 'too_busy';
       if (!isTransient || performance.now() > giveUpAt) throw unreachable(why, error);
       if (tries === 1) election?.onWait(why);
@@ -43,7 +43,7 @@ function findConnectionError(error: unknown): { readonly code: string; readonly 
   return undefined;
 }
 
-function unreachable({ message, advice }: NoSession, cause: unknown): CliError {
+function unreachable({ message, advice }: Diagnosis, cause: unknown): CliError {
   return new CliError({ code: 'unreachable', exitCode: EXIT_CODES.unreachable, advice }, message, { cause });
 }
 

@@ -50,7 +50,7 @@ export async function* planImport(options: ImportOptions, znodes: readonly Expor
 }
 
 /** Executes a plan, parents first. Rejected znodes are reported and their descendants skipped. */
-export async function carryOut(options: ImportOptions, plan: readonly Planned[]): Promise<ImportReport> {
+export async function executeImport(options: ImportOptions, plan: readonly Planned[]): Promise<ImportReport> {
   const counts = { create: 0, overwrite: 0, unchanged: 0, conflict: 0 };
   const failed = new Map<string, string>();
   const parents = new Set<string>();

@@ -2,24 +2,23 @@ import { CodedError } from '@reeve/base';
 import * as z from 'zod';
 import type { AgentRecord, FleetRecord, FleetState, HostPlan, HostRecord } from './fleet.ts';
 
-/** The version of all records of fleets. */
+/** The format version of all fleet records. */
 const VERSION = 1;
 
-/** Facts of a record that cannot be read. */
 export interface FleetRecordFacts {
   readonly code: 'fleet_unreadable';
   readonly record: keyof Records;
   readonly issue: string;
 }
 
-/** A znode of a fleet or a host holds what this release cannot read. */
+/** A fleet or host znode contains a record that this version cannot decode. */
 export class FleetRecordError extends CodedError<FleetRecordFacts> {
   constructor(record: keyof Records, issue: string) {
-    super({ code: 'fleet_unreadable', record, issue }, `cannot read the ${record} record: ${issue}`);
+    super({ code: 'fleet_unreadable', record, issue }, `Cannot decode the ${record} record: ${issue}`);
   }
 }
 
-/** The records by name. */
+/** The record types by name. */
 export interface Records {
   readonly fleet: FleetRecord;
   readonly 'fleet state': FleetState;
@@ -112,17 +111,17 @@ const types: { readonly [Name in keyof Records]: z.ZodType<Records[Name]> } = {
   }),
 };
 
-/** The bytes of a record. */
 export function encodeRecord<Name extends keyof Records>(_name: Name, record: Records[Name]): Buffer {
   return Buffer.from(JSON.stringify({ v: VERSION, ...record }));
 }
 
-/** Reads a record; throws a `FleetRecordError`. */
+/** @throws FleetRecordError */
 export function decodeRecord<Name extends keyof Records>(name: Name, data: Uint8Array | null): Records[Name] {
-  if (data === null) throw new FleetRecordError(name, 'it holds no data');
+  if (data === null) throw new FleetRecordError(name, 'the znode has no data');
   try {
     const raw = JSON.parse(Buffer.from(data).toString('utf8')) as { readonly v?: unknown };
-    if (raw.v !== VERSION) throw new FleetRecordError(name, `its version is ${JSON.stringify(raw.v)}, ours ${VERSION}`);
+    if (raw.v !== VERSION)
+      throw new FleetRecordError(name, `unsupported version ${JSON.stringify(raw.v)}, expected ${VERSION}`);
     return types[name].parse(raw);
   } catch (error) {
     if (error instanceof FleetRecordError) throw error;

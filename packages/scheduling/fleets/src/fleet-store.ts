@@ -5,7 +5,6 @@ import { decodeRecord, encodeRecord, type Records } from './codec.ts';
 import type { AgentRecord, FleetRecord, FleetState, HostRecord } from './fleet.ts';
 import { type FleetFolder, FleetPlaces } from './paths.ts';
 
-/** A fleet as it is stored. */
 export interface StoredFleet {
   readonly name: string;
   readonly record: FleetRecord;
@@ -13,31 +12,31 @@ export interface StoredFleet {
   readonly state: FleetState;
 }
 
-/** A machine on which workers of fleets can run, or could. */
+/** A host that can run fleet workers. */
 export interface StoredHost {
   readonly host: string;
-  /** Missing while its agent is away. */
+  /** Absent while the agent is offline. */
   readonly agent?: AgentRecord;
   readonly drain?: HostRecord['drain'];
 }
 
 /**
- * What came of a write. `not_initialised`: no master of this release has run below this root. `still_planned`: a fleet with
- * this name was deleted, and no primary has seen that yet.
+ * The result of a write. `not_initialised`: no master of this version has run under this root. `still_planned`: a fleet
+ * with this name was deleted, and no primary has processed the deletion yet.
  */
 export type FleetWritten = 'written' | 'changed_meanwhile' | 'not_initialised' | 'still_planned';
 
-/** Fleets and hosts as znodes, for whoever asks for them. */
+/** Reads and writes the znodes of fleets and hosts. */
 export class FleetStore {
   readonly #client: Coordination;
-  readonly #places: FleetPlaces;
+  readonly #paths: FleetPlaces;
 
   constructor(client: Coordination, root: string) {
     this.#client = client;
-    this.#places = new FleetPlaces(root);
+    this.#paths = new FleetPlaces(root);
   }
 
-  /** All fleets, by name. */
+  /** Lists all fleets, sorted by name. */
   async fleets(): Promise<readonly StoredFleet[]> {
     return this.#fleets(await this.#names('fleets'));
   }
@@ -46,79 +45,79 @@ export class FleetStore {
     return (await this.#fleets([name]))[0];
   }
 
-  /** Writes a fleet over the version that was read, or as a new one. */
+  /** Creates a fleet, or updates it if it still has the version in `before`. */
   async write(name: string, record: FleetRecord, before: StoredFleet | undefined): Promise<FleetWritten> {
-    // Revisions are counted anew: its workers would be taken for those of the new one.
+    // Revision numbers restart at 1, so the old fleet's workers would be mistaken for the new one's.
     if (before === undefined && (await this.#isPlanned(name))) return 'still_planned';
-    const path = this.#places.path('fleets', name);
+    const path = this.#paths.path('fleets', name);
     const data = encodeRecord('fleet', record);
-    return this.#try(
+    return this.#commit(
       before === undefined ? { op: 'create', path, data } : { op: 'setData', path, data, version: before.version },
     );
   }
 
-  /** Deletes a fleet: its workers end when their tasks have. */
+  /** Deletes a fleet. Its workers exit after finishing their tasks. */
   remove({ name, version }: StoredFleet): Promise<FleetWritten> {
-    return this.#try({ op: 'delete', path: this.#places.path('fleets', name), version });
+    return this.#commit({ op: 'delete', path: this.#paths.path('fleets', name), version });
   }
 
-  /** All hosts whose agent is there, that have workers all the same, or that are drained. */
+  /** Lists the hosts that have an agent or planned workers, or are drained. */
   async hosts(): Promise<readonly StoredHost[]> {
     const names = await Promise.all([this.#names('agents'), this.#names('host-plans'), this.#names('hosts')]);
     const hosts = [...new Set(names.flat())].toSorted();
     const folders = ['agents', 'hosts', 'host-plans'] as const;
-    const paths = hosts.flatMap((host) => folders.map((folder) => this.#places.path(folder, host)));
+    const paths = hosts.flatMap((host) => folders.map((folder) => this.#paths.path(folder, host)));
     const found = await readAll(this.#client, paths);
     return hosts.flatMap((host, at): readonly StoredHost[] => {
-      const agent = recordOf('agent', found[3 * at]);
-      const drain = recordOf('host', found[3 * at + 1])?.drain;
-      const workers = recordOf('host plan', found[3 * at + 2])?.workers ?? [];
+      const agent = decodeResult('agent', found[3 * at]);
+      const drain = decodeResult('host', found[3 * at + 1])?.drain;
+      const workers = decodeResult('host plan', found[3 * at + 2])?.workers ?? [];
       if (agent === undefined && drain === undefined && workers.length === 0) return [];
       return [{ host, ...(agent && { agent }), ...(drain && { drain }) }];
     });
   }
 
-  /** Says from when to when nothing is to run on these hosts; `undefined`: they are used again. All at once. */
+  /** Drains the hosts in one transaction, or resumes them if `drain` is undefined. */
   async drain(hosts: readonly string[], drain: HostRecord['drain']): Promise<FleetWritten> {
     const known = new Set(await this.#names('hosts'));
     const parts = hosts.flatMap((host): readonly TransactionPart[] => {
-      const path = this.#places.path('hosts', host);
+      const path = this.#paths.path('hosts', host);
       if (drain === undefined) return known.has(host) ? [{ op: 'delete', path }] : [];
       const data = encodeRecord('host', { drain });
       return [known.has(host) ? { op: 'setData', path, data } : { op: 'create', path, data }];
     });
-    return parts.length === 0 ? 'written' : this.#try(...parts);
+    return parts.length === 0 ? 'written' : this.#commit(...parts);
   }
 
-  /** The token that agents and workers want to hear from whoever asks them: `fresh` where there was none. */
+  /** Returns the fleet token, storing `fresh` if there is none yet. */
   async ensureToken(fresh: string): Promise<string> {
     const known = await this.token();
     if (known !== undefined) return known;
     try {
-      await this.#client.create(this.#places.token, Buffer.from(fresh));
+      await this.#client.create(this.#paths.token, Buffer.from(fresh));
       return fresh;
     } catch (error) {
       if (codeOf(error) !== 'node_exists') throw error;
-      return String((await this.#client.getData(this.#places.token)).data);
+      return String((await this.#client.getData(this.#paths.token)).data);
     }
   }
 
-  /** What agents want to hear from whoever asks them; undefined while there never was one. */
+  /** Returns the fleet token, or undefined if none has been created. */
   async token(): Promise<string | undefined> {
-    const [found] = await this.#client.multiRead([{ op: 'getData', path: this.#places.token }]);
+    const [found] = await this.#client.multiRead([{ op: 'getData', path: this.#paths.token }]);
     return found !== undefined && 'data' in found ? String(found.data) : undefined;
   }
 
-  /** Those of these that are there. */
+  /** Reads the named fleets, skipping those that do not exist. */
   async #fleets(names: readonly string[]): Promise<readonly StoredFleet[]> {
     const folders = ['fleets', 'fleet-states'] as const;
-    const paths = names.flatMap((name) => folders.map((folder) => this.#places.path(folder, name)));
+    const paths = names.flatMap((name) => folders.map((folder) => this.#paths.path(folder, name)));
     const found = await readAll(this.#client, paths);
     return names.flatMap((name, at): readonly StoredFleet[] => {
       const [fleet, state] = [found[2 * at], found[2 * at + 1]];
       if (fleet === undefined || !('data' in fleet)) return [];
       const record = decodeRecord('fleet', fleet.data);
-      return [{ name, record, version: fleet.stat.version, state: recordOf('fleet state', state) ?? {} }];
+      return [{ name, record, version: fleet.stat.version, state: decodeResult('fleet state', state) ?? {} }];
     });
   }
 
@@ -126,17 +125,17 @@ export class FleetStore {
     const hosts = await this.#names('host-plans');
     const plans = await readAll(
       this.#client,
-      hosts.map((host) => this.#places.path('host-plans', host)),
+      hosts.map((host) => this.#paths.path('host-plans', host)),
     );
-    return plans.some((plan) => recordOf('host plan', plan)?.workers.some((worker) => worker.fleet === fleet));
+    return plans.some((plan) => decodeResult('host plan', plan)?.workers.some((worker) => worker.fleet === fleet));
   }
 
   async #names(folder: FleetFolder): Promise<readonly string[]> {
-    const [found] = await this.#client.multiRead([{ op: 'getChildren', path: this.#places.folder(folder) }]);
+    const [found] = await this.#client.multiRead([{ op: 'getChildren', path: this.#paths.folder(folder) }]);
     return found !== undefined && 'children' in found ? found.children.toSorted() : [];
   }
 
-  async #try(...parts: readonly TransactionPart[]): Promise<FleetWritten> {
+  async #commit(...parts: readonly TransactionPart[]): Promise<FleetWritten> {
     try {
       await this.#client.multi(parts);
       return 'written';
@@ -149,6 +148,9 @@ export class FleetStore {
   }
 }
 
-function recordOf<Name extends keyof Records>(name: Name, result: ReadResult | undefined): Records[Name] | undefined {
+function decodeResult<Name extends keyof Records>(
+  name: Name,
+  result: ReadResult | undefined,
+): Records[Name] | undefined {
   return result !== undefined && 'data' in result ? decodeRecord(name, result.data) : undefined;
 }

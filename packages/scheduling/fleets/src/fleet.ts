@@ -1,62 +1,62 @@
-/** How the workers of a fleet are replaced when its file changes. */
+/** The rolling deployment policy of a fleet. */
 export interface RollRule {
-  /** So many new workers become ready at the same time. */
+  /** Maximum number of new workers starting at once. */
   readonly parallel: number;
-  /** So many workers there may be beyond the wanted number. */
+  /** Maximum number of workers above the desired count. */
   readonly surge: number;
-  /** A new worker counts as healthy when it has been ready for so long. */
+  /** How long a new worker must be ready before it counts as healthy. */
   readonly healthyMs: number;
-  /** A new worker that is not healthy after so long is a bad sign. */
+  /** A new worker that is not healthy by this time is failing. */
   readonly deadlineMs: number;
-  /** What follows when a revision has failed: the last good one, or nothing. */
+  /** Whether a failed revision rolls back to the last good one, or the rollout stops. */
   readonly onFailure: 'back' | 'stop';
-  /** More than this share of failures among the first attempts, between 0 and 1, is a failure of the revision. */
+  /** The revision fails if the failure ratio of its first attempts exceeds this value, between 0 and 1. */
   readonly failuresMax?: number;
 }
 
-/** How the number of workers follows what waits for them. */
+/** The autoscaling policy of a fleet. */
 export interface ScaleRule {
   readonly min: number;
   readonly max: number;
-  /** The time in which the backlog is to be done, milliseconds. */
+  /** The target time for clearing the backlog. */
   readonly clearWithinMs: number;
 }
 
-/** What the workers of a fleet are, and where they run. */
+/** The configuration and placement of a fleet's workers. */
 export interface FleetSpec {
-  /** The SHA-256 of the archive that holds the handlers. Without it they are files of the host. */
+  /** The SHA-256 of the release archive. Without it, the handler files are on the host. */
   readonly release?: string;
-  /** Where hosts get the archive, when not from each other. */
+  /** A download URL, used when no other host has the archive. */
   readonly url?: string;
-  /** Handler modules, from the top of the release. */
+  /** Handler modules, relative to the release root. */
   readonly handlers: readonly string[];
-  /** Names of handlers without which a worker is not healthy. */
+  /** Handlers that a worker must have loaded to be healthy. */
   readonly offers: readonly string[];
-  /** A handler that each worker runs once before it takes tasks; one that fails there is not healthy. */
+  /** A handler that each worker runs once as a start-up check. */
   readonly check?: string;
   readonly commands: 'allowed' | 'refused';
-  /** So many workers in all, or on each host. */
+  /** The number of workers, in total or per host. */
   readonly count: number;
   readonly per: 'fleet' | 'host';
-  /** Labels that a host must have, each with the values that will do. */
+  /** Required host labels, each with its accepted values. */
   readonly hosts: Readonly<Record<string, readonly string[]>>;
   readonly slots: number;
-  /** Whether attempts of handlers share processes. */
+  /** Whether attempts share processes. */
   readonly processes?: 'shared';
   readonly queues: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly env: Readonly<Record<string, string>>;
-  /** Variables of the environment whose values stand in files of the host. */
+  /** Maps environment variables to the host files that contain their values. */
   readonly secrets: Readonly<Record<string, string>>;
-  /** What one worker may take of the memory of its host, mebibytes; 0: not limited. */
+  /** The memory limit of one worker in MiB; 0 for unlimited. */
   readonly memoryMb: number;
-  /** What runs is waited for so long when a worker is stopped. */
+  /** The graceful shutdown timeout of a worker. */
   readonly drainMs: number;
   readonly roll: RollRule;
   readonly scale?: ScaleRule;
 }
 
-/** One state of the file of a fleet. */
+/** One version of a fleet's spec. */
 export interface FleetRevision {
   readonly revision: number;
   readonly at: number;
@@ -65,69 +65,69 @@ export interface FleetRevision {
   readonly spec: FleetSpec;
 }
 
-/** What people want of a fleet: its latest revisions, the one that holds last. */
+/** The desired state of a fleet: its recent revisions, with the current one last. */
 export interface FleetRecord {
   readonly revisions: readonly FleetRevision[];
 }
 
-/** What became of a fleet, as the primary judges it. */
+/** The observed state of a fleet, written by the primary. */
 export interface FleetState {
   /** The last revision whose workers were all healthy. */
   readonly good?: number;
-  /** A revision that failed, and why. */
+  /** The last failed revision. */
   readonly failed?: { readonly revision: number; readonly reason: string };
-  /** How many workers the backlog wants, where the fleet has a `scale`. */
+  /** The current worker count of an autoscaled fleet. */
   readonly count?: number;
-  /** Since when fewer would do. */
+  /** Since when fewer workers would have been enough. */
   readonly lowSince?: number;
-  /** What keeps the fleet from being what it should. */
+  /** Why the fleet has not reached its desired state. */
   readonly problem?: string;
 }
 
-/** A worker that a host is to run. */
+/** A worker assigned to a host. */
 export interface PlannedWorker {
-  /** Names the process, and the worker. */
+  /** The name of the process and the worker. */
   readonly name: string;
   readonly fleet: string;
   readonly revision: number;
 }
 
-/** All that one host is to run. What it runs beside that is stopped. */
+/** The workers that one host should run. The agent stops all others. */
 export interface HostPlan {
   readonly workers: readonly PlannedWorker[];
-  /** What the workers are, by `fleet@revision`. */
+  /** Worker specs by `fleet@revision`. */
   readonly specs: Readonly<Record<string, FleetSpec>>;
 }
 
 /**
- * `starting`: not healthy yet. `failing`: not healthy in time, or ended too often; it is tried on. `stopping`: takes nothing
- * new and ends when its tasks have.
+ * `starting`: not healthy yet. `failing`: missed its deadline or crashed repeatedly, and is still being restarted.
+ * `stopping`: draining its tasks.
  */
 export type WorkerPhase = 'starting' | 'healthy' | 'failing' | 'stopping';
 
-/** What an agent says of one of its processes. */
+/** The state of a worker process, as reported by its agent. */
 export interface WorkerProcess extends PlannedWorker {
   readonly phase: WorkerPhase;
   readonly pid?: number;
-  /** How often it has ended by itself. */
+  /** The number of unexpected exits. */
   readonly exits: number;
-  /** Why it is not healthy, with the last lines that it wrote. */
+  /** Why the worker is not healthy, with its last log lines. */
   readonly reason?: string;
-  /** Its attempts, as long as they are counted. */
+  /** Counts of its first attempts. */
   readonly attempts?: { readonly succeeded: number; readonly failed: number };
-  /** A task that may run only once has been running there for a while: it is waited for, however long it takes. */
+  /** Set when an at-most-once task has been running for a while. A rollout never interrupts it. */
   readonly once?: 'running';
 }
 
-/** What an agent says of its machine. */
+/** The state of a host, as reported by its agent. */
 export interface AgentRecord {
   readonly host: string;
   readonly pid: number;
   readonly startedAt: number;
-  /** Where it serves releases and logs; `http://host:port`. */
+  /** The `http://host:port` address that serves releases and logs. */
   readonly address: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** What its workers may take together, mebibytes; 0: not limited. */
+  /** Total memory for workers in MiB; 0 for unlimited. */
   readonly memoryMb: number;
   /** Such as `linux-x64`. */
   readonly platform: string;
@@ -135,26 +135,25 @@ export interface AgentRecord {
   readonly workers: readonly WorkerProcess[];
 }
 
-/** That nothing new is to run on a host until then; for ever without `until`. */
+/** A period in which a host gets no new work. Open-ended without `until`. */
 export interface HostDrain {
   readonly since: number;
   readonly until?: number;
-  /** Who wanted that. */
+  /** The operator who drained the host. */
   readonly by?: string;
   readonly reason?: string;
 }
 
-/** What an operator wants of a host. */
+/** The operator's settings for a host. */
 export interface HostRecord {
   readonly drain?: HostDrain;
 }
 
-/** Whether nothing is to run on a host at that time. */
 export function isDrained({ drain }: { readonly drain?: HostDrain | undefined }, now: number): boolean {
   return drain !== undefined && (drain.until === undefined || drain.until > now);
 }
 
-/** The revision that holds. */
+/** Returns the current revision. */
 export function latestOf({ revisions }: FleetRecord): FleetRevision {
   return revisions.at(-1) as FleetRevision;
 }

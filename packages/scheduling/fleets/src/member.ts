@@ -1,11 +1,11 @@
 import type { PlannedWorker, WorkerProcess } from './fleet.ts';
 
-/** A worker of a fleet, as planned and as it is. */
+/** A planned fleet worker and its observed state. */
 export interface Member extends PlannedWorker {
   readonly host: string;
-  /** What its agent says of it; none yet, or the agent is away. */
+  /** The agent's report. Undefined before the first report and while the agent is offline. */
   readonly running: WorkerProcess | undefined;
-  /** Tasks that it has; undefined while it is not registered. */
+  /** The number of assigned tasks. Undefined while the worker is not registered. */
   readonly tasks: number | undefined;
 }
 
@@ -13,18 +13,18 @@ export function isFailing({ running }: Member): boolean {
   return running?.phase === 'failing';
 }
 
-/** While its agent is away, a worker is what its registration says. */
+/** While its agent is offline, a worker counts as healthy if it is registered. */
 export function isHealthy({ running, tasks }: Member): boolean {
   return running === undefined ? tasks !== undefined : running.phase === 'healthy';
 }
 
 /**
- * Members, the most needed first: those that are healthy, that run what may run only once, that have the most to lose. Of
- * equal ones those go last that are on the fullest hosts, so that what is left is spread.
+ * Sorts members by how much they are worth keeping: healthy ones first, then those running at-most-once tasks, then the
+ * busiest. Ties put members on crowded hosts last, so that the remaining ones are spread out.
  *
- * @param others members that stay, where there are such
+ * @param others members that stay in any case
  */
-export function byNeed(members: readonly Member[], others: readonly Member[] = []): readonly Member[] {
+export function sortByKeepPriority(members: readonly Member[], others: readonly Member[] = []): readonly Member[] {
   const onHost = new Map<string, number>();
   const place = ({ host }: Member) => {
     const before = onHost.get(host) ?? 0;
@@ -37,9 +37,13 @@ export function byNeed(members: readonly Member[], others: readonly Member[] = [
 }
 
 function leastToLoseLast(a: Member, b: Member): number {
-  return Number(isHealthy(b)) - Number(isHealthy(a)) || onceOf(b) - onceOf(a) || (b.tasks ?? 0) - (a.tasks ?? 0);
+  return (
+    Number(isHealthy(b)) - Number(isHealthy(a)) ||
+    atMostOnceRank(b) - atMostOnceRank(a) ||
+    (b.tasks ?? 0) - (a.tasks ?? 0)
+  );
 }
 
-function onceOf({ running }: Member): number {
+function atMostOnceRank({ running }: Member): number {
   return running?.once === 'running' ? 1 : 0;
 }

@@ -1,10 +1,9 @@
-/** The folders of fleets. `agents` holds ephemerals, one for each agent in touch. */
+/** The parent znodes of fleet data. `agents` has one ephemeral znode per connected agent. */
 export const FLEET_FOLDERS = ['fleets', 'fleet-states', 'hosts', 'host-plans', 'agents'] as const;
 
-/** One of them. */
 export type FleetFolder = (typeof FLEET_FOLDERS)[number];
 
-/** Where fleets are kept, below the root of the platform. */
+/** The znode paths of fleet data under a root. */
 export class FleetPlaces {
   readonly #root: string;
 
@@ -20,19 +19,19 @@ export class FleetPlaces {
     return `${this.#root}/${folder}`;
   }
 
-  /** What agents and those who ask them prove to each other that they may read the tree. */
+  /** The shared secret for agent requests. Knowing it proves read access to the cluster. */
   get token(): string {
     return `${this.#root}/fleet-token`;
   }
 
-  /** Where something of a fleet or a host with this name lies. */
+  /** The znode of a named fleet or host. */
   path(folder: FleetFolder, name: string): string {
     return `${this.#root}/${folder}/${name}`;
   }
 
-  /** What lies at this path; undefined for all other paths. */
+  /** Parses a path. Returns undefined if it is not fleet data. */
   locate(path: string): { readonly folder: FleetFolder; readonly name: string } | undefined {
-    // Asked for each change of the tree: it makes no text of its own.
+    // This runs for every watch event, so it avoids allocating strings.
     const at = this.#root.length + 1;
     const folder = FLEET_FOLDERS.find((known) => path.startsWith(known, at) && path[at + known.length] === '/');
     if (folder === undefined || !path.startsWith(this.#root)) return undefined;

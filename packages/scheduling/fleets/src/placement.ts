@@ -1,41 +1,41 @@
 import type { AgentRecord, FleetSpec } from './fleet.ts';
 
-/** A host with room, while a plan is made. */
-export interface Room {
+/** The remaining capacity of a host during planning. */
+export interface HostCapacity {
   readonly agent: AgentRecord;
-  /** What is left of its memory, mebibytes. */
+  /** Free memory in MiB. */
   freeMb: number;
-  /** Workers of all fleets that are planned there. */
+  /** Planned workers of all fleets. */
   workers: number;
 }
 
-/** Whether a host has the labels that the fleet asks for. */
+/** Whether a host has the labels that the fleet requires. */
 export function fits({ hosts }: FleetSpec, { labels }: AgentRecord): boolean {
   return Object.entries(hosts).every(([name, values]) => values.includes(labels[name] ?? ''));
 }
 
 type Labels = Readonly<Record<string, string>>;
 
-/** So much of the digest of a release tells it from others. */
+/** The digest prefix length that identifies a release. */
 const RELEASE_DIGITS = 12;
 
-/** The labels of a worker of the fleet on this host: those of the host, and those of the fleet before them. */
+/** A worker's labels: the host's, overridden by the fleet's. */
 export function workerLabels(spec: Pick<FleetSpec, 'labels' | 'release'>, host: Pick<AgentRecord, 'labels'>): Labels {
   return { ...host.labels, ...ownLabels(spec) };
 }
 
-/** Those that its workers have everywhere. By their release people see what came with a new one. */
+/** The fleet's own labels. The `release` label lets operators attribute failures to a release. */
 function ownLabels({ labels, release }: Pick<FleetSpec, 'labels' | 'release'>): Labels {
   return { ...(release !== undefined && { release: release.slice(0, RELEASE_DIGITS) }), ...labels };
 }
 
-/** What workers of the fleet offer to tasks, beside queues and handlers, on one of these hosts or another. */
+/** The combinations of labels and memory that the fleet's workers can offer on the matching hosts. */
 export function workerOffers(
   spec: FleetSpec,
   agents: readonly AgentRecord[],
 ): readonly { readonly labels: Labels; readonly memoryMb?: number }[] {
   const labels = agents.filter((agent) => fits(spec, agent)).map((agent) => workerLabels(spec, agent));
-  // Agents may be out of touch for a moment.
+  // Include the host-independent labels, because agents can be briefly offline.
   return [ownLabels(spec), ...labels].map((one) => ({
     labels: one,
     ...(spec.memoryMb > 0 && { memoryMb: spec.memoryMb }),
@@ -43,23 +43,24 @@ export function workerOffers(
 }
 
 /**
- * The host for another worker: with memory for it, then where the fewest of its fleet are, then where the fewest of all are.
+ * Picks the host for a new worker: among those with enough memory, the one with the fewest workers of this fleet, then
+ * the fewest workers overall.
  *
- * @param siblings how many workers of the fleet are planned, by host
+ * @param siblings the fleet's planned workers per host
  */
-export function placeFor(
+export function pickHost(
   { memoryMb }: FleetSpec,
-  rooms: readonly Room[],
+  capacities: readonly HostCapacity[],
   siblings: ReadonlyMap<string, number>,
-): Room | undefined {
-  const onHost = ({ agent }: Room) => siblings.get(agent.host) ?? 0;
-  let best: Room | undefined;
-  for (const room of rooms) {
-    if (room.freeMb < memoryMb) continue;
-    if (best === undefined) best = room;
+): HostCapacity | undefined {
+  const onHost = ({ agent }: HostCapacity) => siblings.get(agent.host) ?? 0;
+  let best: HostCapacity | undefined;
+  for (const capacity of capacities) {
+    if (capacity.freeMb < memoryMb) continue;
+    if (best === undefined) best = capacity;
     else {
-      const order = onHost(room) - onHost(best) || room.workers - best.workers;
-      if (order < 0 || (order === 0 && room.agent.host < best.agent.host)) best = room;
+      const order = onHost(capacity) - onHost(best) || capacity.workers - best.workers;
+      if (order < 0 || (order === 0 && capacity.agent.host < best.agent.host)) best = capacity;
     }
   }
   return best;

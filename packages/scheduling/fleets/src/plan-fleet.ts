@@ -7,82 +7,82 @@ import {
   type PlannedWorker,
   type WorkerProcess,
 } from './fleet.ts';
-import { groupedBy } from './grouped-by.ts';
-import { byNeed, isFailing, isHealthy, type Member } from './member.ts';
-import { fits, placeFor, type Room } from './placement.ts';
+import { groupBy } from './group-by.ts';
+import { isFailing, isHealthy, type Member, sortByKeepPriority } from './member.ts';
+import { fits, type HostCapacity, pickHost } from './placement.ts';
 import { revisionOf, workerKind } from './worker-kind.ts';
 
-/** What is known of a fleet when it is planned. */
+/** The inputs for planning one fleet. */
 export interface FleetView {
   readonly name: string;
   readonly record: FleetRecord;
   readonly state: FleetState;
   readonly members: readonly Member[];
-  /** Its workers that are ending. */
+  /** Workers that are shutting down. */
   readonly stopping: readonly WorkerProcess[];
 }
 
-/** Where workers can be. */
+/** The available hosts. */
 export interface Hosts {
-  /** Of each agent that is in touch. */
+  /** The connected agents by host. */
   readonly agents: ReadonlyMap<string, AgentRecord>;
-  /** Hosts that take workers. */
-  readonly rooms: readonly Room[];
+  /** Hosts that accept new workers. */
+  readonly capacities: readonly HostCapacity[];
 }
 
-/** What is to become of a fleet. */
+/** The result of planning one fleet. */
 export interface FleetPlan {
   readonly members: readonly PlannedMember[];
   readonly state: FleetState;
-  /** How many workers it wants for which no host has room. */
+  /** The number of desired workers that no host has capacity for. */
   readonly missing: number;
-  /** The good revision that replaces the one that has failed. */
+  /** The good revision to roll back to. */
   readonly back?: FleetRevision;
 }
 
-/** A worker, and where it is to run. */
+/** A worker and its host. */
 export type PlannedMember = PlannedWorker & Pick<Member, 'host'>;
 
-/** So many attempts say whether new workers can do what the old ones could. */
+/** The number of attempts on new workers that `failuresMax` is checked against. */
 export const FIRST_ATTEMPTS = 20;
 
 /**
- * The next step of a fleet towards what its latest revision says: new workers first, and old ones drained as new ones are
- * healthy. It follows from what there is alone, so that whoever is primary takes the same step.
+ * Computes a fleet's next step towards its latest revision: starts new workers first, and drains old ones as the new
+ * ones become healthy. It depends only on stored state, so any primary takes the same step.
  */
-export function planFleet(view: FleetView, { agents, rooms }: Hosts): FleetPlan {
+export function planFleet(view: FleetView, { agents, capacities }: Hosts): FleetPlan {
   const { spec } = latestOf(view.record);
-  const open = rooms.filter(({ agent }) => fits(spec, agent));
-  const step = new Step(view, { agents, rooms: open });
+  const open = capacities.filter(({ agent }) => fits(spec, agent));
+  const step = new PlanStep(view, { agents, capacities: open });
   if (spec.per === 'fleet') step.plan(open, view.members);
   else {
-    const onHost = groupedBy(view.members, ({ host }) => host);
-    for (const room of open) step.plan([room], onHost.get(room.agent.host) ?? []);
-    // While an agent is away, its workers go on. Those on hosts that the fleet has left end without a successor.
+    const onHost = groupBy(view.members, ({ host }) => host);
+    for (const capacity of open) step.plan([capacity], onHost.get(capacity.agent.host) ?? []);
+    // Workers keep running while their agent is offline. Workers on hosts that no longer match are not replaced.
     step.keep(view.members.filter(({ host }) => !agents.has(host)));
   }
   return step.end();
 }
 
-/** Those of a group by what is to become of them. */
+/** The members of a placement group, classified. */
 interface Group {
-  /** How many there should be. */
+  /** The desired count. */
   readonly wanted: number;
-  /** As the latest revision wants them. */
+  /** Members that match the latest revision. */
   readonly kept: readonly Member[];
-  /** The same, but they do not become healthy. */
+  /** Members that match it but do not become healthy. */
   readonly failing: readonly Member[];
-  /** Of another kind, or where they should not be. */
+  /** Members with an outdated spec or on an unsuitable host. */
   readonly leaving: readonly Member[];
 }
 
-/** What one moment brings to one fleet. */
-class Step {
+/** One planning step for one fleet. */
+class PlanStep {
   readonly #view: FleetView;
   readonly #hosts: Hosts;
   readonly #latest: FleetRevision;
   readonly #kind: string;
-  /** Whether workers of a revision are as the latest one wants them. */
+  /** Caches whether a revision's workers match the latest revision. */
   readonly #kinds = new Map<number, boolean>();
   readonly #open: ReadonlySet<string>;
   readonly #names: ReadonlySet<string>;
@@ -98,25 +98,25 @@ class Step {
     this.#hosts = hosts;
     this.#latest = latestOf(view.record);
     this.#kind = workerKind(this.#latest.spec);
-    this.#open = new Set(hosts.rooms.map(({ agent }) => agent.host));
+    this.#open = new Set(hosts.capacities.map(({ agent }) => agent.host));
     this.#names = new Set([...view.members, ...view.stopping].map(({ name }) => name));
   }
 
-  /** Plans for these hosts together. */
-  plan(rooms: readonly Room[], members: readonly Member[]): void {
+  /** Plans one placement group: the whole fleet, or one host. */
+  plan(capacities: readonly HostCapacity[], members: readonly Member[]): void {
     const wanted = this.#count;
-    const staying = byNeed(members.filter((member) => this.#isStaying(member)));
+    const staying = sortByKeepPriority(members.filter((member) => this.#isStaying(member)));
     const kept = staying.filter((member) => !isFailing(member)).slice(0, wanted);
     const healthy = kept.filter(isHealthy).length;
-    // A failing one is tried on until there are enough others.
+    // Keep restarting a failing worker until enough others are healthy.
     const failing = healthy >= wanted ? [] : staying.filter(isFailing);
-    const leaving = byNeed(
+    const leaving = sortByKeepPriority(
       members.filter((member) => !this.#isStaying(member)),
       kept,
     );
     const group = { wanted, kept, failing, leaving };
-    const started = this.#start(rooms, group);
-    const old = this.#keepOld(rooms, group, started);
+    const started = this.#start(capacities, group);
+    const old = this.#keepOld(capacities, group, started);
     this.#planned.push(...kept, ...failing, ...started, ...old);
     this.#failing.push(...failing);
     this.#wanted += wanted;
@@ -131,7 +131,7 @@ class Step {
   end(): FleetPlan {
     const { good: before, failed: known, problem: _, ...rest } = this.#view.state;
     const isComplete = this.#healthy > 0 && this.#healthy === this.#wanted && this.#leaving === 0;
-    const reason = this.#isToBlame ? this.#manyFailures() : undefined;
+    const reason = this.#isUnproven ? this.#checkFailureRatio() : undefined;
     const isGood = isComplete && reason === undefined;
     const hadFailed = known?.revision === this.#latest.revision;
     const failed = isGood ? undefined : hadFailed ? known : this.#failure(reason);
@@ -144,7 +144,7 @@ class Step {
       ...(problem === undefined ? {} : { problem }),
     };
     const members = this.#planned.map(({ name, fleet, revision, host }) => ({ name, fleet, revision, host }));
-    const back = failed === undefined ? undefined : this.#wayBack();
+    const back = failed === undefined ? undefined : this.#rollbackTarget();
     const missing = Math.max(0, this.#wanted - this.#planned.length);
     return { members, state, missing, ...(back === undefined ? {} : { back }) };
   }
@@ -159,7 +159,7 @@ class Step {
     return this.#view.state.failed?.revision === this.#latest.revision;
   }
 
-  /** Whether it is as the latest revision wants it, where that wants it. */
+  /** Whether a member matches the latest revision and is on a suitable host. */
   #isStaying({ revision, host }: Member): boolean {
     if (!this.#isLatestKind(revision)) return false;
     return !this.#hosts.agents.has(host) || this.#open.has(host);
@@ -174,22 +174,22 @@ class Step {
     return isLatest;
   }
 
-  #start(rooms: readonly Room[], { wanted, kept, failing, leaving }: Group): readonly PlannedMember[] {
+  #start(capacities: readonly HostCapacity[], { wanted, kept, failing, leaving }: Group): readonly PlannedMember[] {
     const { spec, revision } = this.#latest;
     const { surge, parallel } = spec.roll;
-    // Without old ones that work, nothing is to be gained by going slowly.
+    // Without old workers to replace, start all at once.
     const isRolling = leaving.length > 0;
     if (isRolling && this.#hasFailed) return [];
     const starting = kept.filter((member) => !isHealthy(member)).length;
     const rolling = Math.min(wanted + surge - kept.length - leaving.length, parallel - starting);
     const most = Math.min(wanted - kept.length, isRolling ? rolling : wanted);
-    const open = without(failing, rooms);
+    const open = without(failing, capacities);
     const started: PlannedMember[] = [];
     const siblings = new Map<string, number>();
     const count = (host: string) => siblings.set(host, (siblings.get(host) ?? 0) + 1);
     for (const { host } of kept) count(host);
     while (started.length < most) {
-      const place = placeFor(spec, open, siblings);
+      const place = pickHost(spec, open, siblings);
       if (place === undefined) break;
       place.freeMb -= spec.memoryMb;
       place.workers += 1;
@@ -199,63 +199,63 @@ class Step {
     return started;
   }
 
-  /** The old ones that are still needed. Where no new one can be there beside them, some go first. */
+  /** Returns the old workers that are still needed. If new ones cannot start alongside them, stops some first. */
   #keepOld(
-    rooms: readonly Room[],
+    capacities: readonly HostCapacity[],
     { wanted, kept, failing, leaving }: Group,
     started: readonly PlannedMember[],
   ): readonly Member[] {
     const needed = leaving.slice(0, Math.max(0, wanted - kept.filter(isHealthy).length));
-    // One that waits for a task that may run only once can take for ever.
-    const isEnding = this.#view.stopping.some(({ once }) => once === undefined);
-    const isMoving = started.length > 0 || isEnding || kept.some((member) => !isHealthy(member));
+    // Do not wait for a worker with an at-most-once task, which can take indefinitely.
+    const isDraining = this.#view.stopping.some(({ once }) => once === undefined);
+    const isMoving = started.length > 0 || isDraining || kept.some((member) => !isHealthy(member));
     if (isMoving || this.#hasFailed || kept.length >= wanted || needed.length < leaving.length) return needed;
     const { spec } = this.#latest;
     if (spec.roll.surge === 0) return needed.slice(0, -spec.roll.parallel);
-    const onHost = groupedBy(needed, ({ host }) => host);
-    const place = without(failing, rooms).find(
-      (room) => this.#freedOn(room, onHost.get(room.agent.host) ?? []) >= spec.memoryMb,
+    const onHost = groupBy(needed, ({ host }) => host);
+    const place = without(failing, capacities).find(
+      (capacity) => this.#freedOn(capacity, onHost.get(capacity.agent.host) ?? []) >= spec.memoryMb,
     );
-    const gives = needed.findLast(({ host }) => host === place?.agent.host);
-    return needed.filter((member) => member !== gives);
+    const evicted = needed.findLast(({ host }) => host === place?.agent.host);
+    return needed.filter((member) => member !== evicted);
   }
 
-  #freedOn({ freeMb }: Room, own: readonly Member[]): number {
+  #freedOn({ freeMb }: HostCapacity, own: readonly Member[]): number {
     const freed = own.map(({ revision }) => revisionOf(this.#view.record, revision)?.spec.memoryMb ?? 0);
     return freed.reduce((sum, memoryMb) => sum + memoryMb, freeMb);
   }
 
-  /** A revision like the last good one is not. */
-  get #isToBlame(): boolean {
+  /** A revision with the same workers as the last good one cannot be the cause of a failure. */
+  get #isUnproven(): boolean {
     const { good } = this.#view.state;
     return good === undefined || !this.#isLatestKind(good);
   }
 
-  /** Why the latest revision is no good; undefined while nothing says so. */
+  /** Returns why the latest revision failed, or undefined if it has not. */
   #failure(failures: string | undefined): FleetState['failed'] {
     const { revision } = this.#latest;
     if (failures !== undefined) return { revision, reason: failures };
-    if (!this.#isToBlame) return undefined;
+    if (!this.#isUnproven) return undefined;
     const hosts = new Set(this.#failing.map(({ host }) => host));
     const [first] = this.#failing;
-    // One machine may be to blame, where there are others.
-    if (first !== undefined && hosts.size >= Math.min(2, this.#hosts.rooms.length)) {
+    // Failures on a single host may be that host's fault, unless it is the only one.
+    if (first !== undefined && hosts.size >= Math.min(2, this.#hosts.capacities.length)) {
       return { revision, reason: first.running?.reason ?? 'no worker became healthy' };
     }
     return undefined;
   }
 
-  #manyFailures(): string | undefined {
+  #checkFailureRatio(): string | undefined {
     const { failuresMax } = this.#latest.spec.roll;
     if (failuresMax === undefined) return undefined;
-    const attempts = this.#view.members.filter((member) => this.#isLatestKind(member.revision)).map(attemptsOf);
+    const attempts = this.#view.members.filter((member) => this.#isLatestKind(member.revision)).map(attemptCounts);
     const failures = attempts.reduce((sum, { failed }) => sum + failed, 0);
     const all = attempts.reduce((sum, { succeeded }) => sum + succeeded, failures);
     if (all < FIRST_ATTEMPTS || failures / all <= failuresMax) return undefined;
     return `${failures} of the first ${all} attempts on new workers failed`;
   }
 
-  #wayBack(): FleetRevision | undefined {
+  #rollbackTarget(): FleetRevision | undefined {
     const { good } = this.#view.state;
     if (this.#latest.spec.roll.onFailure === 'stop' || good === undefined) return undefined;
     return revisionOf(this.#view.record, good);
@@ -265,10 +265,10 @@ class Step {
     const [failing] = this.#failing;
     if (reason !== undefined) return `revision ${this.#latest.revision} failed: ${reason}`;
     if (failing !== undefined) return `${failing.name} on ${failing.host}: ${failing.running?.reason ?? 'not healthy'}`;
-    if (this.#hosts.agents.size === 0) return 'no agent is there: start one with "reeve agent"';
-    if (this.#hosts.rooms.length === 0) return 'no host has the labels that it asks for, or all that have are drained';
+    if (this.#hosts.agents.size === 0) return 'no agent is running; start one with "reeve agent"';
+    if (this.#hosts.capacities.length === 0) return 'no undrained host has the required labels';
     if (this.#planned.length >= this.#wanted) return undefined;
-    return `no host has ${this.#latest.spec.memoryMb} MiB left for another worker`;
+    return `no host has ${this.#latest.spec.memoryMb} MiB free for another worker`;
   }
 
   #newName(): string {
@@ -280,12 +280,12 @@ class Step {
   }
 }
 
-/** The rooms on other hosts than these members. */
-function without(members: readonly Member[], rooms: readonly Room[]): readonly Room[] {
+/** Excludes the hosts of these members. */
+function without(members: readonly Member[], capacities: readonly HostCapacity[]): readonly HostCapacity[] {
   const hosts = new Set(members.map(({ host }) => host));
-  return rooms.filter(({ agent }) => !hosts.has(agent.host));
+  return capacities.filter(({ agent }) => !hosts.has(agent.host));
 }
 
-function attemptsOf({ running }: Member): NonNullable<WorkerProcess['attempts']> {
+function attemptCounts({ running }: Member): NonNullable<WorkerProcess['attempts']> {
   return running?.attempts ?? { succeeded: 0, failed: 0 };
 }

@@ -1,9 +1,9 @@
 import { type FleetRecord, type FleetRevision, type FleetSpec, latestOf } from './fleet.ts';
 
-/** So many earlier revisions are kept, for whoever wants to go back. */
-const KEPT = 10;
+/** The number of earlier revisions to keep for rollbacks. */
+const REVISIONS_MAX = 10;
 
-/** A fleet with another revision; `good`, the last one that worked, stays whatever its age. */
+/** Appends a revision and prunes old ones. The last `good` revision is always kept. */
 export function withRevision(
   before: FleetRecord | undefined,
   next: { readonly spec: FleetSpec; readonly at: number; readonly author: string; readonly comment?: string },
@@ -11,6 +11,6 @@ export function withRevision(
 ): FleetRecord {
   const revisions = before?.revisions ?? [];
   const revision: FleetRevision = { revision: before === undefined ? 1 : latestOf(before).revision + 1, ...next };
-  const kept = revisions.filter((old, at) => at >= revisions.length - KEPT || old.revision === good);
+  const kept = revisions.filter((old, at) => at >= revisions.length - REVISIONS_MAX || old.revision === good);
   return { revisions: [...kept, revision] };
 }

@@ -1,41 +1,41 @@
 import type { FleetRecord, FleetRevision, FleetSpec } from './fleet.ts';
 
 /**
- * What of a specification a running worker is made of, as text. Two revisions with the same need no new workers: only their
- * number, their places or the manner of the roll differ.
+ * Serializes the parts of a spec that affect a running worker. Revisions with the same result differ only in count,
+ * placement or rollout policy, and need no new workers.
  */
 export function workerKind(spec: FleetSpec): string {
-  return remembered(kinds, spec, kindOf);
+  return memoize(kinds, spec, serializeKind);
 }
 
-/** All of a specification as text. */
+/** Serializes a whole spec. */
 export function specText(spec: FleetSpec): string {
-  return remembered(texts, spec, JSON.stringify);
+  return memoize(texts, spec, JSON.stringify);
 }
 
 const kinds = new WeakMap<FleetSpec, string>();
 const texts = new WeakMap<FleetSpec, string>();
 
-/** They are asked for again and again, and never change. */
-function remembered(known: WeakMap<FleetSpec, string>, spec: FleetSpec, textOf: (spec: FleetSpec) => string): string {
+/** Specs are immutable and compared often, so their serializations are cached. */
+function memoize(known: WeakMap<FleetSpec, string>, spec: FleetSpec, serialize: (spec: FleetSpec) => string): string {
   const before = known.get(spec);
   if (before !== undefined) return before;
-  const text = textOf(spec);
+  const text = serialize(spec);
   known.set(spec, text);
   return text;
 }
 
-function kindOf(spec: FleetSpec): string {
+function serializeKind(spec: FleetSpec): string {
   const { count: _, per: __, hosts: ___, roll: ____, scale: _____, ...own } = spec;
-  return JSON.stringify(own, Object.keys(own).toSorted().concat(namesIn(own)));
+  return JSON.stringify(own, Object.keys(own).toSorted().concat(nestedKeys(own)));
 }
 
-/** The revision with this number; undefined when it is older than those that are kept. */
+/** Returns undefined if the revision has been pruned. */
 export function revisionOf({ revisions }: FleetRecord, revision: number): FleetRevision | undefined {
   return revisions.find((kept) => kept.revision === revision);
 }
 
-/** `JSON.stringify` writes only names that it is told, on each level, in that order. */
-function namesIn({ labels, env, secrets }: Pick<FleetSpec, 'labels' | 'env' | 'secrets'>): readonly string[] {
+/** The key list of `JSON.stringify` applies to every level, so it must include the nested keys. */
+function nestedKeys({ labels, env, secrets }: Pick<FleetSpec, 'labels' | 'env' | 'secrets'>): readonly string[] {
   return [labels, env, secrets].flatMap((values) => Object.keys(values)).toSorted();
 }

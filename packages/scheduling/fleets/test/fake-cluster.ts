@@ -13,8 +13,8 @@ import {
 /** How the workers of a release behave. */
 export type Release = 'good' | 'never healthy' | 'bad on h1';
 
-/** A specification of two workers, with whatever a test wants different. */
-export function specOf(different: Partial<FleetSpec> = {}): FleetSpec {
+/** A spec with two workers, and overrides. */
+export function fleetSpec(different: Partial<FleetSpec> = {}): FleetSpec {
   return {
     release: 'good',
     handlers: ['handlers.js'],
@@ -37,7 +37,7 @@ export function specOf(different: Partial<FleetSpec> = {}): FleetSpec {
 
 interface Process extends WorkerProcess {
   readonly release: string;
-  /** Steps since it was started, or since it was told to stop. */
+  /** Steps since the process started or began to stop. */
   readonly age: number;
 }
 
@@ -45,7 +45,7 @@ const HEALTHY_STEPS = 2;
 const DEADLINE_STEPS = 5;
 const DRAIN_STEPS = 3;
 
-/** Hosts whose agents do as they are told, in steps. Between two of them there may be another primary: it knows nothing more. */
+/** Simulates hosts and agents in steps. The planner keeps no state between steps, as after a failover. */
 export class FakeCluster {
   readonly #fleets = new Map<string, { record: FleetRecord; state: FleetState }>();
   readonly #plans = new Map<string, HostPlan>();
@@ -53,7 +53,7 @@ export class FakeCluster {
   readonly #memory = new Map<string, number>();
   readonly away = new Set<string>();
   readonly drained = new Set<string>();
-  /** Workers that run a task which may run only once: they end when it does. */
+  /** Workers with an at-most-once task. They do not exit while they are in this set. */
   readonly once = new Set<string>();
   writes = 0;
 
@@ -86,20 +86,20 @@ export class FakeCluster {
     return record === undefined ? undefined : latestOf(record).spec.release;
   }
 
-  /** A machine and all that ran there are gone. */
+  /** Removes a host and all its processes. */
   lose(host: string): void {
     this.#processes.delete(host);
     this.away.delete(host);
   }
 
-  /** Those that run, with their hosts. */
+  /** Lists the running workers with their hosts. */
   workers(phase?: WorkerProcess['phase']): readonly (Process & { readonly host: string })[] {
     return [...this.#processes]
       .flatMap(([host, processes]) => processes.map((process) => ({ ...process, host })))
       .filter((process) => phase === undefined || process.phase === phase);
   }
 
-  /** The primary plans, and the agents do as they are told. */
+  /** Runs the planner once and lets the agents apply the plans. */
   step(): void {
     const world = this.#world();
     const { plans, lost, states, back } = planHosts(world);
@@ -114,7 +114,7 @@ export class FakeCluster {
     for (const [host, processes] of this.#processes) this.#processes.set(host, this.#next(host, processes));
   }
 
-  /** Steps until nothing changes, and whether it came to that. */
+  /** Steps until nothing changes. Returns whether the cluster converged. */
   settle(stepsMax = 400): boolean {
     for (let quiet = 0, step = 0; step < stepsMax; step += 1) {
       const before = this.writes;

@@ -1,18 +1,18 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { FakeCluster, type Release, specOf } from './fake-cluster.ts';
+import { FakeCluster, fleetSpec, type Release } from './fake-cluster.ts';
 
 const hosts = ['h1', 'h2', 'h3', 'h4'];
-const next = (release: Release) => specOf({ release, env: { NEXT: 'yes' } });
+const next = (release: Release) => fleetSpec({ release, env: { NEXT: 'yes' } });
 
 function running(count = 2, cluster = new FakeCluster(hosts)): FakeCluster {
-  cluster.apply('f', specOf({ count }));
+  cluster.apply('f', fleetSpec({ count }));
   expect(cluster.settle()).toBe(true);
   return cluster;
 }
 
-describe('a fleet', () => {
-  test('has its workers spread over the hosts', () => {
+describe('planHosts()', () => {
+  test('spreads workers over the hosts', () => {
     const cluster = running(6);
     expect(cluster.workers('healthy')).toHaveLength(6);
     const perHost = hosts.map((host) => cluster.workers().filter((worker) => worker.host === host).length);
@@ -20,14 +20,14 @@ describe('a fleet', () => {
     expect(cluster.stateOf('f')).toEqual({ good: 1 });
   });
 
-  test('has one on each host that has the labels, also on those that come', () => {
+  test('runs a per-host fleet on each host with matching labels', () => {
     const cluster = new FakeCluster(hosts);
-    cluster.apply('f', specOf({ count: 1, per: 'host', hosts: { host: ['h2', 'h3'] } }));
+    cluster.apply('f', fleetSpec({ count: 1, per: 'host', hosts: { host: ['h2', 'h3'] } }));
     cluster.settle();
     expect(cluster.workers('healthy').map(({ host }) => host)).toEqual(['h2', 'h3']);
   });
 
-  test('gets another worker when a machine is lost, and none while only its agent is away', () => {
+  test('replaces the workers of a lost host, but not of a host whose agent is offline', () => {
     const cluster = running(4);
     cluster.away.add('h1');
     cluster.settle();
@@ -38,7 +38,7 @@ describe('a fleet', () => {
     expect(cluster.workers('healthy')).toHaveLength(4);
   });
 
-  test('leaves a host that is drained when others have taken over', () => {
+  test('stops workers on a drained host only after their replacements are healthy', () => {
     const cluster = running(2);
     cluster.drained.add('h1').add('h2');
     while (cluster.workers().some(({ host }) => host < 'h3')) {
@@ -49,18 +49,18 @@ describe('a fleet', () => {
     expect(cluster.workers()).toHaveLength(2);
   });
 
-  test('says why there are fewer workers than it wants', () => {
+  test('reports why a fleet is below its desired count', () => {
     const cluster = new FakeCluster(['h1'], 1_000);
-    cluster.apply('f', specOf({ count: 3, memoryMb: 400 }));
+    cluster.apply('f', fleetSpec({ count: 3, memoryMb: 400 }));
     cluster.settle();
     expect(cluster.workers()).toHaveLength(2);
-    expect(cluster.stateOf('f').problem).toBe('no host has 400 MiB left for another worker');
-    cluster.apply('f', specOf({ hosts: { host: ['h9'] } }));
+    expect(cluster.stateOf('f').problem).toBe('no host has 400 MiB free for another worker');
+    cluster.apply('f', fleetSpec({ hosts: { host: ['h9'] } }));
     cluster.settle();
     expect(cluster.stateOf('f').problem).toMatch(/labels/);
   });
 
-  test('that is deleted ends', () => {
+  test('stops the workers of a deleted fleet', () => {
     const cluster = running(2);
     cluster.delete('f');
     cluster.settle();
@@ -68,8 +68,8 @@ describe('a fleet', () => {
   });
 });
 
-describe('a roll', () => {
-  test('replaces all workers, and there are never fewer than wanted', () => {
+describe('a rollout', () => {
+  test('replaces all workers without dropping below the desired count', () => {
     const cluster = running(6);
     cluster.apply('f', next('good'));
     const spec = { ...next('good'), count: 6 };
@@ -81,16 +81,16 @@ describe('a roll', () => {
     }
   });
 
-  test('that changes numbers only starts no worker anew', () => {
+  test('keeps existing workers if only the count changes', () => {
     const cluster = running(2);
     const before = cluster.workers().map(({ name }) => name);
-    cluster.apply('f', specOf({ count: 3 }));
+    cluster.apply('f', fleetSpec({ count: 3 }));
     cluster.settle();
     expect(cluster.workers().map(({ name }) => name)).toEqual(expect.arrayContaining(before));
     expect(cluster.workers()).toHaveLength(3);
   });
 
-  test.each([1, 4])('of a bad release goes back by itself, on %d hosts', (count) => {
+  test.each([1, 4])('of a bad release rolls back on %d hosts', (count) => {
     const cluster = running(3, new FakeCluster(hosts.slice(0, count)));
     const before = cluster.workers().map(({ name }) => name);
     cluster.apply('f', { ...next('never healthy'), count: 3 });
@@ -100,7 +100,7 @@ describe('a roll', () => {
     expect(cluster.stateOf('f')).toEqual({ good: 3 });
   });
 
-  test('of a good release goes on when one machine is bad', () => {
+  test('continues when only one host fails', () => {
     const cluster = running(3);
     cluster.apply('f', { ...next('bad on h1'), count: 3 });
     expect(cluster.settle()).toBe(true);
@@ -109,7 +109,7 @@ describe('a roll', () => {
     expect(cluster.workers('healthy')).toHaveLength(3);
   });
 
-  test('that is not to go back stays where it failed, with the old workers', () => {
+  test('stops and keeps the old workers with onFailure: stop', () => {
     const cluster = running(3);
     const spec = next('never healthy');
     cluster.apply('f', { ...spec, count: 3, roll: { ...spec.roll, onFailure: 'stop' } });
@@ -118,7 +118,7 @@ describe('a roll', () => {
     expect(cluster.stateOf('f')).toMatchObject({ good: 1, failed: { revision: 2, reason: 'it exits at once' } });
   });
 
-  test('goes on past workers that wait for what may run only once', () => {
+  test('is not blocked by workers that run at-most-once tasks', () => {
     const cluster = running(3);
     for (const { name } of cluster.workers().slice(0, 2)) cluster.once.add(name);
     const spec = { ...next('good'), count: 3 };
@@ -131,9 +131,9 @@ describe('a roll', () => {
     expect(cluster.workers()).toHaveLength(3);
   });
 
-  test('makes room first where new workers have none beside the old ones', () => {
+  test('frees capacity first when new workers do not fit', () => {
     const cluster = new FakeCluster(['h1', 'h2'], 1_000);
-    cluster.apply('f', specOf({ count: 4, memoryMb: 500 }));
+    cluster.apply('f', fleetSpec({ count: 4, memoryMb: 500 }));
     cluster.settle();
     cluster.apply('f', { ...next('good'), count: 4, memoryMb: 500 });
     while (cluster.stateOf('f').good !== 2) {
@@ -143,7 +143,7 @@ describe('a roll', () => {
   });
 });
 
-test('whatever happens, a fleet comes to what it should be, and stays there', () => {
+test('planHosts() converges after any sequence of events', () => {
   const event = fc.oneof(
     fc.record({
       kind: fc.constant('apply' as const),
@@ -169,7 +169,7 @@ test('whatever happens, a fleet comes to what it should be, and stays there', ()
       }
       cluster.away.clear();
       cluster.drained.clear();
-      cluster.apply('f', specOf({ count: 3 }));
+      cluster.apply('f', fleetSpec({ count: 3 }));
       expect(cluster.settle()).toBe(true);
       expect(cluster.workers()).toHaveLength(3);
       expect(cluster.workers('healthy')).toHaveLength(3);

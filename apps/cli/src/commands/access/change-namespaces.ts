@@ -1,8 +1,8 @@
 import { quote, usageError } from '../../cli-error.ts';
-import { atPlatform, type Context, withReeve } from '../../context.ts';
+import { type Context, withoutNamespace, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { askPerson } from '../../input/prompt.ts';
-import { boundsText } from './show-namespaces.ts';
+import { prompt } from '../../input/prompt.ts';
+import { formatLimits } from './show-namespaces.ts';
 
 /** Parsed options of `reeve namespaces delete`. */
 export interface RawDeleteNamespace {
@@ -19,7 +19,7 @@ export interface RawLimitNamespace {
 /** `reeve namespaces create`. */
 export async function createNamespace(context: Context, name: string): Promise<ExitCode> {
   const { output, signal } = context;
-  const created = await withReeve(atPlatform(context), ({ namespaces }) => namespaces.create(name, { signal }));
+  const created = await withReeve(withoutNamespace(context), ({ namespaces }) => namespaces.create(name, { signal }));
   await output.show(created, () => `${name}  ${created.result === 'created' ? 'created' : 'already exists'}`);
   return EXIT_CODES.ok;
 }
@@ -32,15 +32,17 @@ export async function limitNamespace(context: Context, name: string, raw: RawLim
     throw usageError('No limit was specified', 'Pass --tasks, --bytes or --workers.');
   }
   const change = { tasks, bytes, workers };
-  const report = await withReeve(atPlatform(context), ({ namespaces }) => namespaces.limit(name, change, { signal }));
-  await output.show(report, () => `${name}  ${boundsText(report)}`);
+  const report = await withReeve(withoutNamespace(context), ({ namespaces }) =>
+    namespaces.limit(name, change, { signal }),
+  );
+  await output.show(report, () => `${name}  ${formatLimits(report)}`);
   return EXIT_CODES.ok;
 }
 
 /** `reeve namespaces delete`. */
 export async function deleteNamespace(context: Context, name: string, raw: RawDeleteNamespace): Promise<ExitCode> {
   const { output, signal } = context;
-  return withReeve(atPlatform(context), async ({ namespaces }) => {
+  return withReeve(withoutNamespace(context), async ({ namespaces }) => {
     // Fail before prompting if the namespace does not exist.
     await namespaces.get(name, { signal });
     const confirm = raw.confirm ?? (await promptForName(context, name));
@@ -61,5 +63,5 @@ async function promptForName({ output, signal }: Context, name: string): Promise
   if (process.stdin.isTTY !== true || output.format === 'json') {
     throw usageError('Deleting a namespace requires confirmation', `Pass --confirm ${name}.`);
   }
-  return askPerson(`This deletes namespace "${name}" and all its data. Type its name to confirm: `, signal);
+  return prompt(`This deletes namespace "${name}" and all its data. Type its name to confirm: `, signal);
 }

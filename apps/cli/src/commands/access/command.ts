@@ -1,7 +1,7 @@
 import { ROLES, type Role } from '@reeve/access/roles';
 import { Argument, type Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
-import { roleHolder } from '../../input/role-holder.ts';
+import { parseIdentity } from '../../input/role-holder.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { applyAccess, changeAccess, checkAccess, listAccess } from './actions.ts';
@@ -30,7 +30,7 @@ export function addAccess(program: Command, act: Act): void {
       .command('check')
       .summary('Show the permissions of an identity')
       .description('Show the permissions of an identity and the number of znodes that are writable by everyone.')
-      .argument('<identity>', 'Identity, such as sasl:ada', roleHolder),
+      .argument('<identity>', 'Identity, such as sasl:ada', parseIdentity),
   )
     .addHelpText('after', examples('reeve access check sasl:ada'))
     .action((identity: string, _raw, self: Command) => act(self, (context) => checkAccess(context, identity)));
@@ -75,5 +75,5 @@ function addChange(access: Command, act: Act, { how, summary, example }: Change)
 
 function addHolder(text: string, before: readonly string[] = []): readonly string[] {
   if (text.trim() === '') throw usageError('The identity is empty', 'Example: sasl:ada.');
-  return [...before, roleHolder(text)];
+  return [...before, parseIdentity(text)];
 }

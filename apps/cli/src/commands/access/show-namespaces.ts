@@ -1,5 +1,5 @@
 import type { NamespaceReport } from '@reeve/sdk';
-import { atPlatform, type Context, withReeve } from '../../context.ts';
+import { type Context, withoutNamespace, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { renderDetails } from '../../output/details.ts';
 import { ago, count, withThousands } from '../../output/format.ts';
@@ -9,7 +9,7 @@ import { type Column, renderTable } from '../../output/table.ts';
 /** `reeve namespaces list`. */
 export async function listNamespaces(context: Context): Promise<ExitCode> {
   const { output, signal } = context;
-  const found = await withReeve(atPlatform(context), ({ namespaces }) => namespaces.list({ signal }));
+  const found = await withReeve(withoutNamespace(context), ({ namespaces }) => namespaces.list({ signal }));
   if (output.format === 'json') for (const report of found) await output.json(report);
   else await output.line(renderTable(buildColumns(output), found, output));
   return EXIT_CODES.ok;
@@ -18,7 +18,7 @@ export async function listNamespaces(context: Context): Promise<ExitCode> {
 /** `reeve namespaces get`. */
 export async function showNamespace(context: Context, name: string): Promise<ExitCode> {
   const { output, signal } = context;
-  const report = await withReeve(atPlatform(context), ({ namespaces }) => namespaces.get(name, { signal }));
+  const report = await withReeve(withoutNamespace(context), ({ namespaces }) => namespaces.get(name, { signal }));
   await output.show(report, () => formatDetails(report, output));
   return EXIT_CODES.ok;
 }
@@ -34,7 +34,7 @@ function formatDetails(report: NamespaceReport, output: Output): string {
       ['standbys', formatStandbys(report)],
       ['workers', String(workers)],
       ['tasks', `${withThousands(unfinished)} unfinished`],
-      ['limits', boundsText(report)],
+      ['limits', formatLimits(report)],
     ],
     output,
   );
@@ -55,7 +55,7 @@ function buildColumns({ colors }: Output): readonly Column<NamespaceReport>[] {
 }
 
 /** Formats the quotas of a namespace. */
-export function boundsText({ bounds = {} }: NamespaceReport): string {
+export function formatLimits({ bounds = {} }: NamespaceReport): string {
   const { tasks, bytes, workers } = bounds;
   const parts = [
     ...(tasks === undefined ? [] : [count(tasks, 'unfinished task')]),

@@ -12,7 +12,7 @@ export type CheckLevel = (typeof CHECK_LEVELS)[number];
 const STATUS_EXIT_CODES = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const satisfies Record<string, ExitCode>;
 
 /** The result of a health check. */
-export interface Verdict {
+export interface CheckResult {
   readonly status: keyof typeof STATUS_EXIT_CODES;
   /** Most severe first. */
   readonly problems: readonly string[];
@@ -38,7 +38,7 @@ export async function checkStatus(context: Context, level: CheckLevel): Promise<
   const { output, signal } = context;
   const found = await overviewOrFailure(context);
   signal.throwIfAborted();
-  const verdict = 'failure' in found ? verdictOnFailure(found.failure) : verdictOn(found.overview);
+  const verdict = 'failure' in found ? checkFailure(found.failure) : checkOverview(found.overview);
   await output.show({ ...verdict, ...('overview' in found ? found : {}) }, () =>
     monitorLine(verdict, 'overview' in found ? found.overview : undefined),
   );
@@ -57,13 +57,13 @@ async function overviewOrFailure(
 }
 
 /** An unreachable cluster is critical. Any other error leaves its health unknown. */
-export function verdictOnFailure(error: unknown): Verdict {
+export function checkFailure(error: unknown): CheckResult {
   const isDown = ['unreachable', 'deadline_exceeded'].includes(codeOf(error) ?? '');
   return { status: isDown ? 'critical' : 'unknown', problems: [messageOf(error)] };
 }
 
 /** `critical` if no task can run; `warning` if a worker is lost or some tasks have no suitable worker. */
-export function verdictOn({ primary, workers, reasons, lostWorkers = [] }: Overview): Verdict {
+export function checkOverview({ primary, workers, reasons, lostWorkers = [] }: Overview): CheckResult {
   const critical = [primary === undefined ? 'no primary master' : [], workers === 0 ? 'no workers' : []].flat();
   const stuck = reasons.filter(({ code }) => STUCK.has(code));
   const warnings = [
@@ -76,7 +76,7 @@ export function verdictOn({ primary, workers, reasons, lostWorkers = [] }: Overv
 }
 
 /** Formats the status line, with performance data after the "|" (Monitoring Plugins guidelines). */
-export function monitorLine({ status, problems }: Verdict, overview: Overview | undefined): string {
+export function monitorLine({ status, problems }: CheckResult, overview: Overview | undefined): string {
   const [first = 'cluster healthy', ...more] = problems;
   const text = `REEVE ${status.toUpperCase()} - ${first}${more.length === 0 ? '' : ` (and ${more.length} more)`}`;
   const line = text.replaceAll('|', '/').replaceAll(/\s+/g, ' ');

@@ -13,7 +13,7 @@ import { createLogger } from '../../logger.ts';
 import { CONSOLE_PORT } from '../../processes/console-port.ts';
 import { interruptible } from '../../processes/interruptible.ts';
 import { serve } from '../../processes/serve.ts';
-import { reach } from '../../processes/wait-for-coordinator.ts';
+import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { addConsoleLink } from './console-link-command.ts';
@@ -95,13 +95,13 @@ async function serveConsole(context: Context, raw: RawConsole): Promise<ExitCode
   const connection = { connect, ...place, auth, ...clientTls(tls) };
   const start = () =>
     runConsole({ ...connection, host, port: wanted, publicUrl: url, notifyTo, allowOrigins, proxy, secret, logger });
-  const running = await interruptible(reach(context.settings, start), context.stop);
+  const running = await interruptible(withConnectionDiagnosis(context.settings, start), context.stop);
   const { link, readOnlyLink } = running;
   const facts = { console: link, readOnly: readOnlyLink, port: running.port, connect, pid: process.pid };
   const namespaceSuffix = place.namespace === 'default' ? '' : `, namespace ${place.namespace}`;
   const links = `  ${link}\nRead-only:\n  ${readOnlyLink}`;
-  const sentence = `Console for ${connect}${namespaceSuffix}:\n${links}\nEach link works once. Run "reeve console link" for a new one.`;
-  return serve(context, { facts, sentence, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
+  const message = `Console for ${connect}${namespaceSuffix}:\n${links}\nEach link works once. Run "reeve console link" for a new one.`;
+  return serve(context, { facts, message, stop: () => running.stop(), stopMsMax: STOP_MS_MAX });
 }
 
 function parseProxyOptions({ behindProxy: addresses, userHeader }: RawConsole) {

@@ -28,7 +28,7 @@ interface DemoInput {
 }
 
 async function demo({ output, stop }: Context, { files: directory, coordinators }: DemoInput): Promise<ExitCode> {
-  const [{ runDemo }, { DemoView }, { holds }] = await Promise.all([
+  const [{ runDemo }, { DemoView }, { isVerified }] = await Promise.all([
     import('../../demo/demo.ts'),
     import('../../demo/view.ts'),
     import('../../demo/verification.ts'),
@@ -41,11 +41,11 @@ async function demo({ output, stop }: Context, { files: directory, coordinators 
       coordinators: Number(coordinators),
       signal: stop,
       begin: (plan) => view.begin(plan),
-      tell: (event) => view.show(event),
+      onEvent: (event) => view.show(event),
     });
     view.end();
     await view.result(result);
-    return holds(result.evidence) ? EXIT_CODES.ok : EXIT_CODES.failed;
+    return isVerified(result.evidence) ? EXIT_CODES.ok : EXIT_CODES.failed;
   } finally {
     view.end();
   }

@@ -14,7 +14,7 @@ import { serveMetrics } from '../../metrics/serve-metrics.ts';
 import { CrashWatch } from '../../processes/crash-watch.ts';
 import { interruptible } from '../../processes/interruptible.ts';
 import { serve } from '../../processes/serve.ts';
-import { reach } from '../../processes/wait-for-coordinator.ts';
+import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
@@ -103,17 +103,19 @@ async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
   const onCount = (count: MasterCount) => served?.metrics.count(count);
   const watch = new CrashWatch(context.settings);
   const running = await interruptible(
-    reach(context.settings, () => runMaster({ ...options, onCount, onSession: (session) => watch.session(session) })),
+    withConnectionDiagnosis(context.settings, () =>
+      runMaster({ ...options, onCount, onSession: (session) => watch.session(session) }),
+    ),
     context.stop,
   );
   served?.metrics.watch(running);
   const facts = { masterId: running.masterId, connect, metricsPort: served?.port, pid: process.pid };
-  const sentence = `Master ${running.masterId} started, connected to ${connect}`;
+  const message = `Master ${running.masterId} started, connected to ${connect}`;
   const stop = async () => {
     await running.stop().finally(() => served?.stop());
     watch.stop();
   };
-  return serve(context, { facts, sentence, stop, stopMsMax: STOP_MS_MAX });
+  return serve(context, { facts, message, stop, stopMsMax: STOP_MS_MAX });
 }
 
 async function loadMetrics(logger: Logger) {

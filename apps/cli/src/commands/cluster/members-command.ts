@@ -9,7 +9,7 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
 /** `reeve workers` and `reeve masters`. */
-export function addFleet(program: Command, act: Act): void {
+export function addMembers(program: Command, act: Act): void {
   withSettings(
     program
       .command('workers')

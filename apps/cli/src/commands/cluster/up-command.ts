@@ -14,8 +14,8 @@ import { ALLOW_ORIGIN, allowedOrigin } from '../../input/origin.ts';
 import { runnerUser } from '../../input/user.ts';
 import type { Colors } from '../../output/colors.ts';
 import { count } from '../../output/format.ts';
-import { Box, type BoxOptions } from '../../processes/local-cluster.ts';
-import type { KeptEvent } from '../../processes/supervised-process.ts';
+import { LocalCluster, type LocalClusterOptions } from '../../processes/local-cluster.ts';
+import type { SupervisorEvent } from '../../processes/supervised-process.ts';
 import { DEFAULT_CONNECT, withIdentity, withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
@@ -88,7 +88,7 @@ export function addUp(program: Command, act: Act): void {
 
 async function up(context: Context, raw: RawUp): Promise<ExitCode> {
   const { output, stop } = context;
-  const cluster = new Box(toClusterOptions(context, raw), (event) =>
+  const cluster = new LocalCluster(toClusterOptions(context, raw), (event) =>
     output.note(output.colors.yellow(formatEvent(event))),
   );
   const killAll = () => cluster.kill();
@@ -109,7 +109,7 @@ async function up(context: Context, raw: RawUp): Promise<ExitCode> {
   return EXIT_CODES.ok;
 }
 
-function toClusterOptions({ settings, stop }: Context, raw: RawUp): BoxOptions {
+function toClusterOptions({ settings, stop }: Context, raw: RawUp): LocalClusterOptions {
   const { handlers = [], commands, dataDir, queues = ['default'] } = raw;
   if (handlers.length === 0 && !commands) {
     throw usageError('The workers have nothing to run', 'Add --handlers FILE, or remove --no-commands.');
@@ -140,14 +140,14 @@ async function stopped(stop: AbortSignal): Promise<void> {
   if (!stop.aborted) await once(stop, 'abort');
 }
 
-function formatEvent(event: KeptEvent): string {
+function formatEvent(event: SupervisorEvent): string {
   if (event.kind === 'not_started') return `${event.name} failed to start: ${event.reason}`;
   if (event.kind === 'restarted') return `${event.name} restarted (pid ${event.pid})`;
   const how = event.exit.signal ?? `exit code ${event.exit.code}`;
   return `${event.name} exited (${how}); restarting in ${formatDuration(event.restartInMs)}`;
 }
 
-function formatBanner({ connect, consoleLink }: Box, raw: RawUp, colors: Colors): string {
+function formatBanner({ connect, consoleLink }: LocalCluster, raw: RawUp, colors: Colors): string {
   const { masters, workers, handlers = [] } = raw;
   const slots = raw.concurrency ?? raw.slots;
   const isDefault = connect === DEFAULT_CONNECT;

@@ -20,10 +20,10 @@ import { type RawMetrics, withMetrics } from '../../metrics/metrics-options.ts';
 import { serveMetrics } from '../../metrics/serve-metrics.ts';
 import { CrashWatch } from '../../processes/crash-watch.ts';
 import { interruptible } from '../../processes/interruptible.ts';
-import { stepBack } from '../../processes/process-priority.ts';
+import { lowerProcessPriority } from '../../processes/process-priority.ts';
 import { serve } from '../../processes/serve.ts';
 import { type RawTaskLogs, TaskLogServer, withTaskLogs } from '../../processes/task-log-server.ts';
-import { reach } from '../../processes/wait-for-coordinator.ts';
+import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
@@ -119,7 +119,7 @@ export function addWorker(program: Command, act: Act): void {
 async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
   const { connect } = context.settings;
   await checkNamespace(context);
-  stepBack(connect, raw.nice);
+  lowerProcessPriority(connect, raw.nice);
   const { runWorker, TaskLogs } = await import('@reeve/worker');
   const options = await toWorkerOptions(context, raw);
   // Tasks must not inherit the worker's credentials.
@@ -153,7 +153,7 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
     watch?.runners(pids);
   };
   const running = await interruptible(
-    reach(context.settings, () =>
+    withConnectionDiagnosis(context.settings, () =>
       runWorker({ ...options, ...(taskLogs && { taskLogs }), onAttempt, onRegistered, onRunners }),
     ),
     context.stop,
@@ -161,10 +161,10 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
   served?.metrics.watch(running);
   status?.watch(running);
   const facts = { workerId: running.workerId, connect, metricsPort: served?.port, pid: process.pid };
-  const sentence = `Worker ${running.workerId} started, connected to ${connect}`;
+  const message = `Worker ${running.workerId} started, connected to ${connect}`;
   return serve(context, {
     facts,
-    sentence,
+    message,
     stop: async () => {
       await running.drain().finally(() => Promise.all([served?.stop(), taskLogs?.stop()]));
       watch?.stop();

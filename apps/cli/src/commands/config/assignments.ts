@@ -11,7 +11,7 @@ export interface ValueForm {
 }
 
 /** Parses `KEY=VALUE` arguments. A value of `@FILE` is read from a file, and `-` from standard input. */
-export async function assignmentsOf(
+export async function parseAssignments(
   words: readonly string[],
   options: ValueForm & { readonly stdin: Readable },
 ): Promise<Record<string, JsonValue>> {
@@ -28,7 +28,7 @@ export async function assignmentsOf(
 }
 
 /** Reads a JSON file and flattens its nested objects into config keys under `prefix`. */
-export async function documentOf(file: string, prefix: string): Promise<Record<string, JsonValue>> {
+export async function readDocument(file: string, prefix: string): Promise<Record<string, JsonValue>> {
   const read = readJson(await readText(file));
   if ('problem' in read) {
     throw usageError(`${file} ${read.problem}`, 'The file must contain a JSON object of keys and values.');

@@ -29,14 +29,14 @@ export async function withConfig<T>(
 }
 
 /** Adds `--comment` and `--author`. */
-export function withAuthorship(command: Command): Command {
+export function withAuthorOptions(command: Command): Command {
   return command
     .option('-m, --comment <text>', 'Comment to record in the history')
     .option('--author <name>', 'Author to record in the history (default: user@host)', plainName);
 }
 
 /** Adds the connection options and the help examples. */
-export function withPlaceAndExamples(command: Command, ...lines: readonly string[]): Command {
+export function withSettingsAndExamples(command: Command, ...lines: readonly string[]): Command {
   return withSettings(command).addHelpText('after', examples(...lines));
 }
 

@@ -10,8 +10,8 @@ import { addPair } from '../../input/pairs.ts';
 import { plainText } from '../../output/terminal-text.ts';
 import type { Act } from '../action.ts';
 import { commandLine } from '../recipes/lock-options.ts';
-import { withPlaceAndExamples } from './config-access.ts';
-import { type RawFollowing, startFollowing, withFollowing } from './follow-options.ts';
+import { withSettingsAndExamples } from './config-access.ts';
+import { type RawFollowing, startFollowing, withFollowOptions } from './follow-options.ts';
 
 interface RawExec extends RawFollowing {
   readonly out?: string;
@@ -51,8 +51,8 @@ export function addConfigExec(config: Command, act: Act, line: readonly string[]
     .option('--once', 'Use the current values and do not watch for changes')
     .option('--label <name=value>', 'Subscriber label for targeted rollouts (repeatable)', addPair)
     .option('--grace <duration>', 'Time that COMMAND gets to exit before it is killed (default: 10s)', duration);
-  withPlaceAndExamples(
-    withFollowing(exec),
+  withSettingsAndExamples(
+    withFollowOptions(exec),
     'reeve config exec billing -- node server.js',
     "reeve config exec web --out nginx.conf --template nginx.hbs --check 'nginx -t -c $PWD/{}' --signal HUP -- nginx -g 'daemon off;'",
     'reeve config exec billing --once -- printenv BILLING_LIMITS_MAX',
@@ -73,9 +73,9 @@ async function execWithConfig(context: Context, { keys, raw, line }: ExecLine): 
     if (dependent !== undefined) throw usageError(`--${dependent} requires --out`);
   }
   const command = commandLine(line, `reeve config exec ${keys.join(' ')} -- COMMAND`);
-  const [{ ConfigFile }, { DaemonOnConfig }] = await Promise.all([
+  const [{ ConfigFile }, { ConfiguredProcess }] = await Promise.all([
     import('../../processes/config-file.ts'),
-    import('../../processes/daemon-on-config.ts'),
+    import('../../processes/configured-process.ts'),
   ]);
   const file =
     raw.out === undefined
@@ -83,7 +83,7 @@ async function execWithConfig(context: Context, { keys, raw, line }: ExecLine): 
       : await ConfigFile.open({ file: raw.out, template: raw.template, check: raw.check });
   const follower = await startFollowing(context, keys, raw);
   try {
-    const daemon = new DaemonOnConfig({
+    const daemon = new ConfiguredProcess({
       follower,
       keys,
       line: command,

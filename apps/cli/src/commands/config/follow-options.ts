@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { Context } from '../../context.ts';
 import type { Pairs } from '../../input/pairs.ts';
 import { clientTls } from '../../input/tls-files.ts';
-import { reach } from '../../processes/wait-for-coordinator.ts';
+import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts';
 import { configPath } from './config-access.ts';
 
 /** How long to wait for a coordinator when there are no cached values to start with. */
@@ -18,7 +18,7 @@ export interface RawFollowing {
 }
 
 /** Adds `--id` and `--known`. */
-export function withFollowing(command: Command): Command {
+export function withFollowOptions(command: Command): Command {
   return command
     .option('--id <id>', 'Stable subscriber id for percentage rollouts (default: host name)')
     .option(
@@ -59,7 +59,7 @@ export async function startFollowing(
     await follower.start({ signal, timeoutMs: CONNECT_MS_MAX });
   } catch (error) {
     if (codeOf(error) !== 'deadline_exceeded') throw error;
-    await reach(settings, async () => (await connect({ servers, auth, ...clientTls(tls) })).close());
+    await withConnectionDiagnosis(settings, async () => (await connect({ servers, auth, ...clientTls(tls) })).close());
     throw error;
   }
   return follower;

@@ -7,7 +7,7 @@ import { wholeNumber } from '../../input/numbers.ts';
 import { formatTime } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 import type { Act } from '../action.ts';
-import { withConfig, withPlaceAndExamples } from './config-access.ts';
+import { withConfig, withSettingsAndExamples } from './config-access.ts';
 
 const LINES = 20;
 
@@ -23,7 +23,7 @@ export function addConfigHistory(config: Command, act: Act): void {
       `Maximum number of versions to list (default: ${LINES})`,
       wholeNumber({ min: 1, max: 100_000 }),
     );
-  withPlaceAndExamples(
+  withSettingsAndExamples(
     history,
     'reeve config history billing/limits/max',
     'reeve config history billing --json',

@@ -5,7 +5,7 @@ import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { renderTable } from '../../output/table.ts';
 import type { Act } from '../action.ts';
-import { valueText, withConfig, withPlaceAndExamples } from './config-access.ts';
+import { valueText, withConfig, withSettingsAndExamples } from './config-access.ts';
 
 interface RawGet {
   readonly at?: number;
@@ -22,7 +22,7 @@ export function addConfigRead(config: Command, act: Act): void {
     )
     .addArgument(nameArgument('config_key', '<key>', 'Key, such as billing/limits/max, or key prefix, such as billing'))
     .option('--default <text>', 'Value to print if the key does not exist');
-  withPlaceAndExamples(
+  withSettingsAndExamples(
     get,
     'reeve config get billing/limits/max',
     'reeve config get billing',
@@ -33,7 +33,7 @@ export function addConfigRead(config: Command, act: Act): void {
     .summary('List keys')
     .description('List keys with their values and versions.')
     .addArgument(nameArgument('config_key', '[tree]', 'List only this key and the keys under it'));
-  withPlaceAndExamples(list, 'reeve config list', 'reeve config list billing --json').action(
+  withSettingsAndExamples(list, 'reeve config list', 'reeve config list billing --json').action(
     (tree: string | undefined, _raw: object, self: Command) => act(self, (context) => listKeys(context, tree)),
   );
 }

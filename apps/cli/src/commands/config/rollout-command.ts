@@ -7,8 +7,8 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { count } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 import type { Act } from '../action.ts';
-import { withAuthorship, withConfig, withPlaceAndExamples } from './config-access.ts';
-import { type RawStage, stageOf, stageText, withStage } from './stage-options.ts';
+import { withAuthorOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
+import { type RawStage, stageText, toStage, withStageOptions } from './stage-options.ts';
 
 interface RawEnd {
   readonly comment?: string;
@@ -29,7 +29,7 @@ export function addConfigRollout(config: Command, act: Act): void {
       .command(name)
       .description(description)
       .addArgument(nameArgument('config_key', '<key>', 'Any key in the rollout'));
-  withPlaceAndExamples(
+  withSettingsAndExamples(
     rollout
       .command('status')
       .description('Show active rollouts and the subscribers that have applied them.')
@@ -37,19 +37,19 @@ export function addConfigRollout(config: Command, act: Act): void {
     'reeve config rollout status',
     'reeve config rollout status billing/limits/max',
   ).action((key: string | undefined, _raw: object, self: Command) => act(self, (context) => showStatus(context, key)));
-  withPlaceAndExamples(
-    withStage(keyed('advance', 'Change the percentage or labels that a rollout targets.')),
+  withSettingsAndExamples(
+    withStageOptions(keyed('advance', 'Change the percentage or labels that a rollout targets.')),
     'reeve config rollout advance billing/limits/max --share 50%',
   ).action((key: string, raw: RawStage, self: Command) => act(self, (context) => advance(context, key, raw)));
-  withPlaceAndExamples(
-    withAuthorship(keyed('complete', 'Publish the new values to all subscribers.')),
+  withSettingsAndExamples(
+    withAuthorOptions(keyed('complete', 'Publish the new values to all subscribers.')),
     'reeve config rollout complete billing/limits/max',
   ).action((key: string, raw: RawEnd, self: Command) => act(self, (context) => complete(context, key, raw)));
-  withPlaceAndExamples(
-    withAuthorship(keyed('abort', 'Abort a rollout. All subscribers return to the published values.')),
+  withSettingsAndExamples(
+    withAuthorOptions(keyed('abort', 'Abort a rollout. All subscribers return to the published values.')),
     'reeve config rollout abort billing/limits/max',
   ).action((key: string, raw: RawEnd, self: Command) => act(self, (context) => abort(context, key, raw)));
-  withPlaceAndExamples(
+  withSettingsAndExamples(
     rollout.command('followers').description('List subscribers and the version that each has applied.'),
     'reeve config rollout followers',
   ).action((_raw: object, self: Command) => act(self, showFollowers));
@@ -98,7 +98,7 @@ function labelText(labels: Readonly<Record<string, string>>): string {
 }
 
 async function advance(context: Context, key: string, raw: RawStage): Promise<ExitCode> {
-  const stage = stageOf(raw);
+  const stage = toStage(raw);
   if (stage === undefined)
     throw usageError(
       'No rollout stage was specified',

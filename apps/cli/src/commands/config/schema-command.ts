@@ -6,7 +6,7 @@ import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { readPayload } from '../../input/json-input.ts';
 import type { Act } from '../action.ts';
-import { configOptions, withConfig, withPlaceAndExamples } from './config-access.ts';
+import { configOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
 
 /** `reeve config schema`. */
 export function addConfigSchema(config: Command, act: Act): void {
@@ -17,7 +17,7 @@ export function addConfigSchema(config: Command, act: Act): void {
       'Manage the JSON Schemas that validate every change. The schema of a key validates its value; the schema ' +
         'of a key prefix validates an object of all keys under it.',
     );
-  withPlaceAndExamples(
+  withSettingsAndExamples(
     schema
       .command('set')
       .description('Set a schema. Existing values must conform to it.')
@@ -28,18 +28,18 @@ export function addConfigSchema(config: Command, act: Act): void {
   ).action((key: string, text: string, _raw: object, self: Command) =>
     act(self, (context) => setSchema(context, key, text)),
   );
-  withPlaceAndExamples(
+  withSettingsAndExamples(
     schema
       .command('get')
       .description('Print a schema.')
       .addArgument(nameArgument('config_key', '<key>', 'Key or key prefix')),
     'reeve config schema get billing',
   ).action((key: string, _raw: object, self: Command) => act(self, (context) => getSchema(context, key)));
-  withPlaceAndExamples(
+  withSettingsAndExamples(
     schema.command('list').description('List the keys that have a schema, including built-in keys.'),
     'reeve config schema list',
   ).action((_raw: object, self: Command) => act(self, listSchemas));
-  withPlaceAndExamples(
+  withSettingsAndExamples(
     schema
       .command('delete')
       .description('Delete a schema.')

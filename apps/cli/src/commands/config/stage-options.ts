@@ -13,14 +13,14 @@ export interface RawStage {
 const PERCENT = 100;
 
 /** Adds `--share` and `--label`. */
-export function withStage(command: Command): Command {
+export function withStageOptions(command: Command): Command {
   return command
     .option('--share <percent>', 'Roll out to this percentage of subscribers, such as 10%', optionValue(parseShare))
     .option('--label <name=value>', 'Roll out to subscribers with this label (repeatable)', addPair);
 }
 
 /** Returns undefined if neither option is set. */
-export function stageOf({ share, label }: RawStage): Stage | undefined {
+export function toStage({ share, label }: RawStage): Stage | undefined {
   if (share === undefined && label === undefined) return undefined;
   return { ...(share !== undefined && { share }), ...(label !== undefined && { labels: label }) };
 }

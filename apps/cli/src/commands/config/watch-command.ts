@@ -6,10 +6,10 @@ import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { addPair } from '../../input/pairs.ts';
 import type { Output } from '../../output/output.ts';
-import { namingRole } from '../../role-hint.ts';
+import { addRoleHint } from '../../role-hint.ts';
 import type { Act } from '../action.ts';
-import { withPlaceAndExamples } from './config-access.ts';
-import { type RawFollowing, startFollowing, withFollowing } from './follow-options.ts';
+import { withSettingsAndExamples } from './config-access.ts';
+import { type RawFollowing, startFollowing, withFollowOptions } from './follow-options.ts';
 
 /** `reeve config watch`. */
 export function addConfigWatch(config: Command, act: Act): void {
@@ -19,8 +19,8 @@ export function addConfigWatch(config: Command, act: Act): void {
     .description('Print the old and new value of each change until interrupted. Reconnects automatically.')
     .addArgument(nameArgument('config_key', '[keys...]', 'Keys or key prefixes (default: all keys)'))
     .option('--label <name=value>', 'Subscriber label for targeted rollouts (repeatable)', addPair);
-  withPlaceAndExamples(
-    withFollowing(watch),
+  withSettingsAndExamples(
+    withFollowOptions(watch),
     'reeve config watch',
     'reeve config watch billing flags/new-ui --json',
   ).action((keys: readonly string[], raw: RawFollowing, self: Command) =>
@@ -54,7 +54,7 @@ async function showEvent({ output, settings }: Context, event: ConfigEvent): Pro
     case 'moved':
       return output.note(event.to === 'stale' ? 'Disconnected; changes will be reported after reconnecting' : event.to);
     case 'failed':
-      return output.note(`${FAILED[event.what]}: ${messageOf(await namingRole(event.cause, settings.root))}`);
+      return output.note(`${FAILED[event.what]}: ${messageOf(await addRoleHint(event.cause, settings.root))}`);
     case 'lost':
       throw event.cause;
   }

@@ -7,9 +7,9 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { addPair, type Pairs } from '../../input/pairs.ts';
 import type { Act } from '../action.ts';
-import { assignmentsOf, documentOf } from './assignments.ts';
-import { withAuthorship, withConfig, withPlaceAndExamples } from './config-access.ts';
-import { type RawStage, stageOf, withStage } from './stage-options.ts';
+import { parseAssignments, readDocument } from './assignments.ts';
+import { withAuthorOptions, withConfig, withSettingsAndExamples } from './config-access.ts';
+import { type RawStage, toStage, withStageOptions } from './stage-options.ts';
 
 interface RawAuthorship {
   readonly comment?: string;
@@ -59,8 +59,8 @@ function addSet(config: Command, act: Act): void {
         'Fail unless the key has this version; 0 means it must not exist (repeatable)',
       ).argParser(addPair),
     );
-  withPlaceAndExamples(
-    withStage(withAuthorship(set)),
+  withSettingsAndExamples(
+    withStageOptions(withAuthorOptions(set)),
     "reeve config set billing/limits/max=5 billing/currency=EUR -m 'new limits'",
     'reeve config set --file billing.json --under billing',
     'reeve config set billing/limits/max=6 --share 10%',
@@ -77,8 +77,8 @@ function addDelete(config: Command, act: Act): void {
     .description('Delete keys atomically. Their history is kept, so they can be restored with "rollback".')
     .addArgument(nameArgument('config_key', '<keys...>', 'Keys to delete'))
     .option('-r, --recursive', 'Also delete the keys under each prefix');
-  withPlaceAndExamples(
-    withAuthorship(remove),
+  withSettingsAndExamples(
+    withAuthorOptions(remove),
     'reeve config delete billing/currency',
     'reeve config delete -r billing',
   ).action((keys: readonly string[], raw: RawDelete, self: Command) =>
@@ -96,8 +96,8 @@ function addRollback(config: Command, act: Act): void {
     )
     .addArgument(nameArgument('config_key', '<keys...>', 'Keys or key prefixes'))
     .option('--to <version>', 'Version to restore, from "reeve config history"', version);
-  withPlaceAndExamples(
-    withAuthorship(rollback),
+  withSettingsAndExamples(
+    withAuthorOptions(rollback),
     'reeve config rollback billing',
     'reeve config rollback billing --to 17',
   ).action((keys: readonly string[], raw: RawRollback, self: Command) =>
@@ -107,7 +107,7 @@ function addRollback(config: Command, act: Act): void {
 
 async function setKeys(context: Context, words: readonly string[], raw: RawSet): Promise<ExitCode> {
   const set = await readValues(words, raw);
-  const stage = stageOf(raw);
+  const stage = toStage(raw);
   if (stage !== undefined) return beginRollout(context, { set }, { ...raw, stage });
   const { ConfigPublisher } = await import('@reeve/configuration');
   const options = { comment: raw.comment, expected: parseExpectedVersions(raw.expect), signal: context.signal };
@@ -121,8 +121,8 @@ async function setKeys(context: Context, words: readonly string[], raw: RawSet):
 async function readValues(words: readonly string[], raw: RawSet): Promise<NonNullable<Changes['set']>> {
   if (raw.under !== undefined && raw.file === undefined) throw usageError('--under requires --file');
   const form = raw.text === true ? 'text' : 'json';
-  const fromFile = raw.file === undefined ? {} : await documentOf(raw.file, raw.under ?? '');
-  const set = { ...fromFile, ...(await assignmentsOf(words, { form, stdin: process.stdin })) };
+  const fromFile = raw.file === undefined ? {} : await readDocument(raw.file, raw.under ?? '');
+  const set = { ...fromFile, ...(await parseAssignments(words, { form, stdin: process.stdin })) };
   if (Object.keys(set).length > 0) return set;
   throw usageError('No values to set', 'Example: reeve config set billing/limits/max=5');
 }

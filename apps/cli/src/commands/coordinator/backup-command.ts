@@ -6,13 +6,13 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { zxidText } from '../../output/format.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
-import { dataPlaceOf, type RawPlace, wholeOf, withDataPlace } from './data-dir-options.ts';
+import { allOptions, type RawDataDirs, resolveDataDirs, withDataDirOptions } from './data-dir-options.ts';
 
-interface RawBackup extends RawPlace {
+interface RawBackup extends RawDataDirs {
   readonly out: string;
 }
 
-interface RawRestore extends RawPlace {
+interface RawRestore extends RawDataDirs {
   readonly from: string;
   readonly verify?: true;
 }
@@ -24,14 +24,14 @@ export function addBackup(coordinator: Command, act: Act): void {
     .summary('Back up a coordinator')
     .description('Write a backup of a data directory to one file. The coordinator can keep running.')
     .requiredOption('--out <file>', 'File to write or overwrite, or - for standard output');
-  withOutputOptions(withDataPlace(command))
+  withOutputOptions(withDataDirOptions(command))
     .addHelpText('after', examples('reeve coordinator backup --data-dir ./data --out monday.backup'))
-    .action((_raw, self: Command) => act(self, (context) => backUp(context, wholeOf(self))));
+    .action((_raw, self: Command) => act(self, (context) => backUp(context, allOptions(self))));
 }
 
 async function backUp(context: Context, raw: RawBackup): Promise<ExitCode> {
   const { createBackup } = await import('@reeve/archive');
-  const place = await dataPlaceOf(context, raw);
+  const place = await resolveDataDirs(context, raw);
   const { output, signal } = context;
   if (raw.out !== '-') {
     const { facts, bytes } = await createBackup(place, raw.out);
@@ -65,7 +65,7 @@ export function addRestore(coordinator: Command, act: Act): void {
     )
     .requiredOption('--from <file>', 'Backup file, or - for standard input')
     .option('--verify', 'Only verify the integrity of the backup');
-  withOutputOptions(withDataPlace(command))
+  withOutputOptions(withDataDirOptions(command))
     .addHelpText(
       'after',
       examples(
@@ -73,7 +73,7 @@ export function addRestore(coordinator: Command, act: Act): void {
         'reeve coordinator restore --from monday.backup --verify',
       ),
     )
-    .action((_raw, self: Command) => act(self, (context) => restore(context, wholeOf(self))));
+    .action((_raw, self: Command) => act(self, (context) => restore(context, allOptions(self))));
 }
 
 async function restore(context: Context, raw: RawRestore): Promise<ExitCode> {
@@ -84,7 +84,7 @@ async function restore(context: Context, raw: RawRestore): Promise<ExitCode> {
     await output.show({ ...facts, bytes, file: raw.from }, () => `${raw.from} is valid: ${describeBackup(facts)}`);
     return EXIT_CODES.ok;
   }
-  const { dataDirectory, logDirectory } = await dataPlaceOf(context, raw);
+  const { dataDirectory, logDirectory } = await resolveDataDirs(context, raw);
   const { facts } = await restoreBackup(raw.from, { dataDirectory, logDirectory, signal });
   await output.show({ ...facts, dataDirectory }, () => `Restored to ${dataDirectory}: ${describeBackup(facts)}`);
   if (facts.sessions > 0) {

@@ -68,9 +68,9 @@ async function serveCoordinator(context: Context, raw: RawCoordinator): Promise<
   const facts = { ...ports, host, dataDirectory, adminPort, metricsPort, pid: process.pid };
   const { secureHost } = coordinator.config;
   const places = [port === 0 ? [] : [`${host}:${port}`], securePort === 0 ? [] : [`${secureHost}:${securePort} (TLS)`]];
-  const sentence = `Coordinator listening on ${places.flat().join(' and ')}, data in ${dataDirectory}`;
+  const message = `Coordinator listening on ${places.flat().join(' and ')}, data in ${dataDirectory}`;
   const { failed } = coordinator;
-  return serve(context, { facts, sentence, failed, stop: () => coordinator.stop(), stopMsMax: STOP_MS_MAX });
+  return serve(context, { facts, message, failed, stop: () => coordinator.stop(), stopMsMax: STOP_MS_MAX });
 }
 
 function toServerOptions({ config, jaas: jaasFile, ...place }: RawCoordinator) {

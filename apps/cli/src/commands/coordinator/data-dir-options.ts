@@ -5,14 +5,14 @@ import type { Context } from '../../context.ts';
 import { createLogger } from '../../logger.ts';
 
 /** Parsed options that locate a coordinator's data. */
-export interface RawPlace {
+export interface RawDataDirs {
   readonly config?: string;
   readonly dataDir?: string;
   readonly logDir?: string;
 }
 
 /** Adds `--data-dir`, `--log-dir` and `--config`. */
-export function withDataPlace(command: Command): Command {
+export function withDataDirOptions(command: Command): Command {
   return command
     .option('--data-dir <directory>', 'Data directory of the coordinator')
     .option('--log-dir <directory>', 'Transaction log directory, if separate')
@@ -20,12 +20,12 @@ export function withDataPlace(command: Command): Command {
 }
 
 /** Includes the parent's options, because `reeve coordinator` consumes --data-dir and --config itself. */
-export function wholeOf<Raw extends RawPlace>(command: Command): Raw {
+export function allOptions<Raw extends RawDataDirs>(command: Command): Raw {
   return command.optsWithGlobals<Raw>();
 }
 
 /** Resolves the data and log directories from the options. */
-export async function dataPlaceOf(context: Context, { config, dataDir, logDir }: RawPlace): Promise<DataPlace> {
+export async function resolveDataDirs(context: Context, { config, dataDir, logDir }: RawDataDirs): Promise<DataPlace> {
   const logger = await createLogger({ name: 'coordinator', level: context.settings.logLevel });
   if (config !== undefined && (dataDir !== undefined || logDir !== undefined)) {
     throw usageError('--config cannot be combined with --data-dir or --log-dir', 'Set the directories in the file.');

@@ -7,9 +7,9 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { sessionText, zxid } from '../../input/zxid.ts';
 import { withOutputOptions } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
-import { dataPlaceOf, type RawPlace, wholeOf, withDataPlace } from './data-dir-options.ts';
+import { allOptions, type RawDataDirs, resolveDataDirs, withDataDirOptions } from './data-dir-options.ts';
 
-interface RawInspect extends RawPlace {
+interface RawInspect extends RawDataDirs {
   readonly file?: string;
   readonly path?: string;
   readonly fromZxid?: number;
@@ -35,7 +35,7 @@ export function addInspect(coordinator: Command, act: Act): void {
     .option('--session <id>', 'Show only the transactions of this session', sessionText)
     .option('--data', 'Show znode data as well as its length')
     .option('--tree', 'Show sessions and znodes instead of transactions');
-  withOutputOptions(withDataPlace(command))
+  withOutputOptions(withDataDirOptions(command))
     .addHelpText(
       'after',
       examples(
@@ -44,7 +44,7 @@ export function addInspect(coordinator: Command, act: Act): void {
         'reeve coordinator inspect --file monday.backup --json',
       ),
     )
-    .action((_raw, self: Command) => act(self, (context) => inspect(context, wholeOf(self))));
+    .action((_raw, self: Command) => act(self, (context) => inspect(context, allOptions(self))));
 }
 
 async function inspect(context: Context, raw: RawInspect): Promise<ExitCode> {
@@ -64,7 +64,7 @@ async function inspectItems(context: Context, raw: RawInspect): Promise<AsyncIte
   const filter = toInspectFilter(raw);
   const { file } = raw;
   if (file === undefined) {
-    const place = await dataPlaceOf(context, raw);
+    const place = await resolveDataDirs(context, raw);
     return raw.tree ? inspectTree(place, filter) : inspectDirectory(place, filter);
   }
   if (raw.dataDir !== undefined || raw.config !== undefined)

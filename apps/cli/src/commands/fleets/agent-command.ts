@@ -12,7 +12,7 @@ import { clientTls } from '../../input/tls-files.ts';
 import { createLogger } from '../../logger.ts';
 import { interruptible } from '../../processes/interruptible.ts';
 import { serve } from '../../processes/serve.ts';
-import { reach } from '../../processes/wait-for-coordinator.ts';
+import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts';
 import { identityEnvironment, withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 
@@ -104,7 +104,7 @@ async function agent(context: Context, raw: RawAgent): Promise<ExitCode> {
     ...(raw.sessionTimeout !== undefined && { sessionTimeoutMs: raw.sessionTimeout }),
   };
   const running = await interruptible(
-    reach(settings, () => runAgent(options)),
+    withConnectionDiagnosis(settings, () => runAgent(options)),
     stop,
   );
   const { host, address } = running;
@@ -112,7 +112,7 @@ async function agent(context: Context, raw: RawAgent): Promise<ExitCode> {
   const facts = { host, address, connect, pid: process.pid };
   return serve(context, {
     facts,
-    sentence: `Agent ${host} started, connected to ${connect}`,
+    message: `Agent ${host} started, connected to ${connect}`,
     stop: () => running.stop(),
     stopMsMax: workersMsMax + STOP_MS_MAX,
   });

@@ -11,12 +11,12 @@ import {
 import { CliError, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { authorOf, untilWritten, withFleets } from '../../fleets/fleet-access.ts';
+import { resolveAuthor, retryOnConflict, withFleets } from '../../fleets/fleet-access.ts';
 import { type FleetFile, readFleets } from '../../fleets/fleet-file.ts';
-import { followRoll } from '../../fleets/follow-rollout.ts';
+import { followRollout } from '../../fleets/follow-rollout.ts';
 import { type PackedRelease, packRelease } from '../../fleets/pack.ts';
-import { lackOf, type ReleaseNeeds } from '../../fleets/release-dependencies.ts';
-import { shipRelease } from '../../fleets/upload-release.ts';
+import { findUnmetRequirement, type ReleaseRequirements } from '../../fleets/release-dependencies.ts';
+import { uploadRelease } from '../../fleets/upload-release.ts';
 import { nameOfInput } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { readText } from '../../input/text-input.ts';
@@ -47,7 +47,7 @@ export async function applyFleets(context: Context, files: readonly string[], ra
       const changed: string[] = [];
       for (const fleet of wanted) if (await apply({ context, store, raw }, fleet)) changed.push(fleet.name);
       if (raw.dryRun === true || !raw.wait) return EXIT_CODES.ok;
-      return followRoll(context, store, changed);
+      return followRollout(context, store, changed);
     });
   } finally {
     for (const { release } of wanted) release?.remove();
@@ -78,18 +78,18 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
   const { output } = context;
   let change: Change | undefined;
   let isUploaded = false;
-  await untilWritten(async () => {
+  await retryOnConflict(async () => {
     const before = await store.fleet(name);
     change = describeChange(before, spec);
     if (change === undefined) return 'written';
     if (release?.needs !== undefined) requireCompatibleHosts({ name, spec }, release.needs, await store.hosts());
     if (raw.dryRun === true) return 'written';
     if (release !== undefined && !isUploaded) {
-      await shipRelease(store, release);
+      await uploadRelease(store, release);
       isUploaded = true;
     }
     const { comment } = raw;
-    const next = { spec, at: Date.now(), author: authorOf(raw), ...(comment !== undefined && { comment }) };
+    const next = { spec, at: Date.now(), author: resolveAuthor(raw), ...(comment !== undefined && { comment }) };
     return store.write(name, withRevision(before?.record, next, before?.state.good), before);
   });
   const { revision, text } = change ?? { revision: undefined, text: 'unchanged' };
@@ -101,12 +101,12 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
 /** Fails early; otherwise the rollout would fail host by host. @throws CliError `refused` */
 function requireCompatibleHosts(
   { name, spec }: Pick<PackedFleet, 'name' | 'spec'>,
-  needs: ReleaseNeeds,
+  needs: ReleaseRequirements,
   hosts: readonly StoredHost[],
 ): void {
   const agents = hosts.flatMap(({ agent }) => (agent !== undefined && fits(spec, agent) ? [agent] : []));
   const unfit = agents.flatMap((agent) => {
-    const lack = lackOf(needs, agent);
+    const lack = findUnmetRequirement(needs, agent);
     return lack === undefined ? [] : [`${agent.host} ${lack}`];
   });
   if (unfit.length === 0) return;

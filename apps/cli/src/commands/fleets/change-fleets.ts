@@ -2,7 +2,7 @@ import { type FleetSpec, latestOf, revisionOf, type StoredFleet, withRevision, w
 import { CliError, quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { authorOf, fleetNamed, untilWritten, withFleets } from '../../fleets/fleet-access.ts';
+import { requireFleet, resolveAuthor, retryOnConflict, withFleets } from '../../fleets/fleet-access.ts';
 import { changeEach } from '../change-each.ts';
 
 /** Parsed options of commands that create a revision. */
@@ -66,7 +66,7 @@ export function deleteFleets(context: Context, names: readonly string[]): Promis
     changeEach(context, names, {
       about: (name) => ({ name }),
       change: async (name) => {
-        await untilWritten(async () => store.remove(await fleetNamed(store, name)));
+        await retryOnConflict(async () => store.remove(await requireFleet(store, name)));
         return {
           value: { name, result: 'deleted' },
           text: `${name}  deleted; its workers exit after finishing their tasks`,
@@ -84,10 +84,10 @@ async function revise(
   const { comment } = raw;
   return withFleets(context, async (store) => {
     let result = { revision: 0, text: '' };
-    await untilWritten(async () => {
-      const fleet = await fleetNamed(store, name);
+    await retryOnConflict(async () => {
+      const fleet = await requireFleet(store, name);
       const { spec, text } = change(fleet);
-      const next = { spec, at: Date.now(), author: authorOf(raw), ...(comment !== undefined && { comment }) };
+      const next = { spec, at: Date.now(), author: resolveAuthor(raw), ...(comment !== undefined && { comment }) };
       const record = withRevision(fleet.record, next, fleet.state.good);
       result = { revision: latestOf(record).revision, text };
       return store.write(name, record, fleet);

@@ -5,7 +5,7 @@ import type { ExitCode } from '../../exit-codes.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
-import { withAuthorship } from '../config/config-access.ts';
+import { withAuthorOptions } from '../config/config-access.ts';
 import type { RawApply } from './apply-fleets.ts';
 import type { RawRollback } from './change-fleets.ts';
 import type { RawLogs } from './fleet-logs.ts';
@@ -36,7 +36,7 @@ function addApply(fleet: Command, act: Act): void {
     .argument('<files...>', 'YAML or JSON files, or - for standard input')
     .option('--dry-run', 'Show the changes without applying them')
     .option('--no-wait', 'Do not wait for the new workers');
-  withSettings(withAuthorship(apply))
+  withSettings(withAuthorOptions(apply))
     .addHelpText('after', examples('reeve fleet apply images.fleet.yaml', 'reeve fleet apply *.fleet.yaml --dry-run'))
     .action((files: readonly string[], raw: RawApply, self: Command) =>
       act(self, async (context) => (await import('./apply-fleets.ts')).applyFleets(context, files, raw)),
@@ -68,7 +68,7 @@ function addWriteCommands(fleet: Command, act: Act): void {
   const change = async () => import('./change-fleets.ts');
   const run = (self: Command, work: Change) => act(self, work);
   withSettings(
-    withAuthorship(
+    withAuthorOptions(
       fleet
         .command('scale')
         .summary('Change the number of workers')
@@ -82,7 +82,7 @@ function addWriteCommands(fleet: Command, act: Act): void {
       run(self, async (context) => (await change()).scaleFleet(context, { name, number, raw })),
     );
   withSettings(
-    withAuthorship(
+    withAuthorOptions(
       fleet
         .command('rollback')
         .summary('Roll back to an earlier revision')

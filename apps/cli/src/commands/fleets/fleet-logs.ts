@@ -3,7 +3,7 @@ import { sleep, timeoutSignal } from '@reeve/base/timers';
 import type { FleetStore, WorkerProcess } from '@reeve/fleets';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { fleetNamed, withFleets } from '../../fleets/fleet-access.ts';
+import { requireFleet, withFleets } from '../../fleets/fleet-access.ts';
 
 const POLL_MS = 500;
 const REQUEST_MS_MAX = 10_000;
@@ -19,7 +19,7 @@ export interface RawLogs {
 export async function fleetLogs(context: Context, name: string, raw: RawLogs): Promise<ExitCode> {
   const { signal } = context;
   return withFleets(context, async (store) => {
-    await fleetNamed(store, name);
+    await requireFleet(store, name);
     const logs = new FleetLogs(context, { store, name, raw });
     do {
       await logs.showNew();

@@ -3,7 +3,7 @@ import { type HostDrain, isDrained, type StoredHost } from '@reeve/fleets';
 import { CliError, quote } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { untilWritten } from '../../fleets/fleet-access.ts';
+import { retryOnConflict } from '../../fleets/fleet-access.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { ownName } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
@@ -18,7 +18,7 @@ interface Host extends StoredHost {
 /** `reeve hosts list`. */
 export async function listHosts(context: Context): Promise<ExitCode> {
   const { output } = context;
-  const hosts = await withClient(context, (client) => hostsOf(context, client));
+  const hosts = await withClient(context, (client) => readHosts(context, client));
   if (output.format === 'json') for (const host of hosts) await output.json(host);
   else if (hosts.length === 0) output.note('No hosts. Run "reeve agent" on each machine that should run workers.');
   else await output.line(renderTable(buildColumns(Date.now()), hosts, output));
@@ -45,10 +45,10 @@ async function changeHosts(context: Context, names: readonly string[], drain: Ho
   const { FleetStore } = await import('@reeve/fleets');
   const { output, settings } = context;
   return withClient(context, async (client) => {
-    const hosts = await hostsOf(context, client);
+    const hosts = await readHosts(context, client);
     requireKnown(names, hosts);
     const store = new FleetStore(client, settings.root);
-    await untilWritten(() => store.drain(names, drain));
+    await retryOnConflict(() => store.drain(names, drain));
     const text = drain === undefined ? 'resumed' : 'drained; its workers take no new tasks';
     for (const host of names) await output.show({ host, drain }, () => `${host}  ${text}`);
     const isAvailable = (host: StoredHost) => host.agent !== undefined && !isDrained(host, Date.now());
@@ -75,7 +75,7 @@ function requireKnown(names: readonly string[], hosts: readonly Host[]): void {
 }
 
 /** Lists the hosts that have an agent or workers, or are drained. */
-export async function hostsOf({ settings, signal }: Context, client: Client): Promise<readonly Host[]> {
+export async function readHosts({ settings, signal }: Context, client: Client): Promise<readonly Host[]> {
   const [{ FleetStore, isHostName }, { MembershipReader }, { Layout }] = await Promise.all([
     import('@reeve/fleets'),
     import('@reeve/sdk/following'),

@@ -1,8 +1,8 @@
 import { latestOf, type StoredFleet, type StoredHost, type WorkerProcess } from '@reeve/fleets';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { fleetNamed, withFleets } from '../../fleets/fleet-access.ts';
-import { isEmpty, progressOf } from '../../fleets/follow-rollout.ts';
+import { requireFleet, withFleets } from '../../fleets/fleet-access.ts';
+import { isEmpty, rolloutProgress } from '../../fleets/follow-rollout.ts';
 import { formatTime } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
@@ -25,7 +25,7 @@ export async function listFleets({ output, ...rest }: Context): Promise<ExitCode
 export async function getFleet(context: Context, name: string): Promise<ExitCode> {
   const { output } = context;
   const { fleet, hosts } = await withFleets(context, async (store) => ({
-    fleet: await fleetNamed(store, name),
+    fleet: await requireFleet(store, name),
     hosts: await store.hosts(),
   }));
   const { record, state } = fleet;
@@ -54,7 +54,7 @@ export async function getFleet(context: Context, name: string): Promise<ExitCode
 
 function toFleetReport(fleet: StoredFleet, hosts: readonly StoredHost[]): object {
   const { revision, spec } = latestOf(fleet.record);
-  return { name: fleet.name, revision, ...progressOf(fleet, hosts), ...fleet.state, spec };
+  return { name: fleet.name, revision, ...rolloutProgress(fleet, hosts), ...fleet.state, spec };
 }
 
 type HostedWorker = WorkerProcess & { readonly host: string };
@@ -71,7 +71,7 @@ function columns(hosts: readonly StoredHost[]) {
     {
       head: 'HEALTHY',
       text: (fleet: StoredFleet) => {
-        const { healthy, wanted } = progressOf(fleet, hosts);
+        const { healthy, wanted } = rolloutProgress(fleet, hosts);
         return `${healthy}/${wanted}`;
       },
       align: 'right' as const,
@@ -91,7 +91,7 @@ function columns(hosts: readonly StoredHost[]) {
 function stateText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
   const { record, state } = fleet;
   if (state.problem !== undefined) return state.problem.split('\n')[0] ?? '';
-  if (isEmpty(progressOf(fleet, hosts))) return 'scaled to zero';
+  if (isEmpty(rolloutProgress(fleet, hosts))) return 'scaled to zero';
   return state.good === latestOf(record).revision ? 'healthy' : 'rolling';
 }
 

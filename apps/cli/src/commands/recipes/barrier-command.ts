@@ -11,7 +11,7 @@ import { untilStopped } from '../../processes/until-stopped.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawEnter } from './barrier-enter.ts';
-import { withHolding } from './lock-options.ts';
+import { withSessionOptions } from './lock-options.ts';
 
 interface RawWait {
   readonly timeout?: number;
@@ -99,7 +99,7 @@ function addEnter(barrier: Command, act: Act, line: readonly string[] | undefine
       'Maximum time to wait for the other members; exits with 124 on timeout',
       duration,
     );
-  withSettings(withHolding(enter))
+  withSettings(withSessionOptions(enter))
     .addHelpText('after', examples('reeve barrier enter race --members 3 -- ./run.sh'))
     .action((name: string, raw: RawEnter, self: Command) => {
       if (line?.length === 0) throw usageError('Missing command after "--"');

@@ -4,13 +4,13 @@ import { CliError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { servicePath } from '../../input/service-name.ts';
-import { runHeld } from '../../processes/gated-command.ts';
+import { runGated } from '../../processes/gated-command.ts';
 import { untilStopped } from '../../processes/until-stopped.ts';
-import type { RawHolding } from './lock-options.ts';
-import { graceMsOf, sessionOf } from './run-locked.ts';
+import type { RawLockOptions } from './lock-options.ts';
+import { gracePeriodMs, toSessionOptions } from './run-locked.ts';
 
 /** Parsed options of `reeve barrier enter`. */
-export interface RawEnter extends Pick<RawHolding, 'timeout' | 'sessionTimeout' | 'grace'> {
+export interface RawEnter extends Pick<RawLockOptions, 'timeout' | 'sessionTimeout' | 'grace'> {
   readonly members: number;
 }
 
@@ -37,7 +37,7 @@ export async function enterBarrier(context: Context, enter: EnterLine): Promise<
           await barrier.stop();
         }
       },
-      sessionOf(raw),
+      toSessionOptions(raw),
     ),
   );
 }
@@ -54,10 +54,10 @@ async function runInside(context: Context, barrier: DoubleBarrier, enter: EnterL
     throw new CliError(facts, `Timed out waiting for ${raw.members} members at barrier "${name}"`);
   }
   if (line === undefined) return EXIT_CODES.ok;
-  const graceMs = graceMsOf(raw);
+  const graceMs = gracePeriodMs(raw);
   // Session expiry does not stop the command. The other members stop waiting for it, which `leave` reports.
   const lost = new AbortController().signal;
-  const end = await runHeld({ line, env: {}, lost, stop, graceMs, lostGraceMs: () => graceMs });
+  const end = await runGated({ line, env: {}, lost, stop, graceMs, lostGraceMs: () => graceMs });
   if (end.by === 'stop') return EXIT_CODES.interrupted;
   return leave(context, barrier, end.exitCode);
 }

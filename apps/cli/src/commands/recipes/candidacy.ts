@@ -5,28 +5,28 @@ import { type Client, ClientError, isFinal } from '@reeve/client';
 import type { Candidate, LeaderElection, LossReason } from '@reeve/recipes';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { type HeldEnd, runHeld } from '../../processes/gated-command.ts';
+import { type GatedExit, runGated } from '../../processes/gated-command.ts';
 import { untilStopped } from '../../processes/until-stopped.ts';
-import type { RawHolding } from './lock-options.ts';
-import { graceMsOf, LOSS_WORDS, lostGraceMsOf, safetyMsOf, sessionOf } from './run-locked.ts';
+import type { RawLockOptions } from './lock-options.ts';
+import { graceAfterLossMs, gracePeriodMs, LOSS_MESSAGES, safetyMarginMs, toSessionOptions } from './run-locked.ts';
 
 /** Delay before reconnecting to an unreachable coordinator. */
 const RECONNECT_MS = 1_000;
 
 /** An election and the command to run as its leader. */
-export interface StandingOptions {
+export interface CandidacyOptions {
   readonly name: string;
   readonly path: string;
-  readonly raw: RawHolding;
+  readonly raw: RawLockOptions;
   readonly line: readonly string[];
 }
 
 /** Rejoins an election until the command exits by itself or this process is stopped. */
-export class Standing {
+export class Candidacy {
   readonly #context: Context;
-  readonly #options: StandingOptions;
+  readonly #options: CandidacyOptions;
 
-  constructor(context: Context, options: StandingOptions) {
+  constructor(context: Context, options: CandidacyOptions) {
     this.#context = context;
     this.#options = options;
   }
@@ -55,13 +55,13 @@ export class Standing {
       }
       return 'again';
     };
-    return withClient(this.#context, work, sessionOf(this.#options.raw));
+    return withClient(this.#context, work, toSessionOptions(this.#options.raw));
   }
 
   async #campaign(client: Client): Promise<ExitCode | 'again'> {
     const { LeaderElection, selfDescription } = await import('@reeve/recipes');
     const { path } = this.#options;
-    const election = new LeaderElection(client, { path, data: selfDescription(), safetyMs: safetyMsOf(client) });
+    const election = new LeaderElection(client, { path, data: selfDescription(), safetyMs: safetyMarginMs(client) });
     const lost = new AbortController();
     election.events.subscribe((event) => {
       if (event.kind === 'lost') lost.abort(event.reason);
@@ -97,19 +97,19 @@ export class Standing {
     return over.aborted ? undefined : election.candidate;
   }
 
-  async #lead(client: Client, { czxid }: Candidate, lost: AbortSignal): Promise<HeldEnd> {
+  async #lead(client: Client, { czxid }: Candidate, lost: AbortSignal): Promise<GatedExit> {
     const { stop } = this.#context;
     const { line, raw } = this.#options;
     const env = { REEVE_FENCE: String(czxid) };
-    const lostGraceMs = () => lostGraceMsOf(client);
-    return runHeld({ line, env, lost, stop, graceMs: graceMsOf(raw), lostGraceMs });
+    const lostGraceMs = () => graceAfterLossMs(client);
+    return runGated({ line, env, lost, stop, graceMs: gracePeriodMs(raw), lostGraceMs });
   }
 
-  #nextStep({ by, exitCode }: HeldEnd, reason: LossReason): ExitCode | 'again' {
+  #nextStep({ by, exitCode }: GatedExit, reason: LossReason): ExitCode | 'again' {
     if (by !== 'loss') return by === 'stop' ? EXIT_CODES.interrupted : exitCode;
     const { name } = this.#options;
     this.#context.output.note(
-      `Lost leadership of "${name}" and stopped the command: ${LOSS_WORDS[reason]}. Rejoining the election.`,
+      `Lost leadership of "${name}" and stopped the command: ${LOSS_MESSAGES[reason]}. Rejoining the election.`,
     );
     return 'again';
   }

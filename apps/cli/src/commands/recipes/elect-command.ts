@@ -8,10 +8,10 @@ import { servicePath } from '../../input/service-name.ts';
 import { showParticipants } from '../../output/participants.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
-import { commandLine, type RawHolding, withHolding } from './lock-options.ts';
+import { commandLine, type RawLockOptions, withSessionOptions } from './lock-options.ts';
 
 /** Parsed options of `reeve elect`. */
-interface RawElect extends RawHolding {
+interface RawElect extends RawLockOptions {
   readonly who?: true;
 }
 
@@ -33,7 +33,7 @@ export function addElect(program: Command, act: Act, line: readonly string[] | u
     .usage('[options] NAME -- COMMAND [ARG…]')
     .addArgument(nameArgument('elections', '<name>', 'Election name'))
     .option('--who', 'List the leader and the other candidates');
-  withSettings(withHolding(elect))
+  withSettings(withSessionOptions(elect))
     .addHelpText('after', help)
     .action((name: string, raw: RawElect, self: Command) =>
       act(self, (context) => runElect(context, { name, raw, line })),
@@ -50,8 +50,8 @@ async function runElect(
     return withClient(context, (client) => showCandidates(context, client, path));
   }
   const command = commandLine(line, `reeve elect ${name} -- ./scheduler`);
-  const { Standing } = await import('./candidacy.ts');
-  return new Standing(context, { name, path, raw, line: command }).run();
+  const { Candidacy } = await import('./candidacy.ts');
+  return new Candidacy(context, { name, path, raw, line: command }).run();
 }
 
 async function showCandidates({ output }: Context, client: Client, path: string): Promise<ExitCode> {

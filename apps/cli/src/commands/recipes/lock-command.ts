@@ -9,10 +9,10 @@ import { servicePath } from '../../input/service-name.ts';
 import { showParticipants } from '../../output/participants.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
-import { commandLine, type RawHolding, withHolding, withWaiting } from './lock-options.ts';
+import { commandLine, type RawLockOptions, withSessionOptions, withWaitOptions } from './lock-options.ts';
 
 /** Parsed options of `reeve lock`. */
-interface RawLock extends RawHolding {
+interface RawLock extends RawLockOptions {
   readonly shared?: true;
   readonly who?: true;
   readonly revoke?: true;
@@ -41,7 +41,7 @@ export function addLock(program: Command, act: Act, line: readonly string[] | un
     .option('--shared', 'Acquire a shared (read) lock')
     .option('--who', 'List the holders and waiters')
     .option('--revoke', 'Ask the holders to release the lock');
-  withSettings(withHolding(withWaiting(lock)))
+  withSettings(withSessionOptions(withWaitOptions(lock)))
     .addHelpText('after', help)
     .action((name: string, raw: RawLock, self: Command) =>
       act(self, (context) => runLock(context, { name, raw, line })),
@@ -68,9 +68,9 @@ async function runLock(context: Context, { name, raw, line }: LockLine): Promise
   const lockOn = (client: Client, safetyMs?: number): Lock =>
     raw.shared === true ? new ReadWriteLock(client, { path, safetyMs }).read : new Mutex(client, { path, safetyMs });
   if (raw.revoke === true) return withClient(context, (client) => revoke(context, lockOn(client), name));
-  const { runHolding } = await import('./run-locked.ts');
+  const { runLocked } = await import('./run-locked.ts');
   const example = `reeve lock ${name} -- ./backup.sh`;
-  return runHolding(context, { what: `lock "${name}"`, raw, line: commandLine(line, example), on: lockOn });
+  return runLocked(context, { what: `lock "${name}"`, raw, line: commandLine(line, example), on: lockOn });
 }
 
 /** Asks the current holders to release the lock or lease. */

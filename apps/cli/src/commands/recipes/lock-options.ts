@@ -3,7 +3,7 @@ import { usageError } from '../../cli-error.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
 
 /** Parsed options of commands that run a user command under a lock, lease or election. */
-export interface RawHolding {
+export interface RawLockOptions {
   readonly timeout?: number;
   readonly try?: true;
   readonly quiet?: true;
@@ -13,7 +13,7 @@ export interface RawHolding {
 }
 
 /** Adds `--session-timeout` and `--grace`. */
-export function withHolding(command: Command): Command {
+export function withSessionOptions(command: Command): Command {
   return command
     .option(
       '--session-timeout <duration>',
@@ -24,7 +24,7 @@ export function withHolding(command: Command): Command {
 }
 
 /** Adds the options that control waiting for a lock or lease. */
-export function withWaiting(command: Command): Command {
+export function withWaitOptions(command: Command): Command {
   return command
     .option('-t, --timeout <duration>', 'Maximum time to wait; exits with 124 on timeout', duration)
     .option('-n, --try', 'Fail immediately instead of waiting')

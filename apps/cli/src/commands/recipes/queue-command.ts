@@ -4,7 +4,7 @@ import { duration } from '../../input/duration.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
-import { withHolding } from './lock-options.ts';
+import { withSessionOptions } from './lock-options.ts';
 import type { RawQueueLs } from './queue-inspect.ts';
 import type { RawPut } from './queue-put.ts';
 import type { RawTake } from './queue-take.ts';
@@ -78,7 +78,7 @@ function addTake(queue: Command, act: Act, line: readonly string[] | undefined):
       'Move an item to the dead-letter queue NAME.failed after this many failed attempts',
       count,
     );
-  withSettings(withHolding(take))
+  withSettings(withSessionOptions(take))
     .addHelpText(
       'after',
       examples(

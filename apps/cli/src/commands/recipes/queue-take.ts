@@ -6,16 +6,16 @@ import { CliError, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { servicePath } from '../../input/service-name.ts';
-import { runHeld } from '../../processes/gated-command.ts';
+import { runGated } from '../../processes/gated-command.ts';
 import { untilStopped } from '../../processes/until-stopped.ts';
-import type { RawHolding } from './lock-options.ts';
-import { graceMsOf, lostGraceMsOf, safetyMsOf, sessionOf } from './run-locked.ts';
+import type { RawLockOptions } from './lock-options.ts';
+import { graceAfterLossMs, gracePeriodMs, safetyMarginMs, toSessionOptions } from './run-locked.ts';
 
 /** With `--follow`, the backoff after consecutive command failures. */
 const failureBackoff: Backoff = { baseMs: 100, factor: 2, ceilingMs: 5_000, jitter: 0.2 };
 
 /** Parsed options of `reeve queue take`. */
-export interface RawTake extends Pick<RawHolding, 'timeout' | 'try' | 'sessionTimeout' | 'grace'> {
+export interface RawTake extends Pick<RawLockOptions, 'timeout' | 'try' | 'sessionTimeout' | 'grace'> {
   readonly count?: number;
   readonly follow?: true;
   readonly raw?: true;
@@ -47,7 +47,7 @@ export async function takeFromQueue(context: Context, take: TakeLine): Promise<E
       context,
       async (client) => {
         started();
-        const safetyMs = line === undefined ? undefined : safetyMsOf(client);
+        const safetyMs = line === undefined ? undefined : safetyMarginMs(client);
         const queue = new Queue(client, { path, safetyMs });
         const failed = new Queue(client, { path: `${path}.failed` });
         try {
@@ -56,7 +56,7 @@ export async function takeFromQueue(context: Context, take: TakeLine): Promise<E
           await Promise.all([queue.stop(), failed.stop()]);
         }
       },
-      sessionOf(raw),
+      toSessionOptions(raw),
     ),
   );
 }
@@ -115,8 +115,8 @@ async function processItem(consumer: Consumer, item: QueueItem): Promise<ExitCod
     REEVE_FENCE: String(item.fence),
   };
   const { stop } = context;
-  const times = { graceMs: graceMsOf(consumer.raw), lostGraceMs: () => lostGraceMsOf(consumer.client) };
-  const end = await runHeld({ line, env, input: item.data, lost: item.signal, stop, ...times });
+  const times = { graceMs: gracePeriodMs(consumer.raw), lostGraceMs: () => graceAfterLossMs(consumer.client) };
+  const end = await runGated({ line, env, input: item.data, lost: item.signal, stop, ...times });
   if (end.by === 'loss') throw lost(item);
   if (end.by === 'stop') {
     await item.giveBack();

@@ -6,9 +6,9 @@ import { CliError, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { describeParticipant } from '../../output/participants.ts';
-import { type HeldEnd, runHeld } from '../../processes/gated-command.ts';
+import { type GatedExit, runGated } from '../../processes/gated-command.ts';
 import { untilStopped } from '../../processes/until-stopped.ts';
-import type { RawHolding } from './lock-options.ts';
+import type { RawLockOptions } from './lock-options.ts';
 
 /** Default of `--grace`. */
 const GRACE_MS = 10_000;
@@ -19,7 +19,7 @@ const NOTICE_AFTER_MS = 1_000;
 export interface LockedCommand {
   /** The name used in messages, such as `lock "backup"`. */
   readonly what: string;
-  readonly raw: RawHolding;
+  readonly raw: RawLockOptions;
   readonly line: readonly string[];
   /** Creates the recipe on a new client. */
   readonly on: (client: Client, safetyMs: number) => Acquirable;
@@ -31,7 +31,7 @@ interface Acquirable {
   participants(): Promise<readonly Participant[]>;
 }
 
-export const LOSS_WORDS: Readonly<Record<LossReason, string>> = {
+export const LOSS_MESSAGES: Readonly<Record<LossReason, string>> = {
   session_over: 'the session expired',
   session_suspended: 'the coordinator was unreachable for too long',
   removed: 'its znode was deleted',
@@ -39,28 +39,28 @@ export const LOSS_WORDS: Readonly<Record<LossReason, string>> = {
 };
 
 /** Client options for the session that holds the lock. */
-export function sessionOf({ sessionTimeout }: RawHolding): { readonly sessionTimeoutMs?: number } {
+export function toSessionOptions({ sessionTimeout }: RawLockOptions): { readonly sessionTimeoutMs?: number } {
   return sessionTimeout === undefined ? {} : { sessionTimeoutMs: sessionTimeout };
 }
 
 /** The safety margin: a disconnected holder gives up this long before its session can expire, to stop the command. */
-export function safetyMsOf({ sessionTimeoutMs }: Client): number {
+export function safetyMarginMs({ sessionTimeoutMs }: Client): number {
   return sessionTimeoutMs / 4;
 }
 
 /** The grace period after a loss. It ends a twelfth of the session timeout before the session can expire. */
-export function lostGraceMsOf({ sessionDeadline, sessionTimeoutMs }: Client): number {
+export function graceAfterLossMs({ sessionDeadline, sessionTimeoutMs }: Client): number {
   const leftMs = sessionDeadline - sessionTimeoutMs / 12 - monotonicClock.now();
   return Math.max(0, Math.min(sessionTimeoutMs / 6, leftMs));
 }
 
 /** The grace period for a normal stop. */
-export function graceMsOf({ grace = GRACE_MS }: RawHolding): number {
+export function gracePeriodMs({ grace = GRACE_MS }: RawLockOptions): number {
   return grace;
 }
 
 /** Acquires a lock or lease, runs the command, and releases it. Returns the exit code. */
-export async function runHolding(context: Context, locked: LockedCommand): Promise<ExitCode> {
+export async function runLocked(context: Context, locked: LockedCommand): Promise<ExitCode> {
   const { raw } = locked;
   if (raw.try === true && raw.timeout !== undefined) throw usageError('--try cannot be combined with --timeout');
   const timeoutMs = raw.try === true ? 0 : raw.timeout;
@@ -68,7 +68,7 @@ export async function runHolding(context: Context, locked: LockedCommand): Promi
   for (;;) {
     const leftMs = giveUpAt === undefined ? undefined : Math.max(0, giveUpAt - monotonicClock.now());
     const end = await untilStopped(context, (started) =>
-      withClient(context, (client) => holdOnce(context, client, { ...locked, leftMs, started }), sessionOf(raw)),
+      withClient(context, (client) => holdOnce(context, client, { ...locked, leftMs, started }), toSessionOptions(raw)),
     );
     if (end !== 'again') return end;
     context.output.note(`Lost the position in the wait queue for ${locked.what}; waiting again.`);
@@ -83,7 +83,7 @@ interface Attempt extends LockedCommand {
 async function holdOnce(context: Context, client: Client, attempt: Attempt): Promise<ExitCode | 'again'> {
   attempt.started();
   const { stop } = context;
-  const recipe = attempt.on(client, safetyMsOf(client));
+  const recipe = attempt.on(client, safetyMarginMs(client));
   let lease: Lease;
   try {
     lease = await acquireWithNotice(context, attempt, recipe);
@@ -113,19 +113,19 @@ async function runWith(
     if (event.kind === 'lost') reason = event.reason;
     else asked.abort();
   });
-  const end = await runHeld({
+  const end = await runGated({
     line,
     env: { REEVE_FENCE: String(lease.fence) },
     lost: lease.signal,
     ...(raw.revocable === true && { asked: asked.signal }),
     stop,
-    graceMs: graceMsOf(raw),
-    lostGraceMs: () => lostGraceMsOf(client),
+    graceMs: gracePeriodMs(raw),
+    lostGraceMs: () => graceAfterLossMs(client),
   });
   return toExitCode(end, () => lostError(what, reason));
 }
 
-function toExitCode({ by, exitCode }: HeldEnd, lost: () => CliError): ExitCode {
+function toExitCode({ by, exitCode }: GatedExit, lost: () => CliError): ExitCode {
   if (by === 'loss') throw lost();
   return by === 'stop' ? EXIT_CODES.interrupted : exitCode;
 }
@@ -133,7 +133,7 @@ function toExitCode({ by, exitCode }: HeldEnd, lost: () => CliError): ExitCode {
 function lostError(what: string, reason: LossReason): CliError {
   const advice = 'Check for partial work before running the command again.';
   const facts = { code: 'lost', exitCode: EXIT_CODES.lost, advice } as const;
-  return new CliError(facts, `Lost ${what} and stopped the command: ${LOSS_WORDS[reason]}`);
+  return new CliError(facts, `Lost ${what} and stopped the command: ${LOSS_MESSAGES[reason]}`);
 }
 
 /** Acquires the lease. On a terminal, prints the current holder if that takes a while. */

@@ -10,12 +10,12 @@ import { showParticipants } from '../../output/participants.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { revoke } from './lock-command.ts';
-import { commandLine, type RawHolding, withHolding, withWaiting } from './lock-options.ts';
+import { commandLine, type RawLockOptions, withSessionOptions, withWaitOptions } from './lock-options.ts';
 
 const LEASES_MAX = 1_000_000;
 
 /** Parsed options of `reeve semaphore`. */
-interface RawSemaphore extends RawHolding {
+interface RawSemaphore extends RawLockOptions {
   readonly leases?: number;
   readonly resize?: number;
   readonly who?: true;
@@ -48,7 +48,7 @@ export function addSemaphore(program: Command, act: Act, line: readonly string[]
     .option('--resize <count>', 'Permanently set the number of leases for all clients', leases)
     .option('--who', 'List the holders and waiters')
     .option('--revoke', 'Ask all holders to release their leases');
-  withSettings(withHolding(withWaiting(semaphore)))
+  withSettings(withSessionOptions(withWaitOptions(semaphore)))
     .addHelpText('after', help)
     .action((name: string, raw: RawSemaphore, self: Command) =>
       act(self, (context) => runSemaphore(context, { name, raw, line })),
@@ -77,9 +77,9 @@ async function runSemaphore(context: Context, { name, raw, line }: SemaphoreLine
       return EXIT_CODES.ok;
     });
   }
-  const { runHolding } = await import('./run-locked.ts');
+  const { runLocked } = await import('./run-locked.ts');
   const example = `reeve semaphore ${name} --leases 3 -- ./import.sh`;
-  return runHolding(context, { what: `a lease on "${name}"`, raw, line: commandLine(line, example), on });
+  return runLocked(context, { what: `a lease on "${name}"`, raw, line: commandLine(line, example), on });
 }
 
 const leases = wholeNumber({ min: 1, max: LEASES_MAX });

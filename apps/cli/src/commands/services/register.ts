@@ -7,7 +7,7 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import type { Address } from '../../input/address.ts';
 import type { Pairs } from '../../input/pairs.ts';
 import { probeCheck } from '../../input/probe-line.ts';
-import { type RunningLine, runLine } from '../../processes/run-command.ts';
+import { type RunningCommand, runCommand } from '../../processes/run-command.ts';
 import { servicesRoot, withSessions } from './sessions.ts';
 
 /** Print a notice if registration takes longer than this. */
@@ -42,7 +42,7 @@ export async function registerInstance(context: Context, request: RegisterReques
   const { grace: graceMs = GRACE_MS } = raw;
   const options = toRegistrationOptions(context, request);
   const work = async (registration: Registration) => {
-    const running = line === undefined ? undefined : await runLine(line, instanceEnvironment(registration));
+    const running = line === undefined ? undefined : await runCommand(line, instanceEnvironment(registration));
     try {
       return await keepRegistered(context, { registration, running, graceMs });
     } finally {
@@ -57,7 +57,7 @@ export async function registerInstance(context: Context, request: RegisterReques
 
 interface RegisteredInstance {
   readonly registration: Registration;
-  readonly running: RunningLine | undefined;
+  readonly running: RunningCommand | undefined;
   readonly graceMs: number;
 }
 
@@ -108,7 +108,7 @@ async function printEvent(
   { output }: Context,
   { instance }: Registration,
   event: RegistrationEvent,
-  running: RunningLine | undefined,
+  running: RunningCommand | undefined,
 ): Promise<void> {
   const text = `${instance.service}: ${formatEvent(event, instance)}`;
   if (running !== undefined) output.note(text);

@@ -2,7 +2,7 @@ import { Sessions } from '@reeve/discovery';
 import { type Context, requireNamespace } from '../../context.ts';
 import { clientTls } from '../../input/tls-files.ts';
 import { interruptible } from '../../processes/interruptible.ts';
-import { reach } from '../../processes/wait-for-coordinator.ts';
+import { withConnectionDiagnosis } from '../../processes/wait-for-coordinator.ts';
 import type { Settings } from '../../settings.ts';
 
 /** The root znode of service discovery. */
@@ -25,7 +25,7 @@ export async function withSessions<T>(
     await requireNamespace(opened, settings);
     return opened;
   };
-  const opening = reach(settings, () => Sessions.open(open));
+  const opening = withConnectionDiagnosis(settings, () => Sessions.open(open));
   const sessions = await interruptible(opening, stop);
   try {
     return await work(sessions);

@@ -4,7 +4,7 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { describeStatus, paintState } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { barStream, showTaskProgress } from '../../output/progress.ts';
-import { endedEarly } from './early-exit.ts';
+import { explainEarlyExit } from './early-exit.ts';
 import { explainWaiting } from './explain-waiting.ts';
 
 /** A worker keeps so much of what a command writes, and puts `…` before it where there was more. */
@@ -35,11 +35,11 @@ async function finalStatus(output: Output, { task, wait }: Awaiting): Promise<Ta
   const bar = showTaskProgress(barStream(output));
   const notes = { note: (text: string) => bar.giveWay(() => output.note(text)) };
   const onReport = output.format === 'text' ? { onReport: ({ progress }: TaskReport) => bar.show(progress) } : {};
-  void explainWaiting(notes, { task: () => task, name: () => `task ${task.taskId}`, done: done.signal, ...onReport });
+  void explainWaiting(notes, { task: () => task, name: () => `task ${task.taskId}`, over: done.signal, ...onReport });
   try {
     return await task.finished(wait);
   } catch (error) {
-    throw endedEarly(error, { tasks: [task], timeoutMs: wait.timeoutMs });
+    throw explainEarlyExit(error, { tasks: [task], timeoutMs: wait.timeoutMs });
   } finally {
     done.abort();
     bar.stop();

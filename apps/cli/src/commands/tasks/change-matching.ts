@@ -6,11 +6,11 @@ import { usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { ownName } from '../../input/local-identity.ts';
-import { askPerson } from '../../input/prompt.ts';
+import { prompt } from '../../input/prompt.ts';
 import { countsText, DONE, outcomeText, QUESTIONS } from '../../output/bulk-change.ts';
 import { count } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
-import { FILTER_OPTIONS, filterOf, type RawFilter } from './filter-options.ts';
+import { FILTER_OPTIONS, type RawFilter, toFilter } from './filter-options.ts';
 
 /** After Ctrl-C, in-flight changes get this long to finish, so that the final count is accurate. */
 const GRACE_MS = 3_000;
@@ -51,7 +51,7 @@ export async function changeMatching(context: Context, what: Change, raw: RawCha
       'Confirmation is required when not running interactively; nothing was changed',
       'Pass --yes, or --dry-run to count the matching tasks.',
     );
-  const filter = (await filterOf(raw)) ?? {};
+  const filter = (await toFilter(raw)) ?? {};
   const once = raw.includeOnce === true ? { once: 'too' as const } : {};
   const choice: ChangeChoice = { do: what, filter, upTo: raw.upTo ?? Date.now(), ...once };
   return withReeve(context, async (reeve) => {
@@ -114,7 +114,7 @@ function formatQuestion(what: Change, { tasks, all, to }: Confirmation): string 
 }
 
 async function confirm({ output, signal }: Context, question: string): Promise<boolean> {
-  if (/^y(es)?$/i.test(await askPerson(`${question} [y/N] `, signal))) return true;
+  if (/^y(es)?$/i.test(await prompt(`${question} [y/N] `, signal))) return true;
   output.note('Nothing was changed.');
   return false;
 }

@@ -8,7 +8,7 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { ownName } from '../../input/local-identity.ts';
 import { changeEach } from '../change-each.ts';
 import { changeMatching, isByFilter, type RawChange } from './change-matching.ts';
-import { endedEarly } from './early-exit.ts';
+import { explainEarlyExit } from './early-exit.ts';
 
 /** Parsed options of `reeve tasks cancel`. */
 export interface RawCancel extends RawChange {
@@ -33,7 +33,7 @@ export async function cancelTasks(context: Context, ids: readonly string[], raw:
     await task.cancel({ signal, by, ...(reason !== undefined && { reason }) });
     if (waitTimeoutMs === undefined) return 'cancel requested';
     const ended = task.finished({ signal, timeoutMs: waitTimeoutMs }).catch((error) => {
-      throw endedEarly(error, { tasks: [task], timeoutMs: waitTimeoutMs });
+      throw explainEarlyExit(error, { tasks: [task], timeoutMs: waitTimeoutMs });
     });
     return (await ended).outcome;
   });

@@ -6,14 +6,14 @@ import { formatDuration } from '../../input/duration.ts';
 import { count } from '../../output/format.ts';
 
 /** A wait that timed out or was interrupted. */
-export interface EarlyEnd {
+export interface EarlyExit {
   /** The unfinished tasks; at least one. */
   readonly tasks: readonly TaskHandle[];
   readonly timeoutMs: number | undefined;
 }
 
 /** Rewrites a timeout or interrupt error to say that the tasks continue, and under which id. */
-export function endedEarly(error: unknown, { tasks, timeoutMs }: EarlyEnd): unknown {
+export function explainEarlyExit(error: unknown, { tasks, timeoutMs }: EarlyExit): unknown {
   const [first] = tasks;
   const code = codeOf(error);
   if (first === undefined || (code !== 'deadline_exceeded' && code !== 'aborted')) return error;

@@ -78,7 +78,7 @@ export function withFilter(command: Command): Command {
 }
 
 /** Builds the filter, or returns undefined if no filter option is set. @throws CliError `usage` */
-export async function filterOf(raw: RawFilter): Promise<IndexFilter | undefined> {
+export async function toFilter(raw: RawFilter): Promise<IndexFilter | undefined> {
   const given = FILTER_OPTIONS.filter((name) => raw[name] !== undefined);
   if (given.length === 0) return undefined;
   const [{ spanIn, TIME_FORMS }, { taskIdOf }] = await Promise.all([

@@ -8,7 +8,7 @@ import type { RawPause } from './pause-actions.ts';
 import type { RawSet } from './queues-actions.ts';
 
 /** `reeve queues`: task queues. `reeve queue` is the recipe for raw items. */
-export function addQueuesOfTasks(program: Command, act: Act): void {
+export function addTaskQueues(program: Command, act: Act): void {
   const queues = program
     .command('queues')
     .summary('List, pause and limit task queues')

@@ -7,7 +7,7 @@ import { countTasks, readTasks } from '../../input/lines.ts';
 import { openRepeatable, type RepeatableInput } from '../../input/repeatable-input.ts';
 import { count, paintState } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
-import { endedEarly } from './early-exit.ts';
+import { explainEarlyExit } from './early-exit.ts';
 import { overElections } from './election-wait.ts';
 import { explainWaiting } from './explain-waiting.ts';
 import { idOf } from './submitted-id.ts';
@@ -91,7 +91,7 @@ async function awaitAll(context: Context, tasks: readonly TaskHandle[], wait: Ca
   try {
     await Promise.all(tasks.map(awaitOne));
   } catch (error) {
-    throw endedEarly(error, { tasks: [...open], timeoutMs: wait.timeoutMs });
+    throw explainEarlyExit(error, { tasks: [...open], timeoutMs: wait.timeoutMs });
   } finally {
     over.abort();
     progress.stop();

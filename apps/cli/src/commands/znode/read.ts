@@ -7,7 +7,7 @@ import { renderDetails } from '../../output/details.ts';
 import { count, formatTime } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
-import { ownerOf, statDetails } from '../../output/znode.ts';
+import { ownerSession, statDetails } from '../../output/znode.ts';
 import { toDataText } from '../../znodes/data-text.ts';
 import { inOrder } from '../../znodes/in-order.ts';
 import { type Visited, walk } from '../../znodes/walk.ts';
@@ -26,7 +26,7 @@ export interface RawLs {
 export async function listZnodes(context: Context, text: string, { long }: RawLs): Promise<ExitCode | undefined> {
   const path = znodePath(text);
   const { output, signal } = context;
-  await atClient(context, async (client) => {
+  await withZnodeClient(context, async (client) => {
     const names = (await about(path, client.getChildren(path, { signal }))).toSorted();
     if (long === undefined) {
       for (const name of names) await output.show({ path: childPath(path, name) }, () => name);
@@ -58,7 +58,7 @@ function columns({ colors }: Output, now: number): readonly Column<Row>[] {
     { head: 'CHILDREN', text: ({ stat }) => String(stat.numChildren), align: 'right' },
     { head: 'VERSION', text: ({ stat }) => String(stat.version), align: 'right' },
     { head: 'MODIFIED', text: ({ stat }) => formatTime(stat.mtime, now) },
-    { head: 'OWNER', text: ({ stat }) => ownerOf(stat) ?? '', paint: () => colors.yellow },
+    { head: 'OWNER', text: ({ stat }) => ownerSession(stat) ?? '', paint: () => colors.yellow },
     { head: 'NAME', text: ({ name }) => name },
   ];
 }
@@ -76,7 +76,7 @@ export async function getZnode(
 ): Promise<ExitCode | undefined> {
   const path = znodePath(text);
   const { output, signal } = context;
-  await atClient(context, async (client) => {
+  await withZnodeClient(context, async (client) => {
     const { data, stat } = await about(path, client.getData(path, { signal }));
     if (output.format === 'json') return output.json({ path, ...toDataText(data), stat });
     if (isStat === undefined) return output.bytes(data ?? Buffer.alloc(0));
@@ -110,7 +110,7 @@ export async function drawTree(
 ): Promise<ExitCode | undefined> {
   const root = znodePath(text);
   const { output, signal } = context;
-  await atClient(context, async (client) => {
+  await withZnodeClient(context, async (client) => {
     let drawn = 0;
     for await (const visited of walk(client, { root, depth, read: 'stat' })) {
       if (signal.aborted) return;
@@ -133,7 +133,7 @@ function treeLine({ path, level, lasts, stat, below }: Visited, root: string, { 
   });
   const facts = [];
   if (stat !== undefined && stat.dataLength > 0) facts.push(count(stat.dataLength, 'byte'));
-  if (stat !== undefined && ownerOf(stat) !== undefined) facts.push('ephemeral');
+  if (stat !== undefined && ownerSession(stat) !== undefined) facts.push('ephemeral');
   if (stat !== undefined && below === 'too_deep' && stat.numChildren > 0) facts.push(`children: ${stat.numChildren}`);
   if (below === 'hidden') facts.push('permission denied');
   const name = level === 0 ? root : baseName(path);
@@ -141,6 +141,6 @@ function treeLine({ path, level, lasts, stat, below }: Visited, root: string, { 
 }
 
 /** Runs `work` in a session that accepts large replies. */
-export function atClient<T>(context: Context, work: (client: Client) => Promise<T>): Promise<T> {
+export function withZnodeClient<T>(context: Context, work: (client: Client) => Promise<T>): Promise<T> {
   return withClient(context, work, { replyBytesMax: REPLY_BYTES_MAX });
 }

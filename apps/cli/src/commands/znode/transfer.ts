@@ -13,11 +13,11 @@ import { textLines } from '../../input/text-lines.ts';
 import { count } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { aclText } from '../../output/znode.ts';
-import { noteRole } from '../../role-hint.ts';
+import { printRoleHint } from '../../role-hint.ts';
 import type { ConflictChoice } from '../../znodes/conflict-choice.ts';
 import { type Export, endLine, headLine, readExport, znodeLine } from '../../znodes/export-format.ts';
 import {
-  carryOut,
+  executeImport,
   type ImportAction,
   type ImportOptions,
   type ImportReport,
@@ -27,7 +27,7 @@ import {
 import { type Visited, walk } from '../../znodes/walk.ts';
 import { about, ZnodeError } from '../../znodes/znode-error.ts';
 import { znodePath } from '../../znodes/znode-path.ts';
-import { atClient } from './read.ts';
+import { withZnodeClient } from './read.ts';
 
 /** The server's own subtree, which is not exported. */
 const SYSTEM_ZNODES: ReadonlySet<string> = new Set(['zookeeper']);
@@ -49,7 +49,7 @@ interface Counts {
 export async function exportZnodes(context: Context, text: string, { out }: RawExport): Promise<ExitCode | undefined> {
   const root = znodePath(text);
   const { output } = context;
-  const counts = await atClient(context, async (client) => {
+  const counts = await withZnodeClient(context, async (client) => {
     if (out === undefined) return exportTo(context, { client, root, line: (line) => output.line(line) });
     return writeAtomically(out, (file) =>
       exportTo(context, { client, root, line: async (line) => void (await file.write(`${line}\n`)) }),
@@ -129,7 +129,7 @@ export async function importZnodes(context: Context, file: string, raw: RawImpor
   const into = raw.into === undefined ? undefined : znodePath(raw.into);
   const exported = await readExportFile(file, signal);
   const root = into ?? znodePath(exported.path);
-  return atClient(context, async (client) => {
+  return withZnodeClient(context, async (client) => {
     const access = new AccessRules();
     await access.follow(client, context.settings.root);
     const options: ImportOptions = { client, root, conflicts: raw.conflicts, signal, aclOf: access.aclOf };
@@ -137,10 +137,10 @@ export async function importZnodes(context: Context, file: string, raw: RawImpor
     if (raw.dryRun) return showPlan(output, plan);
     refuseConflicts(plan, raw.conflicts);
     if (root !== '/' && parentPath(root) !== '/') await about(root, ensurePath(client, parentPath(root)));
-    const report = await carryOut(options, plan);
+    const report = await executeImport(options, plan);
     await output.show({ path: root, ...report }, () => `${root}  ${reportText(report)}`);
     for (const { path, code } of report.failed) output.note(output.colors.red(`Failed to import ${path}: ${code}`));
-    await noteRole(
+    await printRoleHint(
       context,
       report.failed.map((failed) => ({ ...failed, op: 'create' })),
     );

@@ -7,13 +7,13 @@ import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { readBytes } from '../../input/bytes-input.ts';
 import { count } from '../../output/format.ts';
-import { runHeld } from '../../processes/gated-command.ts';
-import { noteRole } from '../../role-hint.ts';
+import { runGated } from '../../processes/gated-command.ts';
+import { printRoleHint } from '../../role-hint.ts';
 import { inOrder } from '../../znodes/in-order.ts';
 import { walk } from '../../znodes/walk.ts';
 import { about, ZnodeError } from '../../znodes/znode-error.ts';
 import { znodePath } from '../../znodes/znode-path.ts';
-import { atClient } from './read.ts';
+import { withZnodeClient } from './read.ts';
 
 /** Grace period for the user command after its ephemeral znode is lost. */
 const GRACE_MS = 5_000;
@@ -33,7 +33,7 @@ export async function setZnode(context: Context, [text, argument]: [string, stri
   const { output, signal } = context;
   const data = await readBytes(argument, process.stdin, signal);
   const version = raw.version === undefined ? {} : { version: raw.version };
-  await atClient(context, async (client) => {
+  await withZnodeClient(context, async (client) => {
     if (raw.create) await createIfMissing(client, path, signal);
     const stat = await about(path, client.setData(path, data, { signal, ...version }));
     await output.show({ path, stat }, () => `${path}  version ${stat.version}`);
@@ -154,7 +154,7 @@ interface EphemeralCommand {
 
 async function runWithEphemeral(line: readonly string[], { path, stop, lost }: EphemeralCommand): Promise<number> {
   const env = { REEVE_ZNODE: path };
-  const { exitCode } = await runHeld({ line, env, lost, stop, graceMs: GRACE_MS, lostGraceMs: () => GRACE_MS });
+  const { exitCode } = await runGated({ line, env, lost, stop, graceMs: GRACE_MS, lostGraceMs: () => GRACE_MS });
   return exitCode;
 }
 
@@ -171,7 +171,7 @@ export async function deleteZnode(context: Context, text: string, raw: RawDelete
     throw usageError(`Cannot delete system znode ${path}`);
   }
   const { output, signal } = context;
-  return atClient(context, async (client) => {
+  return withZnodeClient(context, async (client) => {
     const version = raw.version === undefined ? {} : { version: raw.version };
     if (raw.recursive === undefined) {
       await about(path, client.delete(path, { signal, ...version }));
@@ -183,7 +183,7 @@ export async function deleteZnode(context: Context, text: string, raw: RawDelete
     const outcome = await deletion.run(raw.version);
     await output.show({ path, ...outcome }, () => `${path}  ${count(outcome.deleted, 'znode')} deleted`);
     for (const kept of outcome.kept) output.note(output.colors.red(`Failed to delete ${kept.path}: ${kept.code}`));
-    await noteRole(
+    await printRoleHint(
       context,
       outcome.kept.map((kept) => ({ ...kept, op: 'delete' })),
     );

@@ -4,9 +4,9 @@ import { messageOf } from '@reeve/base';
 import { type ConfigFollower, documentAt, type JsonValue } from '@reeve/configuration';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
-import { environmentOf } from './config-environment.ts';
+import { toEnvironment } from './config-environment.ts';
 import type { ConfigFile } from './config-file.ts';
-import { type RunningLine, runLine } from './run-command.ts';
+import { type RunningCommand, runCommand } from './run-command.ts';
 
 export interface DaemonOptions {
   readonly follower: ConfigFollower;
@@ -24,7 +24,7 @@ export interface DaemonOptions {
 }
 
 /** Runs a command with config values, and restarts or signals it when they change. */
-export class DaemonOnConfig {
+export class ConfiguredProcess {
   readonly #options: DaemonOptions;
   #wake: () => void = () => undefined;
   #hasChanged = false;
@@ -78,7 +78,7 @@ export class DaemonOnConfig {
   }
 
   /** Applies the current values. Returns the process that is running afterwards. */
-  async #apply(running: RunningLine): Promise<RunningLine> {
+  async #apply(running: RunningCommand): Promise<RunningCommand> {
     const { file, onChange, graceMs, note } = this.#options;
     try {
       if (!(await this.#update())) return running;
@@ -104,19 +104,19 @@ export class DaemonOnConfig {
     return !isDeepStrictEqual(before, this.#environment);
   }
 
-  #start(): Promise<RunningLine> {
+  #start(): Promise<RunningCommand> {
     const { file, line } = this.#options;
-    return runLine(line, file === undefined ? this.#environment : { REEVE_CONFIG_FILE: file.file });
+    return runCommand(line, file === undefined ? this.#environment : { REEVE_CONFIG_FILE: file.file });
   }
 
-  async #end(running: RunningLine): Promise<ExitCode> {
+  async #end(running: RunningCommand): Promise<ExitCode> {
     const { graceMs, stop } = this.#options;
     await running.end({ graceMs, signal: stop.reason as NodeJS.Signals });
     return EXIT_CODES.interrupted;
   }
 
   #currentEnvironment(): Readonly<Record<string, string>> {
-    return environmentOf(this.#options.follower.values, this.#options.prefix);
+    return toEnvironment(this.#options.follower.values, this.#options.prefix);
   }
 
   #content(): { readonly values: ReadonlyMap<string, JsonValue>; readonly document: JsonValue } {

@@ -1,15 +1,15 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-export const ENTRY_POINTS = {
+const ENTRY_POINTS = {
   tasks: 'test/simulation/main.ts',
   coordinator: 'packages/testing/simulator/src/main.ts',
 } as const;
+
+export type Simulator = keyof typeof ENTRY_POINTS;
 
 /** Replaces the one occurrence of `find` in the source files of the bundle. Whitespace need not match. */
 export interface Patch {
@@ -17,34 +17,27 @@ export interface Patch {
   readonly replace: string;
 }
 
-/** Bundles a simulator from source into a temporary file, calls `use` with its path, and deletes it. */
-export async function withBundle<T>(
-  { entryPoint, patches = [] }: { readonly entryPoint: string; readonly patches?: readonly Patch[] },
-  use: (file: string) => T | Promise<T>,
-): Promise<T> {
-  const directory = mkdtempSync(join(tmpdir(), 'reeve-sim-'));
-  const outfile = join(directory, 'simulator.mjs');
-  try {
-    await build({
-      absWorkingDir: ROOT,
-      entryPoints: [entryPoint],
-      outfile,
-      bundle: true,
-      platform: 'node',
-      format: 'esm',
-      target: 'node20',
-      conditions: ['source'],
-      alias: { uuid: './test/simulation/runtime/uuid.ts' },
-      // Loaded lazily, and never in a simulation.
-      external: ['jiti', 'ajv'],
-      banner: { js: `const require = process.getBuiltinModule('module').createRequire(${JSON.stringify(ROOT)});` },
-      plugins: patches.length > 0 ? [patchPlugin(patches)] : [],
-      logLevel: 'silent',
-    });
-    return await use(outfile);
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+/** Bundles a simulator from source into `outfile`, which must end in `.mjs`. */
+export async function bundle(
+  outfile: string,
+  { simulator = 'tasks', patches = [] }: { readonly simulator?: Simulator; readonly patches?: readonly Patch[] } = {},
+): Promise<void> {
+  await build({
+    absWorkingDir: ROOT,
+    entryPoints: [ENTRY_POINTS[simulator]],
+    outfile,
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    target: 'node20',
+    conditions: ['source'],
+    alias: { uuid: './test/simulation/runtime/uuid.ts' },
+    // Loaded lazily, and never in a simulation.
+    external: ['jiti', 'ajv'],
+    banner: { js: `const require = process.getBuiltinModule('module').createRequire(${JSON.stringify(ROOT)});` },
+    plugins: patches.length > 0 ? [patchPlugin(patches)] : [],
+    logLevel: 'silent',
+  });
 }
 
 /** Patches are matched by content, so they survive a file move. The build fails when one does not match exactly once. */
@@ -56,7 +49,7 @@ function patchPlugin(patches: readonly Patch[]): Plugin {
   return {
     name: 'patch',
     setup(bundler) {
-      bundler.onLoad({ filter: /[\\/]src[\\/].*\.ts$/ }, ({ path }) => {
+      bundler.onLoad({ filter: /[\\/](src|workloads)[\\/].*\.ts$/ }, ({ path }) => {
         let contents = readFileSync(path, 'utf8');
         for (const state of states) {
           contents = contents.replace(state.pattern, () => {

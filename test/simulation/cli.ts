@@ -1,7 +1,10 @@
 /* `npm run sim`: bundles a simulator from source and runs it in a process of its own. */
 import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { ENTRY_POINTS, withBundle } from './bundle.ts';
+import { bundle, type Simulator } from './bundle.ts';
 import { REVERTS } from './reverts.ts';
 
 const USAGE = `Usage: npm run sim -- [tasks | coordinator] [options]
@@ -12,15 +15,21 @@ const USAGE = `Usage: npm run sim -- [tasks | coordinator] [options]
 Without a name, both run, with the options --seed N and --runs N. Add --help after a name for its options.
 `;
 
-async function simulate(name: keyof typeof ENTRY_POINTS, args: string[]): Promise<number> {
+async function simulate(simulator: Simulator, args: string[]): Promise<number> {
   const { revert } = parseArgs({ args, options: { revert: { type: 'string' } }, strict: false }).values;
   const patches = revert === undefined ? [] : Object.entries(REVERTS).find(([known]) => known === revert)?.[1].patches;
   if (patches === undefined) {
     process.stderr.write(`sim: Unknown revert "${revert}". Use one of: ${Object.keys(REVERTS).join(', ')}.\n`);
     return 2;
   }
-  const run = (file: string) => spawnSync(process.execPath, [file, ...args], { stdio: 'inherit' }).status ?? 1;
-  return withBundle({ entryPoint: ENTRY_POINTS[name], patches }, run);
+  const directory = mkdtempSync(join(tmpdir(), 'reeve-sim-'));
+  const file = join(directory, 'simulator.mjs');
+  try {
+    await bundle(file, { simulator, patches });
+    return spawnSync(process.execPath, [file, ...args], { stdio: 'inherit' }).status ?? 1;
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
 }
 
 const args = process.argv.slice(2).filter((arg) => arg !== '--');

@@ -1,0 +1,71 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { bundle } from './bundle.ts';
+import { describeFailures, type ReportedRun, simulate, TIMEOUT_MS } from './simulate.ts';
+
+const SEEDS = 40;
+/** A change of the product shifts the timing of a plan, so each is replayed with several seeds. */
+const SEEDS_PER_PLAN = 4;
+const PLANS = fileURLToPath(new URL('plans', import.meta.url));
+
+jest.setTimeout(TIMEOUT_MS);
+const directory = mkdtempSync(join(tmpdir(), 'reeve-sim-'));
+const simulator = join(directory, 'simulator.mjs');
+
+beforeAll(() => bundle(simulator));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+describe(`the task path with seeds 1 to ${SEEDS}`, () => {
+  let runs: ReportedRun[];
+  beforeAll(() => {
+    runs = simulate(simulator, ['--seed', 1, '--runs', SEEDS]);
+  });
+
+  test('keeps every guarantee', () => {
+    expect(describeFailures(runs)).toEqual([]);
+    expect(runs.filter(({ tasks }) => tasks > 0)).toHaveLength(SEEDS);
+  });
+
+  test('has the same history in a fresh process as after other seeds', () => {
+    const fingerprints = runs.map(({ fingerprint }) => fingerprint);
+    const again = simulate(simulator, ['--seed', SEEDS - 2, '--runs', 3]);
+    expect(again.map(({ fingerprint }) => fingerprint)).toEqual(fingerprints.slice(-3));
+    expect(new Set(fingerprints).size).toBe(SEEDS);
+  });
+});
+
+test('the plans of fixed bugs keep every guarantee', () => {
+  const plans = readdirSync(PLANS).flatMap((name) => ['--plan', join(PLANS, name)]);
+  const runs = simulate(simulator, [...plans, '--runs', SEEDS_PER_PLAN]);
+  expect(describeFailures(runs)).toEqual([]);
+  expect(runs).toHaveLength((plans.length / 2) * SEEDS_PER_PLAN);
+});
+
+describe('a worker that touches the real file system', () => {
+  const broken = join(directory, 'broken.mjs');
+  const plan = join(directory, 'long.plan');
+  const find = 'const handles = [];';
+  beforeAll(async () => {
+    await bundle(broken, { patches: [{ find, replace: `${find} try { require('node:fs').statSync('.'); } catch {}` }] });
+    writeFileSync(plan, 'workers 2\n0 c1 plain\n5 w2 reset\n10 c1 parent ms=20\n20 c1 serial\n');
+  });
+
+  test('fails the run, although it catches the error', () => {
+    const [run] = simulate(broken, ['--plan', plan]);
+    expect(run?.violations).toEqual([{ rule: 'crash', message: expect.stringContaining('fs.statSync') }]);
+  });
+
+  test('shrinks to the one step that matters', () => {
+    const shrunk = join(directory, 'short.plan');
+    simulate(broken, ['--plan', plan, '--shrink', shrunk]);
+    expect(readFileSync(shrunk, 'utf8')).toBe('10 c1 parent\n');
+  });
+});
+
+test('a patch that does not apply fails the build', async () => {
+  const patches = [{ find: 'no such source text', replace: '' }];
+  await expect(bundle(join(directory, 'stale.mjs'), { patches })).rejects.toThrow('matches 0 places');
+});

@@ -3,7 +3,7 @@ import { connect as openSession } from '@reeve/client';
 import { ConfigPublisher } from '@reeve/configuration';
 import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
-import { Chance, type World } from '@reeve/simulator';
+import { SeededRandom, type World } from '@reeve/simulator';
 import { LIMITS } from './history.ts';
 import type { Setup } from './plan.ts';
 import type { Recorder } from './recorder.ts';
@@ -89,7 +89,7 @@ export class Cluster {
 
   #spawn(name: string): SimProcess {
     const { seed, clockSkewMs: skewMax } = this.#setup;
-    const clockSkewMs = new Chance(seed, `clock ${name}`).whole(-skewMax, skewMax);
+    const clockSkewMs = new SeededRandom(seed, `clock ${name}`).integer(-skewMax, skewMax);
     this.#nextPlace += 1;
     return new SimProcess({ world: this.world, name, place: this.#nextPlace, clockSkewMs });
   }

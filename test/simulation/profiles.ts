@@ -1,4 +1,4 @@
-import { Chance } from '@reeve/simulator';
+import { SeededRandom } from '@reeve/simulator';
 import { ACTIONS, type ActionName, DEFAULT_SETUP, type Plan, type Setup, type Step, targetsFor } from './plan.ts';
 import { STORIES } from './workloads/stories.ts';
 
@@ -105,15 +105,15 @@ export function profileOfSeed(seed: number): ProfileName {
 
 export function generatePlan(seed: number, name: ProfileName): Plan {
   const profile: Profile = PROFILES[name];
-  const random = new Chance(seed, 'plan');
+  const random = new SeededRandom(seed, 'plan');
   const setup = {
     ...DEFAULT_SETUP,
     seed,
-    masters: random.one([1, 2]),
-    workers: random.one([1, 2, 2, 3]),
-    clients: random.one([1, 2]),
-    slots: random.one([3, 10, 30]),
-    clockSkewMs: random.one([0, 0, 5_000]),
+    masters: random.pick([1, 2]),
+    workers: random.pick([1, 2, 2, 3]),
+    clients: random.pick([1, 2]),
+    slots: random.pick([3, 10, 30]),
+    clockSkewMs: random.pick([0, 0, 5_000]),
     ...profile.setup,
   };
   const steps = profile.streams.flatMap((stream) => [
@@ -124,14 +124,14 @@ export function generatePlan(seed: number, name: ProfileName): Plan {
 
 function* generateSteps(
   { everyMs, weights, on = /./, choices = {} }: Stream,
-  { setup, random, untilMs }: { readonly setup: Setup; readonly random: Chance; readonly untilMs: number },
+  { setup, random, untilMs }: { readonly setup: Setup; readonly random: SeededRandom; readonly untilMs: number },
 ): Generator<Step> {
-  for (let atMs = random.wait(everyMs); atMs < untilMs; atMs += random.wait(everyMs)) {
+  for (let atMs = random.exponential(everyMs); atMs < untilMs; atMs += random.exponential(everyMs)) {
     const action = random.weighted(Object.entries(weights)) as ActionName;
-    const target = random.one(targetsFor(setup, action).filter((name) => on.test(name)));
+    const target = random.pick(targetsFor(setup, action).filter((name) => on.test(name)));
     const params = Object.entries(ACTIONS[action].choices).map(([name, own]) => [
       name,
-      random.one(choices[name] ?? own),
+      random.pick(choices[name] ?? own),
     ]);
     yield { atMs: Math.round(atMs), target, action, params: Object.fromEntries(params) };
   }

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { planOfSeed, World } from '@reeve/simulator';
+import { World } from '@reeve/simulator';
 import { checkHistory } from './checkers/check-history.ts';
 import { Cluster } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, LINK_FAULTS } from './faults.ts';
@@ -36,7 +36,7 @@ export async function runPlan(plan: Plan, trace?: (line: string) => void): Promi
   } finally {
     process.off('unhandledRejection', onCrash).off('uncaughtException', onCrash);
   }
-  for (const { promise, message } of world.violations) recorder.report({ rule: promise, message });
+  for (const { rule, message } of world.violations) recorder.report({ rule, message });
   for (const violation of checkHistory(recorder.ledger, recorder.history)) recorder.report(violation);
   const { violations, ledger } = recorder;
   return { violations, fingerprint: recorder.fingerprint(), tasks: ledger.tasks.size, virtualMs: world.timeline.nowMs };
@@ -55,7 +55,7 @@ class Run {
     this.#setup = setup;
     this.recorder = new Recorder(() => this.world.timeline.nowMs, trace);
     this.world = new World(
-      { ...planOfSeed(setup.seed).setup, ...ensemble, ...limits },
+      { seed: setup.seed, lastsMs: 0, ...ensemble, ...limits },
       { onCommit: (txn) => this.recorder.commit(txn) },
     );
     this.#cluster = new Cluster(this.world, setup, this.recorder);

@@ -16,7 +16,10 @@ export function simulate(bundle: string, args: readonly (string | number)[]): Re
   const { stdout, stderr, status } = spawnSync(process.execPath, [bundle, '--json', ...args.map(String)], options);
   const runs = stdout.split('\n').flatMap((line): ReportedRun[] => (line === '' ? [] : [JSON.parse(line)]));
   if (status === 0 || (status === 1 && runs.length > 0)) return runs;
-  throw new SimulationError('simulator_failed', `The simulator ended with ${status} after "${runs.at(-1)?.args}": ${stderr}`);
+  throw new SimulationError(
+    'simulator_failed',
+    `The simulator ended with ${status} after "${runs.at(-1)?.args}": ${stderr}`,
+  );
 }
 
 /** One line per failed run: how to repeat it, and its first violation. */

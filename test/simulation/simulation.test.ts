@@ -49,7 +49,9 @@ describe('a worker that touches the real file system', () => {
   const plan = join(directory, 'long.plan');
   const find = 'const handles = [];';
   beforeAll(async () => {
-    await bundle(broken, { patches: [{ find, replace: `${find} try { require('node:fs').statSync('.'); } catch {}` }] });
+    await bundle(broken, {
+      patches: [{ find, replace: `${find} try { require('node:fs').statSync('.'); } catch {}` }],
+    });
     writeFileSync(plan, 'workers 2\n0 c1 plain\n5 w2 reset\n10 c1 parent ms=20\n20 c1 serial\n');
   });
 

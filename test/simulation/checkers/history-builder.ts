@@ -59,11 +59,23 @@ export class HistoryBuilder {
 
   /** Records a call of the handler. Unless `details` says otherwise, it returns at once. */
   attempt(taskId: string, fence: number, details: Partial<Attempt> = {}): void {
-    this.#attempts.push({ taskId, process: 'w1', fence, start: this.#now(), end: this.#now(), outcome: 'returned', ...details });
+    this.#attempts.push({
+      taskId,
+      process: 'w1',
+      fence,
+      start: this.#now(),
+      end: this.#now(),
+      outcome: 'returned',
+      ...details,
+    });
   }
 
   finish(id: string, status: object, worker = 'w1'): void {
-    this.commit(worker, create(`statuses/00/${id}`, { finishedAt: this.#position, ...status }), remove(`assignments/${worker}/${id}`));
+    this.commit(
+      worker,
+      create(`statuses/00/${id}`, { finishedAt: this.#position, ...status }),
+      remove(`assignments/${worker}/${id}`),
+    );
   }
 
   finishAsPrimary(id: string, status: object): void {

@@ -106,7 +106,7 @@ function replaceRandomness(): void {
     randomBytes(16)
       .toString('hex')
       .replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
-  Math.random = () => requireProcess().random.share();
+  Math.random = () => requireProcess().random.fraction();
   Object.assign(crypto, { randomBytes, randomUUID });
 }
 

@@ -1,4 +1,4 @@
-import { Chance, type World } from '@reeve/simulator';
+import { SeededRandom, type World } from '@reeve/simulator';
 
 /** The wall clock of the simulated coordinators at the start of a run. */
 export const EPOCH_MS = 1_700_000_000_000;
@@ -32,7 +32,7 @@ export class SimProcess {
   readonly name: string;
   readonly place: number;
   readonly clockSkewMs: number;
-  readonly random: Chance;
+  readonly random: SeededRandom;
   #isDead = false;
   #queuedWhilePaused: (() => void)[] | undefined;
 
@@ -41,7 +41,7 @@ export class SimProcess {
     this.name = name;
     this.place = place;
     this.clockSkewMs = clockSkewMs;
-    this.random = new Chance(world.setup.seed, `${name} ${place}`);
+    this.random = new SeededRandom(world.setup.seed, `${name} ${place}`);
   }
 
   get isDead(): boolean {
@@ -80,6 +80,6 @@ export class SimProcess {
 
   kill(): void {
     this.#isDead = true;
-    this.world.network.vanished(this.place);
+    this.world.network.disconnect(this.place);
   }
 }

@@ -1,6 +1,6 @@
 import type { OpName, SessionId } from '@reeve/wire';
 
-/** What somebody asked, and what came of it. Times are positions in the order of everything that happened. */
+/** A client request and its reply. Times are positions in the global order of events. */
 export interface Call {
   readonly client: string;
   readonly session: SessionId;
@@ -8,34 +8,33 @@ export interface Call {
   readonly op: OpName;
   readonly path: string;
   readonly askedAt: number;
-  /** Of a read behind a sync on the same connection: when that sync was asked for. */
+  /** For a read that follows a sync on the same connection: when the sync was sent. */
   readonly syncedAt: number | undefined;
-  /** Not there while, or if, nobody knows. */
+  /** Undefined while the request is in flight, or if the reply was lost. */
   answer: Answer | undefined;
 }
 
-/** An answer as it came. */
 interface Answer {
   readonly at: number;
   readonly zxid: number;
-  /** `ok` or the name of the error. */
+  /** `ok`, or the name of the error. */
   readonly error: string;
   readonly body: unknown;
 }
 
-/** What a client heard of a session: that it is over. */
-export interface Goodbye {
+/** A client was notified that its session has expired. */
+export interface SessionExpiry {
   readonly session: SessionId;
   readonly at: number;
   readonly atMs: number;
 }
 
-/** A watch that was armed by a read, and whether it fired, on one connection. */
+/** A watch that a read set on one connection. */
 export interface ArmedWatch {
   readonly path: string;
-  /** The state that the read showed. */
+  /** The zxid of that read. */
   readonly armedZxid: number;
   firedZxid: number | undefined;
-  /** The last answer that came on the connection while it had not fired. */
+  /** The zxid of the last reply that arrived before the watch fired. */
   lastZxidUnfired: number;
 }

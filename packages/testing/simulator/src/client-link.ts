@@ -1,16 +1,16 @@
 import type { ConnectionId } from '@reeve/replica';
-import type { Place, Stream, StreamEnd } from './stream.ts';
+import type { Address, Stream, StreamEnd } from './stream.ts';
 
-/** The member at this end of a client's connection. */
+/** The member that owns the server side of a client connection. */
 export interface ClientLinkOwner {
-  readonly id: Place;
+  readonly id: Address;
   frame(connection: ConnectionId, bytes: Buffer, frame: { readonly start: number; readonly end: number }): void;
   clientGone(connection: ConnectionId): void;
 }
 
 const HEADER_BYTES = 4;
 
-/** A member's end of a client's connection. */
+/** The server side of a client connection. */
 export class ClientLink implements StreamEnd {
   readonly id: ConnectionId;
   readonly #owner: ClientLinkOwner;
@@ -21,7 +21,7 @@ export class ClientLink implements StreamEnd {
     this.#owner = owner;
   }
 
-  get place(): Place {
+  get place(): Address {
     return this.#owner.id;
   }
 
@@ -47,7 +47,7 @@ export class ClientLink implements StreamEnd {
     this.#stream?.send(bytes);
   }
 
-  /** Ends it after its last bytes. */
+  /** Closes the connection after the bytes already sent. */
   close(): void {
     this.#stream?.end();
     this.#stream = undefined;

@@ -12,38 +12,36 @@ import {
   Writer,
   watchEvent,
 } from '@reeve/wire';
-import type { ArmedWatch, Call, Goodbye } from './call.ts';
-import type { Chance } from './chance.ts';
+import type { ArmedWatch, Call, SessionExpiry } from './call.ts';
 import type { Network } from './network.ts';
-import { placeOf } from './place.ts';
-import { type Request, requestFrame, requestsOf, type Wish } from './requests.ts';
-import type { Place, Stream, StreamEnd } from './stream.ts';
+import { formatPlace } from './place.ts';
+import { buildRequests, type Operation, type Request, requestFrame } from './requests.ts';
+import type { SeededRandom } from './seeded-random.ts';
+import type { Address, Stream, StreamEnd } from './stream.ts';
 import type { Timeline } from './timeline.ts';
 
-/** What a client knows of the world around it. */
+/** The part of the world that a client uses. */
 export interface ClientWorld {
   readonly timeline: Timeline;
   readonly network: Network;
-  /** Connects to a member that can be reached now; `undefined` when it cannot. */
+  /** Connects to a member; returns `undefined` if it is unreachable. */
   connect(client: Client, member: number): Stream | undefined;
-  /** How many members there are to try. */
   readonly memberCount: number;
-  /** The next position in the order of everything that happened. */
+  /** The next position in the global order of events. */
   position(): number;
   note(who: Client, what: string): void;
-  /** Called when an answer is not what the protocol says. */
+  /** Called when a reply violates the protocol. */
   misread(client: Client, reason: string): void;
 }
 
-/** What a client is made of. */
-export interface ClientParts {
+export interface ClientOptions {
   readonly name: string;
-  readonly place: Place;
+  readonly place: Address;
   readonly world: ClientWorld;
-  readonly chance: Chance;
+  readonly random: SeededRandom;
 }
 
-/** The session time-out that clients ask for, milliseconds. */
+/** The session timeout that clients request. */
 export const CLIENT_TIMEOUT_MS = 4_000;
 const PING_AFTER_MS = 800;
 const SILENT_MS_MAX = 2_000;
@@ -51,33 +49,33 @@ const RETRY_MS = 60;
 const HEADER_BYTES = 4;
 const PIPELINE_MAX = 6;
 
-/** An answer, as whoever has asked gets it; what it holds may be looked at only while it is told. */
-export interface Told {
+/** A reply. Its body is valid only during the callback. */
+export interface Reply {
   readonly error: string;
   readonly body: unknown;
 }
 
-/** A call whose answer is outstanding; a ping has none to keep. */
+/** A request in flight. Pings have no `call`. */
 interface Outstanding {
   readonly xid: number;
   readonly request: Request;
   readonly call: Call | undefined;
-  readonly answered: ((told: Told) => void) | undefined;
+  readonly answered: ((told: Reply) => void) | undefined;
   readonly askedMs: number;
 }
 
-/** A client with a session that it takes from member to member, and everything it was told. */
+/** A protocol client that reconnects to other members with its session, and records all replies and notifications. */
 export class Client implements StreamEnd {
   readonly name: string;
-  readonly place: Place;
+  readonly place: Address;
   readonly calls: Call[] = [];
-  readonly goodbyes: Goodbye[] = [];
+  readonly expiries: SessionExpiry[] = [];
   readonly watches: ArmedWatch[] = [];
   session: SessionId = NO_SESSION;
-  /** When it asked for the last thing that it got an answer to, milliseconds. */
+  /** When it sent the latest request that was answered. */
   heardMs = 0;
   readonly #world: ClientWorld;
-  readonly #chance: Chance;
+  readonly #random: SeededRandom;
   readonly #reader = new Reader();
   #phase: 'away' | 'greeting' | 'open' | 'gone' = 'away';
   #member = 0;
@@ -94,48 +92,50 @@ export class Client implements StreamEnd {
   #greetedMs = 0;
   #frozenUntilMs = 0;
 
-  constructor({ name, place, world, chance }: ClientParts) {
+  constructor({ name, place, world, random }: ClientOptions) {
     this.name = name;
     this.place = place;
     this.#world = world;
-    this.#chance = chance;
-    this.#member = chance.whole(1, world.memberCount);
-    this.#comeBack();
-    this.#beat();
+    this.#random = random;
+    this.#member = random.integer(1, world.memberCount);
+    this.#reconnect();
+    this.#tick();
   }
 
   get isOpen(): boolean {
     return this.#phase === 'open';
   }
 
-  /** The member that it is connected to, or tries. */
+  /** The member that it is connected or connecting to. */
   get member(): number {
     return this.#member;
   }
 
-  /** Asks for something, if it can just now. Says whether it did. */
-  wish(wish: Wish, path: string): boolean {
+  /** Sends the requests of an operation. Returns false if the client is disconnected or its pipeline is full. */
+  wish(wish: Operation, path: string): boolean {
     if (this.#phase !== 'open' || this.#outstanding.length >= PIPELINE_MAX) return false;
     if (wish === 'watch' && this.#unfired.has(path)) return false;
     this.#writes += 1;
     const data = Buffer.from(`${this.name}.${this.#writes}`);
     let syncedAt: number | undefined;
-    for (const request of requestsOf(wish, { path, data, version: this.#versions.get(path) ?? 0 })) {
+    for (const request of buildRequests(wish, { path, data, version: this.#versions.get(path) ?? 0 })) {
       const call = this.#call(request, path, syncedAt);
       if (request.op === 'sync') syncedAt = call.askedAt;
     }
     return true;
   }
 
-  /** Asks for anything, if it can just now, and says whether it did. An answer that is lost is told to nobody. */
-  ask(request: Request, answered: (told: Told) => void): boolean {
+  /**
+   * Sends a request that is not recorded. Returns false if disconnected. `answered` is not called if the reply is lost.
+   */
+  ask(request: Request, answered: (told: Reply) => void): boolean {
     if (this.#phase !== 'open') return false;
     this.#xid += 1;
     this.#send(request, this.#xid, undefined, answered);
     return true;
   }
 
-  /** Stops its process for a while: it says nothing, and reads later what comes. */
+  /** Pauses the client's process: it sends nothing, and reads incoming data afterwards. */
   freeze(ms: number): void {
     this.#frozenUntilMs = this.#world.timeline.nowMs + ms;
   }
@@ -144,28 +144,28 @@ export class Client implements StreamEnd {
     return this.#world.timeline.nowMs < this.#frozenUntilMs;
   }
 
-  /** Asks for another membership: a member with a role, or without. */
+  /** Requests a membership change: gives `member` a role, or removes it. */
   reconfigure(member: number, role: 'participant' | 'observer' | 'none'): void {
     if (this.#phase !== 'open') return;
-    const joiningServers = role === 'none' ? '' : `server.${member}=${placeOf(member, role)}`;
+    const joiningServers = role === 'none' ? '' : `server.${member}=${formatPlace(member, role)}`;
     const leavingServers = role === 'none' ? String(member) : '';
     const body = { joiningServers, leavingServers, newMembers: '', curConfigId: -1 };
     this.#call({ op: 'reconfig', body }, '/zookeeper/config', undefined);
   }
 
-  /** Ends its session and begins another. */
+  /** Closes the session and opens a new one. */
   close(): void {
     if (this.#phase === 'open') this.#call({ op: 'closeSession', body: {} }, '', undefined);
   }
 
-  /** Goes to another member with its session. */
+  /** Reconnects to another member with the same session. */
   move(member?: number): void {
     if (this.#phase === 'gone') return;
     this.#member = member ?? (this.#member % this.#world.memberCount) + 1;
     this.#drop();
   }
 
-  /** Leaves without a word, for good. */
+  /** Disconnects for good without closing the session. */
   leave(): void {
     this.#drop();
     this.#phase = 'gone';
@@ -183,7 +183,7 @@ export class Client implements StreamEnd {
 
   over(): void {
     if (this.isFrozen) return this.#whenThawed(() => this.over());
-    this.#member = this.#chance.whole(1, this.#world.memberCount);
+    this.#member = this.#random.integer(1, this.#world.memberCount);
     this.#drop();
   }
 
@@ -201,13 +201,13 @@ export class Client implements StreamEnd {
     this.#phase = 'away';
   }
 
-  /** Tries again and again to be connected; and says now and then that it is there. */
-  #beat(): void {
-    this.#world.timeline.after(RETRY_MS * (0.5 + this.#chance.share()), () => {
+  /** The periodic timer: reconnects, detects a silent server and sends pings. */
+  #tick(): void {
+    this.#world.timeline.after(RETRY_MS * (0.5 + this.#random.fraction()), () => {
       if (this.#phase === 'gone') return;
-      this.#beat();
+      this.#tick();
       if (this.isFrozen) return;
-      if (this.#phase === 'away') return this.#comeBack();
+      if (this.#phase === 'away') return this.#reconnect();
       const { nowMs } = this.#world.timeline;
       const isSilent = nowMs - this.#lastHeardMs > SILENT_MS_MAX && nowMs - this.#greetedMs > SILENT_MS_MAX;
       if (isSilent) return this.over();
@@ -215,10 +215,10 @@ export class Client implements StreamEnd {
     });
   }
 
-  #comeBack(): void {
+  #reconnect(): void {
     const stream = this.#world.connect(this, this.#member);
     if (stream === undefined) {
-      this.#member = this.#chance.whole(1, this.#world.memberCount);
+      this.#member = this.#random.integer(1, this.#world.memberCount);
       return;
     }
     this.#stream = stream;
@@ -286,7 +286,7 @@ export class Client implements StreamEnd {
     if (xid === SPECIAL_XIDS.notification) return this.#fired(watchEvent.decode(frame).path, zxid);
     const outstanding = this.#outstanding.shift();
     if (outstanding === undefined || outstanding.xid !== xid) {
-      this.#world.note(this, `answers out of order: ${xid} instead of ${outstanding?.xid}`);
+      this.#world.note(this, `reply out of order: ${xid} instead of ${outstanding?.xid}`);
       return this.#misordered(xid, zxid);
     }
     this.heardMs = Math.max(this.heardMs, outstanding.askedMs);
@@ -301,7 +301,7 @@ export class Client implements StreamEnd {
     this.#learn(request, call);
   }
 
-  /** An answer that nobody asked for is kept, for the checkers to find. */
+  /** Records an unexpected reply, so that the checkers report it. */
   #misordered(xid: number, zxid: number): void {
     const { session, name: client } = this;
     const askedAt = this.#world.position();
@@ -331,8 +331,8 @@ export class Client implements StreamEnd {
   #welcome(frame: Reader): void {
     const { timeoutMs, sessionId, password } = connectReply.decode(frame);
     if (timeoutMs === 0) {
-      this.goodbyes.push({ session: this.session, at: this.#world.position(), atMs: this.#world.timeline.nowMs });
-      this.#world.note(this, `is told that ${this.session} is over`);
+      this.expiries.push({ session: this.session, at: this.#world.position(), atMs: this.#world.timeline.nowMs });
+      this.#world.note(this, `session ${this.session} expired`);
       return this.#ended();
     }
     if (this.session === NO_SESSION) this.#xid = 0;
@@ -350,7 +350,7 @@ export class Client implements StreamEnd {
   }
 }
 
-/** A copy of an answer whose data outlives its frame. */
+/** Copies the data of a reply, which otherwise points into a reused frame. */
 function kept(body: unknown): unknown {
   const { data } = (body ?? {}) as { readonly data?: Buffer | null };
   return data instanceof Buffer ? { ...(body as object), data: data.toString('latin1') } : body;

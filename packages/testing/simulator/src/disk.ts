@@ -1,21 +1,19 @@
 import { codeOf } from '@reeve/base';
 import type { Epochs, Membership, SnapshotSource } from '@reeve/zab';
-import type { Chance } from './chance.ts';
+import type { SeededRandom } from './seeded-random.ts';
 import type { Timeline } from './timeline.ts';
 
-/** An entry as it is kept. */
 export interface StoredEntry {
   readonly zxid: number;
   readonly payload: Buffer;
 }
 
-/** A snapshot as it is kept. */
 export interface StoredSnapshot {
   readonly zxid: number;
   readonly slices: readonly Buffer[];
 }
 
-/** What a disk says when it has done what it was asked for, or cannot. */
+/** Completion and failure callbacks of a disk. */
 export interface DiskListener {
   persisted(zxid: number): void;
   truncated(): void;
@@ -29,46 +27,46 @@ type Work =
   | { readonly kind: 'truncate'; readonly after: number }
   | { readonly kind: 'install'; readonly snapshot: StoredSnapshot };
 
-/** How a disk treats its member: `stuck` does nothing for now, `failing` refuses. */
-export type DiskMood = 'well' | 'slow' | 'stuck' | 'failing';
+/** A `stuck` disk completes nothing until it recovers; a `failing` disk reports an error. */
+export type DiskCondition = 'well' | 'slow' | 'stuck' | 'failing';
 
 const SLOW_FACTOR = 40;
 const SNAPSHOT_PACE_MS = 20;
 
 /**
- * A member's journal on a disk, at the level of entries. What was handed over is on disk later, in order; a crash keeps
- * as much of it as chance will have it, from the front: a record that is torn is as good as none.
+ * A member's journal, modelled per entry. Writes become durable later, in order. A crash keeps a random prefix of the
+ * pending writes; a torn record counts as missing.
  */
 export class Disk {
   readonly #timeline: Timeline;
-  readonly #chance: Chance;
+  readonly #random: SeededRandom;
   readonly #syncMs: number;
-  /** What survives. */
+  /** The durable state. */
   #entries: StoredEntry[] = [];
   #snapshot: StoredSnapshot | undefined;
   epochs: Epochs | undefined;
   secret: Buffer | undefined;
   membership: Membership | undefined;
-  /** What was asked for and is not certain, in order. */
+  /** Pending writes, in order. */
   #work: Work[] = [];
-  /** How much of it the sync under way is about; 0 when there is none. */
+  /** How many pending writes the running sync covers; 0 if none is running. */
   #underWay = 0;
   #syncs = 0;
-  #mood: DiskMood = 'well';
+  #condition: DiskCondition = 'well';
   #hasFailed = false;
-  /** The era in which the snapshot under way was begun. */
+  /** The generation in which the running snapshot began. */
   #keptSince: number | undefined;
-  /** Counts what makes a snapshot under way void. */
-  #era = 0;
+  /** Incremented by each event that invalidates a running snapshot. */
+  #generation = 0;
   listener: DiskListener | undefined;
 
-  constructor(timeline: Timeline, chance: Chance, syncMs: number) {
+  constructor(timeline: Timeline, random: SeededRandom, syncMs: number) {
     this.#timeline = timeline;
-    this.#chance = chance;
+    this.#random = random;
     this.#syncMs = syncMs;
   }
 
-  /** What is on disk for certain, in order. */
+  /** The durable entries, in order. */
   get entries(): readonly StoredEntry[] {
     return this.#entries;
   }
@@ -81,7 +79,7 @@ export class Disk {
     return this.#entries.at(-1)?.zxid ?? this.#snapshot?.zxid ?? 0;
   }
 
-  /** Whether an entry is on disk, by itself or in a snapshot. */
+  /** Whether an entry is durable, in the log or in the snapshot. */
   holds(zxid: number): boolean {
     if (this.#snapshot !== undefined && this.#snapshot.zxid >= zxid) return true;
     for (let at = this.#entries.length - 1; at >= 0; at -= 1) {
@@ -108,65 +106,64 @@ export class Disk {
     this.#ask({ kind: 'install', snapshot: { zxid: source.zxid, slices } });
   }
 
-  /** Writes a snapshot while the member goes on, and lets go of the entries that it makes superfluous: one at a time. */
+  /** Writes a snapshot in the background, then drops the entries that it covers. Only one snapshot runs at a time. */
   keep(source: SnapshotSource): void {
-    const era = this.#era;
-    if (this.#keptSince === era) return;
-    this.#keptSince = era;
-    this.#timeline.after(this.#chance.wait(SNAPSHOT_PACE_MS), () => {
-      if (era !== this.#era) return;
+    const generation = this.#generation;
+    if (this.#keptSince === generation) return;
+    this.#keptSince = generation;
+    this.#timeline.after(this.#random.exponential(SNAPSHOT_PACE_MS), () => {
+      if (generation !== this.#generation) return;
       const slices = unlessOvertaken(source);
       if (slices === undefined) return;
       this.#keepWhenLogged({ zxid: source.zxid, slices }, source.lastZxidSeen());
     });
   }
 
-  /** Changes how it treats its member from now on. */
-  become(mood: DiskMood): void {
-    this.#mood = mood;
-    if (mood === 'failing') this.#fail();
+  setCondition(condition: DiskCondition): void {
+    this.#condition = condition;
+    if (condition === 'failing') this.#fail();
     else if (this.#hasFailed) this.#recover();
     else this.#begin();
   }
 
-  /** The member is gone: of what was not certain a beginning is kept. */
+  /** Simulates a crash: a random prefix of the pending writes survives. */
   crash(): void {
-    this.#era += 1;
-    const kept = this.#chance.whole(0, this.#work.length);
+    this.#generation += 1;
+    const kept = this.#random.integer(0, this.#work.length);
     for (const work of this.#work.slice(0, kept)) this.#perform(work);
     this.#work = [];
     this.#underWay = 0;
     this.#hasFailed = false;
-    if (this.#mood === 'failing') this.#mood = 'well';
+    if (this.#condition === 'failing') this.#condition = 'well';
   }
 
-  /** Loses the last entries although they were certain: what no disk should do. */
+  /** Loses durable entries. Only broken variants use this. */
   lose(count: number): void {
     this.#entries = this.#entries.slice(0, Math.max(0, this.#entries.length - count));
   }
 
   #ask(work: Work): void {
     if (this.#hasFailed) return;
-    this.#era += 1;
+    this.#generation += 1;
     this.#work.push(work);
     this.#begin();
   }
 
   #begin(): void {
-    if (this.#underWay > 0 || this.#work.length === 0 || this.#mood === 'stuck') return;
-    // What waits shares one sync, but nothing shares one with what changes the log otherwise.
+    if (this.#underWay > 0 || this.#work.length === 0 || this.#condition === 'stuck') return;
+    // Appends share one sync (group commit); a truncation or an installation gets its own.
     const other = this.#work.findIndex(({ kind }) => kind !== 'append');
     this.#underWay = other === -1 ? this.#work.length : Math.max(1, other);
     this.#syncs += 1;
     const sync = this.#syncs;
-    const mean = this.#mood === 'slow' ? this.#syncMs * SLOW_FACTOR : this.#syncMs;
-    this.#timeline.after(0.2 + this.#chance.wait(mean), () => {
+    const mean = this.#condition === 'slow' ? this.#syncMs * SLOW_FACTOR : this.#syncMs;
+    this.#timeline.after(0.2 + this.#random.exponential(mean), () => {
       if (sync === this.#syncs && this.#underWay > 0) this.#synced();
     });
   }
 
   #synced(): void {
-    if (this.#mood === 'stuck') {
+    if (this.#condition === 'stuck') {
       this.#underWay = 0;
       return;
     }
@@ -189,11 +186,11 @@ export class Disk {
     }
   }
 
-  /** A snapshot must not hold traces of what a crash could still take. */
+  /** A fuzzy snapshot may become durable only after all entries that it reflects. */
   #keepWhenLogged(snapshot: StoredSnapshot, lastZxidSeen: number): void {
-    const era = this.#era;
-    this.#timeline.after(this.#chance.wait(SNAPSHOT_PACE_MS), () => {
-      if (era !== this.#era) return;
+    const generation = this.#generation;
+    this.#timeline.after(this.#random.exponential(SNAPSHOT_PACE_MS), () => {
+      if (generation !== this.#generation) return;
       if (this.lastZxid < lastZxidSeen) this.#keepWhenLogged(snapshot, lastZxidSeen);
       else this.#kept(snapshot);
     });
@@ -208,12 +205,12 @@ export class Disk {
   #fail(): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
-    this.#era += 1;
+    this.#generation += 1;
     this.#underWay = 0;
     this.listener?.failed();
   }
 
-  /** What was not certain when the disk failed is taken off it: the member was told that it is gone. */
+  /** Discards the writes that were pending at the failure, because the member was notified that they are lost. */
   #recover(): void {
     this.#hasFailed = false;
     this.#work = [];
@@ -221,7 +218,10 @@ export class Disk {
   }
 }
 
-/** What a snapshot holds; nothing where its tree was replaced meanwhile: then it is given up, as the journal does it. */
+/**
+ * Reads a snapshot's slices. Returns undefined if the tree was replaced meanwhile; the real journal also abandons it
+ * then.
+ */
 function unlessOvertaken({ slices }: SnapshotSource): Buffer[] | undefined {
   try {
     return Array.from(slices, (slice) => Buffer.from(slice));

@@ -1,18 +1,17 @@
-import { Chance } from './chance.ts';
-import type { Deed, DeedName, Setup } from './plan.ts';
+import type { Setup, Step, StepName } from './plan.ts';
+import { SeededRandom } from './seeded-random.ts';
 import { rounded } from './workload.ts';
 
-/** What faults are made with. */
-interface Making {
+interface FaultContext {
   readonly setup: Setup;
-  readonly chance: Chance;
+  readonly random: SeededRandom;
   readonly atMs: number;
-  add(afterMs: number, name: DeedName, ...args: readonly (string | number)[]): void;
+  add(afterMs: number, name: StepName, ...args: readonly (string | number)[]): void;
 }
 
-type Fault = (making: Making) => void;
+type Fault = (context: FaultContext) => void;
 
-/** Each kind of fault with how often it comes compared with the others; each ends by itself sooner or later. */
+/** The faults with their relative weights. Each schedules its own end. */
 const faults: readonly (readonly [Fault, number])[] = [
   [crash, 10],
   [crashAll, 2],
@@ -24,136 +23,136 @@ const faults: readonly (readonly [Fault, number])[] = [
   [slowDisk, 5],
   [failDisk, 2],
   [jump, 2],
-  [badWeather, 4],
+  [degradeNetwork, 4],
   [snapshot, 6],
   [reconfigure, 3],
 ];
 
-/** How long a run is left alone at its beginning and its end, milliseconds. */
+/** No fault begins this close to the start or the end of a run. */
 const CALM_MS = 800;
 const CRASH_FIELDS_MAX = 5;
 
-/** What goes wrong in a run. */
-export function faultsOf(setup: Setup): Deed[] {
-  const chance = new Chance(setup.seed, 'faults');
-  const deeds: Deed[] = [];
-  const everyMs = chance.one([400, 1_000, 2_500]);
-  for (let atMs = CALM_MS; atMs < setup.lastsMs - CALM_MS; atMs += 10 + chance.wait(everyMs)) {
-    const fault = chance.weighted(faults);
-    const add: Making['add'] = (afterMs, name, ...args) => {
-      deeds.push({ atMs: rounded(atMs + afterMs), name, args: args.map(String) });
+/** Generates the fault steps of a run. */
+export function generateFaults(setup: Setup): Step[] {
+  const random = new SeededRandom(setup.seed, 'faults');
+  const steps: Step[] = [];
+  const everyMs = random.pick([400, 1_000, 2_500]);
+  for (let atMs = CALM_MS; atMs < setup.lastsMs - CALM_MS; atMs += 10 + random.exponential(everyMs)) {
+    const fault = random.weighted(faults);
+    const add: FaultContext['add'] = (afterMs, name, ...args) => {
+      steps.push({ atMs: rounded(atMs + afterMs), name, args: args.map(String) });
     };
-    fault({ setup, chance, atMs, add });
+    fault({ setup, random, atMs, add });
   }
-  return deeds;
+  return steps;
 }
 
-/** A member: often the leader, because that is where it hurts. */
-function someone({ setup, chance }: Making): string {
-  return chance.happens(0.35) ? 'leader' : String(chance.whole(1, setup.participants + setup.observers));
+/** Picks a member, with a bias towards the leader. */
+function pickMember({ setup, random }: FaultContext): string {
+  return random.happens(0.35) ? 'leader' : String(random.integer(1, setup.participants + setup.observers));
 }
 
-function memberId({ setup, chance }: Making): number {
-  return chance.whole(1, setup.participants + setup.observers);
+function memberId({ setup, random }: FaultContext): number {
+  return random.integer(1, setup.participants + setup.observers);
 }
 
-function everyone({ setup }: Making): number[] {
+function allMembers({ setup }: FaultContext): number[] {
   return Array.from({ length: setup.participants + setup.observers }, (_, position) => position + 1);
 }
 
-/** The leader by its name cannot be started again by it: all that are down are. */
-function restartAll(making: Making, afterMs: number): void {
-  for (const id of everyone(making)) making.add(afterMs + making.chance.wait(100), 'start', id);
+/** Starts all members that are down, because `leader` no longer names a crashed leader. */
+function restartAll(context: FaultContext, afterMs: number): void {
+  for (const id of allMembers(context)) context.add(afterMs + context.random.exponential(100), 'start', id);
 }
 
-function crash(making: Making): void {
-  const { chance, add } = making;
-  const fields = chance.happens(0.7) ? [chance.whole(0, CRASH_FIELDS_MAX)] : [];
-  add(0, 'crash', someone(making), ...fields);
-  if (chance.happens(0.3)) add(chance.wait(200), 'crash', someone(making), ...fields);
-  restartAll(making, chance.wait(chance.one([50, 600, 3_000])));
+function crash(context: FaultContext): void {
+  const { random, add } = context;
+  const fields = random.happens(0.7) ? [random.integer(0, CRASH_FIELDS_MAX)] : [];
+  add(0, 'crash', pickMember(context), ...fields);
+  if (random.happens(0.3)) add(random.exponential(200), 'crash', pickMember(context), ...fields);
+  restartAll(context, random.exponential(random.pick([50, 600, 3_000])));
 }
 
-/** The power fails, for all or for most. */
-function crashAll(making: Making): void {
-  const { chance, add } = making;
-  for (const id of everyone(making)) if (chance.happens(0.8)) add(chance.wait(5), 'crash', id);
-  for (const id of everyone(making)) add(50 + chance.wait(400), 'start', id);
+/** A power failure of most or all members. */
+function crashAll(context: FaultContext): void {
+  const { random, add } = context;
+  for (const id of allMembers(context)) if (random.happens(0.8)) add(random.exponential(5), 'crash', id);
+  for (const id of allMembers(context)) add(50 + random.exponential(400), 'start', id);
 }
 
-function split(making: Making): void {
-  const { chance, add, setup } = making;
-  const sides = everyone(making).map((id) => [id, chance.happens(0.5)] as const);
+function split(context: FaultContext): void {
+  const { random, add, setup } = context;
+  const sides = allMembers(context).map((id) => [id, random.happens(0.5)] as const);
   const here = sides.filter(([, isHere]) => isHere).map(([id]) => String(id));
   const there = sides.filter(([, isHere]) => !isHere).map(([id]) => String(id));
   for (let client = 1; client <= setup.clients; client += 1) {
-    const isHere = chance.happens(0.3);
-    if (chance.happens(0.6)) (isHere ? here : there).push(`c${client}`);
+    const isHere = random.happens(0.3);
+    if (random.happens(0.6)) (isHere ? here : there).push(`c${client}`);
   }
   add(0, 'block', here.join(','), there.join(','));
   add(0, 'block', there.join(','), here.join(','));
-  add(chance.wait(2_000), 'heal');
+  add(random.exponential(2_000), 'heal');
 }
 
-function oneWay(making: Making): void {
-  const { chance, add } = making;
-  add(0, 'block', someone(making), everyone(making).join(','));
-  add(chance.wait(2_000), 'heal');
+function oneWay(context: FaultContext): void {
+  const { random, add } = context;
+  add(0, 'block', pickMember(context), allMembers(context).join(','));
+  add(random.exponential(2_000), 'heal');
 }
 
-/** Two halves that one member alone can still reach. */
-function bridge(making: Making): void {
-  const { chance, add } = making;
-  const between = memberId(making);
-  const others = everyone(making).filter((id) => id !== between);
-  const cut = chance.whole(1, others.length);
+/** A partition into two halves that one member can still reach. */
+function bridge(context: FaultContext): void {
+  const { random, add } = context;
+  const between = memberId(context);
+  const others = allMembers(context).filter((id) => id !== between);
+  const cut = random.integer(1, others.length);
   add(0, 'block', others.slice(0, cut).join(','), others.slice(cut).join(','));
   add(0, 'block', others.slice(cut).join(','), others.slice(0, cut).join(','));
-  add(chance.wait(2_000), 'heal');
+  add(random.exponential(2_000), 'heal');
 }
 
-function breakStreams(making: Making): void {
-  making.add(0, 'reset', memberId(making), memberId(making));
+function breakStreams(context: FaultContext): void {
+  context.add(0, 'reset', memberId(context), memberId(context));
 }
 
-function pause(making: Making): void {
-  making.add(0, 'pause', someone(making));
-  making.add(making.chance.wait(1_500), 'resume', 'all');
+function pause(context: FaultContext): void {
+  context.add(0, 'pause', pickMember(context));
+  context.add(context.random.exponential(1_500), 'resume', 'all');
 }
 
-function slowDisk(making: Making): void {
-  const { chance, add } = making;
-  const member = chance.happens(0.3) ? 'leader' : String(memberId(making));
-  add(0, 'disk', member, chance.one(['slow', 'stuck']));
-  const afterMs = chance.wait(1_000);
-  for (const id of everyone(making)) add(afterMs, 'disk', id, 'well');
+function slowDisk(context: FaultContext): void {
+  const { random, add } = context;
+  const member = random.happens(0.3) ? 'leader' : String(memberId(context));
+  add(0, 'disk', member, random.pick(['slow', 'stuck']));
+  const afterMs = random.exponential(1_000);
+  for (const id of allMembers(context)) add(afterMs, 'disk', id, 'well');
 }
 
-function failDisk(making: Making): void {
-  const { chance, add } = making;
-  const member = memberId(making);
+function failDisk(context: FaultContext): void {
+  const { random, add } = context;
+  const member = memberId(context);
   add(0, 'disk', member, 'failing');
-  add(chance.wait(1_000), 'disk', member, 'well');
+  add(random.exponential(1_000), 'disk', member, 'well');
 }
 
-function jump(making: Making): void {
-  const { chance, add } = making;
-  add(0, 'jump', someone(making), chance.whole(-20_000, 20_000));
+function jump(context: FaultContext): void {
+  const { random, add } = context;
+  add(0, 'jump', pickMember(context), random.integer(-20_000, 20_000));
 }
 
-function badWeather(making: Making): void {
-  const { chance, add } = making;
-  add(0, 'weather', chance.one([0, 0.1, 0.5]), chance.one([0, 0.1]), chance.one([0.5, 5, 40]));
-  add(chance.wait(3_000), 'weather', 0, 0, 0.5);
+function degradeNetwork(context: FaultContext): void {
+  const { random, add } = context;
+  add(0, 'weather', random.pick([0, 0.1, 0.5]), random.pick([0, 0.1]), random.pick([0.5, 5, 40]));
+  add(random.exponential(3_000), 'weather', 0, 0, 0.5);
 }
 
-function snapshot(making: Making): void {
-  making.add(0, 'snapshot', memberId(making));
+function snapshot(context: FaultContext): void {
+  context.add(0, 'snapshot', memberId(context));
 }
 
-/** A member gets another role, leaves, or comes back. */
-function reconfigure(making: Making): void {
-  const { chance, add, setup } = making;
-  const role = chance.one(['participant', 'participant', 'observer', 'none']);
-  add(0, 'reconfigure', `c${chance.whole(1, setup.clients)}`, memberId(making), role);
+/** Changes a member's role, removes it, or adds it again. */
+function reconfigure(context: FaultContext): void {
+  const { random, add, setup } = context;
+  const role = random.pick(['participant', 'participant', 'observer', 'none']);
+  add(0, 'reconfigure', `c${random.integer(1, setup.clients)}`, memberId(context), role);
 }

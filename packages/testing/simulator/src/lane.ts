@@ -1,37 +1,37 @@
-import type { Chance } from './chance.ts';
-import type { Place, StreamEnd } from './stream.ts';
+import type { SeededRandom } from './seeded-random.ts';
+import type { Address, StreamEnd } from './stream.ts';
 import type { Timeline } from './timeline.ts';
 
-/** What a lane leads through. */
-export interface Way {
+/** The network as a lane sees it. */
+export interface LaneNetwork {
   readonly timeline: Timeline;
-  readonly chance: Chance;
-  isBlocked(from: Place, to: Place): boolean;
+  readonly random: SeededRandom;
+  isBlocked(from: Address, to: Address): boolean;
   delayMs(): number;
 }
 
-interface Parcel {
+interface Chunk {
   readonly bytes: Buffer | undefined;
-  /** Called when it has arrived, of the end of the stream. */
+  /** Set on the end-of-stream marker, and called when it arrives. */
   readonly ended?: () => void;
 }
 
-/** One direction of a stream: whatever arrives, arrives in order. */
+/** One direction of a stream. Delivery is in order. */
 export class Lane {
-  readonly from: Place;
+  readonly from: Address;
   readonly to: StreamEnd;
-  readonly #way: Way;
-  /** What is under way, in order. */
-  #parcels: Parcel[] = [];
+  readonly #network: LaneNetwork;
+  /** The data in flight. */
+  #chunks: Chunk[] = [];
   #lastArrivalMs = 0;
   #isDropped = false;
-  /** Nothing more is let in but its end. */
+  /** Once cut, the lane accepts only the end-of-stream marker. */
   #isCut = false;
-  isHeldUp = false;
+  isStalled = false;
   backlogBytes = 0;
 
-  constructor(way: Way, from: Place, to: StreamEnd) {
-    this.#way = way;
+  constructor(network: LaneNetwork, from: Address, to: StreamEnd) {
+    this.#network = network;
     this.from = from;
     this.to = to;
   }
@@ -40,47 +40,47 @@ export class Lane {
     if (!this.#isCut) this.#post({ bytes });
   }
 
-  /** Ends it after what was sent; says when the other end has heard. */
+  /** Ends the lane after the data already sent, and calls `ended` when the receiver has seen the end. */
   end(ended: () => void): void {
     this.#post({ bytes: undefined, ended });
   }
 
-  /** Loses what was sent last, by chance, and all that is sent from now on. */
+  /** Loses a random suffix of the data in flight, and everything sent later. */
   cutShort(): void {
-    const { chance } = this.#way;
+    const { random } = this.#network;
     this.#isCut = true;
-    if (chance.happens(0.5)) this.#parcels.length = chance.whole(0, this.#parcels.length);
+    if (random.happens(0.5)) this.#chunks.length = random.integer(0, this.#chunks.length);
   }
 
-  /** Nothing of it arrives any more. */
+  /** Discards all data, now and later. */
   drop(): void {
     this.#isDropped = true;
-    this.#parcels = [];
+    this.#chunks = [];
   }
 
-  /** Goes on where it was held up. */
-  goOn(): void {
-    this.isHeldUp = false;
-    for (let left = this.#parcels.length; left > 0 && !this.isHeldUp; left -= 1) this.#arrive();
+  /** Resumes delivery after a partition. */
+  resume(): void {
+    this.isStalled = false;
+    for (let left = this.#chunks.length; left > 0 && !this.isStalled; left -= 1) this.#arrive();
   }
 
-  #post(parcel: Parcel): void {
+  #post(chunk: Chunk): void {
     if (this.#isDropped) return;
-    this.#parcels.push(parcel);
-    this.backlogBytes += parcel.bytes?.length ?? 0;
-    const { timeline } = this.#way;
-    const dueMs = Math.max(timeline.nowMs + this.#way.delayMs(), this.#lastArrivalMs);
+    this.#chunks.push(chunk);
+    this.backlogBytes += chunk.bytes?.length ?? 0;
+    const { timeline } = this.#network;
+    const dueMs = Math.max(timeline.nowMs + this.#network.delayMs(), this.#lastArrivalMs);
     this.#lastArrivalMs = dueMs;
     timeline.after(dueMs - timeline.nowMs, () => this.#arrive());
   }
 
   #arrive(): void {
-    if (this.isHeldUp || this.#parcels.length === 0) return;
-    if (this.#way.isBlocked(this.from, this.to.place)) {
-      this.isHeldUp = true;
+    if (this.isStalled || this.#chunks.length === 0) return;
+    if (this.#network.isBlocked(this.from, this.to.place)) {
+      this.isStalled = true;
       return;
     }
-    const { bytes, ended } = this.#parcels.shift() as Parcel;
+    const { bytes, ended } = this.#chunks.shift() as Chunk;
     this.backlogBytes -= bytes?.length ?? 0;
     if (bytes !== undefined) return this.to.take(bytes);
     this.to.over();

@@ -4,25 +4,27 @@ import { messageOf } from '@reeve/base';
 import { variants } from './broken/variants.ts';
 import { runElections } from './elections/run-elections.ts';
 import { HABITS, type Habit } from './elections/simulated-master.ts';
-import { type Plan, parsePlan, planText } from './plan.ts';
-import { planOfSeed } from './plan-of-seed.ts';
+import { generatePlan } from './generate-plan.ts';
+import { formatPlan, type Plan, parsePlan } from './plan.ts';
 import { type RunResult, run } from './run.ts';
 import { shrink } from './shrink.ts';
 import type { WorldOptions } from './world.ts';
 
-const USAGE = `Runs ensembles in virtual time, with faults, and checks what they promise.
+const USAGE = `Usage: npm run sim -- coordinator [options]
 
-  --seed N        the first seed (1)
-  --runs K        how many seeds (100)
-  --members N     members of each ensemble; each seed draws its own unless given
-  --minutes M     virtual minutes of each run; each seed draws its own unless given
-  --masters N     plays elections of N masters instead, and checks who leads and who may write
-  --namespaces N  how many namespaces these have (6)
-  --habit NAME    how these masters are: ${HABITS.join(', ')}
-  --broken NAME   a variant that is broken on purpose: ${[...variants.keys()].join(', ')}
-  --plan FILE     plays this plan instead of seeds
-  --tell          prints what happens
-  --shrink FILE   writes the smallest plan that still breaks the promise
+Run coordinator ensembles in virtual time, inject faults, and check their guarantees.
+
+  --seed N        First seed (default: 1)
+  --runs N        Number of consecutive seeds (default: 100)
+  --members N     Ensemble size (default: drawn from the seed)
+  --minutes N     Virtual minutes per run (default: drawn from the seed)
+  --masters N     Simulate the elections of N masters instead
+  --namespaces N  Number of namespaces in the elections (default: 6)
+  --habit NAME    Behaviour of the masters: ${HABITS.join(', ')}
+  --broken NAME   Inject a bug: ${[...variants.keys()].join(', ')}
+  --plan FILE     Run this plan instead of generating one
+  --trace         Print every event
+  --shrink FILE   Shrink the first failing run and write its plan to FILE
 `;
 const OPTIONS = {
   help: { type: 'boolean', default: false },
@@ -36,104 +38,105 @@ const OPTIONS = {
   broken: { type: 'string' },
   plan: { type: 'string' },
   shrink: { type: 'string' },
+  trace: { type: 'boolean', default: false },
+  // An alias of --trace.
   tell: { type: 'boolean', default: false },
 } as const;
 const FAILED = 1;
-const MISUSED = 2;
+const USAGE_ERROR = 2;
 const { values } = readArguments();
 const HOUR_MS = 3_600_000;
-const TOLD_PER_RUN_MAX = 3;
+const PRINTED_PER_RUN_MAX = 3;
 
 function readArguments() {
   try {
     return parseArgs({ options: OPTIONS });
   } catch (error) {
-    return misused(messageOf(error));
+    return exitWithUsage(messageOf(error));
   }
 }
 
-function misused(message: string): never {
-  process.stderr.write(`sim: ${message}\nSee npm run sim -- --help\n`);
-  process.exit(MISUSED);
+function exitWithUsage(message: string): never {
+  process.stderr.write(`sim: ${message}\nSee npm run sim -- coordinator --help\n`);
+  process.exit(USAGE_ERROR);
 }
 
-/** A count that was given: a run of nothing must not look like one in which nothing failed. */
+/** Rejects zero, because a run of nothing must not look like a success. */
 function wholeNumber(name: 'seed' | 'runs' | 'members' | 'masters' | 'namespaces', text: string): number {
-  if (!/^[1-9]\d{0,14}$/.test(text)) misused(`--${name} ${text}: must be a whole number from 1 on`);
+  if (!/^[1-9]\d{0,14}$/.test(text)) exitWithUsage(`--${name} ${text}: must be a positive whole number`);
   return Number(text);
 }
 
-function minutesOf(text: string): number {
+function parseMinutes(text: string): number {
   const minutes = Number(text);
-  if (!(minutes > 0 && Number.isFinite(minutes))) misused(`--minutes ${text}: must be a number above 0`);
+  if (!(minutes > 0 && Number.isFinite(minutes))) exitWithUsage(`--minutes ${text}: must be a number above 0`);
   return minutes;
 }
 
-function optionsOf(): WorldOptions {
+function buildOptions(): WorldOptions {
   const name = values.broken;
   const make = name === undefined ? undefined : variants.get(name);
   if (name !== undefined && make === undefined) {
     const known = [...variants.keys()].join(', ');
-    return misused(`--broken ${name}: there is no such variant; there are ${known}`);
+    return exitWithUsage(`--broken ${name}: unknown variant. Use one of: ${known}`);
   }
   return {
     ...(make === undefined ? {} : { sabotage: make() }),
-    ...(values.tell ? { tell: (line: string) => process.stdout.write(`${line}\n`) } : {}),
+    ...(values.trace || values.tell ? { trace: (line: string) => process.stdout.write(`${line}\n`) } : {}),
   };
 }
 
-function planIn(file: string): Plan {
+function readPlan(file: string): Plan {
   try {
     return parsePlan(readFileSync(file, 'utf8'));
   } catch (error) {
-    return misused(`--plan ${file}: ${messageOf(error)}`);
+    return exitWithUsage(`--plan ${file}: ${messageOf(error)}`);
   }
 }
 
-function planOf(seed: number): Plan {
-  if (values.plan !== undefined) return planIn(values.plan);
+function loadPlan(seed: number): Plan {
+  if (values.plan !== undefined) return readPlan(values.plan);
   const members = values.members === undefined ? undefined : wholeNumber('members', values.members);
-  const minutes = values.minutes === undefined ? undefined : minutesOf(values.minutes);
-  return planOfSeed(seed, { members, minutes });
+  const minutes = values.minutes === undefined ? undefined : parseMinutes(values.minutes);
+  return generatePlan(seed, { members, minutes });
 }
 
 function again(seed: number): string {
   const given = ['minutes', 'members', 'broken', 'plan'] as const;
   const more = given.flatMap((key) => (values[key] === undefined ? [] : [` --${key} ${values[key]}`]));
-  return `npm run sim -- --seed ${seed} --runs 1${more.join('')} --tell`;
+  return `npm run sim -- coordinator --seed ${seed} --runs 1${more.join('')} --trace`;
 }
 
-function tellViolations(seed: number, { violations }: RunResult): void {
-  for (const { promise, atMs, message } of violations.slice(0, TOLD_PER_RUN_MAX)) {
-    process.stdout.write(`seed ${seed}: ${promise} at ${atMs.toFixed(1)} ms: ${message}\n`);
+function printViolations(seed: number, { violations }: RunResult): void {
+  for (const { rule, atMs, message } of violations.slice(0, PRINTED_PER_RUN_MAX)) {
+    process.stdout.write(`seed ${seed}: ${rule} at ${atMs.toFixed(1)} ms: ${message}\n`);
   }
-  process.stdout.write(`  again: ${again(seed)}\n`);
+  process.stdout.write(`  Repeat: ${again(seed)}\n`);
 }
 
-function shrinkTo(file: string, plan: Plan, promise: string): void {
-  const small = shrink(plan, { promise, options: optionsOf });
-  writeFileSync(file, planText(small));
-  process.stdout.write(`  shrunk from ${plan.deeds.length} deeds to ${small.deeds.length}: ${file}\n`);
+function shrinkTo(file: string, plan: Plan, rule: string): void {
+  const small = shrink(plan, { rule, options: buildOptions });
+  writeFileSync(file, formatPlan(small));
+  process.stdout.write(`  shrunk from ${plan.steps.length} steps to ${small.steps.length}: ${file}\n`);
 }
 
 function habitNamed(name: string): Habit {
   const habit = HABITS.find((known) => known === name);
-  return habit ?? misused(`--habit ${name}: there is no such habit; there are ${HABITS.join(', ')}`);
+  return habit ?? exitWithUsage(`--habit ${name}: unknown behaviour. Use one of: ${HABITS.join(', ')}`);
 }
 
-/** Elections of masters from many seeds. */
 function playElections(masters: number): number {
   const habit = habitNamed(values.habit);
   const namespaces = wholeNumber('namespaces', values.namespaces);
   const first = wholeNumber('seed', values.seed);
   const total = { runs: wholeNumber('runs', values.runs), writes: 0, terms: 0, failed: 0 };
   for (let seed = first; seed < first + total.runs; seed += 1) {
-    const { violations, writes, terms } = runElections({ seed, masters, namespaces, habit }, optionsOf());
+    const { violations, writes, terms } = runElections({ seed, masters, namespaces, habit }, buildOptions());
     total.writes += writes;
     total.terms += terms;
     if (violations.length > 0) total.failed += 1;
-    for (const { promise, message } of violations.slice(0, TOLD_PER_RUN_MAX)) {
-      process.stdout.write(`seed ${seed}: ${promise}: ${message}\n`);
+    for (const { rule, message } of violations.slice(0, PRINTED_PER_RUN_MAX)) {
+      process.stdout.write(`seed ${seed}: ${rule}: ${message}\n`);
     }
   }
   const { runs, writes, terms, failed } = total;
@@ -153,8 +156,8 @@ function main(): number {
   const begunMs = performance.now();
   const total = { virtualMs: 0, steps: 0, acknowledged: 0, epochs: 0, failed: 0 };
   for (let seed = first; seed < first + runs; seed += 1) {
-    const plan = planOf(seed);
-    const result = run(plan, optionsOf());
+    const plan = loadPlan(seed);
+    const result = run(plan, buildOptions());
     total.virtualMs += result.virtualMs;
     total.steps += result.steps;
     total.acknowledged += result.acknowledged;
@@ -163,15 +166,15 @@ function main(): number {
     const [violation] = result.violations;
     if (violation === undefined) continue;
     total.failed += 1;
-    tellViolations(seed, result);
-    if (values.shrink !== undefined) shrinkTo(values.shrink, plan, violation.promise);
+    printViolations(seed, result);
+    if (values.shrink !== undefined) shrinkTo(values.shrink, plan, violation.rule);
     if (values.broken !== undefined || values.shrink !== undefined) break;
   }
   const seconds = (performance.now() - begunMs) / 1_000;
   const hours = (total.virtualMs / HOUR_MS).toFixed(2);
   const { failed, acknowledged, epochs, steps } = total;
   process.stdout.write(
-    `${hours} virtual hours in ${seconds.toFixed(1)} s; ${acknowledged} answers, ${epochs} epochs, ${steps} steps; ${failed} runs with violations\n`,
+    `${hours} virtual hours in ${seconds.toFixed(1)} s; ${acknowledged} replies, ${epochs} epochs, ${steps} steps; ${failed} runs with violations\n`,
   );
   return failed === 0 ? 0 : FAILED;
 }

@@ -3,7 +3,6 @@ import { messageOf } from '@reeve/base';
 import { type ConnectionId, type Outbox, Replica, type ReplicaEvent, type ReplicaOptions } from '@reeve/replica';
 import { Writer } from '@reeve/wire';
 import { type LinkId, type MemberId, type Message, type Notification, writeMessage, type ZabEvent } from '@reeve/zab';
-import type { Chance } from './chance.ts';
 import { ClientLink } from './client-link.ts';
 import type { Disk, DiskListener } from './disk.ts';
 import { messageIn } from './message-in.ts';
@@ -11,69 +10,68 @@ import type { Network } from './network.ts';
 import { type LinkOwner, PeerLink } from './peer-link.ts';
 import type { Setup } from './plan.ts';
 import type { Sabotage } from './sabotage.ts';
+import type { SeededRandom } from './seeded-random.ts';
 import type { Timeline } from './timeline.ts';
 
-/** What a member knows of the world around it. */
+/** The part of the world that a member uses. */
 export interface MemberWorld {
   readonly timeline: Timeline;
   readonly network: Network;
   readonly sabotage: Sabotage;
   readonly setup: Pick<Setup, 'learnerBacklogBytesMax'>;
   member(id: MemberId): Member | undefined;
-  /** The options of a member as it starts. */
   replicaOptions(member: Member): ReplicaOptions;
-  /** Called when a member is asked to take part in the epoch of a leader. */
+  /** Called when a leader announces its epoch to a member. */
   named(leader: MemberId, epoch: number): void;
-  /** Called when a member begins to take a snapshot of its leader. */
+  /** Called when a member begins to receive a snapshot from its leader. */
   emptied(member: Member): void;
   /** Called before a member starts from its disk. */
   starting(member: Member): void;
   /** Called after each step in which something may have been committed. */
   stepped(member: Member): void;
-  /** Called when the replica found a bug in itself. */
+  /** Called when the replica throws. */
   broke(member: Member, reason: string): void;
   note(who: Member, what: string): void;
 }
 
-/** What a member is made of. */
-export interface MemberParts {
+export interface MemberOptions {
   readonly id: MemberId;
   readonly world: MemberWorld;
   readonly disk: Disk;
-  readonly chance: Chance;
+  readonly random: SeededRandom;
 }
 
-/** Virtual time begins here, milliseconds since the epoch. */
+/** The wall clock at the start of a run. */
 const BEGINNING_MS = 1_700_000_000_000;
-/** How often a member is told that time passed. */
+/** The mean interval of tick events. */
 const TICK_STEP_MS = 200;
 const REDIAL_MS = 40;
 const SLICE_PAUSE_MS = 15;
 const RESTART_MS = 50;
 const LENGTH_BYTES = 4;
 
-/** The password of a session, from the secret that all members share. */
-export function passwordOf(session: string, secret: Buffer): Buffer {
+/** Derives a session's password from the secret that all members share. */
+export function derivePassword(session: string, secret: Buffer): Buffer {
   return createHmac('sha256', secret).update(session).digest().subarray(0, 16);
 }
 
-/** What the `digest` scheme compares. */
-export function digestOf(credentials: Buffer): string {
+/** The hash of the `digest` authentication scheme. */
+export function hashCredentials(credentials: Buffer): string {
   return createHash('sha1').update(credentials).digest('base64');
 }
 
 /**
- * One member: a replica, the very code that runs in production, on a simulated disk and network. It performs the outbox
- * in the order that its type lays down, and may be killed between any two fields.
+ * A production replica on a simulated disk and network. It performs the fields of the outbox in their required order,
+ * and can be killed between any two of them.
  */
 export class Member implements DiskListener, LinkOwner {
   readonly id: MemberId;
   readonly disk: Disk;
   readonly #world: MemberWorld;
-  readonly #chance: Chance;
+  readonly #random: SeededRandom;
   #replica: Replica | undefined;
   #isPaused = false;
-  /** Counts its lives: what was to happen in an earlier one does not. */
+  /** Incremented at each start and crash, which cancels the timers of the previous process. */
   #life = 0;
   #inbox: ReplicaEvent[] = [];
   #links = new Map<LinkId, PeerLink>();
@@ -83,14 +81,14 @@ export class Member implements DiskListener, LinkOwner {
   #clockOffsetMs = 0;
   #isTurnDue = false;
   #wakeAtMs: number | undefined;
-  /** The field of the outbox before which it is to be killed. */
+  /** The index of the outbox field before which it will be killed. */
   #killBefore: number | undefined;
 
-  constructor({ id, world, disk, chance }: MemberParts) {
+  constructor({ id, world, disk, random }: MemberOptions) {
     this.id = id;
     this.#world = world;
     this.disk = disk;
-    this.#chance = chance;
+    this.#random = random;
     disk.listener = this;
   }
 
@@ -106,17 +104,17 @@ export class Member implements DiskListener, LinkOwner {
     return this.#isPaused;
   }
 
-  /** The replica while the member is up. */
+  /** Undefined while the member is down. */
   get replica(): Replica | undefined {
     return this.#replica;
   }
 
-  /** Its own clock, milliseconds since the epoch. */
+  /** Its wall clock, in milliseconds since the epoch. */
   get clockMs(): number {
     return BEGINNING_MS + Math.floor(this.timeline.nowMs) + this.#clockOffsetMs;
   }
 
-  /** Starts it from what is on its disk. */
+  /** Starts the replica from the member's disk. */
   start(): void {
     if (this.#replica !== undefined) return;
     this.#life += 1;
@@ -140,15 +138,15 @@ export class Member implements DiskListener, LinkOwner {
     });
   }
 
-  /** Kills it, now or in its next turn before it performs this field of the outbox. */
+  /** Kills the member now, or in its next turn before the outbox field with the index `before`. */
   kill(before?: number): void {
     if (this.#replica === undefined) return;
     if (before === undefined || this.#isPaused) this.#die();
     else this.#killBefore = before;
   }
 
-  /** Forgets that it was to be killed. */
-  spare(): void {
+  /** Cancels a pending kill. */
+  cancelKill(): void {
     this.#killBefore = undefined;
   }
 
@@ -164,17 +162,16 @@ export class Member implements DiskListener, LinkOwner {
     if (this.#replica !== undefined) this.#turnSoon();
   }
 
-  /** Its clock jumps. */
+  /** Shifts its wall clock. */
   jump(ms: number): void {
     this.#clockOffsetMs += ms;
   }
 
-  /** Writes a snapshot of its own. */
   takeSnapshot(): void {
     if (this.#replica?.status().zab.phase === 'serving') this.disk.keep(this.#replica.snapshot());
   }
 
-  /** Tells the replica what happened; later, while the member is paused. */
+  /** Passes an event to the replica, or queues it while the member is paused. */
   step(event: ReplicaEvent): void {
     const replica = this.#replica;
     if (replica === undefined) return;
@@ -185,7 +182,7 @@ export class Member implements DiskListener, LinkOwner {
     const told = this.#world.sabotage.event === undefined ? event : this.#world.sabotage.event(this, event);
     if (told === undefined) return;
     this.#guarded(() => {
-      // What was to be appended in this turn shares the fate of what was being written.
+      // The entries of this turn are lost together with the failed write.
       if (told.kind === 'journal_failed') replica.outbox.entries.length = 0;
       replica.step(told, this.clockMs);
       this.#watch(told);
@@ -193,18 +190,18 @@ export class Member implements DiskListener, LinkOwner {
     });
   }
 
-  /** Another member has reached this one, over a stream that is opened at this moment. */
+  /** Accepts a connection from another member. */
   accept(link: PeerLink): void {
     this.#links.set(link.id, link);
     this.#zab({ kind: 'link_opened', link: link.id, peer: link.peer, origin: 'accepted' });
   }
 
-  /** A new end for a stream to another member. */
+  /** Creates this member's end of a connection to `peer`. */
   newLink(peer: MemberId): PeerLink {
     return new PeerLink(this.#number(), peer, this);
   }
 
-  /** A client has reached this member: its end of the stream. */
+  /** Accepts a client connection. */
   connected(address: string): ClientLink {
     const link = new ClientLink(this.#number(), this);
     this.#clients.set(link.id, link);
@@ -217,7 +214,7 @@ export class Member implements DiskListener, LinkOwner {
   }
 
   slicePauseMs(): number {
-    return this.#chance.wait(SLICE_PAUSE_MS);
+    return this.#random.exponential(SLICE_PAUSE_MS);
   }
 
   message(link: LinkId, bytes: Buffer, { start, end }: { readonly start: number; readonly end: number }): void {
@@ -269,7 +266,7 @@ export class Member implements DiskListener, LinkOwner {
     return this.#nextNumber;
   }
 
-  /** Has the checkers look at what a step may have done. */
+  /** Runs the checkers that an event may concern. */
   #watch(event: ReplicaEvent): void {
     const type = typeOf(event);
     if (type === snapshotType) this.#world.emptied(this);
@@ -306,15 +303,15 @@ export class Member implements DiskListener, LinkOwner {
     this.#wakeAtMs = undefined;
     this.#killBefore = undefined;
     this.disk.crash();
-    this.#world.network.vanished(this.id);
+    this.#world.network.disconnect(this.id);
   }
 
-  /** It has asked to be made anew from its disk. */
-  #startAnew(): void {
-    this.#world.note(this, 'asks to be started anew');
+  /** Restarts from disk at the replica's request. */
+  #restart(): void {
+    this.#world.note(this, 'requests a restart');
     this.#die();
     const life = this.#life;
-    this.timeline.after(this.#chance.wait(RESTART_MS), () => {
+    this.timeline.after(this.#random.exponential(RESTART_MS), () => {
       if (life === this.#life) this.start();
     });
   }
@@ -329,14 +326,14 @@ export class Member implements DiskListener, LinkOwner {
   #tick(life: number): void {
     if (life !== this.#life) return;
     if (!this.#isPaused) this.step({ kind: 'tick' });
-    this.timeline.after(TICK_STEP_MS * (0.75 + this.#chance.share() / 2), () => this.#tick(life));
+    this.timeline.after(TICK_STEP_MS * (0.75 + this.#random.fraction() / 2), () => this.#tick(life));
   }
 
-  /** What is stepped within one turn is performed together. */
+  /** The events of one turn share one outbox. */
   #turnSoon(): void {
     if (this.#isTurnDue) return;
     this.#isTurnDue = true;
-    this.#inThisLife(this.#chance.share() / 2, () => {
+    this.#inThisLife(this.#random.fraction() / 2, () => {
       this.#isTurnDue = false;
       if (!this.#isPaused) this.#guarded(() => this.#turn());
     });
@@ -358,7 +355,7 @@ export class Member implements DiskListener, LinkOwner {
       perform();
     }
     if (this.#killBefore !== undefined) return this.#die();
-    if (outbox.zab.restart !== undefined) return this.#startAnew();
+    if (outbox.zab.restart !== undefined) return this.#restart();
     const stalled = [...outbox.stalled];
     for (const { message, facts } of outbox.zab.notes) this.#world.note(this, `${message} ${JSON.stringify(facts)}`);
     outbox.clear();
@@ -366,7 +363,7 @@ export class Member implements DiskListener, LinkOwner {
     this.#wakeLater();
   }
 
-  /** What a member must not forget is on disk at once, or not at all. */
+  /** Metadata is written synchronously and atomically. */
   #remember({ secret, membership, zab }: Outbox): void {
     if (membership !== undefined) this.disk.membership = membership;
     if (secret !== undefined) this.disk.secret = Buffer.from(secret);
@@ -423,7 +420,7 @@ export class Member implements DiskListener, LinkOwner {
     const other = this.#world.member(leader);
     const isReached =
       !network.isBlocked(this.id, leader) && !network.isBlocked(leader, this.id) && other?.isUp === true;
-    if (!isReached) return this.#inThisLife(REDIAL_MS * (0.5 + this.#chance.share()), () => this.#try(leader));
+    if (!isReached) return this.#inThisLife(REDIAL_MS * (0.5 + this.#random.fraction()), () => this.#try(leader));
     this.#dialled = undefined;
     const near = this.newLink(leader);
     const far = other.newLink(this.id);
@@ -454,7 +451,7 @@ function typeOf(event: ReplicaEvent): number | undefined {
   return event.kind === 'zab' && event.event.kind === 'message' ? event.event.bytes[event.event.start] : undefined;
 }
 
-/** Whether something may have been committed: of most messages that is not so, and a status takes its time. */
+/** Whether an event can commit a transaction. Most cannot, and reading the replica's status is expensive. */
 function mayCommit(event: ReplicaEvent): boolean {
   if (event.kind !== 'zab') return event.kind === 'persisted' || event.kind === 'journal_failed';
   const type = typeOf(event);

@@ -2,15 +2,15 @@ import type { ReplicaEvent } from '@reeve/replica';
 import { Reader } from '@reeve/wire';
 import { type LinkId, type Message, readMessage } from '@reeve/zab';
 
-/** A message on its way to a member. */
+/** A message that a member is about to receive. */
 export interface MessageIn {
   readonly link: LinkId;
   readonly message: Message;
-  /** At what follows the message: the payload of a proposal, or what hosts share. */
+  /** Positioned after the message: at the payload of a proposal, or at the data that hosts exchange. */
   readonly rest: Reader;
 }
 
-/** The message that an event is about, if it is about one. */
+/** Decodes the message of an event, if it has one. */
 export function messageIn(event: ReplicaEvent): MessageIn | undefined {
   if (event.kind !== 'zab' || event.event.kind !== 'message') return undefined;
   const { link, bytes, start, end } = event.event;

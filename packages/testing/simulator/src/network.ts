@@ -1,75 +1,73 @@
-import { Chance } from './chance.ts';
-import { Lane, type Way } from './lane.ts';
-import type { Place, Stream, StreamEnd } from './stream.ts';
+import { Lane, type LaneNetwork } from './lane.ts';
+import { SeededRandom } from './seeded-random.ts';
+import type { Address, Stream, StreamEnd } from './stream.ts';
 import type { Timeline } from './timeline.ts';
 
-/** How the network treats everybody. */
-export interface Weather {
-  /** Of messages that may get lost, the share that does; and the share that comes twice. */
+/** The conditions of the whole network. */
+export interface NetworkConditions {
+  /** The shares of datagrams that are lost and duplicated. */
   readonly lost: number;
   readonly doubled: number;
-  /** How long things take on average, milliseconds. */
+  /** The mean latency. */
   readonly delayMs: number;
 }
 
-/** A network on which nothing goes wrong. */
-export const fairWeather: Weather = { lost: 0, doubled: 0, delayMs: 0.5 };
+export const HEALTHY_NETWORK: NetworkConditions = { lost: 0, doubled: 0, delayMs: 0.5 };
 
 const PLACES_MAX = 65_536;
-/** How long it takes until a stream that was held up goes on: the sender tries again only now and then. */
+/** The mean time until a stream resumes after a partition, as with TCP retransmission. */
 const RETRANSMISSION_MS = 100;
 const HEARD_SOON_MS = 5;
 const HEARD_LATE_MS = 4_000;
 
 /**
- * Messages that may be lost, doubled, overtaken and late; and streams, which arrive whole and in order as far as they
- * arrive. A stream whose way is blocked is silent, not over: that is for those at its ends to find out.
+ * Carries datagrams, which may be lost, duplicated, reordered or late, and streams, which deliver in order. A partition
+ * stalls a stream without closing it; the endpoints must detect that.
  */
-export class Network implements Way {
-  weather: Weather = fairWeather;
+export class Network implements LaneNetwork {
+  weather: NetworkConditions = HEALTHY_NETWORK;
   readonly timeline: Timeline;
-  readonly chance: Chance;
+  readonly random: SeededRandom;
   readonly #blocked = new Set<number>();
   readonly #lanes = new Set<Lane>();
 
   constructor(timeline: Timeline, seed: number) {
     this.timeline = timeline;
-    this.chance = new Chance(seed, 'network');
+    this.random = new SeededRandom(seed, 'network');
   }
 
-  /** Whether nothing gets from one place to another. */
-  isBlocked(from: Place, to: Place): boolean {
+  isBlocked(from: Address, to: Address): boolean {
     return this.#blocked.has(from * PLACES_MAX + to);
   }
 
-  /** Lets nothing through in one direction. */
-  block(from: Place, to: Place): void {
+  /** Blocks one direction. */
+  block(from: Address, to: Address): void {
     this.#blocked.add(from * PLACES_MAX + to);
   }
 
-  /** Lets everything through again; streams that still stand go on. */
+  /** Ends all partitions; open streams resume. */
   heal(): void {
     this.#blocked.clear();
-    for (const lane of this.#lanes) if (lane.isHeldUp) this.#goOn(lane);
+    for (const lane of this.#lanes) if (lane.isStalled) this.#resumeLater(lane);
   }
 
-  /** How long something takes now. */
+  /** Draws a latency. */
   delayMs(): number {
-    return 0.1 + this.chance.wait(this.weather.delayMs);
+    return 0.1 + this.random.exponential(this.weather.delayMs);
   }
 
-  /** Sends a message, for better or worse. */
-  message(from: Place, to: Place, arrive: () => void): void {
-    const copies = this.chance.happens(this.weather.doubled) ? 2 : 1;
+  /** Sends a datagram. */
+  message(from: Address, to: Address, arrive: () => void): void {
+    const copies = this.random.happens(this.weather.doubled) ? 2 : 1;
     for (let copy = 0; copy < copies; copy += 1) {
-      if (this.chance.happens(this.weather.lost)) continue;
+      if (this.random.happens(this.weather.lost)) continue;
       this.timeline.after(this.delayMs(), () => {
         if (!this.isBlocked(from, to)) arrive();
       });
     }
   }
 
-  /** Opens a stream between two ends; the first is told its side by what this returns, the second by `accepted`. */
+  /** Opens a stream, and returns the side of each endpoint. */
   open(near: StreamEnd, far: StreamEnd): { readonly near: Stream; readonly far: Stream } {
     const there = new Lane(this, near.place, far);
     const back = new Lane(this, far.place, near);
@@ -78,16 +76,16 @@ export class Network implements Way {
     return { near: this.#side(there, back), far: this.#side(back, there) };
   }
 
-  /** A process is gone, and what it sent may be gone in part; those whom it talked with hear of it soon, late or not. */
-  vanished(place: Place): void {
+  /** Simulates the death of a process: its data in flight may be lost, and its peers notice sooner or later. */
+  disconnect(place: Address): void {
     for (const lane of [...this.#lanes]) {
       if (lane.to.place === place) this.#forget(lane);
       else if (lane.from === place) this.#orphan(lane);
     }
   }
 
-  /** Breaks every stream between two places; each end hears of it on its own. */
-  reset(a: Place, b: Place): void {
+  /** Breaks all streams between two addresses. Each endpoint notices on its own. */
+  reset(a: Address, b: Address): void {
     for (const lane of [...this.#lanes]) {
       const isBetween = (lane.from === a && lane.to.place === b) || (lane.from === b && lane.to.place === a);
       if (isBetween) this.#orphan(lane);
@@ -109,8 +107,8 @@ export class Network implements Way {
 
   #orphan(lane: Lane): void {
     lane.cutShort();
-    const isSoon = this.chance.happens(0.7);
-    const delayMs = this.chance.wait(isSoon ? HEARD_SOON_MS : HEARD_LATE_MS);
+    const isSoon = this.random.happens(0.7);
+    const delayMs = this.random.exponential(isSoon ? HEARD_SOON_MS : HEARD_LATE_MS);
     this.timeline.after(delayMs, () => lane.end(() => this.#forget(lane)));
   }
 
@@ -119,7 +117,7 @@ export class Network implements Way {
     this.#lanes.delete(lane);
   }
 
-  #goOn(lane: Lane): void {
-    this.timeline.after(this.chance.wait(RETRANSMISSION_MS), () => lane.goOn());
+  #resumeLater(lane: Lane): void {
+    this.timeline.after(this.random.exponential(RETRANSMISSION_MS), () => lane.resume());
   }
 }

@@ -1,14 +1,14 @@
 import { Writer } from '@reeve/wire';
 import type { LinkId, OutgoingSnapshot } from '@reeve/zab';
 import { writeSlice, writeSnapshotEnd } from '@reeve/zab';
-import type { Place, Stream, StreamEnd } from './stream.ts';
+import type { Address, Stream, StreamEnd } from './stream.ts';
 import type { Timeline } from './timeline.ts';
 
-/** The member at this end of a link. */
+/** The member that owns this end of a link. */
 export interface LinkOwner {
-  readonly id: Place;
+  readonly id: Address;
   readonly timeline: Timeline;
-  /** How long the transport takes from one slice to the next. */
+  /** The delay between two slices of a snapshot. */
   slicePauseMs(): number;
   message(link: LinkId, bytes: Buffer, frame: { readonly start: number; readonly end: number }): void;
   linkClosed(link: LinkId): void;
@@ -16,27 +16,27 @@ export interface LinkOwner {
 
 const HEADER_BYTES = 4;
 
-/** One end of a stream between members: cuts it into messages, and sends snapshots a slice at a time. */
+/** One end of a stream between members. It splits the stream into messages, and sends snapshots slice by slice. */
 export class PeerLink implements StreamEnd {
   readonly id: LinkId;
   /** The member at the other end. */
-  readonly peer: Place;
+  readonly peer: Address;
   readonly #owner: LinkOwner;
   #stream: Stream | undefined;
-  /** What waits for the end of a snapshot. */
+  /** Messages that are queued behind a snapshot. */
   #waiting: { readonly bytes: Buffer; readonly snapshot: OutgoingSnapshot | undefined }[] | undefined;
 
-  constructor(id: LinkId, peer: Place, owner: LinkOwner) {
+  constructor(id: LinkId, peer: Address, owner: LinkOwner) {
     this.id = id;
     this.peer = peer;
     this.#owner = owner;
   }
 
-  get place(): Place {
+  get place(): Address {
     return this.#owner.id;
   }
 
-  /** Bytes that the other end has not got. */
+  /** Bytes that the peer has not received yet. */
   get backlogBytes(): number {
     const waiting = (this.#waiting ?? []).reduce((sum, { bytes }) => sum + bytes.length, 0);
     return waiting + (this.#stream?.backlogBytes ?? 0);
@@ -59,14 +59,14 @@ export class PeerLink implements StreamEnd {
     this.close();
   }
 
-  /** Sends messages, and a snapshot among them. */
+  /** Sends messages, with an optional snapshot between them. */
   send(bytes: Buffer, snapshot: OutgoingSnapshot | undefined): void {
     if (this.#waiting !== undefined) this.#waiting.push({ bytes, snapshot });
     else if (snapshot === undefined) this.#stream?.send(bytes);
     else this.#begin(bytes, snapshot);
   }
 
-  /** Ends it after its last bytes, and says so at once. */
+  /** Closes the link after the bytes already sent, and notifies the owner at once. */
   close(): void {
     const stream = this.#stream;
     if (stream === undefined) return;

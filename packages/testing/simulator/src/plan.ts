@@ -1,36 +1,36 @@
 import { SimulatorError } from './simulator-error.ts';
 
-/** What a run is made of before anything happens in it. */
+/** The ensemble and the parameters of a run. */
 export interface Setup {
   readonly seed: number;
   readonly participants: number;
   readonly observers: number;
   readonly clients: number;
-  /** How long it lasts before everything is made well again, milliseconds. */
+  /** How long the workload and the faults last. */
   readonly lastsMs: number;
-  /** How long a sync of a disk takes on average, milliseconds. */
+  /** The mean duration of an fsync. */
   readonly syncMs: number;
   readonly recentEntriesMax: number;
   readonly learnerBacklogBytesMax: number;
-  /** The counter of a zxid from which on a leader goes over to the next epoch. */
+  /** The zxid counter at which a leader moves to the next epoch. */
   readonly counterRollAt: number;
 }
 
-/** Something that is done to the world at a time. */
-export interface Deed {
+/** An operation or a fault at a point in virtual time. */
+export interface Step {
   readonly atMs: number;
-  readonly name: DeedName;
+  readonly name: StepName;
   readonly args: readonly string[];
 }
 
-/** A run, whole: the same plan gives the same run. */
+/** A complete description of a run: the same plan always produces the same history. */
 export interface Plan {
   readonly setup: Setup;
-  readonly deeds: readonly Deed[];
+  readonly steps: readonly Step[];
 }
 
-/** What can be done to the world; docs/internals/simulator.md explains each. */
-export const DEED_NAMES = [
+/** The kinds of step; docs/internals/simulator.md explains each. */
+export const STEP_NAMES = [
   'crash',
   'start',
   'pause',
@@ -48,8 +48,7 @@ export const DEED_NAMES = [
   'leave',
   'reconfigure',
 ] as const;
-/** One of them. */
-export type DeedName = (typeof DEED_NAMES)[number];
+export type StepName = (typeof STEP_NAMES)[number];
 
 const SETUP_KEYS = [
   'seed',
@@ -63,54 +62,53 @@ const SETUP_KEYS = [
   'counterRollAt',
 ] as const satisfies (keyof Setup)[];
 
-/** A plan as text: what is set up, a line each, and the deeds with their times. */
-export function planText({ setup, deeds }: Plan): string {
+/** Formats a plan: one line per setting, then one per step. */
+export function formatPlan({ setup, steps }: Plan): string {
   const head = SETUP_KEYS.map((key) => `${key} ${setup[key]}`);
-  return `${[...head, '', ...deeds.map(deedText)].join('\n')}\n`;
+  return `${[...head, '', ...steps.map(formatStep)].join('\n')}\n`;
 }
 
-/** A deed as text. */
-function deedText({ atMs, name, args }: Deed): string {
+function formatStep({ atMs, name, args }: Step): string {
   return [atMs, name, ...args].join(' ');
 }
 
 /**
- * Reads a plan; lines that begin with `#` are comments.
+ * Parses a plan. Lines that begin with `#` are comments.
  *
- * @throws SimulatorError when a line is neither
+ * @throws SimulatorError for an unknown step or a missing setting
  */
 export function parsePlan(text: string): Plan {
   const setup = new Map<string, number>();
-  const deeds: Deed[] = [];
+  const steps: Step[] = [];
   for (const [index, line] of text.split('\n').entries()) {
     const [first = '', ...rest] = line.trim().split(/\s+/);
     if (first === '' || first.startsWith('#')) continue;
     if (/^[\d.]+$/.test(first))
-      deeds.push({ atMs: Number(first), name: deedName(rest[0], index + 1), args: rest.slice(1) });
+      steps.push({ atMs: Number(first), name: parseStepName(rest[0], index + 1), args: rest.slice(1) });
     else setup.set(first, Number(rest[0]));
   }
-  return { setup: setupOf(setup), deeds };
+  return { setup: parseSetup(setup), steps };
 }
 
-function deedName(word: string | undefined, line: number): DeedName {
-  const name = DEED_NAMES.find((known) => known === word);
+function parseStepName(word: string | undefined, line: number): StepName {
+  const name = STEP_NAMES.find((known) => known === word);
   if (name === undefined) {
     throw new SimulatorError(
       { code: 'plan_invalid', line },
-      `line ${line} of the plan: there is no deed ${word}; there are ${DEED_NAMES.join(', ')}`,
+      `line ${line} of the plan: unknown step ${word}. Use one of: ${STEP_NAMES.join(', ')}`,
     );
   }
   return name;
 }
 
-function setupOf(given: ReadonlyMap<string, number>): Setup {
+function parseSetup(given: ReadonlyMap<string, number>): Setup {
   const setup: Record<string, number> = {};
   for (const key of SETUP_KEYS) {
     const value = given.get(key);
     if (value === undefined || Number.isNaN(value)) {
       throw new SimulatorError(
         { code: 'plan_invalid', line: 1 },
-        `the plan does not say ${key}: add a line "${key} <number>"`,
+        `the plan lacks the setting ${key}: add a line "${key} <number>"`,
       );
     }
     setup[key] = value;

@@ -1,7 +1,7 @@
 import { CREATE_FLAGS, OPEN_ACL, type OpName, ops, type RequestOf, Writer } from '@reeve/wire';
 
-/** What a client may wish for, by the word it has in a plan. */
-export const WISHES = [
+/** The client operations, by their names in a plan. */
+export const OPERATIONS = [
   'create',
   'ephemeral',
   'sequential',
@@ -15,26 +15,24 @@ export const WISHES = [
   'multi',
 ] as const;
 
-/** One of them. */
-export type Wish = (typeof WISHES)[number];
+export type Operation = (typeof OPERATIONS)[number];
 
-/** An operation with what it sends. */
+/** A protocol request. */
 export interface Request {
   readonly op: OpName;
   readonly body: unknown;
 }
 
-/** What wishes are made into requests with. */
-export interface WishContext {
+export interface OperationContext {
   readonly path: string;
-  /** Data that nobody else writes. */
+  /** A value that no other write uses. */
   readonly data: Buffer;
   /** The version that the client saw last. */
   readonly version: number;
 }
 
-/** The requests of a wish, in their order. */
-export function requestsOf(wish: Wish, { path, data, version }: WishContext): Request[] {
+/** The requests of an operation, in order. */
+export function buildRequests(wish: Operation, { path, data, version }: OperationContext): Request[] {
   const create = (mode: keyof typeof CREATE_FLAGS, at: string) =>
     asked('create', { path: at, data, acl: OPEN_ACL, flags: CREATE_FLAGS[mode] });
   switch (wish) {
@@ -69,7 +67,7 @@ export function requestsOf(wish: Wish, { path, data, version }: WishContext): Re
   }
 }
 
-/** A request's frame, with its length. */
+/** Encodes a request with its length prefix. */
 export function requestFrame(xid: number, { op, body }: Request): Buffer {
   const writer = new Writer(128);
   const frame = writer.beginFrame();

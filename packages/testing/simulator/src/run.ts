@@ -1,88 +1,90 @@
-import { contentsOf, ephemeralsOf, firstDifference } from './checkers/equal-members.ts';
+import { dumpState, firstDifference, listEphemerals } from './checkers/equal-members.ts';
 import { checkHistory } from './checkers/history.ts';
 import type { Client } from './client.ts';
 import { CLIENT_TIMEOUT_MS } from './client.ts';
-import { perform } from './deeds.ts';
-import { fairWeather } from './network.ts';
+import { HEALTHY_NETWORK } from './network.ts';
 import type { Plan } from './plan.ts';
+import { perform } from './steps.ts';
 import type { Violation } from './violation.ts';
 import { World, type WorldOptions } from './world.ts';
 
-/** What a run came to. */
 export interface RunResult {
   readonly violations: readonly Violation[];
   readonly virtualMs: number;
   readonly steps: number;
-  /** Writes that were acknowledged, and epochs that had a leader: whether the run was worth something. */
+  /** Acknowledged requests, and epochs that had a leader. Both show whether the run exercised anything. */
   readonly acknowledged: number;
   readonly epochs: number;
-  /** The same for the same run, and hardly ever for another. */
+  /** A hash of the history: equal for equal plans. */
   readonly fingerprint: string;
 }
 
-/** How long an ensemble in which nothing fails any more may take until a write succeeds, and until all are equal. */
+/** How long after the last fault a write must succeed, and all members must have converged. */
 const PROGRESS_MS_MAX = 20_000;
 const EQUAL_MS_MAX = 20_000;
 
-/** Runs a plan, then makes everything well again, and checks all that was promised. */
+/** Runs a plan, ends all faults, and checks the guarantees. */
 export function run(plan: Plan, options: WorldOptions = {}): RunResult {
   const world = new World(plan.setup, options);
   play(world, plan, options);
   if (world.violations.length === 0) settle(world);
-  return resultOf(world);
+  return summarise(world);
 }
 
-/** Has all deeds of a plan done at their times, and lets that time pass. */
-export function play(world: World, { setup, deeds }: Plan, { tell }: WorldOptions): void {
-  for (const deed of deeds) {
-    // A fault that would fall into the time after all faults is none.
-    if (deed.atMs >= setup.lastsMs) continue;
-    world.timeline.after(deed.atMs, () => {
-      tell?.(`${world.timeline.nowMs.toFixed(2).padStart(10)} ** ${deed.name} ${deed.args.join(' ')}`);
-      perform(world, deed);
+/** Performs the steps of a plan at their times. */
+export function play(world: World, { setup, steps }: Plan, { trace }: WorldOptions): void {
+  for (const step of steps) {
+    // No fault may begin during the recovery.
+    if (step.atMs >= setup.lastsMs) continue;
+    world.timeline.after(step.atMs, () => {
+      trace?.(`${world.timeline.nowMs.toFixed(2).padStart(10)} ** ${step.name} ${step.args.join(' ')}`);
+      perform(world, step);
     });
   }
   world.pass(setup.lastsMs);
 }
 
 /** Ends all faults. */
-export function mend(world: World): void {
-  world.network.weather = fairWeather;
+export function endFaults(world: World): void {
+  world.network.weather = HEALTHY_NETWORK;
   world.network.heal();
   for (const member of world.members.values()) {
-    member.spare();
-    member.disk.become('well');
+    member.cancelKill();
+    member.disk.setCondition('well');
     if (member.isPaused) member.resume();
     member.start();
   }
 }
 
-/** Ends all faults, waits until the ensemble is as it should be, and compares everything with everything. */
+/** Ends all faults, waits for the ensemble to converge, and runs the final checks. */
 export function settle(world: World): void {
-  mend(world);
+  endFaults(world);
   const leaving = [...world.clients.values()].filter((_, position) => position % 2 === 0);
   for (const client of leaving) client.leave();
   if (!succeeds(world))
     return world.report('progress', `no write succeeded within ${PROGRESS_MS_MAX} ms after the last fault`);
   world.pass(CLIENT_TIMEOUT_MS * 3);
-  if (!world.passUntil(() => areLevel(world), EQUAL_MS_MAX)) {
-    return world.report('progress', `members are not level ${EQUAL_MS_MAX} ms after the last fault: ${levels(world)}`);
+  if (!world.passUntil(() => haveConverged(world), EQUAL_MS_MAX)) {
+    return world.report(
+      'progress',
+      `members have not converged ${EQUAL_MS_MAX} ms after the last fault: ${levels(world)}`,
+    );
   }
   checkEqual(world);
   checkEphemerals(world, leaving);
-  const [first] = world.belonging;
+  const [first] = world.configuredMembers;
   const order = world.order.upTo(first?.replica?.status().lastZxid ?? 0);
   const clients = [...world.clients.values()];
   const history = {
     calls: clients.flatMap(({ calls }) => calls),
-    goodbyes: clients.flatMap(({ goodbyes }) => goodbyes),
+    expiries: clients.flatMap(({ expiries }) => expiries),
     watches: clients.flatMap(({ watches }) => watches),
     order,
   };
-  checkHistory(history, (promise, message) => world.report(promise, message));
+  checkHistory(history, (rule, message) => world.report(rule, message));
 }
 
-/** Whether somebody who asks again and again is answered. */
+/** Whether a client that keeps retrying gets a write acknowledged. */
 function succeeds(world: World): boolean {
   const probe = world.addClient('probe');
   const wish = (): void => {
@@ -93,8 +95,8 @@ function succeeds(world: World): boolean {
   return world.passUntil(() => probe.calls.some(({ answer }) => answer?.error === 'ok'), PROGRESS_MS_MAX);
 }
 
-function areLevel(world: World): boolean {
-  const zxids = world.belonging.map(({ replica }) => replica?.status().lastZxid ?? -1);
+function haveConverged(world: World): boolean {
+  const zxids = world.configuredMembers.map(({ replica }) => replica?.status().lastZxid ?? -1);
   return zxids.every((zxid) => zxid === zxids[0] && zxid > 0);
 }
 
@@ -107,8 +109,8 @@ function levels(world: World): string {
 }
 
 function checkEqual(world: World): void {
-  const all = world.belonging.flatMap(({ id, replica }) =>
-    replica === undefined ? [] : [{ id, contents: contentsOf(replica) }],
+  const all = world.configuredMembers.flatMap(({ id, replica }) =>
+    replica === undefined ? [] : [{ id, contents: dumpState(replica) }],
   );
   const [first, ...others] = all;
   for (const other of others) {
@@ -118,22 +120,22 @@ function checkEqual(world: World): void {
   }
 }
 
-/** Those who left are gone with their ephemerals, and nobody else's are. */
+/** The ephemeral znodes of departed clients and of closed sessions must be gone. */
 function checkEphemerals(world: World, left: readonly Client[]): void {
   const gone = new Set(left.map(({ session }) => session));
-  for (const { id, replica } of world.belonging) {
+  for (const { id, replica } of world.configuredMembers) {
     if (replica === undefined) continue;
     const sessions = new Set([...replica.status().eachSession()].map((session) => session.id));
-    for (const [owner, path] of ephemeralsOf(replica)) {
+    for (const [owner, path] of listEphemerals(replica)) {
       if (gone.has(owner))
         world.report('ephemerals-die-with-their-session', `member ${id} has ${path} of ${owner}, who left`);
       else if (!sessions.has(owner))
-        world.report('ephemerals-die-with-their-session', `member ${id} has ${path} of ${owner}, which is over`);
+        world.report('ephemerals-die-with-their-session', `member ${id} has ${path} of ${owner}, which is closed`);
     }
   }
 }
 
-function resultOf(world: World): RunResult {
+function summarise(world: World): RunResult {
   const calls = [...world.clients.values()].flatMap((client) => client.calls);
   const acknowledged = calls.filter(({ answer }) => answer?.error === 'ok').length;
   const { nowMs: virtualMs, sequence } = world.timeline;

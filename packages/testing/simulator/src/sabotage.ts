@@ -3,12 +3,12 @@ import type { MemberId } from '@reeve/zab';
 import type { Disk } from './disk.ts';
 import type { Timeline } from './timeline.ts';
 
-/** What sabotage can lay hands on. */
-export interface Victim {
+/** The parts of a member that an injected bug can reach. */
+export interface BrokenMember {
   readonly id: MemberId;
   readonly timeline: Timeline;
   readonly disk: Disk;
-  /** Another one in each life. */
+  /** A new instance after each restart. */
   readonly replica: Replica | undefined;
   step(event: ReplicaEvent): void;
   persisted(zxid: number): void;
@@ -17,20 +17,16 @@ export interface Victim {
   jump(ms: number): void;
 }
 
-/**
- * A way to break a member from outside, as a mistake in the code would: by what it is told, and by what is made of what it
- * wants done. The code itself stays as it is.
- */
+/** Injects a bug into a member by changing its events, outbox or options. The production code stays unchanged. */
 export interface Sabotage {
-  /** Changes or withholds (`undefined`) an event before the member is told. */
-  event?(member: Victim, event: ReplicaEvent): ReplicaEvent | undefined;
-  /** Changes what the member wants done, before it is. */
-  outbox?(member: Victim, outbox: Outbox): void;
-  /** Changes what a member is told when it starts. */
-  options?(member: Victim, options: ReplicaOptions): ReplicaOptions;
-  /** The member is about to start from its disk. */
-  restarting?(member: Victim): void;
+  /** Changes an event before the replica receives it, or drops it by returning `undefined`. */
+  event?(member: BrokenMember, event: ReplicaEvent): ReplicaEvent | undefined;
+  /** Changes the outbox before it is performed. */
+  outbox?(member: BrokenMember, outbox: Outbox): void;
+  /** Changes the options at startup. */
+  options?(member: BrokenMember, options: ReplicaOptions): ReplicaOptions;
+  /** Called before the member starts from its disk. */
+  restarting?(member: BrokenMember): void;
 }
 
-/** Nothing is broken. */
 export const noSabotage: Sabotage = {};

@@ -1,52 +1,51 @@
-import type { Deed, Plan } from './plan.ts';
+import type { Plan, Step } from './plan.ts';
 import { run } from './run.ts';
 import type { WorldOptions } from './world.ts';
 
-/** What is to stay while a plan is made smaller. */
-export interface Shrinking {
-  /** The promise that is broken. */
-  readonly promise: string;
-  /** Made anew for each run. */
+export interface ShrinkOptions {
+  /** The rule that the smaller plan must still break. */
+  readonly rule: string;
+  /** Called once per run, because injected bugs have state. */
   readonly options: () => WorldOptions;
 }
 
-/** How many runs shrinking may take. */
+/** The most runs that one shrink may take. */
 const RUNS_MAX = 2_000;
 
-/** A smaller plan that breaks the same promise: fewer deeds, and a shorter time. */
-export function shrink(plan: Plan, { promise, options }: Shrinking): Plan {
+/** Returns a plan with fewer steps and a shorter duration that breaks the same rule. */
+export function shrink(plan: Plan, { rule, options }: ShrinkOptions): Plan {
   let runs = 0;
   const breaks = (candidate: Plan): boolean => {
     runs += 1;
     if (runs > RUNS_MAX) return false;
-    return run(candidate, options()).violations.some((violation) => violation.promise === promise);
+    return run(candidate, options()).violations.some((violation) => violation.rule === rule);
   };
-  let small = shortened(plan, breaks);
-  for (let size = Math.ceil(small.deeds.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    small = thinned(small, size, breaks);
+  let small = shorten(plan, breaks);
+  for (let size = Math.ceil(small.steps.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+    small = removeSteps(small, size, breaks);
   }
-  return shortened(small, breaks);
+  return shorten(small, breaks);
 }
 
-/** Leaves out one part of `size` deeds after the other, where that does not matter. */
-function thinned(plan: Plan, size: number, breaks: (candidate: Plan) => boolean): Plan {
+/** Removes each chunk of `size` steps that the failure does not need. */
+function removeSteps(plan: Plan, size: number, breaks: (candidate: Plan) => boolean): Plan {
   let small = plan;
-  for (let at = 0; at < small.deeds.length; ) {
-    const deeds: Deed[] = [...small.deeds.slice(0, at), ...small.deeds.slice(at + size)];
-    const candidate = { ...small, deeds };
+  for (let at = 0; at < small.steps.length; ) {
+    const steps: Step[] = [...small.steps.slice(0, at), ...small.steps.slice(at + size)];
+    const candidate = { ...small, steps };
     if (breaks(candidate)) small = candidate;
     else at += size;
   }
   return small;
 }
 
-/** Ends soon after what is needed. */
-function shortened(plan: Plan, breaks: (candidate: Plan) => boolean): Plan {
+/** Shortens the run as far as the failure allows. */
+function shorten(plan: Plan, breaks: (candidate: Plan) => boolean): Plan {
   let small = plan;
-  for (let share = 0.5; share < 1; share += (1 - share) / 2 + 0.01) {
-    const lastsMs = Math.ceil(small.setup.lastsMs * share);
-    const deeds = small.deeds.filter(({ atMs }) => atMs <= lastsMs);
-    const candidate = { setup: { ...small.setup, lastsMs }, deeds };
+  for (let fraction = 0.5; fraction < 1; fraction += (1 - fraction) / 2 + 0.01) {
+    const lastsMs = Math.ceil(small.setup.lastsMs * fraction);
+    const steps = small.steps.filter(({ atMs }) => atMs <= lastsMs);
+    const candidate = { setup: { ...small.setup, lastsMs }, steps };
     if (breaks(candidate)) small = candidate;
   }
   return small;

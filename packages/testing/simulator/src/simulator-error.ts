@@ -4,5 +4,5 @@ type SimulatorFacts =
   | { readonly code: 'plan_invalid'; readonly line: number }
   | { readonly code: 'never_came'; readonly what: string };
 
-/** The simulator was asked for something that it cannot do. */
+/** An invalid request to the simulator, as opposed to a violation that it found. */
 export class SimulatorError extends CodedError<SimulatorFacts> {}

@@ -1,20 +1,20 @@
-/** Who can be reached: members by their ids, clients by numbers above them. */
-export type Place = number;
+/** A network address: members use their ids, and clients higher numbers. */
+export type Address = number;
 
 /** One end of a stream. */
 export interface StreamEnd {
-  readonly place: Place;
-  /** Some bytes came; they end where something that was sent ended. */
+  readonly place: Address;
+  /** Receives data. Each chunk is exactly what one `send` wrote. */
   take(bytes: Buffer): void;
-  /** The stream is over, for whatever reason. */
+  /** Called when the stream has closed, for any reason. */
   over(): void;
 }
 
-/** One's own side of a stream. */
+/** The sending side of a stream. */
 export interface Stream {
   send(bytes: Buffer): void;
-  /** Bytes that have not arrived. */
+  /** Bytes in flight. */
   readonly backlogBytes: number;
-  /** Ends the stream after what was sent. This side hears nothing more of it. */
+  /** Closes the stream after the data already sent. This side receives nothing more. */
   end(): void;
 }

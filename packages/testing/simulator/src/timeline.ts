@@ -1,35 +1,35 @@
 import { invariant } from '@reeve/base';
 
-interface Happening {
+interface TimelineEvent {
   readonly atMs: number;
   readonly sequence: number;
   readonly run: () => void;
 }
 
-/** Virtual time: what is to happen, in the order of its time, and at one time in the order in which it was decided. */
+/** Virtual time: a queue of events, ordered by time and then by the order in which they were scheduled. */
 export class Timeline {
   #nowMs = 0;
   #sequence = 0;
-  readonly #heap: Happening[] = [];
+  readonly #heap: TimelineEvent[] = [];
 
-  /** Milliseconds since the beginning. */
+  /** Milliseconds since the start of the run. */
   get nowMs(): number {
     return this.#nowMs;
   }
 
-  /** How much has been decided so far: orders what happens at one time. */
+  /** The number of events scheduled so far. */
   get sequence(): number {
     return this.#sequence;
   }
 
-  /** Has something happen later. */
+  /** Schedules an event. */
   after(delayMs: number, run: () => void): void {
-    invariant(delayMs >= 0, 'nothing happens in the past');
+    invariant(delayMs >= 0, 'a delay must not be negative');
     this.#sequence += 1;
     this.#push({ atMs: this.#nowMs + delayMs, sequence: this.#sequence, run });
   }
 
-  /** Lets the next thing happen that is due by then; says whether there was one. */
+  /** Runs the next event that is due by `untilMs`. If there is none, advances to that time and returns false. */
   next(untilMs: number): boolean {
     const first = this.#heap[0];
     if (first === undefined || first.atMs > untilMs) {
@@ -42,35 +42,35 @@ export class Timeline {
     return true;
   }
 
-  #push(happening: Happening): void {
+  #push(event: TimelineEvent): void {
     const heap = this.#heap;
     let at = heap.length;
     while (at > 0) {
       const parent = (at - 1) >> 1;
-      const above = heap[parent] as Happening;
-      if (!isBefore(happening, above)) break;
+      const above = heap[parent] as TimelineEvent;
+      if (!isBefore(event, above)) break;
       heap[at] = above;
       at = parent;
     }
-    heap[at] = happening;
+    heap[at] = event;
   }
 
   #pop(): void {
     const heap = this.#heap;
-    const last = heap.pop() as Happening;
+    const last = heap.pop() as TimelineEvent;
     if (heap.length === 0) return;
     let at = 0;
     for (let child = 1; child < heap.length; child = 2 * at + 1) {
       const right = child + 1;
-      if (right < heap.length && isBefore(heap[right] as Happening, heap[child] as Happening)) child = right;
-      if (!isBefore(heap[child] as Happening, last)) break;
-      heap[at] = heap[child] as Happening;
+      if (right < heap.length && isBefore(heap[right] as TimelineEvent, heap[child] as TimelineEvent)) child = right;
+      if (!isBefore(heap[child] as TimelineEvent, last)) break;
+      heap[at] = heap[child] as TimelineEvent;
       at = child;
     }
     heap[at] = last;
   }
 }
 
-function isBefore(a: Happening, b: Happening): boolean {
+function isBefore(a: TimelineEvent, b: TimelineEvent): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.sequence < b.sequence);
 }

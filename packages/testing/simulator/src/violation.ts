@@ -1,13 +1,12 @@
-/** Something that must never be, and was seen. */
+/** A broken guarantee. */
 export interface Violation {
-  /** Which promise was broken: a short name, the same for the same kind. */
-  readonly promise: PromiseName;
+  readonly rule: RuleName;
   readonly atMs: number;
   readonly message: string;
 }
 
-/** What is checked in every run. */
-export type PromiseName =
+/** The rules that every run checks. */
+export type RuleName =
   | 'no-bug-found-by-itself'
   | 'one-order'
   | 'quorum-holds-what-is-committed'

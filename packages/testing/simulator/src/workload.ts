@@ -1,9 +1,9 @@
-import { Chance } from './chance.ts';
-import type { Deed, Setup } from './plan.ts';
-import type { Wish } from './requests.ts';
+import type { Setup, Step } from './plan.ts';
+import type { Operation } from './requests.ts';
+import { SeededRandom } from './seeded-random.ts';
 
-/** What clients wish for, and how often compared with each other. */
-const WEIGHTS: readonly (readonly [Wish, number])[] = [
+/** The client operations with their relative weights. */
+const WEIGHTS: readonly (readonly [Operation, number])[] = [
   ['set', 20],
   ['cas', 8],
   ['create', 10],
@@ -16,37 +16,37 @@ const WEIGHTS: readonly (readonly [Wish, number])[] = [
   ['watch', 6],
   ['children', 2],
 ];
-/** Few, so that clients meet. */
+/** Few paths, so that clients contend for them. */
 const paths = ['/a', '/b', '/c', '/d'];
 const ephemeralPaths = ['/e1', '/e2', '/e3'];
-/** Before it there is hardly a leader. */
+/** The first election takes about this long. */
 const FIRST_MS = 200;
 const MOVE_EVERY_MS = 9_000;
 
-/** What the clients do in a run. */
-export function workload({ seed, clients, lastsMs }: Setup): Deed[] {
-  const deeds: Deed[] = [];
+/** Generates the client steps of a run. */
+export function workload({ seed, clients, lastsMs }: Setup): Step[] {
+  const steps: Step[] = [];
   for (let number = 1; number <= clients; number += 1) {
-    const chance = new Chance(seed, `workload ${number}`);
-    const pauseMs = chance.one([40, 200, 600]);
-    let moveMs = chance.wait(MOVE_EVERY_MS);
-    for (let atMs = FIRST_MS; atMs < lastsMs; atMs += 1 + chance.wait(pauseMs)) {
+    const random = new SeededRandom(seed, `workload ${number}`);
+    const pauseMs = random.pick([40, 200, 600]);
+    let moveMs = random.exponential(MOVE_EVERY_MS);
+    for (let atMs = FIRST_MS; atMs < lastsMs; atMs += 1 + random.exponential(pauseMs)) {
       const client = `c${number}`;
       if (atMs > moveMs) {
-        moveMs = atMs + chance.wait(MOVE_EVERY_MS);
-        deeds.push({ atMs: rounded(atMs), name: chance.happens(0.8) ? 'move' : 'close', args: [client] });
-      } else deeds.push({ atMs: rounded(atMs), name: 'ask', args: [client, ...asked(chance)] });
+        moveMs = atMs + random.exponential(MOVE_EVERY_MS);
+        steps.push({ atMs: rounded(atMs), name: random.happens(0.8) ? 'move' : 'close', args: [client] });
+      } else steps.push({ atMs: rounded(atMs), name: 'ask', args: [client, ...asked(random)] });
     }
   }
-  return deeds;
+  return steps;
 }
 
-/** Times in a plan are short to write. */
+/** Keeps the times in a plan file short. */
 export function rounded(ms: number): number {
   return Math.round(ms * 10) / 10;
 }
 
-function asked(chance: Chance): [Wish, string] {
-  const wish = chance.weighted(WEIGHTS);
-  return [wish, chance.one(wish === 'ephemeral' ? ephemeralPaths : paths)];
+function asked(random: SeededRandom): [Operation, string] {
+  const wish = random.weighted(WEIGHTS);
+  return [wish, random.pick(wish === 'ephemeral' ? ephemeralPaths : paths)];
 }

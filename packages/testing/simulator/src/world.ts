@@ -1,28 +1,28 @@
 import { type ReplicaOptions, replicaDefaults } from '@reeve/replica';
 import { sessionIdOf } from '@reeve/wire';
 import { type EnsembleMember, type MemberId, type Membership, ZAB_DEFAULTS } from '@reeve/zab';
-import { Chance } from './chance.ts';
 import { CommitOrder, type CommittedTxn } from './checkers/commit-order.ts';
 import { Leaders } from './checkers/leaders.ts';
 import { CLIENT_TIMEOUT_MS, Client, type ClientWorld } from './client.ts';
 import { Disk } from './disk.ts';
-import { digestOf, Member, type MemberWorld, passwordOf } from './member.ts';
+import { derivePassword, hashCredentials, Member, type MemberWorld } from './member.ts';
 import { Network } from './network.ts';
-import { placeOf, readPlace } from './place.ts';
+import { formatPlace, readPlace } from './place.ts';
 import type { Setup } from './plan.ts';
 import { noSabotage, type Sabotage } from './sabotage.ts';
-import type { Place, Stream, StreamEnd } from './stream.ts';
+import { SeededRandom } from './seeded-random.ts';
+import type { Address, Stream, StreamEnd } from './stream.ts';
 import { Timeline } from './timeline.ts';
 import type { Violation } from './violation.ts';
 
-/** Clients are placed above the greatest id that a member can have. */
-const FIRST_CLIENT: Place = 1_000;
-/** How many violations a run keeps: the first is what matters. */
+/** Client addresses lie above all member ids. */
+const FIRST_CLIENT: Address = 1_000;
+/** Later violations usually follow from the first, so only this many are kept. */
 const VIOLATIONS_MAX = 20;
-/** A session must not end so soon after its client was answered, as a share of its time-out. */
+/** A session must not expire within this share of its timeout after a request was answered. */
 const HEARD_SHARE = 0.4;
 
-/** The tick of simulated members, and how long they are given, milliseconds. */
+/** The tick and the timeouts of simulated members. */
 export const TIMING = {
   tickMs: 500,
   initTimeoutMs: 2_000,
@@ -33,16 +33,15 @@ export const TIMING = {
   resendMsMax: 400,
 } as const;
 
-/** What a world may be given beside its setup. */
 export interface WorldOptions {
   readonly sabotage?: Sabotage;
-  /** Takes a line for each thing worth telling. */
-  readonly tell?: (line: string) => void;
+  /** Receives the lines of the trace. */
+  readonly trace?: (line: string) => void;
   /** Called once for each transaction, in commit order. */
   readonly onCommit?: (txn: CommittedTxn) => void;
 }
 
-/** Members, clients, network, disks and checkers in one thread and one virtual time. */
+/** The members, clients, network, disks and checkers of one run, on one thread and one virtual clock. */
 export class World implements MemberWorld, ClientWorld {
   readonly setup: Setup;
   readonly timeline = new Timeline();
@@ -54,17 +53,17 @@ export class World implements MemberWorld, ClientWorld {
   readonly order: CommitOrder;
   readonly leaders: Leaders;
   readonly membership: Membership;
-  /** How many steps members took. */
+  /** The number of member events that were checked for commits. */
   steps = 0;
-  readonly #tell: ((line: string) => void) | undefined;
+  readonly #trace: ((line: string) => void) | undefined;
   #position = 0;
 
-  constructor(setup: Setup, { sabotage = noSabotage, tell, onCommit }: WorldOptions = {}) {
+  constructor(setup: Setup, { sabotage = noSabotage, trace, onCommit }: WorldOptions = {}) {
     this.setup = setup;
     this.sabotage = sabotage;
-    this.#tell = tell;
+    this.#trace = trace;
     this.network = new Network(this.timeline, setup.seed);
-    const report = (promise: Violation['promise'], message: string): void => this.report(promise, message);
+    const report = (rule: Violation['rule'], message: string): void => this.report(rule, message);
     this.order = new CommitOrder({
       members: () => this.members.values(),
       position: () => this.position(),
@@ -85,13 +84,13 @@ export class World implements MemberWorld, ClientWorld {
     return this.members.size;
   }
 
-  /** Lets virtual time pass. */
+  /** Advances virtual time. */
   pass(ms: number): void {
     const untilMs = this.timeline.nowMs + ms;
     while (this.timeline.next(untilMs)) if (this.violations.length >= VIOLATIONS_MAX) return;
   }
 
-  /** Lets time pass until something is so, and says whether it came to be. */
+  /** Advances virtual time until the condition holds. Returns false after `msMax`. */
   passUntil(holds: () => boolean, msMax: number): boolean {
     const untilMs = this.timeline.nowMs + msMax;
     if (holds()) return true;
@@ -103,7 +102,7 @@ export class World implements MemberWorld, ClientWorld {
     return this.members.get(id);
   }
 
-  /** The member that leads and serves, if there is one. */
+  /** The leader, if one is serving. */
   get leader(): Member | undefined {
     return [...this.members.values()].find(({ replica }) => {
       const status = replica?.status().zab;
@@ -113,16 +112,16 @@ export class World implements MemberWorld, ClientWorld {
     });
   }
 
-  /** The members that belong to the ensemble, as its leader knows it. */
-  get belonging(): Member[] {
+  /** The members of the current configuration, according to the leader. */
+  get configuredMembers(): Member[] {
     const { members } = this.leader?.replica?.status().zab.membership ?? this.membership;
     return members.flatMap(({ id }) => this.members.get(id) ?? []);
   }
 
   addClient(name: string): Client {
     const place = FIRST_CLIENT + this.clients.size + 1;
-    const chance = new Chance(this.setup.seed, `client ${name}`);
-    const client = new Client({ name, place, world: this, chance });
+    const random = new SeededRandom(this.setup.seed, `client ${name}`);
+    const client = new Client({ name, place, world: this, random });
     this.clients.set(name, client);
     return client;
   }
@@ -167,17 +166,19 @@ export class World implements MemberWorld, ClientWorld {
   }
 
   misread(client: Client, reason: string): void {
-    this.report('no-bug-found-by-itself', `${client.name} cannot read an answer: ${reason}`);
+    this.report('no-bug-found-by-itself', `${client.name} cannot decode a reply: ${reason}`);
   }
 
   note(who: Member | Client, what: string): void {
-    this.#tell?.(`${this.timeline.nowMs.toFixed(2).padStart(10)} ${who instanceof Client ? who.name : who.id} ${what}`);
+    this.#trace?.(
+      `${this.timeline.nowMs.toFixed(2).padStart(10)} ${who instanceof Client ? who.name : who.id} ${what}`,
+    );
   }
 
-  report(promise: Violation['promise'], message: string): void {
+  report(rule: Violation['rule'], message: string): void {
     const { nowMs: atMs } = this.timeline;
-    this.#tell?.(`${atMs.toFixed(2).padStart(10)} !! ${promise}: ${message}`);
-    if (this.violations.length < VIOLATIONS_MAX) this.violations.push({ promise, atMs, message });
+    this.#trace?.(`${atMs.toFixed(2).padStart(10)} !! ${rule}: ${message}`);
+    if (this.violations.length < VIOLATIONS_MAX) this.violations.push({ rule, atMs, message });
   }
 
   replicaOptions(member: Member): ReplicaOptions {
@@ -192,10 +193,10 @@ export class World implements MemberWorld, ClientWorld {
         (id << 24) + Math.floor(this.timeline.nowMs / 1000),
         Math.floor(this.timeline.nowMs * 1000) % 0x1000000,
       ),
-      sessionPassword: passwordOf,
+      sessionPassword: derivePassword,
       sessionSecret: disk.secret ?? Buffer.from(`the secret of member ${id}`),
-      digest: digestOf,
-      // Whoever asks may change the membership.
+      digest: hashCredentials,
+      // Any client may change the membership.
       accessLists: 'skipped',
       reconfiguration: 'offered',
       readPlace,
@@ -213,9 +214,9 @@ export class World implements MemberWorld, ClientWorld {
   }
 
   #add(id: MemberId): void {
-    const chance = new Chance(this.setup.seed, `member ${id}`);
-    const disk = new Disk(this.timeline, new Chance(this.setup.seed, `disk ${id}`), this.setup.syncMs);
-    this.members.set(id, new Member({ id, world: this, disk, chance }));
+    const random = new SeededRandom(this.setup.seed, `member ${id}`);
+    const disk = new Disk(this.timeline, new SeededRandom(this.setup.seed, `disk ${id}`), this.setup.syncMs);
+    this.members.set(id, new Member({ id, world: this, disk, random }));
   }
 
   #committed({ logged }: CommittedTxn): void {
@@ -226,7 +227,7 @@ export class World implements MemberWorld, ClientWorld {
       if (client.session !== session || silentMs > CLIENT_TIMEOUT_MS * HEARD_SHARE) continue;
       this.report(
         'sessions-live-while-heard',
-        `${client.name} was answered ${Math.round(silentMs)} ms ago, and its session ends`,
+        `${client.name} was answered ${Math.round(silentMs)} ms ago, and its session expired`,
       );
     }
   }
@@ -236,7 +237,7 @@ function membersOf({ participants, observers }: Setup): EnsembleMember[] {
   const members: EnsembleMember[] = [];
   for (let id = 1; id <= participants + observers; id += 1) {
     const role = id <= participants ? 'participant' : 'observer';
-    members.push({ id, role, place: placeOf(id, role) });
+    members.push({ id, role, place: formatPlace(id, role) });
   }
   return members;
 }

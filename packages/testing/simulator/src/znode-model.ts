@@ -1,7 +1,7 @@
 import type { LoggedTxn, Txn, TxnPart } from '@reeve/tree';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
 
-/** What a read may show of a znode. */
+/** The fields of a znode that reads are checked against. */
 export interface ModelZnode {
   readonly data: string | null;
   readonly czxid: number;
@@ -10,17 +10,17 @@ export interface ModelZnode {
   readonly owner: SessionId;
 }
 
-/** Every tree has it; the membership is written into it. */
+/** Exists in every tree, and holds the membership. */
 const CONFIG = '/zookeeper/config';
 
-/** What follows from the agreed transactions alone, in the plainest way: what answers are compared with. */
+/** A reference model of the tree, built from the committed transactions alone. Replies are compared with it. */
 export class ZnodeModel {
   readonly znodes = new Map<string, ModelZnode>([
     [CONFIG, { data: null, czxid: 0, mzxid: 0, version: 0, owner: NO_SESSION }],
   ]);
   readonly sessions = new Set<SessionId>();
-  /** What no transaction should have done. */
-  readonly offences: string[] = [];
+  /** Descriptions of invalid transactions. */
+  readonly problems: string[] = [];
 
   apply(zxid: number, { session, txn }: LoggedTxn): void {
     switch (txn.kind) {
@@ -39,7 +39,7 @@ export class ZnodeModel {
     }
   }
 
-  /** The children of the root that somebody created. */
+  /** The children of the root that clients created. */
   get roots(): string[] {
     return [...this.znodes.keys()].filter((path) => path !== CONFIG).map((path) => path.slice(1));
   }
@@ -48,16 +48,16 @@ export class ZnodeModel {
     const known = this.znodes.get(part.path);
     switch (part.kind) {
       case 'create':
-        if (known !== undefined) this.offences.push(`${zxid} creates ${part.path}, which exists`);
+        if (known !== undefined) this.problems.push(`${zxid} creates ${part.path}, which exists`);
         return this.#create(zxid, session, part);
       case 'delete':
-        if (known === undefined) this.offences.push(`${zxid} deletes ${part.path}, which does not exist`);
+        if (known === undefined) this.problems.push(`${zxid} deletes ${part.path}, which does not exist`);
         this.znodes.delete(part.path);
         return;
       case 'set_data':
-        if (known === undefined) return void this.offences.push(`${zxid} sets ${part.path}, which does not exist`);
+        if (known === undefined) return void this.problems.push(`${zxid} sets ${part.path}, which does not exist`);
         if (part.version !== known.version + 1)
-          this.offences.push(`${zxid} sets ${part.path} to version ${part.version} after ${known.version}`);
+          this.problems.push(`${zxid} sets ${part.path} to version ${part.version} after ${known.version}`);
         this.znodes.set(part.path, { ...known, data: part.data?.octets() ?? null, mzxid: zxid, version: part.version });
         return;
       case 'check':
@@ -70,7 +70,7 @@ export class ZnodeModel {
     const { path, data, lifetime } = part;
     const owner = lifetime === 'ephemeral' ? session : NO_SESSION;
     if (owner !== NO_SESSION && !this.sessions.has(session)) {
-      this.offences.push(`${zxid} creates ${path} for ${session}, which is not open`);
+      this.problems.push(`${zxid} creates ${path} for ${session}, which is not open`);
     }
     this.znodes.set(path, { data: data?.octets() ?? null, czxid: zxid, mzxid: zxid, version: 0, owner });
   }
@@ -78,11 +78,11 @@ export class ZnodeModel {
   #close(zxid: number, session: SessionId, ephemerals: readonly string[]): void {
     for (const path of ephemerals) {
       if (this.znodes.get(path)?.owner !== session)
-        this.offences.push(`${zxid} ends ${session} with ${path}, which is not its own`);
+        this.problems.push(`${zxid} ends ${session} with ${path}, which is not its own`);
       this.znodes.delete(path);
     }
     for (const [path, { owner }] of this.znodes) {
-      if (owner === session) this.offences.push(`${zxid} ends ${session} and leaves ${path}`);
+      if (owner === session) this.problems.push(`${zxid} ends ${session} and leaves ${path}`);
     }
     this.sessions.delete(session);
   }

@@ -4,15 +4,15 @@ import { runElections } from '@reeve/simulator';
 const cluster = { masters: 4, namespaces: 6 };
 const TIMEOUT_MS = 60_000;
 
-describe('masters of many namespaces, some of which die or stand still', () => {
+describe('elections of several namespaces with killed and paused masters', () => {
   test.each([
     ['sound', 3],
     ['sound', 6],
-    // The fence makes them harmless.
+    // The fence makes deposed writers harmless.
     ['confused', 3],
     ['confused', 6],
   ] as const)(
-    'that are %s leave one writer to each, and in the end the one of the lowest rank (seed %i)',
+    'keep one writer and elect the lowest rank with %s masters (seed %i)',
     (habit, seed) => {
       const { violations, terms } = runElections({ seed, habit, ...cluster });
       expect(violations).toEqual([]);
@@ -25,10 +25,10 @@ describe('masters of many namespaces, some of which die or stand still', () => {
     ['confused-without-fence', 3, 'one-writer'],
     ['never-steps-back', 6, 'right-primary'],
   ] as const)(
-    'are caught when they are %s',
-    (habit, seed, promise) => {
+    'report a violation with %s masters',
+    (habit, seed, rule) => {
       const { violations } = runElections({ seed, habit, ...cluster });
-      expect(violations.map((violation) => violation.promise)).toContain(promise);
+      expect(violations.map((violation) => violation.rule)).toContain(rule);
     },
     TIMEOUT_MS,
   );

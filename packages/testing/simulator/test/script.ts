@@ -1,40 +1,40 @@
 import {
-  DEED_NAMES,
-  type Deed,
-  mend,
+  endFaults,
   messageIn,
   noSabotage,
   perform,
   type Sabotage,
+  STEP_NAMES,
+  type Step,
   settle,
   World,
 } from '@reeve/simulator';
 import type { ScenarioCommand } from '@reeve/testkit';
 import type { MemberId, Message } from '@reeve/zab';
 
-/** How long scenarios wait for what is to come, in virtual time. */
+/** Timeouts of scenario commands, in virtual time. */
 const WAIT_MS_MAX = 10_000;
 const ANSWER_MS_MAX = 3_000;
 
-/** Something that is done when a member is about to be told something. */
+/** Steps that run when a member is about to receive a message of this kind. */
 interface Trap {
   readonly member: MemberId;
   readonly message: Message['kind'];
-  readonly deeds: readonly string[];
-  /** Whether the message is lost then. */
+  readonly steps: readonly string[];
+  /** Whether that message is dropped. */
   readonly isLost: boolean;
 }
 
-/** Plays the commands of a scenario file on a world; docs/internals/simulator.md explains them. */
+/** Runs the commands of a scenario file; docs/internals/simulator.md explains them. */
 export class Script {
   #world: World | undefined;
   readonly #traps: Trap[] = [];
-  /** How many traps were set, and how many have sprung. */
+  /** How many traps were set, and how many have triggered. */
   #set = 0;
   #sprung = 0;
   readonly #broken: Sabotage;
 
-  /** @param broken what the members of this scenario do wrong */
+  /** @param broken the bug to inject into the members */
   constructor(broken: Sabotage = noSabotage) {
     this.#broken = broken;
   }
@@ -66,7 +66,7 @@ export class Script {
       case 'settle':
         return this.#settle();
       default:
-        return `there is no command ${name}`;
+        return `unknown command ${name}`;
     }
   }
 
@@ -105,25 +105,25 @@ export class Script {
   }
 
   #do(lines: readonly string[]): string {
-    for (const line of lines) perform(this.#here, deedOf(line));
+    for (const line of lines) perform(this.#here, parseStep(line));
     return 'ok';
   }
 
-  #trap(args: ReadonlyMap<string, string>, deeds: readonly string[]): string {
+  #trap(args: ReadonlyMap<string, string>, steps: readonly string[]): string {
     this.#set += 1;
     const message = (args.get('message') ?? '') as Message['kind'];
-    this.#traps.push({ member: Number(args.get('member')), message, deeds, isLost: args.has('lost') });
+    this.#traps.push({ member: Number(args.get('member')), message, steps, isLost: args.has('lost') });
     return 'ok';
   }
 
-  /** Does what a trap is set for, once; says whether the message is lost. */
+  /** Triggers a matching trap once, and returns whether the message is dropped. */
   #spring(member: MemberId, message: Message['kind']): boolean {
     const position = this.#traps.findIndex((trap) => trap.member === member && trap.message === message);
     const [trap] = position === -1 ? [] : this.#traps.splice(position, 1);
     if (trap === undefined) return false;
     this.#here.timeline.after(0, () => {
       this.#sprung += 1;
-      this.#do(trap.deeds);
+      this.#do(trap.steps);
     });
     return trap.isLost;
   }
@@ -134,20 +134,20 @@ export class Script {
     const holds = {
       leader: () => world.leader !== undefined && (args.get('leader') === '' || world.leader.id === wanted),
       serving: () => world.member(wanted)?.replica?.status().zab.phase === 'serving',
-      level: () => this.#isLevel(),
+      level: () => this.#haveConverged(),
       sprung: () => this.#sprung === this.#set,
       open: () => [...world.clients.values()].every(({ isOpen }) => isOpen),
     }[what];
-    if (holds === undefined) return `nobody knows when ${what} is`;
+    if (holds === undefined) return `unknown condition ${what}`;
     return world.passUntil(holds, WAIT_MS_MAX) ? 'ok' : `not within ${WAIT_MS_MAX} ms: ${this.#roles()}`;
   }
 
-  #isLevel(): boolean {
+  #haveConverged(): boolean {
     const up = [...this.#here.members.values()].flatMap(({ replica }) => replica?.status() ?? []);
     return up.every(({ lastZxid, zab }) => lastZxid === up[0]?.lastZxid && zab.phase === 'serving');
   }
 
-  /** Creates a znode, or sets it where it is, until it is acknowledged. */
+  /** Creates and sets a znode, and waits for both replies. */
   #write(args: ReadonlyMap<string, string>): string {
     const world = this.#here;
     const client = world.clients.get(args.get('client') ?? 'c1');
@@ -173,16 +173,16 @@ export class Script {
 
   #settle(): string {
     const world = this.#here;
-    mend(world);
+    endFaults(world);
     if (world.violations.length === 0) settle(world);
     const [first] = world.violations;
-    return first === undefined ? 'nothing is broken' : `${first.promise}: ${first.message}`;
+    return first === undefined ? 'nothing is broken' : `${first.rule}: ${first.message}`;
   }
 }
 
-function deedOf(line: string): Deed {
+function parseStep(line: string): Step {
   const [word, ...args] = line.trim().split(/\s+/);
-  const name = DEED_NAMES.find((known) => known === word);
-  if (name === undefined) throw new Error(`there is no deed ${word}`);
+  const name = STEP_NAMES.find((known) => known === word);
+  if (name === undefined) throw new Error(`unknown step ${word}`);
   return { atMs: 0, name, args };
 }

@@ -1,42 +1,42 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { parsePlan, planOfSeed, planText, run } from '@reeve/simulator';
+import { formatPlan, generatePlan, parsePlan, run } from '@reeve/simulator';
 import { scenariosIn } from '@reeve/testkit';
 
-describe('a run', () => {
-  test('is the same whenever it is run, to the last bit', () => {
-    for (const seed of [3]) expect(run(planOfSeed(seed))).toEqual(run(planOfSeed(seed)));
+describe('run()', () => {
+  test('is deterministic', () => {
+    for (const seed of [3]) expect(run(generatePlan(seed))).toEqual(run(generatePlan(seed)));
   });
 
-  test('is another for another seed', () => {
-    expect(run(planOfSeed(1)).fingerprint).not.toBe(run(planOfSeed(2)).fingerprint);
+  test('differs between seeds', () => {
+    expect(run(generatePlan(1)).fingerprint).not.toBe(run(generatePlan(2)).fingerprint);
   });
 
-  test('is the same from a plan that was written down and read', () => {
-    const plan = planOfSeed(5);
-    expect(run(parsePlan(planText(plan))).fingerprint).toBe(run(plan).fingerprint);
+  test('is the same after formatting and parsing its plan', () => {
+    const plan = generatePlan(5);
+    expect(run(parsePlan(formatPlan(plan))).fingerprint).toBe(run(plan).fingerprint);
   });
 
-  test.each([1, 2, 3, 4])('from seed %i breaks no promise', (seed) => {
-    const { violations, acknowledged } = run(planOfSeed(seed));
+  test.each([1, 2, 3, 4])('finds no violation with seed %i', (seed) => {
+    const { violations, acknowledged } = run(generatePlan(seed));
     expect(violations).toEqual([]);
     expect(acknowledged).toBeGreaterThan(0);
   });
 });
 
-describe('what was found once stays mended', () => {
+describe('the plan of a fixed bug passes', () => {
   test.each(scenariosIn(join(import.meta.dirname, 'plans')))('%s', (_title, path) => {
     expect(run(parsePlan(readFileSync(path, 'utf8'))).violations).toEqual([]);
   });
 });
 
-describe('a plan', () => {
-  test('that names a deed which is none is refused with its line', () => {
-    expect(() => parsePlan('seed 1\n\n100 explode 3\n')).toThrow(/line 3 .*no deed explode/);
+describe('parsePlan()', () => {
+  test('rejects an unknown step and names its line', () => {
+    expect(() => parsePlan('seed 1\n\n100 explode 3\n')).toThrow(/line 3 .*unknown step explode/);
   });
 
-  test('that leaves out what a run needs is refused', () => {
-    expect(() => parsePlan('seed 1\n')).toThrow(/does not say participants/);
+  test('rejects a plan that lacks a setting', () => {
+    expect(() => parsePlan('seed 1\n')).toThrow(/lacks the setting participants/);
   });
 });

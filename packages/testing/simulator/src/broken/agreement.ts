@@ -2,10 +2,10 @@ import { decodeTxn, encodeTxn } from '@reeve/tree';
 import { Writer } from '@reeve/wire';
 import type { LinkId } from '@reeve/zab';
 import { messageIn } from '../message-in.ts';
-import type { Sabotage, Victim } from '../sabotage.ts';
+import type { BrokenMember, Sabotage } from '../sabotage.ts';
 import { forge, replacedPayload } from './messages.ts';
 
-/** Commits what is on its own disk as if a majority had it. */
+/** Bug: the leader commits an entry once it is on its own disk, without a quorum. */
 export function commitsAlone(): Sabotage {
   const learners = new Learners();
   return {
@@ -21,7 +21,7 @@ export function commitsAlone(): Sabotage {
   };
 }
 
-/** Begins to lead before a quorum has its history. */
+/** Bug: the leader establishes its epoch before a quorum has its history. */
 export function establishesAlone(): Sabotage {
   return {
     event(member, event) {
@@ -36,7 +36,7 @@ export function establishesAlone(): Sabotage {
   };
 }
 
-/** Takes its own word for it that others still follow. */
+/** Bug: the leader answers its own pings, so it never notices that it has lost its followers. */
 export function answersItsOwnPings(): Sabotage {
   const learners = new Learners();
   let round = 0;
@@ -57,7 +57,7 @@ export function answersItsOwnPings(): Sabotage {
   };
 }
 
-/** Ends sessions without their ephemerals where it follows. */
+/** Bug: a follower closes sessions without deleting their ephemeral znodes. */
 export function keepsEphemerals(): Sabotage {
   return {
     event(_member, event) {
@@ -73,7 +73,7 @@ export function keepsEphemerals(): Sabotage {
   };
 }
 
-/** Makes the passwords of sessions from a secret of its own. */
+/** Bug: each member derives session passwords from a secret of its own. */
 export function keepsItsOwnSecret(): Sabotage {
   return {
     options: ({ id }, options) => ({
@@ -83,7 +83,7 @@ export function keepsItsOwnSecret(): Sabotage {
   };
 }
 
-/** Its clock is four times as fast as others', so that it ends sessions too soon. */
+/** Bug: the clock runs several times too fast, so sessions expire early. */
 export function clockRunsAhead(): Sabotage {
   return {
     event(member, event) {
@@ -93,23 +93,23 @@ export function clockRunsAhead(): Sabotage {
   };
 }
 
-/** The links over which members are followed. */
+/** The links from each leader to its learners. */
 class Learners {
-  readonly #links = new Map<Victim, Set<LinkId>>();
+  readonly #links = new Map<BrokenMember, Set<LinkId>>();
 
-  add(member: Victim, link: LinkId): void {
+  add(member: BrokenMember, link: LinkId): void {
     this.#links.set(member, this.of(member).add(link));
   }
 
-  of(member: Victim): Set<LinkId> {
+  of(member: BrokenMember): Set<LinkId> {
     return this.#links.get(member) ?? new Set();
   }
 
-  has(member: Victim, link: LinkId): boolean {
+  has(member: BrokenMember, link: LinkId): boolean {
     return this.of(member).has(link);
   }
 
-  forget(member: Victim): void {
+  forget(member: BrokenMember): void {
     this.#links.delete(member);
   }
 }

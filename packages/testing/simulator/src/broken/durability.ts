@@ -1,8 +1,8 @@
 import { messageIn } from '../message-in.ts';
-import type { Sabotage, Victim } from '../sabotage.ts';
+import type { BrokenMember, Sabotage } from '../sabotage.ts';
 import { soon } from './messages.ts';
 
-/** Forgets in a crash what it has promised. */
+/** Bug: accepted epochs are never written to disk. */
 export function forgetsEpochs(): Sabotage {
   return {
     outbox(_member, { zab }) {
@@ -11,25 +11,25 @@ export function forgetsEpochs(): Sabotage {
   };
 }
 
-/** Says that entries are on disk when they were only handed over. */
+/** Bug: entries are acknowledged before their fsync. */
 export function acknowledgesBeforeFsync(): Sabotage {
   const early = new EarlyPersisted();
   return {
     event: (member, event) => (event.kind === 'persisted' && early.isOld(member, event.zxid) ? undefined : event),
     outbox(member, { zab }) {
       early.handedOver(member, zab.truncate, zab.entries.at(-1)?.zxid);
-      early.tell(member);
+      early.trace(member);
     },
     restarting: (member) => early.forget(member),
   };
 }
 
-/** The same, only while it is brought to its leader's history: the epoch may be on disk before the log is. */
+/** Bug: while a member synchronises with its leader, the epoch may reach the disk before the log. */
 export function epochBeforeLog(): Sabotage {
   const early = new EarlyPersisted();
   return {
     event(member, event) {
-      if (messageIn(event)?.message.kind === 'new_leader') early.tell(member);
+      if (messageIn(event)?.message.kind === 'new_leader') early.trace(member);
       return event.kind === 'persisted' && early.isOld(member, event.zxid) ? undefined : event;
     },
     outbox(member, { zab }) {
@@ -39,12 +39,12 @@ export function epochBeforeLog(): Sabotage {
   };
 }
 
-/** Loses in a crash the last of what its disk said it had. */
+/** Bug: a crash loses the last entries that were synced. */
 export function losesSyncedEntries(): Sabotage {
   return { restarting: ({ disk }) => disk.lose(2) };
 }
 
-/** Leaves in its log what its leader told it to cut off. */
+/** Bug: the member ignores the leader's request to truncate its log. */
 export function skipsTruncation(): Sabotage {
   return {
     outbox(member, { zab }) {
@@ -55,7 +55,7 @@ export function skipsTruncation(): Sabotage {
   };
 }
 
-/** Never writes the snapshot from which it goes on. */
+/** Bug: a snapshot from the leader is never written to disk. */
 export function keepsSnapshotsInMemory(): Sabotage {
   return {
     outbox(member, { zab }) {
@@ -66,36 +66,36 @@ export function keepsSnapshotsInMemory(): Sabotage {
   };
 }
 
-/** A turn takes less. */
+/** Longer than one turn of a member. */
 const HANDED_OVER_MS = 1;
 
-/** What members were told to be on disk too early: when it really is, they are not told again. */
+/** Reports entries as persisted too early, and suppresses the real report. */
 class EarlyPersisted {
-  readonly #handed = new Map<Victim, number>();
-  readonly #told = new Map<Victim, number>();
+  readonly #handed = new Map<BrokenMember, number>();
+  readonly #told = new Map<BrokenMember, number>();
 
-  handedOver(member: Victim, truncated: number | undefined, last: number | undefined): void {
+  handedOver(member: BrokenMember, truncated: number | undefined, last: number | undefined): void {
     if (truncated !== undefined) this.#told.set(member, truncated);
     if (last !== undefined) this.#handed.set(member, last);
   }
 
-  /** Has it told when what was stepped just now has been handed over. */
-  tell(member: Victim): void {
-    soon(member, () => this.#tell(member), HANDED_OVER_MS);
+  /** Sends the early report once the current turn has passed its entries to the disk. */
+  trace(member: BrokenMember): void {
+    soon(member, () => this.#trace(member), HANDED_OVER_MS);
   }
 
-  #tell(member: Victim): void {
+  #trace(member: BrokenMember): void {
     const handed = this.#handed.get(member) ?? 0;
     if (handed <= (this.#told.get(member) ?? 0)) return;
     member.persisted(handed);
     this.#told.set(member, handed);
   }
 
-  isOld(member: Victim, zxid: number): boolean {
+  isOld(member: BrokenMember, zxid: number): boolean {
     return zxid <= (this.#told.get(member) ?? 0);
   }
 
-  forget(member: Victim): void {
+  forget(member: BrokenMember): void {
     this.#handed.delete(member);
     this.#told.delete(member);
   }

@@ -16,7 +16,7 @@ import {
   skipsTruncation,
 } from './durability.ts';
 
-/** The broken variants, by name; each is made anew for each run. The checkers must catch every one of them. */
+/** Deliberately broken members, by name. Each run needs a new instance. The checkers must catch all of them. */
 export const variants: ReadonlyMap<string, () => Sabotage> = new Map([
   ['forgets-epochs', forgetsEpochs],
   ['acknowledges-before-fsync', acknowledgesBeforeFsync],

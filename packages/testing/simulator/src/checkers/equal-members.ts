@@ -2,8 +2,8 @@ import type { Replica } from '@reeve/replica';
 import { SnapshotLoader, Tree } from '@reeve/tree';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
 
-/** Everything that a member agrees to with the others, as lines of text: its znodes and its sessions. */
-export function contentsOf(replica: Replica): string[] {
+/** The replicated state of a member, one line per znode or session. */
+export function dumpState(replica: Replica): string[] {
   const tree = new Tree();
   const loader = new SnapshotLoader(tree);
   for (const slice of replica.snapshot().slices) loader.take(slice);
@@ -18,8 +18,8 @@ export function contentsOf(replica: Replica): string[] {
   return lines.sort();
 }
 
-/** Ephemerals that a member holds, with their owners. */
-export function ephemeralsOf(replica: Replica): [owner: SessionId, path: string][] {
+/** The ephemeral znodes of a member, with their owners. */
+export function listEphemerals(replica: Replica): [owner: SessionId, path: string][] {
   const owned: [SessionId, string][] = [];
   for (const [owner, paths] of replica.status().eachOwner()) {
     if (owner !== NO_SESSION) for (const path of paths) owned.push([owner, path]);
@@ -27,7 +27,7 @@ export function ephemeralsOf(replica: Replica): [owner: SessionId, path: string]
   return owned;
 }
 
-/** The first line in which two differ. */
+/** The first pair of lines that differ. */
 export function firstDifference(a: readonly string[], b: readonly string[]): string | undefined {
   const length = Math.max(a.length, b.length);
   for (let i = 0; i < length; i += 1) if (a[i] !== b[i]) return `${a[i] ?? 'nothing'} and ${b[i] ?? 'nothing'}`;

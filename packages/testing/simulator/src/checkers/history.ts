@@ -1,22 +1,22 @@
 import type { SessionId } from '@reeve/wire';
 import { NO_SESSION, ops } from '@reeve/wire';
-import type { ArmedWatch, Call, Goodbye } from '../call.ts';
+import type { ArmedWatch, Call, SessionExpiry } from '../call.ts';
 import type { Violation } from '../violation.ts';
 import { ZnodeModel } from '../znode-model.ts';
 import { type CommittedTxn, hex } from './commit-order.ts';
 
-/** Everything that clients saw, and the order that was agreed on. */
+/** What the clients observed, and the committed transactions. */
 export interface History {
   readonly calls: readonly Call[];
-  readonly goodbyes: readonly Goodbye[];
+  readonly expiries: readonly SessionExpiry[];
   readonly watches: readonly ArmedWatch[];
-  /** From the first transaction to the last that all members have. */
+  /** From the first transaction to the last one that all members have. */
   readonly order: readonly CommittedTxn[];
 }
 
-type Report = (promise: Violation['promise'], message: string) => void;
+type Report = (rule: Violation['rule'], message: string) => void;
 
-/** Compares what clients were told with the order that was agreed on. */
+/** Checks the replies and notifications of all clients against the commit order. */
 export function checkHistory(history: History, report: Report): void {
   const byZxid = new Map(history.order.map((txn) => [txn.zxid, txn] as const));
   checkAcknowledged(history.calls, byZxid, report);
@@ -25,7 +25,7 @@ export function checkHistory(history: History, report: Report): void {
   checkRealTime(history.calls, report);
   checkSyncs(history.calls, report);
   checkReads(history, report);
-  checkGoodbyes(history, report);
+  checkExpiries(history, report);
   checkWatches(history, report);
 }
 
@@ -43,14 +43,17 @@ function checkAcknowledged(calls: readonly Call[], byZxid: ReadonlyMap<number, C
     const { zxid } = call.answer;
     const txn = byZxid.get(zxid)?.logged;
     if (txn === undefined)
-      report('acknowledged-writes-stay', `${told(call)} was acknowledged as ${hex(zxid)} and is gone`);
+      report('acknowledged-writes-stay', `${told(call)} was acknowledged as ${hex(zxid)} and is lost`);
     else if (txn.session !== call.session || txn.xid !== call.xid) {
-      report('acknowledged-writes-stay', `${told(call)} was acknowledged as ${hex(zxid)}, which is another's`);
+      report(
+        'acknowledged-writes-stay',
+        `${told(call)} was acknowledged as ${hex(zxid)}, which belongs to another request`,
+      );
     }
   }
 }
 
-/** Each request does something once at most, and those of a session in their order; a refusal does nothing. */
+/** Each request takes effect at most once, and in the order of its session. Refused requests have no effect. */
 function checkOnce(order: readonly CommittedTxn[], report: Report): void {
   const last = new Map<SessionId, number>();
   for (const { zxid, logged } of order) {
@@ -62,14 +65,14 @@ function checkOnce(order: readonly CommittedTxn[], report: Report): void {
   }
 }
 
-/** What a session is shown never goes back. */
+/** The zxids that a session observes never decrease. */
 function checkSessions(calls: readonly Call[], report: Report): void {
   const last = new Map<SessionId, Call>();
   for (const call of calls) {
     const { answer, session } = call;
     if (answer === undefined) continue;
     if (answer.error === 'answered_out_of_order')
-      report('session-order', `${call.client} got an answer to xid ${call.xid} that was not due`);
+      report('session-order', `${call.client} received an unexpected reply to xid ${call.xid}`);
     if (answer.zxid <= 0 || session === NO_SESSION) continue;
     const before = last.get(session);
     if (before?.answer !== undefined && answer.zxid < before.answer.zxid) {
@@ -82,7 +85,7 @@ function checkSessions(calls: readonly Call[], report: Report): void {
   }
 }
 
-/** Walks calls that have an answer in the order of their beginnings, with the greatest zxid acknowledged before each. */
+/** Visits each call in order of its start, with the highest write that was acknowledged before it. */
 function behind(
   asked: readonly Call[],
   answered: readonly Call[],
@@ -102,7 +105,7 @@ function behind(
   }
 }
 
-/** A write that began after another had ended comes after it. */
+/** Writes are linearizable: one that starts after another was acknowledged has a higher zxid. */
 function checkRealTime(calls: readonly Call[], report: Report): void {
   const writes = calls.filter((call) => isWrite(call) && call.answer?.error === 'ok');
   const check = (call: Call, floor: Call): void => {
@@ -115,7 +118,7 @@ function checkRealTime(calls: readonly Call[], report: Report): void {
   behind(writes, writes, check, ({ askedAt }) => askedAt);
 }
 
-/** A read behind a sync shows everything that was acknowledged before the sync. */
+/** A read after a sync sees every write that was acknowledged before the sync. */
 function checkSyncs(calls: readonly Call[], report: Report): void {
   const writes = calls.filter((call) => isWrite(call) && call.answer?.error === 'ok');
   const reads = calls.filter(
@@ -125,13 +128,13 @@ function checkSyncs(calls: readonly Call[], report: Report): void {
     if ((call.answer?.zxid ?? 0) >= (floor.answer?.zxid ?? 0)) return;
     report(
       'sync-sees-everything',
-      `${told(call)} showed ${hex(call.answer?.zxid ?? 0)} behind a sync, though ${told(floor)} had ended as ${hex(floor.answer?.zxid ?? 0)}`,
+      `${told(call)} showed ${hex(call.answer?.zxid ?? 0)} after a sync, though ${told(floor)} had ended as ${hex(floor.answer?.zxid ?? 0)}`,
     );
   };
   behind(reads, writes, check, ({ syncedAt }) => syncedAt ?? 0);
 }
 
-/** Every read shows what the agreed transactions up to its zxid make, and nothing else. */
+/** Every read returns the state that results from the transactions up to its zxid. */
 function checkReads({ calls, order }: History, report: Report): void {
   const isRead = ({ op, answer }: Call) =>
     (op === 'getData' || op === 'getChildren') && answer !== undefined && answer.zxid > 0;
@@ -146,7 +149,7 @@ function checkReads({ calls, order }: History, report: Report): void {
     model.apply(zxid, logged);
   }
   for (const read of reads.slice(next)) checkRead(read, model, report);
-  for (const offence of model.offences) report('ephemerals-die-with-their-session', offence);
+  for (const problem of model.problems) report('ephemerals-die-with-their-session', problem);
 }
 
 function checkRead(call: Call, model: ZnodeModel, report: Report): void {
@@ -177,17 +180,20 @@ function znodeDue(model: ZnodeModel, path: string): string {
   return `${znode.data} c=${znode.czxid} m=${znode.mzxid} v=${znode.version}`;
 }
 
-/** Who is told that a session is over is told so because it was agreed. */
-function checkGoodbyes({ goodbyes, order }: History, report: Report): void {
+/** A client is notified of a session's expiry only after the expiry was committed. */
+function checkExpiries({ expiries, order }: History, report: Report): void {
   const closed = new Map<SessionId, number>();
   for (const { at, logged } of order) if (logged.txn.kind === 'close_session') closed.set(logged.session, at);
-  for (const { session, at } of goodbyes) {
+  for (const { session, at } of expiries) {
     if ((closed.get(session) ?? Number.POSITIVE_INFINITY) < at) continue;
-    report('sessions-end-only-by-agreement', `a client heard that ${session} is over before that was agreed on`);
+    report(
+      'sessions-end-only-by-agreement',
+      `a client was notified that ${session} expired before the expiry was committed`,
+    );
   }
 }
 
-/** A client hears of a change before it is answered anything that shows it. */
+/** A watch fires before any reply that reflects the change. */
 function checkWatches({ watches, order }: History, report: Report): void {
   const changes = new Map<string, number[]>();
   for (const { zxid, logged } of order) {
@@ -214,7 +220,7 @@ function checkWatches({ watches, order }: History, report: Report): void {
     if (first !== undefined && lastZxidUnfired >= first) {
       report(
         'watches-before-answers',
-        `an answer showed ${hex(lastZxidUnfired)} before the watch of ${path} fired for ${hex(first)}`,
+        `a reply showed ${hex(lastZxidUnfired)} before the watch of ${path} fired for ${hex(first)}`,
       );
     }
   }

@@ -1,24 +1,25 @@
 import type { MemberId } from '@reeve/zab';
 import type { Violation } from '../violation.ts';
 
-/** Watches whom members are asked to follow: one leader to an epoch, and no more. */
+/** Checks that each epoch has at most one leader. */
 export class Leaders {
   readonly #byEpoch = new Map<number, MemberId>();
-  readonly #report: (promise: Violation['promise'], message: string) => void;
+  readonly #report: (rule: Violation['rule'], message: string) => void;
 
-  constructor(report: (promise: Violation['promise'], message: string) => void) {
+  constructor(report: (rule: Violation['rule'], message: string) => void) {
     this.#report = report;
   }
 
-  /** How many epochs had a leader. */
+  /** The number of epochs that had a leader. */
   get epochs(): number {
     return this.#byEpoch.size;
   }
 
-  /** A leader asks to be followed in an epoch, for which a quorum has promised. */
+  /** Records that a leader has announced an epoch that a quorum accepted. */
   named(leader: MemberId, epoch: number): void {
     const known = this.#byEpoch.get(epoch);
     if (known === undefined) this.#byEpoch.set(epoch, leader);
-    else if (known !== leader) this.#report('one-leader-per-epoch', `${leader} leads epoch ${epoch}, as ${known} did`);
+    else if (known !== leader)
+      this.#report('one-leader-per-epoch', `members ${known} and ${leader} both led epoch ${epoch}`);
   }
 }

@@ -1,12 +1,12 @@
-import { Chance } from '../chance.ts';
 import { CLIENT_TIMEOUT_MS } from '../client.ts';
-import { planOfSeed } from '../plan-of-seed.ts';
-import { mend, play } from '../run.ts';
+import { generatePlan } from '../generate-plan.ts';
+import { endFaults, play } from '../run.ts';
+import { SeededRandom } from '../seeded-random.ts';
 import type { Violation } from '../violation.ts';
 import { World, type WorldOptions } from '../world.ts';
 import { type AcceptedWrite, type Habit, SETTLED_MS, SimulatedMaster } from './simulated-master.ts';
 
-/** Which elections are played. */
+/** The options of an election run. */
 export interface Elections {
   readonly seed: number;
   readonly masters: number;
@@ -14,55 +14,56 @@ export interface Elections {
   readonly habit?: Habit;
 }
 
-/** What they came to. */
 export interface ElectionsResult {
   readonly violations: readonly Violation[];
   readonly virtualMs: number;
-  /** Writes that were accepted, and terms in which there were some: whether the run was worth something. */
+  /** Accepted writes, and the terms that had any. Both show whether the run exercised anything. */
   readonly writes: number;
   readonly terms: number;
 }
 
-/** How often something happens to a master, milliseconds. */
-const MISHAP_EVERY_MS = 2_500;
-/** Clocks of members may differ by so much: a master seems to have stood for a shorter time. */
+/** The mean time between faults of masters. */
+const FAULT_EVERY_MS = 2_500;
+/** The largest clock difference between members, by which a candidate can seem younger than it is. */
 const CLOCKS_MS_MAX = 40_000;
-/** When nothing fails any more, the lines are in order after so long, and stay so. */
+/** How long after the last fault the election order must be final. */
 const ORDER_MS = CLIENT_TIMEOUT_MS * 3 + SETTLED_MS * 10 + CLOCKS_MS_MAX;
 const REST_MS = 5_000;
 
-/** Masters in a cluster whose members fail as in any run. */
+/** Masters on an ensemble that has the usual faults. */
 class Election {
   readonly world: World;
   readonly masters: SimulatedMaster[] = [];
   readonly writes: AcceptedWrite[] = [];
   readonly namespaces: readonly string[];
   readonly #elections: Elections;
-  readonly #chance: Chance;
+  readonly #random: SeededRandom;
 
   constructor(world: World, elections: Elections) {
     this.world = world;
     this.#elections = elections;
-    this.#chance = new Chance(elections.seed, 'masters');
+    this.#random = new SeededRandom(elections.seed, 'masters');
     this.namespaces = Array.from({ length: elections.namespaces }, (_, at) => `team${at + 1}`);
     for (let number = 1; number <= elections.masters; number += 1) {
-      this.#start(`m${number}`, this.#chance.one([1, 1, 2, 3]));
+      this.#start(`m${number}`, this.#random.pick([1, 1, 2, 3]));
     }
   }
 
-  /** From time to time one dies and comes back, or stands still until others lead. */
-  trouble(untilMs: number): void {
-    const chance = this.#chance;
-    this.world.timeline.after(chance.wait(MISHAP_EVERY_MS), () => {
+  /** At random intervals, kills and restarts a master, or pauses it. */
+  injectFaults(untilMs: number): void {
+    const random = this.#random;
+    this.world.timeline.after(random.exponential(FAULT_EVERY_MS), () => {
       if (this.world.timeline.nowMs > untilMs) return;
-      this.trouble(untilMs);
+      this.injectFaults(untilMs);
       const living = this.masters.filter(({ isAlive }) => isAlive);
       if (living.length === 0) return;
-      const master = chance.one(living);
-      if (chance.happens(0.5)) master.freeze(chance.wait(CLIENT_TIMEOUT_MS * 2));
+      const master = random.pick(living);
+      if (random.happens(0.5)) master.freeze(random.exponential(CLIENT_TIMEOUT_MS * 2));
       else {
         master.die();
-        this.world.timeline.after(chance.wait(CLIENT_TIMEOUT_MS), () => this.#start(master.masterId, master.rank));
+        this.world.timeline.after(random.exponential(CLIENT_TIMEOUT_MS), () =>
+          this.#start(master.masterId, master.rank),
+        );
       }
     });
   }
@@ -78,21 +79,23 @@ class Election {
         namespaces,
         client: world.addClient(name),
         timeline: world.timeline,
-        chance: new Chance(this.#elections.seed, name),
+        random: new SeededRandom(this.#elections.seed, name),
         wrote: (write) => void writes.push(write),
       }),
     );
   }
 }
 
-/** Plays elections of many namespaces while masters and members fail, makes everything well, and checks what was promised. */
+/**
+ * Runs the elections of several namespaces with faults of masters and members, ends the faults, and checks the outcome.
+ */
 export function runElections(elections: Elections, options: WorldOptions = {}): ElectionsResult {
-  const plan = planOfSeed(elections.seed);
+  const plan = generatePlan(elections.seed);
   const world = new World(plan.setup, options);
   const election = new Election(world, elections);
-  election.trouble(plan.setup.lastsMs);
+  election.injectFaults(plan.setup.lastsMs);
   play(world, plan, options);
-  mend(world);
+  endFaults(world);
   world.pass(ORDER_MS);
   const settledAt = election.writes.length;
   world.pass(REST_MS);
@@ -103,7 +106,7 @@ export function runElections(elections: Elections, options: WorldOptions = {}): 
   return { violations, virtualMs: timeline.nowMs, writes: election.writes.length, terms };
 }
 
-/** Once another has taken over, no write of the one before is accepted. */
+/** No write of an earlier term is accepted after a takeover. */
 function checkFence({ world, writes }: Election): void {
   const latest = new Map<string, AcceptedWrite>();
   for (const write of writes.toSorted((a, b) => a.zxid - b.zxid)) {
@@ -116,7 +119,7 @@ function checkFence({ world, writes }: Election): void {
   }
 }
 
-/** In the end one master leads, of the lowest rank that is there, and hands over no more. */
+/** Eventually one master of the lowest rank leads, and stays primary. */
 function checkOrder({ world, masters, writes }: Election, namespace: string, settledAt: number): void {
   const living = masters.filter(({ isAlive }) => isAlive);
   const leaders = living.filter((master) => master.leads(namespace));

@@ -1,31 +1,29 @@
 import { decodePrimary, type ElectionView, encodePrimary, nextElectionStep } from '@reeve/tasks';
 import { CREATE_FLAGS, type MultiResult, OPEN_ACL, type OpName, type RequestOf } from '@reeve/wire';
-import type { Chance } from '../chance.ts';
-import type { Client, Told } from '../client.ts';
+import type { Client, Reply } from '../client.ts';
+import type { SeededRandom } from '../seeded-random.ts';
 import type { Timeline } from '../timeline.ts';
 
 /**
- * How masters are. A `confused` one goes on writing when its session is over and others stand before it, which the fence makes
- * harmless. The last two make mistakes that the checks must find.
+ * How masters behave. A `confused` master keeps writing after it was deposed, which the fence makes harmless. The last
+ * two are bugs that the checkers must catch.
  */
 export const HABITS = ['sound', 'confused', 'confused-without-fence', 'never-steps-back'] as const;
-/** One of them. */
 export type Habit = (typeof HABITS)[number];
 
-/** What a master is made of. */
-export interface MasterParts {
+export interface MasterOptions {
   readonly masterId: string;
   readonly rank: number;
   readonly habit: Habit;
   readonly namespaces: readonly string[];
   readonly client: Client;
   readonly timeline: Timeline;
-  readonly chance: Chance;
-  /** A write of a primary was accepted. */
+  readonly random: SeededRandom;
+  /** Called when a write of a primary was accepted. */
   readonly wrote: (write: AcceptedWrite) => void;
 }
 
-/** What a primary has written, as the servers have ordered it. */
+/** A committed write of a primary. */
 export interface AcceptedWrite {
   readonly masterId: string;
   readonly namespace: string;
@@ -34,22 +32,22 @@ export interface AcceptedWrite {
   readonly atMs: number;
 }
 
-/** Where a master stands in the line of one namespace. */
+/** A master's state in the election of one namespace. */
 interface Standing {
-  /** The fence of its term, while it believes that it leads. */
+  /** The epoch of its term, while it believes that it is primary. */
   epoch: number | undefined;
-  /** When it saw itself in the line for the first time, in the session that it has. */
+  /** When it first saw its candidate znode in the current session. */
   since: { readonly session: string; readonly atMs: number } | undefined;
-  /** An answer is waited for until then. */
+  /** The deadline of the request in flight. */
   busyUntilMs: number;
 }
 
 type Candidate = ElectionView['line'][number] & { readonly path: string; readonly owner: string };
 
-/** How often it looks at each line, and how long it waits for an answer that may never come, milliseconds. */
+/** The polling interval, and the timeout of a request. */
 const LOOK_MS = 250;
 const ANSWER_MS_MAX = 3_000;
-/** How long another must have stood before a primary lets it pass, milliseconds. */
+/** How long a preferred candidate must have waited before the primary hands over. */
 export const SETTLED_MS = 2_000;
 
 const lineOf = (namespace: string): string => `/line-${namespace}`;
@@ -57,52 +55,52 @@ const fenceOf = (namespace: string): string => `/primary-${namespace}`;
 const workOf = (namespace: string): string => `/work-${namespace}`;
 
 /**
- * A master in virtual time: it stands for every namespace, takes over, writes behind its fence, and lets pass who is to go
- * first. The servers run the production code, and so does its decision about the order of the line.
+ * A stand-in for a master: it joins the election of each namespace, takes over, writes with its fence, and hands over
+ * to preferred candidates. The coordinators and the hand-over decision are production code.
  */
 export class SimulatedMaster {
   readonly masterId: string;
   readonly rank: number;
-  readonly #parts: MasterParts;
+  readonly #options: MasterOptions;
   readonly #standings: ReadonlyMap<string, Standing>;
   #phase: 'living' | 'dead' = 'living';
 
-  constructor(parts: MasterParts) {
-    this.#parts = parts;
+  constructor(parts: MasterOptions) {
+    this.#options = parts;
     this.masterId = parts.masterId;
     this.rank = parts.rank;
     this.#standings = new Map(
       parts.namespaces.map((name) => [name, { epoch: undefined, since: undefined, busyUntilMs: 0 }]),
     );
-    this.#beat();
+    this.#tick();
   }
 
   get isAlive(): boolean {
     return this.#phase === 'living';
   }
 
-  /** Whether it believes that it leads. */
+  /** Whether it believes that it is primary. */
   leads(namespace: string): boolean {
     return this.isAlive && this.#standings.get(namespace)?.epoch !== undefined;
   }
 
-  /** It is killed: its session lasts until it runs out. */
+  /** Kills it; its session lasts until it expires. */
   die(): void {
     this.#phase = 'dead';
-    this.#parts.client.leave();
+    this.#options.client.leave();
   }
 
-  /** It stands still, and goes on as if nothing had been. */
+  /** Pauses it; it resumes with its old state. */
   freeze(ms: number): void {
-    this.#parts.client.freeze(ms);
+    this.#options.client.freeze(ms);
   }
 
-  #beat(): void {
-    const { timeline, chance } = this.#parts;
-    timeline.after(LOOK_MS * (0.5 + chance.share()), () => {
+  #tick(): void {
+    const { timeline, random } = this.#options;
+    timeline.after(LOOK_MS * (0.5 + random.fraction()), () => {
       if (!this.isAlive) return;
-      this.#beat();
-      if (this.#parts.client.isFrozen) return;
+      this.#tick();
+      if (this.#options.client.isFrozen) return;
       for (const [namespace, standing] of this.#standings) {
         if (standing.busyUntilMs <= timeline.nowMs) this.#look(namespace, standing);
       }
@@ -126,13 +124,13 @@ export class SimulatedMaster {
     });
   }
 
-  /** Makes what a namespace consists of, the line last: where that is, nothing is missing. */
+  /** Creates the znodes of a namespace. The election directory comes last, so its presence implies the others. */
   #found(namespace: string): void {
     for (const path of [fenceOf(namespace), workOf(namespace), lineOf(namespace)]) this.#create(path, 'persistent');
   }
 
   #step(namespace: string, standing: Standing, line: readonly Candidate[]): void {
-    const { client, timeline, habit } = this.#parts;
+    const { client, timeline, habit } = this.#options;
     const { session } = client;
     const places = line.filter(({ owner }) => owner === session);
     const own = places.at(-1);
@@ -140,7 +138,7 @@ export class SimulatedMaster {
       this.#overtaken(namespace, standing);
       return this.#create(`${lineOf(namespace)}/candidate-`, 'ephemeral_sequential');
     }
-    // An answer that was lost may have left a place behind.
+    // A create whose reply was lost may have left a second candidate.
     for (const { path } of places.slice(0, -1)) this.#delete(path);
     if (places.length > 1) return;
     if (standing.since?.session !== session) standing.since = { session, atMs: timeline.nowMs };
@@ -155,9 +153,9 @@ export class SimulatedMaster {
     else this.#write(namespace, standing, standing.epoch);
   }
 
-  /** It does not lead any more. */
+  /** Handles the loss of leadership. */
   #overtaken(namespace: string, standing: Standing): void {
-    const isConfused = this.#parts.habit.startsWith('confused');
+    const isConfused = this.#options.habit.startsWith('confused');
     if (isConfused && standing.epoch !== undefined) this.#write(namespace, standing, standing.epoch);
     else standing.epoch = undefined;
   }
@@ -176,7 +174,7 @@ export class SimulatedMaster {
   }
 
   #write(namespace: string, standing: Standing, epoch: number): void {
-    const { habit, wrote, timeline } = this.#parts;
+    const { habit, wrote, timeline } = this.#options;
     const version = habit === 'confused-without-fence' ? -1 : epoch;
     const parts = [
       { op: 'check' as const, path: fenceOf(namespace), version },
@@ -192,16 +190,19 @@ export class SimulatedMaster {
   #create(path: string, mode: 'persistent' | 'ephemeral_sequential'): void {
     const { masterId, rank } = this;
     const data = encodePrimary({ masterId, rank, host: 'simulated', pid: 1, since: 0 });
-    this.#parts.client.ask({ op: 'create', body: { path, data, acl: OPEN_ACL, flags: CREATE_FLAGS[mode] } }, () => {});
+    this.#options.client.ask(
+      { op: 'create', body: { path, data, acl: OPEN_ACL, flags: CREATE_FLAGS[mode] } },
+      () => {},
+    );
   }
 
   #delete(path: string): void {
-    this.#parts.client.ask({ op: 'delete', body: { path, version: -1 } }, () => {});
+    this.#options.client.ask({ op: 'delete', body: { path, version: -1 } }, () => {});
   }
 
-  /** What is done with the answer happens only while that is waited for. */
-  #ask<N extends OpName>(standing: Standing, op: N, body: RequestOf<N>, use: (told: Told) => void): void {
-    const { client, timeline } = this.#parts;
+  /** Ignores a reply that arrives after its deadline. */
+  #ask<N extends OpName>(standing: Standing, op: N, body: RequestOf<N>, use: (told: Reply) => void): void {
+    const { client, timeline } = this.#options;
     const untilMs = timeline.nowMs + ANSWER_MS_MAX;
     const isAsked = client.ask({ op, body }, (told) => {
       if (standing.busyUntilMs !== untilMs || !this.isAlive) return;

@@ -1,9 +1,8 @@
 /**
- * Chance that can be repeated: the same seed and purpose give the same numbers, whatever others draw (xoshiro128**, its
- * state filled by splitmix32). Each purpose has a stream of its own, so that a fault that is left out does not change the
- * luck of everybody else.
+ * A seeded random number generator (xoshiro128**, initialised by splitmix32). Each purpose has its own stream, so
+ * removing a fault from a plan does not change the numbers that others draw.
  */
-export class Chance {
+export class SeededRandom {
   #a: number;
   #b: number;
   #c: number;
@@ -18,7 +17,7 @@ export class Chance {
   }
 
   /** A number in [0, 1). */
-  share(): number {
+  fraction(): number {
     const scaled = Math.imul(this.#b, 5);
     const result = Math.imul((scaled << 7) | (scaled >>> 25), 9);
     const shifted = this.#b << 9;
@@ -31,24 +30,24 @@ export class Chance {
     return (result >>> 0) / 4294967296;
   }
 
-  /** A whole number in [from, to]. */
-  whole(from: number, to: number): number {
-    return from + Math.floor(this.share() * (to - from + 1));
+  /** An integer in [from, to]. */
+  integer(from: number, to: number): number {
+    return from + Math.floor(this.fraction() * (to - from + 1));
   }
 
-  /** Whether something happens that happens with this probability. */
+  /** Returns true with the given probability. */
   happens(probability: number): boolean {
-    return this.share() < probability;
+    return this.fraction() < probability;
   }
 
-  /** One of these. */
-  one<T>(these: readonly T[]): T {
-    return these[Math.floor(this.share() * these.length)] as T;
+  /** Picks an item uniformly. */
+  pick<T>(these: readonly T[]): T {
+    return these[Math.floor(this.fraction() * these.length)] as T;
   }
 
-  /** One of these, each as often as its weight says. */
+  /** Picks an item in proportion to its weight. */
   weighted<T>(these: readonly (readonly [T, weight: number])[]): T {
-    let left = this.share() * these.reduce((sum, [, weight]) => sum + weight, 0);
+    let left = this.fraction() * these.reduce((sum, [, weight]) => sum + weight, 0);
     for (const [candidate, weight] of these) {
       left -= weight;
       if (left < 0) return candidate;
@@ -56,9 +55,9 @@ export class Chance {
     return (these[0] as readonly [T, number])[0];
   }
 
-  /** A waiting time of which most are short and few are long, with this mean. */
-  wait(mean: number): number {
-    return -mean * Math.log(1 - this.share());
+  /** An exponentially distributed delay with this mean. */
+  exponential(mean: number): number {
+    return -mean * Math.log(1 - this.fraction());
   }
 }
 

@@ -97,8 +97,8 @@ describe.each([
   test("says what it cannot know without the source's files, and changes nothing in a rehearsal", async () => {
     const { code, stdout, stderr } = await migrate(source, target, ...superUser, '--dry-run');
     expect(code).toBe(1);
-    expect(stderr).toMatch(/20 znodes were taken for persistent: .*--from-data-dir/);
-    expect(stdout).toMatch(/1 ephemerals left out/);
+    expect(stderr).toMatch(/20 znodes were copied as persistent, .*--from-data-dir/);
+    expect(stdout).toMatch(/1 ephemeral znodes skipped/);
     expect(await atTarget.exists('/app')).toBeUndefined();
   });
 
@@ -165,7 +165,7 @@ describe.each([
     const used = (await atTarget.getData(`${quota}/zookeeper_stats`)).data?.toString();
     expect(used).toMatch(/^count=(?!0,)\d+,bytes=(?!0$)\d+$/);
     expect((await migrate(source, target, ...words)).stdout).toMatch(
-      / 0 created .* 0 data and 0 access lists set, 0 deleted/,
+      / 0 created .* 0 data values and 0 ACLs set, 0 deleted/,
     );
   });
 
@@ -194,6 +194,6 @@ describe.each([
     const { code, stdout } = await copying;
     expect({ code, report: JSON.parse(stdout) }).toMatchObject({ code: 0, report: { outcome: 'equal' } });
     const compared = await migrate(source, target, ...superUser, '--path', '/many', '--dry-run', '--verify');
-    expect(compared.stdout).toMatch(/^both sides are equal: \d+ znodes\n$/);
+    expect(compared.stdout).toMatch(/^Source and target are identical: \d+ znodes\n$/);
   }, 120_000);
 });

@@ -112,7 +112,7 @@ void entry0.connect({ conect: 'a typing error' });
   });
 
   test('survives its own demo', async () => {
-    expect(await user.succeed('npx', 'reeve', 'demo')).toContain('Nothing was lost, and nothing was done twice.');
+    expect(await user.succeed('npx', 'reeve', 'demo')).toContain('No task was lost, and none finished twice.');
   });
 });
 

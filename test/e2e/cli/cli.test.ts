@@ -52,7 +52,7 @@ async function processesOf({ connect, dataDir }: Pick<Box, 'connect' | 'dataDir'
 
 test('two that start at the same moment have a web console each', async () => {
   const boxes = await Promise.all([startBox(), startBox()]);
-  const links = () => boxes.flatMap(({ process }) => /in a browser: (\S+)/.exec(process.stdout)?.[1] ?? []);
+  const links = () => boxes.flatMap(({ process }) => /Web console: (\S+)/.exec(process.stdout)?.[1] ?? []);
   await eventually(() => new Set(links()).size === boxes.length, { what: 'each says where its console is' });
   await Promise.all(boxes.map(({ process }) => process.stop(20_000)));
 }, 120_000);
@@ -96,7 +96,7 @@ describe('reeve up', () => {
   test('says so when a command wrote more than is kept', async () => {
     const { stdout, stderr } = await ask('submit', '--wait', '--', 'seq', '5000');
     expect(stdout).toMatch(/^…[\s\S]*\n5000\n$/);
-    expect(stderr).toMatch(/^only the last 8 KiB of its standard output are kept/);
+    expect(stderr).toMatch(/^Only the last 8 KiB of standard output are stored/);
   });
 
   test('says of a task that fails why it did, with exit code 1', async () => {
@@ -134,7 +134,7 @@ describe('reeve up', () => {
   test('gives up waiting in time, with exit code 124', async () => {
     const { code, stderr } = await ask('submit', 'nobodyHasThis', '--wait-timeout', '100ms');
     expect(code).toBe(124);
-    expect(stderr).toMatch(/task [0-9a-f-]{36} has not ended within 100 ms, and goes on/);
+    expect(stderr).toMatch(/Timed out after 100 ms; task [0-9a-f-]{36} will continue/);
     const told = await ask('submit', 'nobodyHasThis', '--wait-timeout', '100ms', '--json');
     expect(JSON.parse(told.stderr)).toMatchObject({ error: { taskId: expect.stringMatching(/^[0-9a-f-]{36}$/) } });
   });
@@ -148,7 +148,7 @@ describe('reeve up', () => {
     });
     const worker = await startProcess(reeve('worker', '--handlers', handlers, '--queues', 'reports'), {
       env,
-      ready: /takes tasks from/,
+      ready: /started, connected to/,
     });
     await eventually(() => waiting.stderr.includes('waits: no worker of queue reports runs commands'), {
       what: 'the new reason is told',
@@ -229,7 +229,7 @@ describe('reeve up', () => {
     const { stdout } = await ask('masters', '--json');
     const { pid } = JSON.parse(stdout) as { pid: number };
     process.kill(pid, 'SIGKILL');
-    await box.process.line(/master-1 is started again/);
+    await box.process.line(/master-1 restarted/);
     await eventually(async () => (await ask('masters', '--json')).stdout.includes('"role":"primary"'), {
       what: 'a master is primary again',
       deadlineMs: 15_000,
@@ -273,7 +273,7 @@ describe('without a coordinator', () => {
     ];
     for (const { code, stderr } of await Promise.all(commands.map((words) => run(words, { connect })))) {
       expect(code).toBe(4);
-      expect(stderr).toContain(`no coordinator answers at ${connect}`);
+      expect(stderr).toContain(`Cannot reach a coordinator at ${connect}`);
       expect(stderr).toContain('reeve up');
       expect(stderr.trim().split('\n').length).toBeLessThanOrEqual(2);
     }
@@ -288,7 +288,7 @@ describe('the demo', () => {
       ready: /submitted \d+ tasks/,
       readyDeadlineMs: 60_000,
     });
-    const connect = /serve at (\S+);/.exec(demo.stdout)?.[1] ?? '';
+    const connect = /ready at (\S+);/.exec(demo.stdout)?.[1] ?? '';
     demo.kill('SIGINT');
     expect(await demo.exited).toEqual({ code: 130, signal: null });
     // A worker that is killed while it makes its ledger leaves the directory of it.
@@ -304,18 +304,18 @@ describe('what is wrong on the command line', () => {
     ['a word too many', ['status', 'now'], 'too many arguments'],
     ['a missing id', ['tasks', 'get'], "missing required argument 'id'"],
     ['no id at all', ['tasks', 'get', 'x'], '"x" is not a task id'],
-    ['a wrong duration', ['submit', 'a', '--delay', 'soon'], '"soon" is not a duration'],
+    ['a wrong duration', ['submit', 'a', '--delay', 'soon'], 'Invalid duration "soon"'],
     ['a wrong number', ['submit', 'a', '--priority', 'high'], 'between -1000 and 1000'],
     ['a wrong state', ['tasks', 'list', '--state', 'done'], 'waiting, running, succeeded'],
     ['a payload that is no JSON', ['submit', 'a', '--payload', '{a:1}'], '--payload is not JSON'],
-    ['a payload that is not there', ['submit', 'a', '--payload', '@/no/such'], 'cannot read the payload'],
-    ['nothing to submit', ['submit'], 'nothing to submit'],
-    ['no command after the dashes', ['submit', '--'], 'no command after "--"'],
-    ['a handler and a command', ['submit', 'a', '--', 'ls'], 'there is a command as well'],
-    ['once and retries', ['submit', 'a', '--once', '--retries', '1'], 'contradict'],
-    ['a file and a handler', ['submit', 'a', '--from', 'b'], '--from takes the place'],
+    ['a payload that is not there', ['submit', 'a', '--payload', '@/no/such'], 'Cannot read the payload'],
+    ['nothing to submit', ['submit'], 'Nothing to submit'],
+    ['no command after the dashes', ['submit', '--'], 'Missing command after "--"'],
+    ['a handler and a command', ['submit', 'a', '--', 'ls'], 'Cannot submit both'],
+    ['once and retries', ['submit', 'a', '--once', '--retries', '1'], 'cannot be combined'],
+    ['a file and a handler', ['submit', 'a', '--from', 'b'], '--from cannot be combined'],
     ['a file that is not there', ['submit', '--from', '/no/such'], 'cannot read /no/such'],
-    ['a worker that runs nothing', ['worker'], 'nothing that this worker could run'],
+    ['a worker that runs nothing', ['worker'], 'has nothing to run'],
     ['a coordinator without a place', ['coordinator'], '--data-dir'],
     ['a log level that is none', ['status', '--log-level', 'loud'], 'debug, info'],
   ])('%s is answered in one or two lines, with exit code 2', async (_what, words, message) => {

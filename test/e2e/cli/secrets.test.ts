@@ -42,7 +42,7 @@ describe('a mistake on the command line is explained without repeating what may 
     ['is not KEY=VALUE', ['config', 'set', 'password=', SECRET], {}],
     ['access list', ['znode', 'create', '/x', '--acl', `digest:me:${SECRET}`], {}],
     ['probe', ['service', 'register', 's', '--address', 'AT', '--probe', `ftp://me:${SECRET}@AT`], {}],
-    ['"mysql…" cannot be run', ['lock', 'x', '--', `mysql -p${SECRET}`], {}],
+    ['Cannot run "mysql…"', ['lock', 'x', '--', `mysql -p${SECRET}`], {}],
   ])('%s: %j %j', async (says, words, env) => {
     const { code, said } = await run(words, env);
     expect(code).not.toBe(0);
@@ -62,9 +62,9 @@ describe('a mistake on the command line is explained without repeating what may 
 
 test('the log of a worker names the program of a failed command, and nothing that stood behind it', async () => {
   const worker = await startProcess(reeve('worker', '--commands', '--connect', engine.address), {
-    ready: /takes tasks/,
+    ready: /started, connected to/,
   });
-  await startProcess(reeve('master', '--connect', engine.address), { ready: /stands for primary/ });
+  await startProcess(reeve('master', '--connect', engine.address), { ready: /started, connected to/ });
   const lines = [
     [['--shell', `: ${SECRET}; exit 3`], 'the shell line exited with code 3'],
     [['--', 'ls', `/${SECRET}`], '"ls" exited with code 2'],

@@ -72,17 +72,17 @@ describe('reeve console', () => {
   });
 
   test('refuses what would send keys in the clear, and files that hold no key', async () => {
-    expect(await refusal('--host', '*')).toMatch(/other machines would send their keys in the clear.*--plain/s);
+    expect(await refusal('--host', '*')).toMatch(/API keys would be sent unencrypted.*--plain/s);
     const file = join(temporaryDirectory(), 'notes');
     writeFileSync(file, 'buy milk\n');
-    expect(await refusal('--key-file', file)).toMatch(/notes cannot be used: it holds no secret of a console/);
-    expect(await refusal('--public-url', 'reeve.example.com')).toMatch(/is no address of a console/);
+    expect(await refusal('--key-file', file)).toMatch(/notes: it does not contain a console secret/);
+    expect(await refusal('--public-url', 'reeve.example.com')).toMatch(/Invalid console URL/);
   });
 
   test('refuses origins that are none or that others can pretend to be, and a name that nobody may say', async () => {
     for (const origin of ['*', 'http://app.example.com', 'https://app.example.com/page'])
-      expect(await refusal('--allow-origin', origin)).toContain('is no origin of pages');
-    expect(await refusal('--behind-proxy', 'proxy.internal')).toMatch(/is no address.*10\.0\.0\.5/s);
+      expect(await refusal('--allow-origin', origin)).toContain('Invalid origin');
+    expect(await refusal('--behind-proxy', 'proxy.internal')).toMatch(/Invalid proxy address.*10\.0\.0\.5/s);
     expect(await refusal('--user-header', 'Remote-User')).toContain('Add --behind-proxy');
   });
 });

@@ -176,7 +176,7 @@ describe('a restored coordinator', () => {
 });
 
 describe('reeve coordinator inspect', () => {
-  test('shows where a log is damaged, and that a start would refuse it', async () => {
+  test('shows where a log is damaged, and that start-up would fail it', async () => {
     const data = join(temporaryDirectory(), 'data');
     const { process, servers } = await serve('--data-dir', data);
     const writer = await client(servers);
@@ -193,7 +193,7 @@ describe('reeve coordinator inspect', () => {
     expect(stdout).toMatch(/create {2}\/n1 {2}persistent/);
     expect(stdout).not.toMatch(/\/n19/);
     expect(stdout).toMatch(/^damaged: \S+ at byte \d+: a batch is broken/m);
-    expect(stdout).toMatch(/^a start would refuse: /m);
+    expect(stdout).toMatch(/^start-up would fail: /m);
   });
 });
 
@@ -211,8 +211,8 @@ describe('reeve migrate between two coordinators', () => {
     const words = ['migrate', ...sides, '--from-data-dir', join(directory, 'a'), '--verify'];
     const child = new TestProcess(reeve(...words), { env: { NO_COLOR: '1' } });
     expect(await child.exited).toEqual({ code: 0, signal: null });
-    expect(child.stdout).toMatch(/^4 znodes, 3 created \(1 containers, 0 with a time to live\)/);
-    expect(child.stdout).toMatch(/^both sides are equal: 4 znodes$/m);
+    expect(child.stdout).toMatch(/^4 znodes, 3 created \(1 containers, 0 with a TTL\)/);
+    expect(child.stdout).toMatch(/^Source and target are identical: 4 znodes$/m);
     const reader = await client(target.servers);
     expect(await reader.getChildren('/a')).toEqual(['b']);
   });
@@ -239,6 +239,6 @@ describe('reeve migrate between two coordinators', () => {
     const again = await serve('--data-dir', join(directory, 'b'));
     const going = new TestProcess(reeve(...words, '--to', again.servers, '--continue', '--verify'), {});
     expect(await going.exited).toEqual({ code: 0, signal: null });
-    expect(going.stdout).toMatch(/^both sides are equal: 20002 znodes$/m);
+    expect(going.stdout).toMatch(/^Source and target are identical: 20002 znodes$/m);
   }, 60_000);
 });

@@ -63,8 +63,8 @@ async function run(words: readonly string[], env: Readonly<Record<string, string
 
 describe('over TLS with certificates on both sides', () => {
   test('a task goes from a command to a master, a worker and back', async () => {
-    await startProcess(reeve('master', ...files()), { ready: /stands for primary/ });
-    await startProcess(reeve('worker', '--commands', ...files()), { ready: /takes tasks/ });
+    await startProcess(reeve('master', ...files()), { ready: /started, connected to/ });
+    await startProcess(reeve('worker', '--commands', ...files()), { ready: /started, connected to/ });
     const { code, stdout } = await run(['submit', '--wait', ...files(), '--', 'echo', 'by TLS']);
     expect({ code, stdout }).toEqual({ code: 0, stdout: 'by TLS\n' });
   }, 60_000);
@@ -81,10 +81,10 @@ describe('over TLS with certificates on both sides', () => {
 
   test('a command that cannot connect says why', async () => {
     const cases: readonly (readonly [words: readonly string[], says: RegExp])[] = [
-      [['--tls-ca', authority.cert], /no coordinator answers/],
-      [['--tls-ca', alice.cert], /One is there, but TLS failed: .*certificate/],
-      [['--tls-key', alice.key], /Give both --tls-cert and --tls-key/],
-      [['--tls-ca', '/nowhere/ca.pem'], /--tls-ca \/nowhere\/ca.pem cannot be read/],
+      [['--tls-ca', authority.cert], /Cannot reach a coordinator/],
+      [['--tls-ca', alice.cert], /The server is reachable, but TLS failed: .*certificate/],
+      [['--tls-key', alice.key], /Pass both --tls-cert and --tls-key/],
+      [['--tls-ca', '/nowhere/ca.pem'], /Cannot read --tls-ca \/nowhere\/ca.pem/],
     ];
     const said = cases.map(async ([words, says]) => {
       const { code, stderr } = await run(['status', '--connect', secure, ...words]);

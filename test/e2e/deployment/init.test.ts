@@ -23,8 +23,8 @@ test('each machine gets a folder of its own, and nobody else reads what is secre
 
 test.each([
   ['a folder that has something in it', 'a,b,c', { code: 5, stderr: /is not empty/ }],
-  ['a machine named twice', 'a,b,a', { code: 2, stderr: /a host is named twice/ }],
-  ['what is no name of a machine', 'a,../b', { code: 2, stderr: /"\.\.\/b" is no name/ }],
+  ['a machine named twice', 'a,b,a', { code: 2, stderr: /lists a host twice/ }],
+  ['what is no name of a machine', 'a,../b', { code: 2, stderr: /Invalid host name .*"\.\.\/b"/ }],
 ])(
   '%s is refused',
   async (_, hosts, { code, stderr }) => {

@@ -120,7 +120,7 @@ describe('masters and workers', () => {
     const both = () => Promise.all([health(master), health(worker)]);
     expect(await both()).toEqual(['200 ok', '200 ok']);
     await engine.kill();
-    const away = '503 no session with a coordinator';
+    const away = '503 not connected to a coordinator';
     await eventually(async () => (await both()).join() === `${away},${away}`, { what: 'both say that they are away' });
     await engine.start();
     await eventually(async () => (await both()).join() === '200 ok,200 ok', { what: 'both are healthy again' });

@@ -133,7 +133,7 @@ test(
     const same = await stage.run('agent', '--host', 'h9', '--data-dir', stage.directoryOf('h3'));
     expect(same).toMatchObject({
       exit: { code: 5 },
-      stderr: expect.stringMatching(/another agent, process \d+, uses/),
+      stderr: expect.stringMatching(/Another agent \(pid \d+\) is using/),
     });
     await stage.lose('h3');
     await twin.line(/"agent_registered"/, 40_000);

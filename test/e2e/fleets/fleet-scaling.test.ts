@@ -59,7 +59,7 @@ test(
     const waits = await stage.until(
       'patient',
       'the old ones wait',
-      (workers) => workers.filter(({ reason = '' }) => reason.includes('may run only once')).length === 2,
+      (workers) => workers.filter(({ reason = '' }) => reason.includes('at-most-once')).length === 2,
     );
     expect(waits).toHaveLength(3);
     writeFileSync(release, '');
@@ -98,7 +98,7 @@ test(
     await eventually(isMoved, { what: 'all run on the other host', deadlineMs: 30_000 });
     expect(fewest).toBe(2);
     // There is nowhere left to go.
-    expect((await stage.run('hosts', 'drain', 'h2')).stderr).toMatch(/^No other host takes workers/);
+    expect((await stage.run('hosts', 'drain', 'h2')).stderr).toMatch(/^No other host can run/);
     expect((await stage.run('hosts', 'resume', 'h1', 'h2')).exit.code).toBe(0);
     await stage.run('fleet', 'scale', 'moving', '4');
     const isSpread = (workers: readonly { host: string; phase: string }[]) =>

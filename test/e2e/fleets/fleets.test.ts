@@ -72,14 +72,14 @@ test(
     await followed.line(/0 of 1 healthy/);
     followed.kill('SIGINT');
     expect(await followed.exited).toMatchObject({ code: 130 });
-    expect(followed.stderr).toMatch(/The roll goes on/);
+    expect(followed.stderr).toMatch(/The rollout continues/);
     await stage.until('saved', 'its worker is healthy', ([worker]) => worker?.phase === 'healthy');
     const yaml = `fleet: saved\nhandlers: [handlers.mjs]\nrelease: ${release}\nroll: {healthyMs: 200, deadlineMs: 20s}\n`;
     const file = join(temporaryDirectory(), 'größe.yaml');
     for (const bytes of [`\uFEFF${yaml.replaceAll('\n', '\r\n')}`, Buffer.from(`\uFEFF${yaml}`, 'utf16le')]) {
       writeFileSync(file, bytes);
       const again = await stage.run('fleet', 'apply', file);
-      expect([again.exit.code, again.stdout]).toEqual([0, 'saved  is as the file says\n']);
+      expect([again.exit.code, again.stdout]).toEqual([0, 'saved  unchanged\n']);
     }
   },
   TEST_MS,

@@ -69,7 +69,10 @@ describe('reeve config', () => {
       name: 'Jane Doe',
       tags: ['a'],
     });
-    expect(await config('delete', 'billing')).toMatchObject({ code: 2, stderr: expect.stringContaining('Add -r') });
+    expect(await config('delete', 'billing')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('--recursive'),
+    });
     await done(['delete', 'billing/tags']);
     expect((await config('list')).stdout.split('\n').slice(1, -1)).toEqual([
       'billing/limits/max        1  5',
@@ -118,7 +121,7 @@ describe('reeve config', () => {
     await done(['set', 'billing/max=2', '--label', 'zone=a', '-m', 'try']);
     await one.line(/billing\/max: 1 -> 2/);
     const halfway = async () => (await config('rollout', 'status', 'billing/max')).stdout;
-    await eventually(async () => (await halfway()).includes('1 of 1 follower that it reaches have it, of 2 in all'), {
+    await eventually(async () => (await halfway()).includes('Applied by 1 of 1 targeted subscriber (2 in total)'), {
       what: 'one of two has it',
       deadlineMs: 15_000,
     });
@@ -176,7 +179,7 @@ describe('reeve config', () => {
       what: 'the daemon has read it',
     });
     await done(['set', 'web/name=a"b']);
-    await eventually(() => exec.stderr.includes('the check has failed'), {
+    await eventually(() => exec.stderr.includes('--check command failed'), {
       what: 'it was refused',
       deadlineMs: 15_000,
     });
@@ -206,11 +209,11 @@ describe('reeve config', () => {
   test.each([
     ['an assignment that is none', ['set', 'x'], 'not KEY=VALUE'],
     ['a key that is none', ['set', 'a//b=1'], 'Invalid config key'],
-    ['a share that is none', ['set', 'a=1', '--share', '0.1'], 'is not a share'],
-    ['a signal without a file', ['exec', 'a', '--signal', 'HUP', '--', 'true'], '--signal goes with --out'],
-    ['no command', ['exec', 'a'], 'no command'],
-    ['the schema of the platform', ['schema', 'delete', 'queues'], 'Reeve itself'],
-    ['no stage', ['rollout', 'advance', 'a'], 'no stage'],
+    ['a share that is none', ['set', 'a=1', '--share', '0.1'], 'Invalid percentage'],
+    ['a signal without a file', ['exec', 'a', '--signal', 'HUP', '--', 'true'], '--signal requires --out'],
+    ['no command', ['exec', 'a'], 'No command'],
+    ['the schema of the platform', ['schema', 'delete', 'queues'], 'built in'],
+    ['no stage', ['rollout', 'advance', 'a'], 'No rollout stage'],
   ])(
     '%s is wrong usage',
     async (_what, words, message) => {

@@ -69,9 +69,9 @@ describe('reeve lock', () => {
       ended(run('lock', 'a/b', '--', 'true')),
       ended(run('lock', '--revoke', name, '--', 'true')),
     ]);
-    expect(both).toMatchObject({ code: 2, stderr: expect.stringContaining('run no command') });
-    expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining('there is no command to run') });
-    expect(unknown).toMatchObject({ code: 127, stderr: expect.stringContaining('"no-such-command" cannot be run') });
+    expect(both).toMatchObject({ code: 2, stderr: expect.stringContaining('cannot be combined with a command') });
+    expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining('No command to run') });
+    expect(unknown).toMatchObject({ code: 127, stderr: expect.stringContaining('Cannot run "no-such-command"') });
     expect(notRun).toMatchObject({ code: 126 });
     expect(wrong).toMatchObject({ code: 2, stderr: expect.stringContaining('"a/b" is not a name') });
     await stands(0, `locks/${name}`);
@@ -93,8 +93,11 @@ describe('reeve lock', () => {
       ended(run('lock', '--try', '--quiet', name, '--', 'true')),
     ]);
     const who = `held by .*, process ${holder.pid}`;
-    expect(tried).toMatchObject({ code: 124, stderr: expect.stringMatching(`the lock "${name}" is not free: ${who}`) });
-    expect(waited).toMatchObject({ code: 124, stderr: expect.stringMatching(`not obtained in time: ${who}`) });
+    expect(tried).toMatchObject({ code: 124, stderr: expect.stringMatching(`Cannot acquire lock "${name}": ${who}`) });
+    expect(waited).toMatchObject({
+      code: 124,
+      stderr: expect.stringMatching(`Timed out waiting for lock "${name}": ${who}`),
+    });
     expect(quiet).toEqual({ code: 124, stdout: '', stderr: '' });
     const shown = await ended(run('lock', '--who', '--json', name));
     expect(JSON.parse(shown.stdout)).toMatchObject({ role: 'holds', pid: holder.pid });
@@ -182,11 +185,11 @@ describe('without a coordinator', () => {
     expect(await ended(holder)).toEqual({
       code: 6,
       stdout: expect.stringMatching(/^begins \d+\nends\n$/),
-      stderr: expect.stringContaining(`the lock "${name}" was lost, and the command ended`),
+      stderr: expect.stringContaining(`Lost lock "${name}" and stopped the command`),
     });
     expect(await ended(runThere('lock', '--session-timeout', '1s', name, '--', 'true'))).toMatchObject({
       code: 4,
-      stderr: expect.stringContaining('no coordinator answers'),
+      stderr: expect.stringContaining('Cannot reach a coordinator'),
     });
     await other.start();
   });
@@ -195,7 +198,7 @@ describe('without a coordinator', () => {
     const leader = runThere('elect', ...LONG, name, '--', 'sh', '-c', PATIENT);
     await leader.line(/begins/);
     await other.kill();
-    await leader.line(/no longer elected/);
+    await leader.line(/Lost leadership/);
     await other.start();
     await leader.line(/begins \d+\nends\nbegins \d+/);
     tell(leader, 'SIGINT');

@@ -50,14 +50,18 @@ describe('reeve queue', () => {
   const stats = () => new Queue(witness, { path: `${root}/queues/mails` }).stats();
 
   test('prints what was put, the most urgent first, and says when there is nothing', async () => {
-    expect(await run(['queue', 'put', 'mails', 'a', 'b'])).toEqual({ code: 0, stdout: '', stderr: 'put 2 items\n' });
+    expect(await run(['queue', 'put', 'mails', 'a', 'b'])).toEqual({
+      code: 0,
+      stdout: '',
+      stderr: 'Enqueued 2 items\n',
+    });
     expect(await run(['queue', 'put', 'mails', '--priority', '1'], 'now')).toMatchObject({ code: 0 });
     expect(await run(['queue', 'take', 'mails', '--count', '2'])).toEqual({ code: 0, stdout: 'now\na\n', stderr: '' });
     const { stdout } = await run(['queue', 'take', '--json', 'mails']);
     expect(JSON.parse(stdout)).toMatchObject({ data: 'b', priority: 100, attempts: 1 });
     expect(await run(['queue', 'take', '--try', 'mails'])).toMatchObject({
       code: 124,
-      stderr: expect.stringContaining('had nothing now'),
+      stderr: expect.stringContaining('No item was available'),
     });
   });
 
@@ -87,7 +91,7 @@ describe('reeve queue', () => {
     expect(await run([...take, work])).toMatchObject({
       code: 7,
       stdout: 'x 1\n',
-      stderr: expect.stringContaining('is back in the queue'),
+      stderr: expect.stringContaining('item requeued'),
     });
     expect(await run([...take, work])).toMatchObject({ code: 7, stdout: 'x 2\n' });
     expect(await stats()).toMatchObject({ ready: 0, taken: 0 });
@@ -119,17 +123,15 @@ describe('reeve queue', () => {
     const put = ['queue', 'put', '--limit', '1', 'mails'];
     expect(await run([...put, '--try', 'x'])).toMatchObject({ code: 5, stderr: expect.stringContaining('no room') });
     expect(await run([...put, '--timeout', '50ms', 'x'])).toMatchObject({ code: 124 });
-    expect((await run(['queue', 'stats', 'mails'])).stdout).toMatch(
-      /^ready {4}0\n.*\ndelayed {2}1, the next one due .*/,
-    );
+    expect((await run(['queue', 'stats', 'mails'])).stdout).toMatch(/^ready {4}0\n.*\ndelayed {2}1, next due .*/);
     expect(await run(['queue', 'take', '--try', 'mails'])).toMatchObject({ code: 124 });
   });
 
   test('says what there is, and what there is not', async () => {
-    expect(await run(['queue', 'ls'])).toMatchObject({ code: 0, stderr: expect.stringContaining('no queues') });
+    expect(await run(['queue', 'ls'])).toMatchObject({ code: 0, stderr: expect.stringContaining('No queues') });
     expect(await run(['queue', 'stats', 'mails'])).toMatchObject({
       code: 3,
-      stderr: expect.stringContaining('no queue'),
+      stderr: expect.stringContaining('not found'),
     });
     await run(['queue', 'put', '--lines', 'mails'], 'a\nb\n');
     expect((await run(['queue', 'ls'])).stdout).toMatch(/^QUEUE .*\nmails +2 +0 +0 +0\n$/);
@@ -146,7 +148,7 @@ describe('reeve barrier', () => {
     await run(['barrier', 'close', 'gate']);
     expect(await run(['barrier', 'wait', '--timeout', '50ms', 'gate'])).toMatchObject({
       code: 124,
-      stderr: expect.stringContaining('is closed'),
+      stderr: expect.stringContaining('Timed out waiting for barrier'),
     });
     const waiting = begin(['barrier', 'wait', 'gate']);
     await run(['barrier', 'open', 'gate']);

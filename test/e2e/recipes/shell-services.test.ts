@@ -47,7 +47,7 @@ describe('reeve service', () => {
 
   /** A `reeve service watch` that has told what there is. */
   function watch(): Promise<TestProcess> {
-    return startProcess(reeve('service', 'watch', service), { env: environment(), ready: /in touch/ });
+    return startProcess(reeve('service', 'watch', service), { env: environment(), ready: / connected/ });
   }
 
   test.each([
@@ -116,7 +116,7 @@ describe('reeve service', () => {
     expect((await run('resolve', service)).code).toBe(3);
     sleeper.kill('SIGCONT');
     await watching.line(/returned {2}10\.0\.0\.1:80/);
-    await sleeper.line(/not registered any more; it will be again\n.*registered 10\.0\.0\.1:80/);
+    await sleeper.line(/registration interrupted; retrying\n.*registered 10\.0\.0\.1:80/);
   });
 
   test('drains at Ctrl-C: callers are told first, and the command ends after the grace', async () => {
@@ -179,9 +179,9 @@ describe('reeve service', () => {
     const running = await register('10.0.0.1:80');
     const watching = await watch();
     await coordinator.kill();
-    await watching.line(/out of touch/);
+    await watching.line(/disconnected/);
     await coordinator.start();
-    await watching.line(/out of touch[^\n]*\n[^\n]*in touch/);
+    await watching.line(/disconnected[^\n]*\n[^\n]* connected/);
     expect((await run('resolve', service)).stdout).toBe('10.0.0.1:80\n');
     await running.stop();
     await watching.line(/gone/);
@@ -194,7 +194,7 @@ describe('reeve service', () => {
       { code: 3, stderr: 'reeve: none: no instances are registered\n' },
     ],
     ['a wait for nothing', ['resolve', 'none', '--wait', '50ms'], { code: 124 }],
-    ['no address', ['register', 'api'], { code: 2, stderr: expect.stringContaining('--address is missing') }],
+    ['no address', ['register', 'api'], { code: 2, stderr: expect.stringContaining('--address is required') }],
     ['a name that is a path', ['register', 'a/b', '--address', 'h:1'], { code: 2 }],
     ['a probe that is none', ['register', 'api', '--address', 'h:1', '--probe', 'often'], { code: 2 }],
     ['a command that is none', ['register', 'api', '--address', 'h:1', '--', 'there-is-none'], { code: 127 }],
@@ -212,6 +212,6 @@ describe('reeve service', () => {
   test('refuses an id that somebody else holds and keeps', async () => {
     await register('10.0.0.1:80', '--id', 'one');
     const rival = await run('register', service, '--address', '10.0.0.2:80', '--id', 'one', '--session-timeout', '2s');
-    expect(rival).toMatchObject({ code: 5, stderr: expect.stringContaining('not registered yet') });
+    expect(rival).toMatchObject({ code: 5, stderr: expect.stringContaining('Not registered yet') });
   });
 });

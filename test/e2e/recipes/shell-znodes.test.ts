@@ -54,10 +54,10 @@ describe('a znode', () => {
     const path = `${root}/a/b`;
     expect(await znode(['create', path, 'one'])).toMatchObject({
       code: 3,
-      stderr: expect.stringContaining(`the parent of ${path} is missing`),
+      stderr: expect.stringContaining(`The parent of ${path} does not exist`),
     });
     expect(await znode(['create', '--parents', path, 'one'])).toMatchObject({ code: 0, stdout: `${path}\n` });
-    expect(await znode(['create', path])).toMatchObject({ code: 5, stderr: expect.stringContaining('there already') });
+    expect(await znode(['create', path])).toMatchObject({ code: 5, stderr: expect.stringContaining('already exists') });
     expect(await znode(['get', path])).toEqual({ code: 0, stdout: 'one', stderr: '' });
     expect(await znode(['set', path, '-'], 'two\n')).toMatchObject({ code: 0, stdout: `${path}  version 1\n` });
     expect(await znode(['set', path, 'three', '--version', '0'])).toMatchObject({ code: 5 });
@@ -73,7 +73,7 @@ describe('a znode', () => {
       code: 0,
       stdout: `${root}/a  2 znodes deleted\n`,
     });
-    expect(await znode(['get', path])).toMatchObject({ code: 3, stderr: `reeve: there is no znode ${path}\n` });
+    expect(await znode(['get', path])).toMatchObject({ code: 3, stderr: `reeve: Znode ${path} not found\n` });
   }, 60_000);
 
   test('holds bytes of any kind, from a file and back', async () => {
@@ -218,7 +218,7 @@ describe('a tree of znodes', () => {
     const whole = readFileSync(file, 'utf8');
     expect(await znode(['import', '-'], whole.slice(0, whole.indexOf('{"kind":"end"')))).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining('cut off'),
+      stderr: expect.stringContaining('truncated'),
     });
     expect(await znode(['import', '-'], 'no export')).toMatchObject({ code: 2 });
   }, 60_000);

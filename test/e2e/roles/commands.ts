@@ -60,10 +60,10 @@ export const PREPARATIONS: readonly string[] = [
 ];
 
 const PROCESSES: readonly CommandRow[] = [
-  ['master', 'mo', '--name of-{role}', { until: /stands for primary/ }],
-  ['worker', 'wo', '--commands --queues nobody --nice 0 --no-logs', { until: /takes tasks/ }],
-  ['agent', 'wo', '--host of-{role} --data-dir {files}/{role} --listen 127.0.0.1', { until: /runs what fleets want/ }],
-  ['console', ALL, '--port 0', { until: /may only look/ }],
+  ['master', 'mo', '--name of-{role}', { until: /started, connected to/ }],
+  ['worker', 'wo', '--commands --queues nobody --nice 0 --no-logs', { until: /started, connected to/ }],
+  ['agent', 'wo', '--host of-{role} --data-dir {files}/{role} --listen 127.0.0.1', { until: /started, connected to/ }],
+  ['console', ALL, '--port 0', { until: /Read-only/ }],
   ['console link', 'o'],
   ['coordinator status', `-${ALL}`],
   ['migrate', 'o', '--from {connect} --to {connect} --path /reeve/locks --dry-run --verify', { refusal: /--to-auth/ }],
@@ -178,7 +178,7 @@ const CONFIGURATION: readonly CommandRow[] = [
 const DISCOVERY: readonly CommandRow[] = [
   ['service register', 'wo', 'web --address 127.0.0.1:80', { until: /registered/ }],
   ['service list', ALL],
-  ['service watch', ALL, 'web', { until: /in touch/ }],
+  ['service watch', ALL, 'web', { until: / connected/ }],
   ['service resolve', ALL, 'web', { exitCode: 3 }],
 ];
 

@@ -36,7 +36,7 @@ describe('reeve namespaces', () => {
       stdout: 'images  created\n',
     });
     const words = ['-n', 'images', 'worker', '--connect', coordinator.address, ...root, '--commands'];
-    const worker = await startProcess(command(...words), { ready: /takes tasks/ });
+    const worker = await startProcess(command(...words), { ready: /started, connected to/ });
     const hello = await run(...root, '-n', 'images', 'submit', '--wait', '--', 'sh', '-c', 'echo $REEVE_NAMESPACE');
     expect(hello).toMatchObject({ code: 0, stdout: 'images\n' });
     expect((await run(...root, 'status')).stdout).toMatch(/tasks +none.*NAMESPACE.*default +m.*images +m/s);

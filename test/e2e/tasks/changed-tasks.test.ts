@@ -86,7 +86,7 @@ describe('a change of many tasks from the shell', () => {
     });
     broken.kill('SIGINT');
     expect((await broken.exited).code).toBe(130);
-    const [, done] = /^cancelled (\d+) of 60 tasks; the same command goes on with the rest$/m.exec(broken.stderr) ?? [];
+    const [, done] = /^cancelled (\d+) of 60 tasks; run the same command again to continue$/m.exec(broken.stderr) ?? [];
     expect(Number(done)).toBeGreaterThan(0);
     const whole = await give(...words, '--json');
     expect(lastOf(whole.stdout)).toMatchObject({ done: 60 - Number(done), tasks: 60 - Number(done) });
@@ -105,10 +105,10 @@ describe('a change of many tasks from the shell', () => {
   });
 
   test.each([
-    [['retry'], /does not say which tasks/],
-    [['retry', '--state', 'failed'], /nobody is there to be asked: nothing was changed\nAdd --yes/],
-    [['delete', '--since', 'soon', '--yes'], /"soon" is not a time/],
-    [['delete', '01a1f9d8-ea13-7650-9fc1-40191144f53a', '--dry-run'], /do not go together/],
+    [['retry'], /No tasks were selected/],
+    [['retry', '--state', 'failed'], /nothing was changed\nPass --yes/],
+    [['delete', '--since', 'soon', '--yes'], /Invalid time "soon"/],
+    [['delete', '01a1f9d8-ea13-7650-9fc1-40191144f53a', '--dry-run'], /cannot be combined/],
   ])('%j is refused, with a reason', async (words, reason) => {
     const { code, stderr } = await give(...words);
     expect([code, stderr]).toEqual([2, expect.stringMatching(reason)]);

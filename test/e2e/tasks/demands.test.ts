@@ -77,8 +77,8 @@ test('a task that no worker can run waits, and status names what none offers', a
 
 test.each([
   [['--on', 'zone'], 'NAME=VALUE'],
-  [['--on', 'zone=a', '--on', 'zone=b'], 'It has zone=a already, and no worker has both.'],
-  [['--memory', 'much'], '"much" is no amount of memory. Say it like 512M or 8G.'],
+  [['--on', 'zone=a', '--on', 'zone=b'], 'zone=a is already set'],
+  [['--memory', 'much'], 'Invalid memory size "much"'],
   [['--memory', '0'], '"0" is not between 1M and 1048576M'],
 ])('submit %j is refused: %s', async (options, message) => {
   const { code, stderr } = await run('submit', ...options, '--', 'true');

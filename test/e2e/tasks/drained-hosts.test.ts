@@ -42,7 +42,7 @@ describe('a drained host', () => {
     const running = await submit('wait');
     await eventually(async () => (await it.ask(`/tasks/${running}`)).state === 'running', { what: 'it runs' });
     expect(await run('hosts', 'drain', host, '--reason', 'new disk')).toBe(
-      `${host}  is drained: its workers take nothing new\n`,
+      `${host}  drained; its workers take no new tasks\n`,
     );
     expect(await run('hosts', 'list')).toMatch(/ \d+ .*drained by .+@.+: new disk/);
     // It may be given one more before the primary has heard of it.
@@ -57,7 +57,7 @@ describe('a drained host', () => {
     open.resolve();
     expect(await it.ask(`/tasks/${running}?waitMs=20000`)).toMatchObject({ state: 'succeeded' });
     expect(await it.ask(`/tasks/${waiting}`)).toMatchObject({ state: 'waiting' });
-    expect(await run('hosts', 'resume', host)).toBe(`${host}  takes tasks again\n`);
+    expect(await run('hosts', 'resume', host)).toBe(`${host}  resumed\n`);
     expect(await it.ask(`/tasks/${waiting}?waitMs=20000`)).toMatchObject({ state: 'succeeded' });
   });
 

@@ -61,7 +61,7 @@ describe('a paused handler', () => {
     expect((await run('handlers', 'resume', 'add')).stdout).toBe('add  resumed\n');
     expect(await it.ask(`/tasks/${waiting}?waitMs=20000`)).toMatchObject({ state: 'succeeded' });
     expect((await run('handlers', 'resume', 'add')).stdout).toBe('add  was not paused\n');
-    expect((await run('handlers', 'pause', 'dad')).stderr).toMatch(/^No worker has a handler dad at present/);
+    expect((await run('handlers', 'pause', 'dad')).stderr).toMatch(/^No worker has loaded handler dad/);
   });
 
   test('can be paused over HTTP, by whoever may, and that is told', async () => {

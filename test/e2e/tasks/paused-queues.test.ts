@@ -65,7 +65,7 @@ describe('a paused queue', () => {
 
   test('is late when its oldest task has waited longer than was wished, on the first page and for whoever is told', async () => {
     await run('queues', 'set', 'default', '--limit', '0', '--late', '1s');
-    expect(await run('queues', 'list')).toMatch(/LATE AFTER.*\n.*default +0 +0 +0 +1\.0 s/);
+    expect(await run('queues', 'list')).toMatch(/LATENCY ALERT.*\n.*default +0 +0 +0 +1\.0 s/);
     const held = await submit('add');
     const late = async () => (await it.ask<Overview>('/overview')).problems.filter(({ code }) => code === 'late');
     await eventually(async () => (await late()).length > 0, { what: 'it is late' });

@@ -45,7 +45,7 @@ describe.each([
     process.kill(box.pid as number, 'SIGINT');
     expect(await box.exited).toEqual({ code: 0, signal: null });
     expect(performance.now() - at).toBeLessThan(STOP_MS_MAX);
-    expect(box.stderr).not.toMatch(/no coordinator answers|has not started/);
+    expect(box.stderr).not.toMatch(/Cannot reach a coordinator|failed to start/);
     expect(started.filter(isAlive)).toEqual([]);
   });
 
@@ -84,7 +84,7 @@ test('a process of reeve up that alone is told to stop does so, and is started a
   const masters = await startProcess(reeve('masters', '--connect', connect, '--json'));
   const [, pid] = await masters.line(/"pid":(\d+)/);
   process.kill(Number(pid), 'SIGTERM');
-  await box.line(/master-1 is started again/);
+  await box.line(/master-1 restarted/);
 });
 
 test.each([['master'], ['worker', '--commands']])(

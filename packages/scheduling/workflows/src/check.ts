@@ -1,6 +1,6 @@
 import { CodedError, nearest } from '@reeve/base';
 import * as z from 'zod';
-import { circleIn, parentsIn } from './order.ts';
+import { circleIn, parentsIn } from './dependencies.ts';
 import { headOf, headsIn, isReference } from './reference.ts';
 import { payloadIn } from './step-task.ts';
 import { NAME, NAME_RULE, STEPS_MAX, type Step, type Workflow, type WorkflowRun } from './workflow.ts';

@@ -1,6 +1,6 @@
 import type { Outcome, TaskId } from '@reeve/tasks';
-import { isBad, type SkipReason, type StepEnd } from './course.ts';
-import { parentsIn } from './order.ts';
+import { isBad, type SkipReason, type StepEnd } from './workflow-state.ts';
+import { parentsIn } from './dependencies.ts';
 import type { StepName, Workflow } from './workflow.ts';
 
 /** What is known of a task of a workflow. */

@@ -1,4 +1,4 @@
-import { parentsIn } from './order.ts';
+import { parentsIn } from './dependencies.ts';
 import { peek, type Scope, withoutLastBreak } from './reference.ts';
 import type { Condition, Step, StepName, Workflow } from './workflow.ts';
 

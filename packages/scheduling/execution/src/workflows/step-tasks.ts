@@ -2,7 +2,7 @@ import { type Deferred, deferred } from '@reeve/base';
 import { childId } from '@reeve/sdk/child-tasks';
 import { type ChildPlacement, type ChildRequest, ReeveError, type TaskReport } from '@reeve/sdk/in-handler';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
-import type { Asker } from './asker.ts';
+import type { Asker } from './retrying-requester.ts';
 
 /** The workflow whose tasks these are. */
 export interface Owner {

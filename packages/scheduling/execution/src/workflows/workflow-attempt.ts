@@ -18,8 +18,8 @@ import {
   type WorkflowRun,
 } from '@reeve/workflows';
 import { type AttemptResult, abortError, failed } from '../attempt/attempt-result.ts';
-import { type Ask, Asker } from './asker.ts';
-import { eachItem, type ItemEnd } from './each-item.ts';
+import { type Ask, Asker } from './retrying-requester.ts';
+import { eachItem, type ItemEnd } from './fan-out.ts';
 import { type Owner, StepTasks, type Wanted } from './step-tasks.ts';
 
 /** What an attempt at a workflow is made of. */

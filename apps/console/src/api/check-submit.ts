@@ -1,7 +1,7 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { ReeveError, type TaskRequest } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { buildSpec, checkedWorkflow } from '@reeve/sdk/requests';
+import { buildSpec, listStepRequests, type StepRequest } from '@reeve/sdk/requests';
 import { readKeys, TaskStore } from '@reeve/task-store';
 import { parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
 import { type Caller, requireAllQueues, requireOpenQueue, requireQueue, requireRight } from './caller.ts';
@@ -25,16 +25,19 @@ export async function checkSubmit(asked: SubmitContext, request: TaskRequest, de
   // Submitting a workflow requires the rights to submit each of its steps.
   const steps = depth < DEPTH_MAX ? await listStepTasks(name, request) : undefined;
   if (steps === undefined) requireUnrestricted(caller);
-  for (const step of steps ?? []) await checkSubmit(asked, step, depth + 1);
+  for (const { request: step, hasDynamicUniqueKey } of steps ?? []) {
+    // A key that is computed later could replace a task in any queue.
+    if (hasDynamicUniqueKey && buildSpec(step, 0).unique?.ifTaken === 'replace') requireAllQueues(caller);
+    await checkSubmit(asked, step, depth + 1);
+  }
 }
 
 /** Returns a workflow's tasks, or `undefined` if they are unknown. A nested workflow may be computed at run time. */
-async function listStepTasks(name: string, request: TaskRequest): Promise<readonly TaskRequest[] | undefined> {
+async function listStepTasks(name: string, request: TaskRequest): Promise<readonly StepRequest[] | undefined> {
   const payload = 'handler' in request ? request.payload : undefined;
   const given = typeof payload === 'object' && payload !== null && 'workflow' in payload ? payload.workflow : undefined;
   try {
-    const { steps } = await checkedWorkflow(name, given);
-    return Object.values(steps).map(({ task }) => task as unknown as TaskRequest);
+    return await listStepRequests(name, given);
   } catch (error) {
     if (error instanceof ReeveError && error.code === 'invalid_task') return undefined;
     throw error;

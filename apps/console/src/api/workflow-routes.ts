@@ -10,12 +10,11 @@ import * as answers from './answers.ts';
 import { describe, taskToChange } from './asked-task.ts';
 import { authorField } from './author-field.ts';
 import { authorOf, within } from './caller.ts';
-import { checked } from './checked.ts';
 import { SHARED_HEADER } from './freshness.ts';
 import { reportFor } from './hidden.ts';
 import { type ApiRoute, route } from './route.ts';
 import { KEY_HEADER, submitByKey } from './submit-task.ts';
-import { schemaOfTask, taskOptions } from './task-request.ts';
+import { taskOptions } from './task-request.ts';
 import { summaryOf } from './task-summary.ts';
 
 /** Retry options belong to the steps, not to the workflow. */
@@ -34,14 +33,6 @@ const request = z.strictObject({
   input: z.unknown().optional().meta({ description: 'Input that the steps can reference.' }),
   ...options,
 });
-
-/**
- * Rejects file-only fields such as `timeout: 5m`. The SDK would ignore them, and the task would run without a timeout.
- */
-function checkStepFields(step: string, task: unknown): void {
-  const known = z.object({ steps: z.object({ [step]: z.object({ task: schemaOfTask(task) }) }) });
-  checked<unknown>(known, { steps: { [step]: { task } } }, []);
-}
 
 /** Each workflow run is a task, so the task routes wait for it, cancel it and find it. */
 export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
@@ -77,7 +68,6 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     run: async (asked) => {
       const { name, workflow, input, ...rest } = asked.body;
       const payload = { workflow: await checkedWorkflow(name, workflow), ...(input !== undefined && { input }) };
-      for (const [step, { task }] of Object.entries(payload.workflow.steps)) checkStepFields(step, task);
       return submitByKey(asked, { ...rest, handler: workflowHandler(name), payload } as TaskRequest);
     },
   }),
@@ -93,7 +83,7 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     run: async (asked) => {
       const { state, caller, signal } = asked;
       const task = await describe(asked);
-      const report = await buildWorkflowReport(task, () => workflowParts(state.index, task, signal));
+      const report = await buildWorkflowReport(task, (parent) => workflowParts(state.index, { task, parent }, signal));
       return { ...report, task: reportFor(caller, task), ...readingOf(state) };
     },
   }),

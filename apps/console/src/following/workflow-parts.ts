@@ -14,25 +14,24 @@ type StepTask = ReturnType<typeof toStepTask>[number];
  */
 export async function workflowParts(
   index: TaskIndex,
-  { taskId, state, status }: TaskReport,
+  { task: { taskId, state, status }, parent }: { readonly task: TaskReport; readonly parent: TaskReport['taskId'] },
   signal: AbortSignal,
 ): Promise<readonly StepTask[]> {
   // All children share one id timestamp, so the range scan touches no other tasks.
-  const time = childTime(taskId);
+  const time = childTime(parent);
   const near = { since: time, until: time + 1 };
   const isRead = () =>
     index.stateOf(taskId) === state && index.page(near, ALL).tasks.every(({ kind }) => kind !== undefined);
   for (let waitMs = FIRST_WAIT_MS; status !== undefined && waitMs < READ_MS_MAX && !isRead(); waitMs *= 2)
     await sleep(waitMs, { signal });
-  return index.page({ ...near, parent: [taskId] }, ALL).tasks.flatMap(toStepTask);
+  return index.page({ ...near, parent: [parent] }, ALL).tasks.flatMap(toStepTask);
 }
 
 const ALL = { limit: Number.POSITIVE_INFINITY };
 
 function toStepTask({ taskId, state, tags, attempts, notBefore, startedAt, finishedAt, cause }: IndexedTask) {
-  const { step, item } = tags ?? {};
-  if (step === undefined) return [];
+  if (tags === undefined) return [];
   // The ids cannot order two tasks of one step, but the later task began after the earlier one finished.
   const submittedAt = notBefore ?? startedAt ?? finishedAt ?? Number.POSITIVE_INFINITY;
-  return [{ taskId, step, item, state, submittedAt, attempts, startedAt, finishedAt, message: cause?.message }];
+  return [{ taskId, tags, state, submittedAt, attempts, startedAt, finishedAt, message: cause?.message }];
 }

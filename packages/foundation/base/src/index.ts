@@ -15,3 +15,4 @@ export * from './ports.ts';
 export * from './secrets.ts';
 export * from './single-flight.ts';
 export * from './text.ts';
+export * from './units.ts';

@@ -2,36 +2,45 @@ import { describe, expect, test } from '@jest/globals';
 import { childId } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
-import type { Workflow } from '@reeve/workflows';
+import type { RunId, Workflow } from '@reeve/workflows';
+import type { Owner } from '../src/workflows/step-tasks.ts';
 import { WorkflowAttempt } from '../src/workflows/workflow-attempt.ts';
 
 const OWNER = { taskId: '01900000-0000-7000-8000-000000000000' as TaskId, redriven: 0 };
 
-type Fate = 'succeeds' | 'fails' | 'lasts';
+/** `lasts` and `waits` finish only when cancelled; `waits` never starts. */
+type Fate = 'succeeds' | 'fails' | 'lasts' | 'waits';
 
-/** Tasks that end as told; a lasting one when it is cancelled. */
+/** A fake cluster whose tasks finish as their fates specify. */
 class World {
   readonly asked: string[] = [];
+  readonly submitted = new Map<string, Extract<ChildRequest, { do: 'submit_step' }>>();
+  /** Results by task key. */
+  readonly results = new Map<string, unknown>();
+  /** The parent of the workflow task, if it is nested. */
+  parent: TaskId | undefined;
   readonly log: string[] = [];
-  /** How many ran at the same time, at most. */
+  /** The highest concurrency observed. */
   most = 0;
   #running = 0;
-  /** The tasks that an attempt before has submitted, by their ids. */
+  /** Ids of the tasks that an earlier attempt submitted. */
   readonly there = new Set<string>();
-  /** How often the workflow was run again, and what earlier runs have left: by their ids. */
+  /** The run number, and the tasks of earlier runs by id. */
   redriven = 0;
+  resumes: readonly RunId[] = [];
+  schedule: Owner['schedule'];
   readonly left = new Map<string, TaskStatus | 'running'>();
-  /** So many requests find no coordinator. */
+  /** The number of requests that fail with `obstacle`. */
   absent = 0;
   refused = 0;
   obstacle: ReeveError['code'] = 'unreachable';
-  /** What attempts have saved for the next. */
+  /** The last checkpoint. */
   saved: unknown;
-  /** How many tasks had been asked for then. */
+  /** The number of tasks submitted before that checkpoint. */
   savedAfter: number | undefined;
-  /** What each task returns; its key unless given. */
+  /** The result of every task. Default: its key. */
   result: unknown;
-  /** Steps whose unique key is taken by a task of others. */
+  /** Steps that join another submitter's unique task. */
   readonly joining = new Set<string>();
   readonly #fates: Readonly<Record<string, Fate>>;
   readonly cancelled = new Set<string>();
@@ -43,7 +52,7 @@ class World {
 
   readonly ask = async (request: ChildRequest): Promise<ChildAnswer> => {
     await new Promise(setImmediate);
-    // What is full still answers.
+    // A full namespace still serves reads.
     if (this.absent > 0 && (this.obstacle !== 'namespace_full' || request.do === 'submit_step')) {
       this.absent -= 1;
       this.refused += 1;
@@ -52,16 +61,19 @@ class World {
     if (request.do === 'submit_step') {
       const key = 'key' in request.mark ? request.mark.key : '';
       this.asked.push(key);
+      this.submitted.set(key, request);
       this.#running += 1;
       this.most = Math.max(this.most, this.#running);
       return { kind: 'done', value: { taskId: key, how: this.joining.has(key) ? 'joined' : 'submitted' } };
     }
     const { taskId } = request as { taskId: TaskId };
     if (request.do === 'describe') {
+      const spec = { work: { kind: 'handler' }, parent: this.parent };
+      if (taskId === OWNER.taskId) return { kind: 'done', value: { spec } };
       const status = this.left.get(taskId);
       if (status === undefined && !this.there.has(taskId))
         return { kind: 'failed', facts: { code: 'task_unknown' }, message: 'there is none' };
-      return { kind: 'done', value: status === undefined || status === 'running' ? {} : { status } };
+      return { kind: 'done', value: status === undefined || status === 'running' ? { spec } : { spec, status } };
     }
     if (request.do === 'cancel') {
       this.cancelled.add(taskId);
@@ -76,17 +88,19 @@ class World {
   async #end(key: string): Promise<TaskStatus> {
     const fate = this.#fates[key] ?? 'succeeds';
     const ended = { attempts: 1, finishedAt: 0 };
-    if (fate === 'fails') return { ...ended, outcome: 'failed', error: { code: 'x', message: 'it broke' } };
-    if (fate === 'succeeds') return { ...ended, outcome: 'succeeded', result: this.result ?? key };
+    if (fate === 'fails')
+      return { ...ended, outcome: 'failed', error: { code: 'x', message: 'it broke', exitCode: 3, stderr: 'oops\n' } };
+    if (fate === 'succeeds')
+      return { ...ended, outcome: 'succeeded', result: this.results.get(key) ?? this.result ?? key };
     if (!this.cancelled.has(key)) await new Promise<void>((resolve) => this.#onCancel.set(key, resolve));
-    return { ...ended, outcome: 'cancelled' };
+    return { ...ended, outcome: 'cancelled', attempts: fate === 'waits' ? 0 : 1 };
   }
 
   begin(workflow: Workflow, input?: unknown, wish: 'to_run' | 'cancelled' = 'to_run') {
     const stopping = new AbortController();
     const attempt = new WorkflowAttempt({
-      owner: { ...OWNER, redriven: this.redriven },
-      run: { workflow, input },
+      owner: { ...OWNER, redriven: this.redriven, schedule: this.schedule },
+      run: { workflow, input, resumes: this.resumes },
       ask: this.ask,
       log: (line) => this.log.push(line.replace(/ after [\d.]+ s/, '')),
       progress: () => undefined,
@@ -105,14 +119,14 @@ class World {
 
 const task = { handler: 'work' };
 
-describe('the items of a step', () => {
+describe('a fan-out', () => {
   const workflow = (more: object): Workflow => ({
     steps: { all: { task, each: { $from: 'input' }, ...more }, next: { task, after: 'all' } },
     result: { $from: 'all' },
   });
   const items = ['a', 'b', 'c', 'd', 'e', 'f'];
 
-  test('run at the same time as far as they may, and give their results in their order', async () => {
+  test('respects its concurrency limit and returns results in item order', async () => {
     const world = new World();
     expect(await world.begin(workflow({ parallel: 3 }), items).outcome).toEqual({
       kind: 'succeeded',
@@ -126,40 +140,40 @@ describe('the items of a step', () => {
     [{ parallel: 1 }, 'step all[1], task all[1]: it broke', ['all[0]', 'all[1]']],
     [{ parallel: 1, failuresMax: 1 }, 'step all[1], task all[1]: it broke', ['all[0]', 'all[1]', 'all[2]', 'all[3]']],
     [{ parallel: 1, failuresMax: '34%' }, undefined, [...items.map((_, at) => `all[${at}]`), 'next']],
-  ])('%j: what begins, and how it ends, where two fail', async (more, message, asked) => {
+  ])('%j: two items fail', async (more, message, asked) => {
     const world = new World({ 'all[1]': 'fails', 'all[3]': 'fails' });
     const outcome = await world.begin(workflow(more), items).outcome;
     expect(world.asked).toEqual(asked);
     if (message === undefined) expect(outcome.kind).toBe('succeeded');
-    else expect(outcome).toEqual({ kind: 'failed', error: { code: 'step_failed', message }, retry: 'never' });
+    else expect(outcome).toMatchObject({ kind: 'failed', error: { code: 'step_failed', message }, retry: 'never' });
   });
 
-  test('have no more results than a worker can keep, where others take them', async () => {
+  test('fails when referenced results exceed the memory limit', async () => {
     const world = new World();
     world.result = 'x'.repeat(1_000_000);
     const many = Array.from({ length: 101 }, () => 0);
-    const message = expect.stringContaining('more than 100 MB: return less of them');
+    const message = expect.stringContaining('exceed 100 MB');
     expect(await world.begin(workflow({}), many).outcome).toMatchObject({ error: { message } });
     const all = { task, each: { $from: 'input' } };
     expect(await world.begin({ steps: { all } }, many).outcome).toMatchObject({ kind: 'succeeded' });
   });
 
-  test('what is no list is said, and begins nothing', async () => {
+  test('fails without starting a task when "each" is not a list', async () => {
     const world = new World();
-    const message = 'step all: "each" came to number, and must be a list or lines of text';
+    const message = 'step all: "each" must be a list or lines of text; got a value of type number.';
     expect(await world.begin(workflow({}), 7).outcome).toMatchObject({ error: { code: 'step_failed', message } });
     expect(world.asked).toEqual([]);
   });
 });
 
-describe('what is to end', () => {
+describe('a stopping workflow', () => {
   const steps = {
     long: { task },
     bad: { task },
     tidy: { task, after: 'long', run: 'finished' },
   } as const;
 
-  test('after a failure runs on, or is cancelled where the workflow says so; it is tidied up in both cases', async () => {
+  test('cancels running steps with onFailure: cancel, then cleans up', async () => {
     const world = new World({ long: 'lasts', bad: 'fails' });
     const { outcome } = world.begin({ steps, onFailure: 'cancel' });
     expect(await outcome).toMatchObject({ error: { message: 'step bad, task bad: it broke' } });
@@ -172,7 +186,7 @@ describe('what is to end', () => {
     ]);
   });
 
-  test('is ended but for what cleans up, however many steps fail then', async () => {
+  test('never cancels clean-up steps', async () => {
     const world = new World({ long: 'lasts', bad: 'fails' });
     const undo = { task, after: 'bad', run: 'failed' } as const;
     expect(await world.begin({ steps: { ...steps, undo }, onFailure: 'cancel' }).outcome).toMatchObject({
@@ -181,7 +195,7 @@ describe('what is to end', () => {
     expect([...world.cancelled]).toEqual(['long']);
   });
 
-  test('ends as soon as too many items of a step have failed: the others, and all else', async () => {
+  test('cancels other items and steps as soon as too many items have failed', async () => {
     const world = new World({ 'all[0]': 'fails', 'all[1]': 'lasts', long: 'lasts' });
     const all = { task, each: ['a', 'b'] };
     expect(await world.begin({ steps: { all, ...steps }, onFailure: 'cancel' }).outcome).toMatchObject({
@@ -190,14 +204,14 @@ describe('what is to end', () => {
     expect([...world.cancelled].toSorted()).toEqual(['all[1]', 'long']);
   });
 
-  test('leaves the task of others alone that a step has joined', async () => {
+  test('does not cancel a joined task', async () => {
     const world = new World({ long: 'lasts', bad: 'fails' });
     world.joining.add('long');
     expect(await world.begin({ steps, onFailure: 'cancel' }).outcome).toMatchObject({ error: { code: 'step_failed' } });
     expect([...world.cancelled]).toEqual([]);
   });
 
-  test('ends though there is no room for its tasks', async () => {
+  test('finishes even if the namespace is full', async () => {
     const world = new World();
     world.absent = Number.POSITIVE_INFINITY;
     world.obstacle = 'namespace_full';
@@ -207,7 +221,7 @@ describe('what is to end', () => {
     expect(await outcome).toMatchObject({ error: { code: 'cancelled' } });
   });
 
-  test('is tidied up when all items have ended that an attempt before has begun', async () => {
+  test('cleans up only after the items of an earlier attempt have finished', async () => {
     const world = new World({ 'all[0]': 'fails' });
     const all = { task, each: [1, 2, 3, 4], parallel: 1 };
     for (const key of ['all[0]', 'all[1]', 'all[2]']) world.there.add(childId(OWNER, { key }));
@@ -215,7 +229,7 @@ describe('what is to end', () => {
     expect(world.asked).toEqual(['all[0]', 'all[1]', 'all[2]', 'tidy']);
   });
 
-  test('begins nothing when another worker goes on, though that meets the failure late', async () => {
+  test('starts no step after a takeover, even before it rediscovers the failure', async () => {
     const all = {
       quick: { task },
       next: { task, after: 'quick' },
@@ -236,19 +250,19 @@ describe('what is to end', () => {
     for (const taskId of world.there) second.there.add(taskId);
     expect(await second.begin({ steps: all }).outcome).toMatchObject({ error: { code: 'step_failed' } });
     expect(second.asked).not.toContain('next');
-    // A retry is another run: it begins with all.
+    // A retry is a new run, which ignores the halt.
     second.redriven = 1;
     await second.begin({ steps: all }).outcome;
     expect(second.asked).toContain('next');
   });
 
-  test('by a wish, or because its time is over: it ends for that reason', async () => {
+  test('fails with the first cancellation cause', async () => {
     const world = new World({ long: 'lasts' });
     const { attempt, outcome } = world.begin({ steps });
     while (!world.log.includes('bad succeeded')) await new Promise(setImmediate);
     attempt.cancel({ code: 'timed_out', message: 'too long' });
     attempt.cancel();
-    expect(await outcome).toEqual({
+    expect(await outcome).toMatchObject({
       kind: 'failed',
       error: { code: 'timed_out', message: 'too long' },
       retry: 'never',
@@ -256,7 +270,7 @@ describe('what is to end', () => {
     expect(world.asked).toEqual(['long', 'bad', 'tidy']);
   });
 
-  test('is seen to its end, and ended, where an attempt before has begun it', async () => {
+  test('cancels and awaits the tasks that an earlier attempt started', async () => {
     const world = new World({ long: 'lasts', 'many[1]': 'lasts' });
     const all = {
       long: { task },
@@ -268,10 +282,10 @@ describe('what is to end', () => {
     const { outcome } = world.begin({ steps: all }, undefined, 'cancelled');
     expect(await outcome).toMatchObject({ error: { code: 'cancelled' } });
     expect(world.asked.toSorted()).toEqual(['long', 'many[0]', 'many[1]', 'tidy']);
-    expect(world.log).toContain('other skipped: another step has failed, or all of it is to end');
+    expect(world.log).toContain('other skipped: another step failed or the workflow was cancelled');
   });
 
-  test('at once, with its worker: nothing more is asked for', async () => {
+  test('submits nothing after the attempt is aborted', async () => {
     const world = new World({ long: 'lasts' });
     const { stopping, outcome } = world.begin({ steps });
     while (!world.log.includes('bad succeeded')) await new Promise(setImmediate);
@@ -282,12 +296,12 @@ describe('what is to end', () => {
   });
 });
 
-describe('run again, a workflow does what has not succeeded, and all that follows from that', () => {
+describe('a retried workflow', () => {
   type Left = readonly [run: number, key: string, state: TaskStatus['outcome'] | 'running'];
 
   test.each<[string, Workflow['steps'], readonly Left[], readonly string[]]>([
     [
-      'of many items only those',
+      'reruns only the failed items',
       { all: { task, each: [0, 1, 2, 3], parallel: 1 }, next: { task, after: 'all' } },
       [
         [0, 'all[0]', 'succeeded'],
@@ -298,7 +312,7 @@ describe('run again, a workflow does what has not succeeded, and all that follow
       ['all[1]', 'next'],
     ],
     [
-      'also where the run before had come to what goes first alone',
+      'reruns steps whose dependency ran in a later run',
       { a: { task }, b: { task, after: 'a' }, c: { task, after: 'b' } },
       [
         [1, 'a', 'succeeded'],
@@ -308,7 +322,7 @@ describe('run again, a workflow does what has not succeeded, and all that follow
       ['b', 'c'],
     ],
     [
-      'also behind a step that is skipped',
+      'reruns them past a skipped step too',
       {
         a: { task },
         maybe: { task, after: 'a', when: { value: { $from: 'input' }, exists: true } },
@@ -320,7 +334,7 @@ describe('run again, a workflow does what has not succeeded, and all that follow
       ],
       ['b'],
     ],
-    ['but not what still runs', { a: { task } }, [[0, 'a', 'running']], []],
+    ['awaits a task that is still running', { a: { task } }, [[0, 'a', 'running']], []],
   ])('%s', async (_, steps, left, asked) => {
     const world = new World();
     world.redriven = 2;
@@ -333,7 +347,7 @@ describe('run again, a workflow does what has not succeeded, and all that follow
   });
 });
 
-test('what cleans up after a retry that was cancelled has the results of earlier runs', async () => {
+test('clean-up steps of a cancelled retry see the results of earlier runs', async () => {
   const world = new World();
   world.redriven = 1;
   const status: TaskStatus = { outcome: 'succeeded', result: 'made', attempts: 1, finishedAt: 0 };
@@ -344,9 +358,110 @@ test('what cleans up after a retry that was cancelled has the results of earlier
   expect(world.asked).toEqual(['remove']);
 });
 
-test('while no coordinator answers, it asks again, and says so', async () => {
+test('a workflow retries and logs while the coordinator is unreachable', async () => {
   const world = new World();
   world.absent = 2;
   expect(await world.begin({ steps: { a: { task } }, result: { $from: 'a' } }).outcome).toMatchObject({ result: 'a' });
-  expect(world.log).toContain('it waits: nobody is there');
+  expect(world.log).toContain('waiting: nobody is there');
+});
+
+test('onFailure: continue runs every item of a fan-out and still fails', async () => {
+  const world = new World({ 'all[0]': 'fails' });
+  const { outcome } = world.begin({ onFailure: 'continue', steps: { all: { task, each: [1, 2, 3], parallel: 1 } } });
+  expect(await outcome).toMatchObject({ error: { code: 'step_failed' } });
+  expect(world.asked).toEqual(['all[0]', 'all[1]', 'all[2]']);
+});
+
+test('run: failed ignores a step that was cancelled before it started', async () => {
+  const world = new World({ bad: 'fails', charge: 'waits' });
+  const steps = { charge: { task }, bad: { task }, refund: { task, after: 'charge', run: 'failed' } } as const;
+  await world.begin({ steps, onFailure: 'cancel' }).outcome;
+  expect(world.asked).toEqual(['charge', 'bad']);
+});
+
+test('a failed workflow records a step that failed before it had a task', async () => {
+  const steps = { a: { task }, b: { task: { ...task, payload: { $from: 'a.x' } } }, c: { task, after: 'b' } };
+  const failed = { state: 'failed', message: expect.stringContaining('Cannot resolve "a.x"') };
+  expect(await new World().begin({ steps }).outcome).toMatchObject({
+    error: { steps: { a: { state: 'succeeded' }, b: failed, c: { state: 'upstream_failed' } } },
+  });
+});
+
+test('steps inherit the scheduled run and can reference it', async () => {
+  const world = new World();
+  world.schedule = { name: 'daily', at: Date.UTC(2020, 2, 1), lateMs: 0, missed: 0, reason: 'backfill' };
+  await world.begin({ steps: { a: { task: { ...task, payload: { $from: 'schedule.at' } } } } }).outcome;
+  expect(world.submitted.get('a')).toMatchObject({
+    schedule: world.schedule,
+    task: { payload: '2020-03-01T00:00:00.000Z' },
+  });
+});
+
+describe('command steps', () => {
+  const list = { task: { argv: ['list'] }, output: 'json' } as const;
+
+  test('parse JSON, filter items and report a failure to the clean-up step', async () => {
+    const world = new World({ 'sync[1]': 'fails' });
+    world.results.set('list', { exitCode: 0, stdout: '[{"id":1,"on":false},{"id":2,"on":true}]\n' });
+    const when = { value: { $from: 'item.on' }, equals: true };
+    const sync = { each: { $from: 'list.json' }, when, task: { argv: ['sync', { $from: 'item.id' }] } };
+    const argv = ['report', ...['outcome', 'exitCode', 'stderr'].map((field) => ({ $from: `steps.sync.${field}` }))];
+    await world.begin({ steps: { list, sync, report: { run: 'finished', task: { argv } } } }).outcome;
+    expect([...world.submitted.values()].map((request) => request.task)).toMatchObject([
+      { env: { REEVE_KEEP_STDOUT: '1' } },
+      { argv: ['sync', '2'], tags: { item: '1' } },
+      { argv: ['report', 'failed', '3', 'oops'] },
+    ]);
+  });
+
+  test('rerun on retry if their output was not JSON', async () => {
+    const world = new World();
+    world.redriven = 1;
+    const result = { exitCode: 0, stdout: 'warning' };
+    world.left.set(childId(OWNER, { key: 'list' }), { outcome: 'succeeded', result, attempts: 1, finishedAt: 0 });
+    world.results.set('list', result);
+    expect(await world.begin({ steps: { list } }).outcome).toMatchObject({ error: { code: 'step_failed' } });
+    expect(world.asked).toEqual(['list']);
+  });
+
+  test('fail the reader of one truncated item', async () => {
+    const world = new World();
+    world.results.set('all[1]', { exitCode: 0, stdout: 'end', stdoutTruncated: true });
+    const steps = { all: { task: { argv: ['x'] }, each: [1, 2] } };
+    expect(await world.begin({ steps, result: { $from: 'all' } }).outcome).toMatchObject({
+      error: { code: 'output_truncated' },
+    });
+  });
+});
+
+describe('a nested workflow', () => {
+  const finished = { attempts: 1, finishedAt: 0 };
+  const inner = { steps: { charge: { task }, mail: { task, after: 'charge' } } };
+  const first = { taskId: childId(OWNER, { key: 'inner' }), redriven: 0 };
+  const payload = { workflow: inner, resumes: 'forged' };
+  const outer = { steps: { inner: { task: { handler: 'workflow:inner', payload } } } };
+
+  test.each([
+    [0, { workflow: inner }],
+    [1, { workflow: inner, resumes: [first] }],
+  ])('is told which run to resume by run %d of its parent', async (redriven, expected) => {
+    const world = new World();
+    world.redriven = redriven;
+    world.left.set(first.taskId, { ...finished, outcome: 'failed' });
+    await world.begin(outer).outcome;
+    expect(world.submitted.get('inner')?.task).toHaveProperty('payload', expected);
+  });
+
+  test.each([
+    ['reuses the succeeded steps of that run', first.taskId, ['mail']],
+    ['ignores "resumes" if it has no parent', undefined, ['charge', 'mail']],
+  ])('%s', async (_, parent, asked) => {
+    const world = new World();
+    world.parent = parent;
+    world.resumes = [first];
+    world.left.set(childId(first, { key: 'charge' }), { ...finished, outcome: 'succeeded' });
+    world.left.set(childId(first, { key: 'mail' }), { ...finished, outcome: 'failed' });
+    await world.begin(inner).outcome;
+    expect(world.asked).toEqual(asked);
+  });
 });

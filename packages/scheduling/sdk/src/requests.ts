@@ -2,4 +2,4 @@
 export { checkSchedules } from './schedules/schedule-apply.ts';
 export { checkTask, isSame } from './submit/submitter.ts';
 export { buildSpec, taskIdOf } from './submit/task-request.ts';
-export { checkedWorkflow } from './workflows/workflows.ts';
+export { checkedWorkflow, listStepRequests, type StepRequest } from './workflows/workflow-request.ts';

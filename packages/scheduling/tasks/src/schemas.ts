@@ -102,6 +102,7 @@ const error = z.object({
   signal: z.string().exactOptional(),
   stdout: z.string().exactOptional(),
   stderr: z.string().exactOptional(),
+  steps: z.record(z.string(), z.object({ state: z.string(), message: z.string().exactOptional() })).exactOptional(),
 });
 
 const history = z.array(

@@ -119,6 +119,8 @@ export interface TaskError {
   /** The last bytes of what a command wrote (at most 8 KiB each). */
   readonly stdout?: string;
   readonly stderr?: string;
+  /** For a workflow: how each step finished (`succeeded`, `failed`, or the reason why it was skipped). */
+  readonly steps?: Readonly<Record<string, { readonly state: string; readonly message?: string }>>;
 }
 
 /** How a task can end. */

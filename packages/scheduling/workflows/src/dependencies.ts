@@ -1,53 +1,102 @@
-import { headOf, headsIn } from './reference.ts';
-import { payloadIn } from './step-task.ts';
+import { findReferences } from './reference.ts';
+import { isCommandStep } from './step-outcome.ts';
+import { listDynamicFields, splitPayload } from './task-template.ts';
 import type { Step, StepName, Workflow } from './workflow.ts';
 
-/** What is in no step's gift. */
-const OTHER_HEADS: ReadonlySet<string> = new Set(['input', 'item']);
+export type OutputStream = 'stdout' | 'stderr';
 
-/** The steps that each waits for: those that it names, and those whose results it takes. */
-export function parentsIn({ steps }: Workflow): ReadonlyMap<StepName, readonly StepName[]> {
-  return new Map(Object.entries(steps).map(([name, step]) => [name, parentsOf(step)]));
+/** The steps that each step waits for. */
+export type Dependencies = ReadonlyMap<StepName, readonly StepName[]>;
+
+/** The part of a step that a path points at. */
+export interface PathTarget {
+  readonly step: StepName;
+  /** `status` for `steps.NAME`. */
+  readonly part: 'result' | 'status';
+  /** The rest of the path. */
+  readonly keys: readonly string[];
 }
 
-function parentsOf({ after = [], ...rest }: Step): readonly StepName[] {
-  const named = typeof after === 'string' ? [after] : after;
-  return [...new Set([...named, ...takenBy(rest)])];
+/** Which parts of its steps a workflow reads. The worker keeps only these in memory. */
+export interface StepUsage {
+  readonly results: ReadonlySet<StepName>;
+  readonly statuses: ReadonlySet<StepName>;
+  readonly streams: ReadonlyMap<StepName, ReadonlySet<OutputStream>>;
 }
 
-/** The steps whose results are taken by something: others need not be remembered. */
-export function resultsTaken({ steps, result }: Workflow): ReadonlySet<StepName> {
-  return new Set([...Object.values(steps).flatMap((step) => [...takenBy(step)]), ...takenFrom(result)]);
+/** Lists the paths of all references within a value. */
+export function listPaths(value: unknown): readonly string[] {
+  return [...findReferences(value)].map(({ $from }) => $from);
 }
 
-function* takenBy({ task, when, each, envFrom }: Omit<Step, 'after'>): Generator<StepName> {
-  yield* takenFrom([payloadIn(task).payload, when?.value, each]);
-  for (const path of Object.values(envFrom ?? {})) if (!OTHER_HEADS.has(headOf(path))) yield headOf(path);
+/** Lists the paths that a step references. */
+export function listStepPaths({ task, when, each, envFrom = {} }: Step): readonly string[] {
+  const values = [splitPayload(task).payload, listDynamicFields(task), when?.value, when?.equals, each];
+  return [...listPaths(values), ...Object.values(envFrom)];
 }
 
-function* takenFrom(value: unknown): Generator<StepName> {
-  for (const head of headsIn(value)) if (!OTHER_HEADS.has(head)) yield head;
+/** Returns undefined for a path that does not point at a step. The step that it names may not exist. */
+export function findTarget(path: string, { steps }: Workflow): PathTarget | undefined {
+  const [root = '', ...keys] = path.split('.');
+  if (Object.hasOwn(steps, root)) return { step: root, part: 'result', keys };
+  if (root === 'steps') return { step: keys[0] ?? '', part: 'status', keys: keys.slice(1) };
+  return root === 'input' || root === 'item' || root === 'schedule' ? undefined : { step: root, part: 'result', keys };
 }
 
-/** A way that leads back to where it began: `a → b → a`; undefined when there is none. */
-export function circleIn(parents: ReadonlyMap<StepName, readonly StepName[]>): readonly StepName[] | undefined {
+/** Returns the field of a command's result that a path reads, past the index of a fan-out. */
+export function commandField({ keys }: PathTarget, { each }: Step): string | undefined {
+  return keys[each === undefined ? 0 : 1];
+}
+
+/** A step depends on the steps in its `after` and on those that it references. */
+export function findDependencies(workflow: Workflow): Dependencies {
+  const entries = Object.entries(workflow.steps).map(([name, step]) => {
+    const referenced = listStepPaths(step).flatMap((path) => findTarget(path, workflow)?.step ?? []);
+    return [name, [...new Set([step.after ?? [], referenced].flat())]] as const;
+  });
+  return new Map(entries);
+}
+
+export function findUsage(workflow: Workflow): StepUsage {
+  const { steps, result } = workflow;
+  const usage = {
+    results: new Set<StepName>(),
+    statuses: new Set<StepName>(),
+    streams: new Map<StepName, Set<OutputStream>>(),
+  };
+  const keep = (name: StepName, stream: OutputStream) =>
+    usage.streams.set(name, new Set(usage.streams.get(name)).add(stream));
+  for (const [name, { output }] of Object.entries(steps)) if (output === 'json') keep(name, 'stdout');
+  const paths = [...Object.values(steps).flatMap(listStepPaths), ...listPaths(result)];
+  for (const target of paths.flatMap((path) => findTarget(path, workflow) ?? [])) {
+    usage[target.part === 'status' ? 'statuses' : 'results'].add(target.step);
+    const step = steps[target.step];
+    if (target.part === 'status' || step === undefined || !isCommandStep(step)) continue;
+    const field = commandField(target, step) ?? 'stdout';
+    if (field === 'stdout' || field === 'stderr') keep(target.step, field);
+  }
+  return usage;
+}
+
+/** Returns a dependency cycle such as `a, b, a`, or undefined if there is none. */
+export function findCycle(dependencies: Dependencies): readonly StepName[] | undefined {
   const done = new Set<StepName>();
-  for (const start of parents.keys()) {
-    // Each has the parents that are still to be looked at. No recursion: a thousand steps may be in one row.
-    const way: { readonly name: StepName; readonly left: StepName[] }[] = [];
-    const enter = (name: StepName) => way.push({ name, left: [...(parents.get(name) ?? [])] });
+  for (const start of dependencies.keys()) {
+    // Iterative, because a chain may be a thousand steps long.
+    const path: { readonly name: StepName; readonly pending: StepName[] }[] = [];
+    const enter = (name: StepName) => path.push({ name, pending: [...(dependencies.get(name) ?? [])] });
     if (!done.has(start)) enter(start);
-    for (let last = way.at(-1); last !== undefined; last = way.at(-1)) {
-      const next = last.left.pop();
+    for (let last = path.at(-1); last !== undefined; last = path.at(-1)) {
+      const next = last.pending.pop();
       if (next === undefined) {
         done.add(last.name);
-        way.pop();
+        path.pop();
       } else if (!done.has(next)) {
-        const at = way.findIndex(({ name }) => name === next);
+        const at = path.findIndex(({ name }) => name === next);
         if (at >= 0)
           return [
             next,
-            ...way
+            ...path
               .slice(at)
               .map(({ name }) => name)
               .reverse(),

@@ -1,174 +1,195 @@
-import type { Outcome, TaskId } from '@reeve/tasks';
-import { isBad, type SkipReason, type StepEnd } from './workflow-state.ts';
-import { parentsIn } from './dependencies.ts';
-import type { StepName, Workflow } from './workflow.ts';
+import type { Outcome, Tags, TaskError, TaskId, TaskStatus } from '@reeve/tasks';
+import { isItemCondition } from './condition.ts';
+import { type Dependencies, findDependencies } from './dependencies.ts';
+import { failuresAllowed } from './items.ts';
+import { isUnsuccessful, SKIP_MESSAGES, type SkipReason, type StepOutcome } from './step-outcome.ts';
+import { chooseTagNames, readStepTags } from './step-task.ts';
+import type { Step, StepName, Workflow } from './workflow.ts';
+import { findSkipReason } from './workflow-state.ts';
 
-/** What is known of a task of a workflow. */
-export interface PartSeen {
+/** A child task of a workflow. */
+export interface ChildTask {
   readonly taskId: TaskId;
-  readonly step: StepName;
-  /** Which item it is for, where the step has many. */
-  readonly item?: string | undefined;
+  readonly tags: Tags | undefined;
   readonly state: 'waiting' | 'running' | Outcome;
   readonly submittedAt: number;
   readonly attempts?: number | undefined;
   readonly startedAt?: number | undefined;
   readonly finishedAt?: number | undefined;
-  /** What went wrong. */
+  /** The error message, if it failed. */
   readonly message?: string | undefined;
 }
 
-/** How a step stands. */
+/** The status of one step. */
 export interface StepSummary {
   readonly name: StepName;
-  /** What it waits for. */
+  /** The steps that it depends on. */
   readonly after: readonly StepName[];
-  /** `open`: its turn has not come. */
+  /** `open`: the step has not been reached yet. */
   readonly state: 'open' | 'waiting' | 'running' | 'succeeded' | 'failed' | 'skipped';
   /** Why it was skipped. */
   readonly why?: SkipReason;
-  /** How many tasks it has, by where they stand. */
-  readonly tasks: Readonly<Partial<Record<PartSeen['state'], number>>>;
-  /** Its only task, or the first that has failed. */
+  /** The number of its tasks in each state. */
+  readonly tasks: Readonly<Partial<Record<ChildTask['state'], number>>>;
+  /** Its only task, or the first that failed. */
   readonly taskId?: TaskId;
   readonly attempts?: number;
   readonly startedAt?: number;
   readonly finishedAt?: number;
-  /** What went wrong, or why it was skipped, for people. */
+  /** The error message or the reason for skipping, for display. */
   readonly message?: string;
 }
 
-/** What an outline is made of. */
-export interface OutlineParts {
+export interface OutlineOptions {
   readonly workflow: Workflow;
-  /** How the workflow has ended; or that it could still begin steps. */
-  readonly run: 'unfinished' | 'succeeded' | 'failed';
-  /** Its tasks, of earlier runs too. */
-  readonly parts: Iterable<PartSeen>;
+  /** The final status of the workflow; undefined while it is unfinished. */
+  readonly status: Pick<TaskStatus, 'outcome' | 'error'> | undefined;
+  /** Its child tasks, including those of earlier runs. */
+  readonly children: Iterable<ChildTask>;
 }
 
-/** How each step of a workflow stands, in an order in which they may run. */
-export function outlineOf({ workflow, run, parts }: OutlineParts): readonly StepSummary[] {
-  const seen = latestByStep(parts);
-  const parents = parentsIn(workflow);
-  const known = new Map<StepName, StepSummary>();
-  for (const name of inOrder(parents)) {
-    const after = parents.get(name) ?? [];
-    const tasks = seen.get(name) ?? [];
-    if (tasks.length > 0) known.set(name, summaryOf({ name, after, run, tasks }));
-    else if (run === 'unfinished') known.set(name, { name, after, state: 'open', tasks: {} });
-    else known.set(name, endedWithout({ name, after, run, reason: whyOf(workflow, { name, after, known }) }));
+type Verdict = Pick<StepSummary, 'state' | 'why' | 'message'>;
+type StepRecords = NonNullable<TaskError['steps']>;
+
+/** The facts from which the state of a step is derived. */
+interface Evidence {
+  readonly name: StepName;
+  readonly step: Step;
+  readonly tasks: readonly ChildTask[];
+  readonly upstream: readonly StepSummary[];
+  readonly status: OutlineOptions['status'];
+  /** Whether a step that depends on this one has a task. */
+  readonly hasMovedOn: boolean;
+}
+
+/** Summarizes each step of a workflow, in dependency order. */
+export function summarizeSteps({ workflow, status, children }: OutlineOptions): readonly StepSummary[] {
+  const tasksByStep = groupByStep(workflow, children);
+  const dependencies = findDependencies(workflow);
+  const movedOn = new Set([...tasksByStep.keys()].flatMap((name) => dependencies.get(name) ?? []));
+  const summaries = new Map<StepName, StepSummary>();
+  for (const name of sortTopologically(dependencies)) {
+    const after = dependencies.get(name) ?? [];
+    const tasks = tasksByStep.get(name) ?? [];
+    const upstream = after.flatMap((other) => summaries.get(other) ?? []);
+    const evidence = {
+      name,
+      step: workflow.steps[name] as Step,
+      tasks,
+      upstream,
+      status,
+      hasMovedOn: movedOn.has(name),
+    };
+    const verdict = readRecord(evidence) ?? (tasks.length > 0 ? inferFromTasks(evidence) : inferWithoutTasks(evidence));
+    summaries.set(name, { name, after, ...summarizeTasks(tasks, verdict.state), ...verdict });
   }
-  return [...known.values()];
+  return [...summaries.values()];
 }
 
-/** The tasks of each step; of those for the same item the latest. */
-function latestByStep(parts: Iterable<PartSeen>): ReadonlyMap<StepName, readonly PartSeen[]> {
-  const steps = new Map<StepName, Map<string, PartSeen>>();
-  for (const part of parts) {
-    const items = steps.get(part.step) ?? new Map<string, PartSeen>();
-    steps.set(part.step, items);
-    const before = items.get(part.item ?? '');
-    if (before === undefined || before.submittedAt < part.submittedAt) items.set(part.item ?? '', part);
+/** Builds the record that a failed workflow keeps of its steps. Tasks alone cannot show why a step has none. */
+export function toStepRecords(
+  outcomes: ReadonlyMap<StepName, StepOutcome>,
+  errors: ReadonlyMap<StepName, string>,
+): StepRecords {
+  const records = [...outcomes].map(([name, outcome]) => {
+    const message = errors.get(name);
+    const state = outcome.kind === 'skipped' ? outcome.why : outcome.kind;
+    return [name, { state, ...(message !== undefined && { message }) }] as const;
+  });
+  return Object.fromEntries(records);
+}
+
+/** Keeps the latest task for each step and item. */
+function groupByStep(workflow: Workflow, children: Iterable<ChildTask>): ReadonlyMap<StepName, readonly ChildTask[]> {
+  const tagNames = chooseTagNames(workflow);
+  const steps = new Map<StepName, Map<string, ChildTask>>();
+  for (const child of children) {
+    const { step, item = '' } = readStepTags(child.tags ?? {}, tagNames);
+    if (step === undefined) continue;
+    const items = steps.get(step) ?? new Map<string, ChildTask>();
+    steps.set(step, items);
+    const earlier = items.get(item);
+    if (earlier === undefined || earlier.submittedAt < child.submittedAt) items.set(item, child);
   }
   return new Map([...steps].map(([name, items]) => [name, [...items.values()]]));
 }
 
-interface Seen {
-  readonly name: StepName;
-  readonly after: readonly StepName[];
-  readonly run: OutlineParts['run'];
-  readonly tasks: readonly PartSeen[];
-}
-
-function summaryOf({ name, after, run, tasks }: Seen): StepSummary {
-  const counts: Partial<Record<PartSeen['state'], number>> = {};
-  for (const { state } of tasks) counts[state] = (counts[state] ?? 0) + 1;
-  const failure = tasks.find(({ state }) => state !== 'succeeded' && state !== 'waiting' && state !== 'running');
-  const one = failure ?? (tasks.length === 1 ? tasks[0] : undefined);
-  const state = stateOf(counts, run);
-  const started = least(tasks.map(({ startedAt }) => startedAt));
-  const finished =
-    state === 'succeeded' || state === 'failed' ? most(tasks.map(({ finishedAt }) => finishedAt)) : undefined;
+function summarizeTasks(tasks: readonly ChildTask[], state: StepSummary['state']): Omit<StepSummary, 'name' | 'after'> {
+  const counts: Partial<Record<ChildTask['state'], number>> = {};
+  for (const task of tasks) counts[task.state] = (counts[task.state] ?? 0) + 1;
+  const failure = tasks.find(hasFailed);
+  const shown = failure ?? (tasks.length === 1 ? tasks[0] : undefined);
+  const starts = tasks.flatMap(({ startedAt }) => startedAt ?? []);
+  const finishes =
+    state === 'succeeded' || state === 'failed' ? tasks.flatMap(({ finishedAt }) => finishedAt ?? []) : [];
   return {
-    name,
-    after,
     state,
     tasks: counts,
-    ...(one !== undefined && { taskId: one.taskId }),
-    ...(one?.attempts !== undefined && { attempts: one.attempts }),
-    ...(started !== undefined && { startedAt: started }),
-    ...(finished !== undefined && { finishedAt: finished }),
+    ...(shown !== undefined && { taskId: shown.taskId }),
+    ...(shown?.attempts !== undefined && { attempts: shown.attempts }),
+    ...(starts.length > 0 && { startedAt: Math.min(...starts) }),
+    ...(finishes.length > 0 && { finishedAt: Math.max(...finishes) }),
     ...(failure?.message !== undefined && { message: failure.message }),
   };
 }
 
-function stateOf(counts: StepSummary['tasks'], run: OutlineParts['run']): StepSummary['state'] {
-  const { running = 0, waiting = 0, succeeded = 0, ...others } = counts;
-  if (running > 0) return 'running';
-  if (waiting > 0) return 'waiting';
-  if (Object.keys(others).length === 0) return 'succeeded';
-  // Of many, others may still come; and some may be allowed to fail.
-  return run === 'unfinished' && succeeded > 0 ? 'running' : 'failed';
+function hasFailed({ state }: ChildTask): boolean {
+  return state !== 'succeeded' && state !== 'waiting' && state !== 'running';
 }
 
-interface Skipped {
-  readonly why: SkipReason;
-  readonly message: string;
+function readRecord({ name, status, upstream }: Evidence): Verdict | undefined {
+  const records = status?.error?.steps ?? {};
+  const { state = '', message } = (Object.hasOwn(records, name) ? records[name] : undefined) ?? {};
+  if (state === 'succeeded' || state === 'failed') return { state, ...(message !== undefined && { message }) };
+  return Object.hasOwn(SKIP_MESSAGES, state) ? skipped(state as SkipReason, upstream) : undefined;
 }
 
-function endedWithout({ name, after, run, reason }: Omit<Seen, 'tasks'> & { readonly reason: Skipped }): StepSummary {
-  // Where all went well nothing was stopped: there was no item.
-  if (run === 'succeeded' && reason.why === 'stopped') return { name, after, state: 'succeeded', tasks: {} };
-  return { name, after, state: 'skipped', ...reason, tasks: {} };
+function inferFromTasks({ step, tasks, status, hasMovedOn }: Evidence): Verdict {
+  if (tasks.some(({ state }) => state === 'running')) return { state: 'running' };
+  if (tasks.some(({ state }) => state === 'waiting')) return { state: 'waiting' };
+  const failures = tasks.filter(hasFailed).length;
+  if (failures === 0 || status?.outcome === 'succeeded') return { state: 'succeeded' };
+  const isTolerated = failures <= failuresAllowed(step, tasks.length);
+  // Until a dependent step starts, more items may follow.
+  if (status === undefined && !hasMovedOn && (isTolerated || failures < tasks.length)) return { state: 'running' };
+  return { state: isTolerated ? 'succeeded' : 'failed' };
 }
 
-const SKIPPED = {
-  condition: { why: 'condition', message: 'its condition was not met' },
-  notNeeded: { why: 'not_needed', message: 'nothing has failed' },
-  stopped: { why: 'stopped', message: 'another step has failed, or all of it was cancelled' },
-} as const satisfies Readonly<Record<string, Skipped>>;
-
-/** Why a step has no task although all of it is over: as the course has decided, from what is left to be seen. */
-function whyOf({ steps }: Workflow, { name, after, known }: Omit<Seen, 'run' | 'tasks'> & { known: Known }): Skipped {
-  const ends = after.map((parent) => known.get(parent)).filter((parent) => parent !== undefined);
-  const spoilt = ends.find(({ state, why }) => isBad(endOf(state, why)));
-  const { run = 'succeeded', when } = steps[name] ?? {};
-  if (run === 'failed' && spoilt === undefined) return SKIPPED.notNeeded;
-  if (run === 'succeeded' && spoilt !== undefined)
-    return { why: 'upstream_failed', message: `it needs ${spoilt.name}, which has not succeeded` };
-  if (run === 'succeeded' && ends.some(({ why }) => why === 'not_needed')) return SKIPPED.notNeeded;
-  return when === undefined ? SKIPPED.stopped : SKIPPED.condition;
+/** For runs without step records: those that succeeded, were lost, or ran on an older worker. */
+function inferWithoutTasks({ name, step, status, upstream }: Evidence): Verdict {
+  if (status === undefined) return { state: 'open' };
+  const { code, message = '' } = status.error ?? {};
+  const [prefix = '', failed] = /^step ([\w-]+)(?:\[\d+\])?: /.exec(message) ?? [];
+  if (code === 'step_failed' && failed === name) return { state: 'failed', message: message.slice(prefix.length) };
+  const why = findSkipReason(step, { outcomes: upstream.map(toOutcome), isHalted: false });
+  if (why !== undefined) return skipped(why, upstream);
+  if (step.when !== undefined && !isItemCondition(step.when)) return skipped('condition', upstream);
+  // In a succeeded run nothing was stopped: the step had no items, or it joined a unique task.
+  return status.outcome === 'succeeded' ? { state: 'succeeded' } : skipped('stopped', upstream);
 }
 
-type Known = ReadonlyMap<StepName, StepSummary>;
+function skipped(why: SkipReason, upstream: readonly StepSummary[]): Verdict {
+  const cause = why === 'upstream_failed' ? upstream.find((other) => isUnsuccessful(toOutcome(other))) : undefined;
+  return { state: 'skipped', why, message: cause === undefined ? SKIP_MESSAGES[why] : `${cause.name} did not succeed` };
+}
 
-function endOf(state: StepSummary['state'], why: SkipReason | undefined): StepEnd {
+function toOutcome({ state, why, startedAt }: StepSummary): StepOutcome {
   if (why !== undefined) return { kind: 'skipped', why };
-  return state === 'succeeded' ? { kind: 'succeeded' } : { kind: 'failed' };
+  return state === 'succeeded' ? { kind: 'succeeded' } : { kind: 'failed', started: startedAt !== undefined };
 }
 
-/** Each behind all that it waits for, and otherwise as they are written. */
-function inOrder(parents: ReadonlyMap<StepName, readonly StepName[]>): readonly StepName[] {
-  const done = new Set<StepName>();
-  const left = new Set(parents.keys());
-  while (left.size > 0) {
-    const before = done.size;
-    for (const name of left) {
-      if (!parents.get(name)?.every((parent) => done.has(parent))) continue;
-      done.add(name);
-      left.delete(name);
+/** Orders each step after its dependencies, and otherwise as written. */
+function sortTopologically(dependencies: Dependencies): readonly StepName[] {
+  const sorted = new Set<StepName>();
+  const remaining = new Set(dependencies.keys());
+  // Stops when a pass adds nothing, so that a cycle cannot hang the caller.
+  for (let size = -1; size < sorted.size; ) {
+    size = sorted.size;
+    for (const name of remaining) {
+      if (!dependencies.get(name)?.every((other) => sorted.has(other))) continue;
+      sorted.add(name);
+      remaining.delete(name);
     }
-    // A circle cannot be: whoever asks would wait for ever.
-    if (done.size === before) break;
   }
-  return [...done, ...left];
-}
-
-function least(numbers: readonly (number | undefined)[]): number | undefined {
-  return numbers.reduce((a, b) => (a === undefined || (b !== undefined && b < a) ? b : a), undefined);
-}
-
-function most(numbers: readonly (number | undefined)[]): number | undefined {
-  return numbers.reduce((a, b) => (a === undefined || (b !== undefined && b > a) ? b : a), undefined);
+  return [...sorted, ...remaining];
 }

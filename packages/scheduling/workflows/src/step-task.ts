@@ -1,54 +1,127 @@
-import { parseWorkflowName } from '@reeve/tasks';
-import { isReference, resolve, type Scope, valueAt, withoutLastBreak } from './reference.ts';
-import type { Step, StepName } from './workflow.ts';
+import { hash32 } from '@reeve/base';
+import type { Tags } from '@reeve/tasks';
+import type { OutputStream } from './dependencies.ts';
+import type { Item } from './items.ts';
+import {
+  isReference,
+  lacksResult,
+  pathRoot,
+  referencesItem,
+  resolve,
+  type Scope,
+  trimFinalNewline,
+} from './reference.ts';
+import { isCommandStep } from './step-outcome.ts';
+import {
+  invalidValue,
+  isConcat,
+  mapDynamicFields,
+  normalizeTask,
+  splitPayload,
+  type TaskTemplate,
+} from './task-template.ts';
+import { isRecord, type Step, type StepName, type Workflow } from './workflow.ts';
 
-/** The tags by which the tasks of a step are found: its name, and which of its items it is. */
-const STEP_TAG = 'step';
-const ITEM_TAG = 'item';
+/** The names of the tags that identify the step and the item of a task. */
+export type TagNames = Readonly<Record<'step' | 'item', string>>;
 
-/** What tells the tasks of a workflow apart: the step, and which of its items. */
-export function keyOf(name: StepName, at?: number): string {
-  return at === undefined ? name : `${name}[${at}]`;
-}
-
-/** Where the task of a step belongs, and what it may refer to. */
-export interface TaskPlace {
+/** The context in which a step's task is built. */
+export interface TaskContext {
   readonly name: StepName;
-  /** Which of its items it is for. */
-  readonly at?: number | undefined;
+  readonly item?: Item | undefined;
   readonly scope: Scope;
+  readonly tagNames: TagNames;
+  /** The output streams of this step that the workflow reads. */
+  readonly streams?: ReadonlySet<OutputStream> | undefined;
 }
 
-/** The task that a step submits, with all that it refers to. @throws MissingError */
-export function taskOf(
-  { task, each, envFrom }: Step,
-  { name, at, scope }: TaskPlace,
-): Readonly<Record<string, unknown>> {
-  const own = { [STEP_TAG]: name, ...(at !== undefined && { [ITEM_TAG]: `${at}` }) };
-  const tagged = { ...task, tags: { ...(task.tags as object | undefined), ...own } };
-  if (!('handler' in task)) return envFrom === undefined ? tagged : { ...tagged, env: envOf(task.env, envFrom, scope) };
-  const { payload, inner } = payloadIn(task);
-  if (inner !== undefined) return { ...tagged, payload: { ...(resolve(payload, scope) as object), workflow: inner } };
-  // What is done for each of something is mostly done with that alone.
-  const isItem = payload === undefined && each !== undefined;
-  return { ...tagged, payload: (isItem ? scope.get('item') : resolve(payload, scope)) ?? null };
+/** Variables that make a worker keep a whole output stream, instead of its last 8 KiB. */
+const KEEP_VARIABLES = { stdout: 'REEVE_KEEP_STDOUT', stderr: 'REEVE_KEEP_STDERR' } as const;
+
+/** Linux refuses to start a program with a longer argument or environment variable. */
+const ARGUMENT_BYTES_MAX = 128 * 1024 - 1;
+
+const DIGEST_SEEDS = [0x9e3779b9, 0x3c6ef372, 0xdaa66d2b];
+
+/** Identifies a task within its workflow: `resize`, or `resize[3]` for an item. */
+export function taskKey(name: StepName, index?: number): string {
+  return index === undefined ? name : `${name}[${index}]`;
 }
 
-/** The payload of a task; apart from it a workflow that stands in there, as what that refers to are its own steps. */
-export function payloadIn({ handler, payload }: Step['task']): { readonly payload: unknown; readonly inner?: object } {
-  const isWorkflow = typeof handler === 'string' && parseWorkflowName(handler) !== undefined;
-  if (!isWorkflow || typeof payload !== 'object' || payload === null || !('workflow' in payload)) return { payload };
-  const { workflow: inner, ...own } = payload;
-  return typeof inner === 'object' && inner !== null && !isReference(inner) ? { payload: own, inner } : { payload };
+/** The tags are `step` and `item`. If a step has a tag of that name itself, the workflow uses `reeve.step` or `reeve.item`. */
+export function chooseTagNames({ steps }: Workflow): TagNames {
+  const choose = (tag: string) => {
+    const isTaken = Object.values(steps).some(({ task: { tags } }) => isRecord(tags) && tag in tags);
+    return isTaken ? `reeve.${tag}` : tag;
+  };
+  return { step: choose('step'), item: choose('item') };
 }
 
-function envOf(env: unknown, taken: NonNullable<Step['envFrom']>, scope: Scope): Readonly<Record<string, string>> {
-  const found = Object.entries(taken).map(([name, path]) => [name, textOf(valueAt(path, scope))] as const);
-  return { ...(env as Readonly<Record<string, string>> | undefined), ...Object.fromEntries(found) };
+/** Reads which step and item a task belongs to. Older workers always use the plain tag names. */
+export function readStepTags(tags: Tags, names: TagNames): Readonly<Record<keyof TagNames, string | undefined>> {
+  return { step: tags[names.step] ?? tags.step, item: tags[names.item] ?? tags.item };
 }
 
-/** Texts are what they are, and nothing is no text. */
-function textOf(value: unknown): string {
+/** Builds the task that a step submits, with all references resolved. @throws StepError */
+export function buildTask(step: Step, context: TaskContext): TaskTemplate {
+  const { name, item, tagNames } = context;
+  const scope = item === undefined ? context.scope : { ...context.scope, item: item.value };
+  const template = normalizeTask(step.task);
+  const task = mapDynamicFields(template, (value, field) => resolveString(value, field, scope));
+  const tags = { [tagNames.step]: name, ...(item !== undefined && { [tagNames.item]: `${item.index}` }) };
+  const needsItemKey = item !== undefined && task.unique !== undefined && !referencesItem(template.unique);
+  return {
+    ...task,
+    tags: { ...(task.tags as object | undefined), ...tags },
+    ...(needsItemKey && { unique: uniquePerItem(task.unique, item.value) }),
+    ...(isCommandStep(step) ? buildEnv(step, task, { ...context, scope }) : { payload: buildPayload(step, scope) }),
+  };
+}
+
+function buildPayload({ task, each }: Step, scope: Scope): unknown {
+  const { payload, nested } = splitPayload(task);
+  if (nested !== undefined) return { ...(resolve(payload, scope) as object), workflow: nested };
+  return (payload === undefined && each !== undefined ? scope.item : resolve(payload, scope)) ?? null;
+}
+
+function buildEnv({ envFrom = {} }: Step, task: TaskTemplate, { scope, streams }: TaskContext): TaskTemplate {
+  // `envFrom` has no syntax for a default, so a step without a result gives an empty variable.
+  const variables = Object.entries(envFrom).map(([variable, $from]) => {
+    const text = lacksResult($from, scope) ? '' : stringify(resolve({ $from }, scope));
+    return [variable, checkArgument(text, `env.${variable}`)];
+  });
+  const added = [...variables, ...[...(streams ?? [])].map((stream) => [KEEP_VARIABLES[stream], '1'])];
+  return added.length === 0 ? {} : { env: { ...(task.env as object | undefined), ...Object.fromEntries(added) } };
+}
+
+/** A reference always becomes exactly one string. Nothing splits, expands or interprets it. */
+function resolveString(value: unknown, field: string, scope: Scope): string {
+  const parts = (isConcat(value) ? value.$concat : [value]).map((part) => {
+    if (!isReference(part)) return String(part);
+    const resolved = resolve(part, scope);
+    const isStepStatus = pathRoot(part.$from) === 'steps' && !scope.steps.has('steps');
+    if (resolved !== null || 'default' in part || isStepStatus) return stringify(resolved);
+    throw invalidValue(`Cannot use "${part.$from}" in ${field}: the value is null. Add a "default".`);
+  });
+  return checkArgument(parts.join(''), field);
+}
+
+function checkArgument(text: string, field: string): string {
+  const bytes = Buffer.byteLength(text);
+  if (bytes + field.length <= ARGUMENT_BYTES_MAX) return text;
+  throw invalidValue(
+    `The value of ${field} has ${bytes} bytes; the limit for an argument or variable is 128 KiB. Pass it in a file or a payload.`,
+  );
+}
+
+function stringify(value: unknown): string {
   if (value === undefined || value === null) return '';
-  return typeof value === 'string' ? withoutLastBreak(value) : JSON.stringify(value);
+  return typeof value === 'string' ? trimFinalNewline(value) : JSON.stringify(value);
+}
+
+/** With one key for the whole fan-out, every item would join the task of the first. */
+function uniquePerItem(unique: unknown, item: unknown): unknown {
+  const json = JSON.stringify(item ?? null);
+  const digest = DIGEST_SEEDS.map((seed) => hash32(json, seed).toString(16).padStart(8, '0')).join('');
+  return isRecord(unique) ? { ...unique, key: `${String(unique.key)}/${digest}` } : `${String(unique)}/${digest}`;
 }

@@ -1,139 +1,110 @@
-import { parentsIn } from './dependencies.ts';
-import { peek, type Scope, withoutLastBreak } from './reference.ts';
-import type { Condition, Step, StepName, Workflow } from './workflow.ts';
+import type { ScheduleTick } from '@reeve/tasks';
+import { isConditionMet, isItemCondition } from './condition.ts';
+import { type Dependencies, findDependencies } from './dependencies.ts';
+import type { Scope } from './reference.ts';
+import { isUnsuccessful, type SkipReason, type StepOutcome } from './step-outcome.ts';
+import { type Step, StepError, type StepName, type Workflow, type WorkflowRun } from './workflow.ts';
 
-/**
- * Why a step did not run. `condition`: its `when` was not met. `not_needed`: it is for failures, and there was none.
- * `upstream_failed`: something that it needs has failed. `stopped`: another step has failed, or somebody cancelled it all.
- */
-export type SkipReason = 'condition' | 'not_needed' | 'upstream_failed' | 'stopped';
-
-/** What became of a step. */
-export type StepEnd =
-  | { readonly kind: 'succeeded'; readonly result?: unknown }
-  | { readonly kind: 'failed' }
-  | { readonly kind: 'skipped'; readonly why: SkipReason };
-
-/** A step whose turn has come. */
-export interface Turn {
+/** A step whose dependencies have all finished. */
+export interface ReadyStep {
   readonly name: StepName;
   readonly step: Step;
-  /** `run`, or why it is skipped. */
-  readonly is: 'run' | SkipReason;
+  /** Set if the step is skipped. */
+  readonly skip?: SkipReason | undefined;
+  /** Set if its condition cannot be evaluated. The step then fails without starting. */
+  readonly error?: StepError;
 }
 
-/** One run of a workflow: says which steps are next, from what became of the others. Nothing else decides. */
-export class Course {
+/** The state of one workflow run. It decides which steps run next from the outcomes of the others. */
+export class WorkflowState {
+  readonly dependencies: Dependencies;
+  readonly scope: Scope;
   readonly #workflow: Workflow;
-  readonly #parents: ReadonlyMap<StepName, readonly StepName[]>;
-  readonly #children = new Map<StepName, StepName[]>();
-  /** How many steps each still waits for. */
-  readonly #awaited = new Map<StepName, number>();
-  readonly #ends = new Map<StepName, StepEnd>();
-  readonly #values = new Map<string, unknown>();
-  #due: StepName[] = [];
+  readonly #dependents = new Map<StepName, StepName[]>();
+  readonly #unfinishedDependencies = new Map<StepName, number>();
+  readonly #outcomes = new Map<StepName, StepOutcome>();
+  readonly #ready: StepName[] = [];
   #isHalted = false;
 
-  constructor(workflow: Workflow, input: unknown) {
+  constructor({ workflow, input }: WorkflowRun, tick?: ScheduleTick) {
     this.#workflow = workflow;
-    this.#parents = parentsIn(workflow);
-    this.#values.set('input', input ?? null);
-    for (const [name, parents] of this.#parents) {
-      this.#awaited.set(name, parents.length);
-      if (parents.length === 0) this.#due.push(name);
-      for (const parent of parents) this.#children.set(parent, [...(this.#children.get(parent) ?? []), name]);
+    this.dependencies = findDependencies(workflow);
+    this.scope = { input, schedule: tick && toScheduleValue(tick), steps: this.#outcomes };
+    for (const [name, dependencies] of this.dependencies) {
+      this.#unfinishedDependencies.set(name, dependencies.length);
+      if (dependencies.length === 0) this.#ready.push(name);
+      for (const other of dependencies) this.#dependents.set(other, [...(this.#dependents.get(other) ?? []), name]);
     }
   }
 
-  /** Whether nothing starts any more but what is for failures or runs however it ended. */
+  /** Whether only clean-up steps may still start. */
   get isHalted(): boolean {
     return this.#isHalted;
   }
 
-  /** How many steps have ended. */
-  get ended(): number {
-    return this.#ends.size;
-  }
-
-  /** The input and all results: what references lead to. */
-  get scope(): Scope {
-    return this.#values;
-  }
-
-  /** What became of a step; undefined while that is open. */
-  endOf(name: StepName): StepEnd | undefined {
-    return this.#ends.get(name);
+  /** The outcomes of the finished steps. */
+  get outcomes(): ReadonlyMap<StepName, StepOutcome> {
+    return this.#outcomes;
   }
 
   /**
-   * The steps whose turn has come since the last call. Those that are skipped have ended with that, but for what is `stopped`:
-   * it may have been begun before, by somebody who did not know yet.
+   * Returns the steps that became ready since the last call, and finishes the skipped ones. The caller must finish a
+   * `stopped` step, because an earlier attempt may have started it before the halt.
    */
-  next(): readonly Turn[] {
-    const turns: Turn[] = [];
-    for (let name = this.#due.shift(); name !== undefined; name = this.#due.shift()) {
+  takeReady(): readonly ReadyStep[] {
+    const steps: ReadyStep[] = [];
+    for (let name = this.#ready.shift(); name !== undefined; name = this.#ready.shift()) {
       const step = this.#workflow.steps[name] as Step;
-      const is = this.#turnOf(name, step);
-      turns.push({ name, step, is });
-      if (is !== 'run' && is !== 'stopped') this.end(name, { kind: 'skipped', why: is });
+      const ready: ReadyStep = { name, step, ...this.#decide(name, step) };
+      steps.push(ready);
+      if (ready.skip !== undefined && ready.skip !== 'stopped') this.finish(name, { kind: 'skipped', why: ready.skip });
     }
-    return turns;
+    return steps;
   }
 
-  /** Takes what became of a step. */
-  end(name: StepName, end: StepEnd): void {
-    this.#ends.set(name, end);
-    this.#values.set(name, end.kind === 'succeeded' ? end.result : undefined);
-    if (end.kind === 'failed' && this.#workflow.onFailure !== 'continue') this.#isHalted = true;
-    for (const child of this.#children.get(name) ?? []) {
-      const left = (this.#awaited.get(child) as number) - 1;
-      this.#awaited.set(child, left);
-      if (left === 0) this.#due.push(child);
+  finish(name: StepName, outcome: StepOutcome): void {
+    this.#outcomes.set(name, outcome);
+    if (outcome.kind === 'failed' && this.#workflow.onFailure !== 'continue') this.#isHalted = true;
+    for (const dependent of this.#dependents.get(name) ?? []) {
+      const remaining = (this.#unfinishedDependencies.get(dependent) as number) - 1;
+      this.#unfinishedDependencies.set(dependent, remaining);
+      if (remaining === 0) this.#ready.push(dependent);
     }
   }
 
-  /** It is to end, though no step may have failed yet: what cleans up still runs. */
+  /** Stops all but clean-up steps from starting. */
   halt(): void {
     this.#isHalted = true;
   }
 
-  #turnOf(name: StepName, { run = 'succeeded', when }: Step): Turn['is'] {
-    const ends = (this.#parents.get(name) ?? []).map((parent) => this.#ends.get(parent) as StepEnd);
-    const isSpoilt = ends.some(isBad);
-    if (run === 'failed' && !isSpoilt) return 'not_needed';
-    if (run === 'succeeded') {
-      if (isSpoilt) return 'upstream_failed';
-      if (this.#isHalted) return 'stopped';
-      if (ends.some((end) => end.kind === 'skipped' && end.why === 'not_needed')) return 'not_needed';
+  #decide(name: StepName, step: Step): Pick<ReadyStep, 'skip' | 'error'> {
+    const outcomes = (this.dependencies.get(name) ?? []).map((other) => this.#outcomes.get(other) as StepOutcome);
+    const skip = findSkipReason(step, { outcomes, isHalted: this.#isHalted });
+    const { when } = step;
+    if (skip !== undefined || when === undefined || isItemCondition(when)) return { skip };
+    try {
+      return isConditionMet(when, this.scope) ? {} : { skip: 'condition' };
+    } catch (error) {
+      if (error instanceof StepError) return { error };
+      throw error;
     }
-    return when === undefined || holds(when, this.#values) ? 'run' : 'condition';
   }
 }
 
-/** Whether what follows cannot have what it needs. */
-export function isBad(end: StepEnd): boolean {
-  return end.kind === 'failed' || (end.kind === 'skipped' && (end.why === 'upstream_failed' || end.why === 'stopped'));
+/** Applies a step's `run` option to the outcomes of its dependencies. */
+export function findSkipReason(
+  { run = 'succeeded' }: Step,
+  { outcomes, isHalted }: { readonly outcomes: readonly StepOutcome[]; readonly isHalted: boolean },
+): SkipReason | undefined {
+  if (run === 'finished') return undefined;
+  if (run === 'failed') return outcomes.some((one) => one.kind === 'failed' && one.started) ? undefined : 'not_needed';
+  if (run === 'unsuccessful') return outcomes.some(isUnsuccessful) ? undefined : 'not_needed';
+  if (outcomes.some(isUnsuccessful)) return 'upstream_failed';
+  if (isHalted) return 'stopped';
+  return outcomes.some((one) => one.kind === 'skipped' && one.why === 'not_needed') ? 'not_needed' : undefined;
 }
 
-/** Whether a condition is met. All that it says must hold. */
-export function holds({ value, equals, above, below, exists }: Condition, scope: Scope): boolean {
-  const found = peek(value, scope) ?? null;
-  if (exists !== undefined && exists !== (found !== null)) return false;
-  if (equals !== undefined && !isMeant(found, equals)) return false;
-  const number = typeof found === 'string' && found.trim() !== '' ? Number(found) : found;
-  if (above !== undefined && !(typeof number === 'number' && number > above)) return false;
-  return below === undefined || (typeof number === 'number' && number < below);
-}
-
-/** Commands print texts: `true` and a line break mean true. */
-function isMeant(found: unknown, equals: unknown): boolean {
-  if (typeof found !== 'string' || typeof equals === 'object') return isSame(found, equals);
-  return withoutLastBreak(found) === withoutLastBreak(String(equals));
-}
-
-function isSame(a: unknown, b: unknown): boolean {
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b;
-  const [ofA, ofB] = [Object.entries(a), new Map(Object.entries(b))];
-  const isLike = Array.isArray(a) === Array.isArray(b) && ofA.length === ofB.size;
-  return isLike && ofA.every(([key, value]) => ofB.has(key) && isSame(value, ofB.get(key)));
+function toScheduleValue({ name, at, previousAt }: ScheduleTick): Scope['schedule'] {
+  const previous = previousAt === undefined ? {} : { previousAt: new Date(previousAt).toISOString() };
+  return { name, at: new Date(at).toISOString(), ...previous };
 }

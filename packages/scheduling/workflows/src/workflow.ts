@@ -1,66 +1,116 @@
-/** The name of a step: what others refer to it by. */
+import { CodedError } from '@reeve/base';
+import type { TaskId } from '@reeve/tasks';
+
+/** The name by which other steps refer to a step. */
 export type StepName = string;
 
-/** A part of a payload that is taken from elsewhere when the step starts: `{ $from: 'list.files' }`. */
+/** A placeholder that is replaced with a value when its step starts: `{ $from: 'list.files' }`. */
 export interface Reference {
-  /** `input`, `item` or the name of a step, and where within that. */
+  /**
+   * A dot-separated path. It starts with `input`, `item`, the name of a step (its result), `steps.NAME` (that step's
+   * `outcome`, `exitCode`, `stdout`, `stderr`, `error` or `taskId`) or `schedule` (`name`, `at` or `previousAt`).
+   */
   readonly $from: string;
-  /** What is taken where there is nothing. */
+  /** The value to use if the path is missing or null. Without it, a missing path fails the step. */
   readonly default?: unknown;
 }
 
-/** Compares a value, which is mostly a reference, to decide whether a step runs. */
+/** Decides whether a step or an item runs. Every comparison that is given must hold. */
 export interface Condition {
+  /** The value to test, usually a reference. */
   readonly value: unknown;
   readonly equals?: unknown;
   readonly above?: number;
   readonly below?: number;
-  /** Whether there is such a value at all. */
+  /** Whether the value must be present and not null. */
   readonly exists?: boolean;
 }
 
-/** A part of a workflow: one task, or one for each of a list. */
+/** One step of a workflow: a single task, or a fan-out with one task per item. */
 export interface Step {
-  /** What it runs, and how: as for `submit`. The payload may refer to the input and to results. */
+  /**
+   * The task, with the options of `submit`. The payload may contain references. So may `argv`, `env`, `cwd`, `keys`, `tags`
+   * and the `unique` key, where `{ $concat: ['customer:', { $from: 'item.id' }] }` joins several values into one string.
+   */
   readonly task: Readonly<Record<string, unknown>>;
-  /** Steps that are to end before; those whose results it refers to need not be named. */
+  /** Steps that must finish first. A step also waits for every step that it references. */
   readonly after?: StepName | readonly StepName[];
-  /** In which case it runs: all that it waits for has `succeeded` (unless given), has `finished` however, or something of it has `failed`. */
-  readonly run?: 'succeeded' | 'finished' | 'failed';
-  /** Otherwise it is skipped, and what follows runs all the same. */
+  /**
+   * Which outcomes of its dependencies trigger the step. `succeeded` (default): none failed or was blocked by a failure.
+   * `finished`: any outcome. `failed`: one started and then failed. `unsuccessful`: one failed, or was blocked by a failure
+   * or a cancellation.
+   */
+  readonly run?: 'succeeded' | 'finished' | 'failed' | 'unsuccessful';
+  /** Skips the step unless the condition holds; dependent steps still run. A condition on `item` filters the items of `each`. */
   readonly when?: Condition;
-  /** A list: the step is a task for each of its items. Of a text, these are the lines. */
+  /** Runs one task per element of a list, or per line of a string. */
   readonly each?: unknown;
-  /** How many of these run at the same time; 100 unless given. */
+  /** Maximum number of items that run concurrently. Default: 100. */
   readonly parallel?: number;
-  /** How many of these may fail for good without the step having failed: a number, or a part such as `5%`. */
+  /** Maximum number of items that may fail without failing the step: a count, or a percentage such as `5%`. */
   readonly failuresMax?: number | string;
-  /** Variables of a command's environment, by what they are taken from: `{ FILE: 'item' }`. */
+  /** Environment variables of a command and the paths of their values: `{ FILE: 'item' }`. */
   readonly envFrom?: Readonly<Record<string, string>>;
+  /** `json`: parses the standard output of the command, and adds it to the step's result as `json`. */
+  readonly output?: 'json';
 }
 
-/** Steps and in which order they run: data alone, as it stands in a file. */
+/** A graph of steps, as plain data. */
 export interface Workflow {
   readonly steps: Readonly<Record<StepName, Step>>;
-  /** After a step has failed for good: start nothing else (`stop`, unless given), `cancel` what runs too, or `continue` with what does not need it. */
+  /**
+   * What happens after a step fails. `stop` (default) starts no further steps, `cancel` also cancels running steps, and
+   * `continue` runs all steps and items that do not depend on the failure. Clean-up steps run in every case.
+   */
   readonly onFailure?: 'stop' | 'cancel' | 'continue';
-  /** What comes out of it; may refer to results. */
+  /** The result of the workflow. It may contain references. */
   readonly result?: unknown;
+  /** The format version. It is set on submission, so that a worker rejects a workflow with features that it lacks. */
+  readonly version?: number;
 }
 
-/** The payload of the task that a workflow is. */
+/** The payload of a workflow's task. */
 export interface WorkflowRun {
   readonly workflow: Workflow;
   readonly input?: unknown;
+  /** For a nested workflow whose parent was retried: the failed runs whose succeeded steps it reuses, oldest first. */
+  readonly resumes?: readonly RunId[];
 }
 
-/** The most steps of one workflow. */
+/** Identifies one run of a workflow task. The ids of its step tasks derive from this. */
+export interface RunId {
+  readonly taskId: TaskId;
+  /** How often the task had been retried after finishing. */
+  readonly redriven: number;
+}
+
+/** A workflow definition is invalid. */
+export class WorkflowError extends CodedError<{ readonly code: 'invalid_workflow' }> {}
+
+/** A step cannot be prepared, or its output cannot be used. */
+export class StepError extends CodedError<{
+  readonly code: 'reference_missing' | 'output_truncated' | 'output_invalid' | 'value_invalid' | 'no_list' | 'too_wide';
+}> {}
+
+export function invalidWorkflow(message: string): WorkflowError {
+  return new WorkflowError({ code: 'invalid_workflow' }, message);
+}
+
+/** Whether a step runs after failures, and so keeps running when the workflow stops or is cancelled. */
+export function isCleanupStep({ run = 'succeeded' }: Step): boolean {
+  return run !== 'succeeded';
+}
+
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** The newest format version that this release runs. */
+export const FORMAT_VERSION = 2;
 export const STEPS_MAX = 1_000;
-/** The most items of one step. */
+/** Maximum number of items in one step. */
 export const ITEMS_MAX = 10_000;
-/** So many items of a step run at the same time unless it says otherwise. */
 export const PARALLEL_DEFAULT = 100;
-/** What names of steps, and of workflows, are made of. */
+/** Valid names of steps and workflows. */
 export const NAME = /^[A-Za-z0-9_-]{1,64}$/;
-/** The same for messages. */
-export const NAME_RULE = 'letters, digits, "_" and "-", at most 64';
+export const NAME_RULE = '1 to 64 letters, digits, "_" and "-"';

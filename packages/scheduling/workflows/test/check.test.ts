@@ -1,109 +1,114 @@
 import { expect, test } from '@jest/globals';
-import { checkRun, checkWorkflow } from '@reeve/workflows';
+import { checkRun, checkWorkflow, parseRun } from '@reeve/workflows';
 
 const task = { handler: 'work' };
+const item = { $from: 'item' };
+const input = { $from: 'input.x' };
+
+/** A workflow with the step `a`, which may reference the command `list`. */
+const withStep = (a: object) => ({ steps: { list: { task: { argv: ['ls'] } }, a: { task, ...a } } });
+const withPayload = (payload: unknown) => withStep({ task: { ...task, payload } });
+const nested = (workflow: object) =>
+  withStep({ task: { handler: 'workflow:inner', payload: { workflow, input: { $from: 'list' } } } });
 
 test.each([
-  [{ steps: { a: { task }, b: { task, after: 'a' } } }, 'fine'],
-  [{ steps: {} }, 'it has no steps'],
-  [{ step: { a: { task } } }, 'has "step", which is not known; did you mean "steps"?'],
-  [{ steps: { a: { handler: 'work' } } }, 'steps.a has "handler", which is not known'],
-  [{ steps: { a: {} } }, 'steps.a.task does not say what to run: it has no "task"'],
-  [{ steps: { a: { task, afer: 'b' } } }, 'steps.a has "afer", which is not known; did you mean "after"?'],
-  [
-    { steps: { a: { task, after: 'lits' }, list: { task } } },
-    'step a needs "lits", which is no step; did you mean "list"?',
-  ],
-  [
-    { steps: { a: { task: { ...task, payload: { x: [{ $from: 'lits.0' }] } } }, list: { task } } },
-    'step a needs "lits", which is no step; did you mean "list"?',
-  ],
-  [
-    { steps: { a: { task, after: 'c' }, b: { task, after: 'a' }, c: { task, after: ['b'] } } },
-    'its steps wait for each other: a → b → c → a',
-  ],
-  [{ steps: { a: { task, after: 'a' } } }, 'its steps wait for each other: a → a'],
-  [{ steps: { a: { task, parallel: 3 } } }, 'step a has "parallel", but no "each" to go with it'],
-  [{ steps: { a: { task, failuresMax: 0 } } }, 'step a has "failuresMax", but no "each" to go with it'],
-  [
-    { steps: { a: { task, run: 'failed' }, b: { task } } },
-    'step a has "run: failed", but waits for no step: add "after"',
-  ],
-  [
-    { steps: { list: { task } }, result: { $from: 'lits.0' } },
-    'its result needs "lits", which is no step; did you mean "list"?',
-  ],
-  [{ steps: { list: { task } }, result: [{ $from: 'list.0' }, { $from: 'input' }] }, 'fine'],
-  [
-    { steps: { a: { task: { ...task, payload: [{ $from: 'item' }] } } } },
-    'step a refers to "item", which is known only to the task of a step with "each"',
-  ],
-  [
-    { steps: { a: { task: { argv: ['ls'] }, envFrom: { FILE: 'item.name' } } } },
-    'step a refers to "item", which is known only to the task of a step with "each"',
-  ],
-  [{ steps: { a: { task: { ...task, payload: { $from: 'item' } }, each: ['x'] } } }, 'fine'],
-  [
-    { steps: { a: { task, each: 'list.stdout' }, list: { task } } },
-    'step a has the text "list.stdout" for "each": write { $from: list.stdout }',
-  ],
-  [
-    { steps: { a: { task, when: { value: 'input.mail', equals: true } } } },
-    'step a has the text "input.mail" for "when.value": write { $from: input.mail }',
-  ],
-  [{ steps: { a: { task, each: 'one\ntwo' } } }, 'fine'],
-  [{ steps: { a: { task, each: null } } }, '"each" of step a must be a list, lines of text or { $from: … }'],
-  [
-    { steps: { a: { task, when: { value: 1, equals: undefined } } } },
-    'steps.a.when compares with nothing: add "equals", "above", "below" or "exists"',
-  ],
-  [
-    {
-      steps: {
-        list: { task },
-        // What stands in a workflow refers to its own steps.
-        inner: {
-          task: {
-            handler: 'workflow:inner',
-            payload: {
-              workflow: { steps: { a: { task }, b: { task: { ...task, payload: { $from: 'a' } } } } },
-              input: { $from: 'list' },
-            },
-          },
-        },
-      },
-    },
-    'fine',
-  ],
-  [{ steps: { 'a b': { task } } }, '"a b" is no name of a step: use letters, digits, "_" and "-", at most 64'],
-  [{ steps: { item: { task } } }, '"item" cannot be the name of a step: it means something else'],
-  [
-    { steps: { a: { task, when: { value: 1 } } } },
-    'steps.a.when compares with nothing: add "equals", "above", "below" or "exists"',
-  ],
-  [
-    { steps: { a: { task, each: [1], failuresMax: '5 %' } } },
-    'steps.a.failuresMax must be a number, or a part such as "5%"',
-  ],
-  [
-    { steps: { a: { task, envFrom: { X: 'input.x' } } } },
-    'step a has "envFrom", which is for commands: write { $from: … } into the payload',
-  ],
-])('%j: %s', (workflow, said) => {
-  const check = () => checkWorkflow(workflow);
-  if (said === 'fine') expect(check()).toEqual(workflow);
-  else expect(check).toThrow(expect.objectContaining({ message: said }));
+  withStep({ after: 'list' }),
+  withStep({ each: 'one\ntwo' }),
+  withStep({ task: { ...task, payload: item }, each: ['x'] }),
+  withPayload({ $from: 'Paris', to: 'Rome', total: { $floor: 'list' } }),
+  { ...withStep({}), result: [{ $from: 'list.stdout' }, { $from: 'input' }] },
+  { steps: { steps: { task }, schedule: { task } }, result: [{ $from: 'steps.x' }, { $from: 'schedule.y' }] },
+  nested({ steps: { x: { task }, y: { task: { ...task, payload: { $from: 'x' } } } } }),
+])('checkWorkflow() leaves a version 1 workflow unchanged (%#)', (workflow) => {
+  expect(checkWorkflow(workflow)).toEqual(workflow);
 });
 
-test('a thousand steps in one row are no circle, and looked through at once', () => {
+test.each([
+  withStep({ task: { argv: ['ls'] }, output: 'json' }),
+  withStep({ after: 'list', run: 'unsuccessful' }),
+  withStep({ each: [1], when: { value: item, above: 0 } }),
+  withStep({ when: { value: 1, equals: input } }),
+  withStep({ task: { argv: ['sh', '-c', 'echo "$1"', 'sh', input] } }),
+  withStep({ task: { shell: 'echo "$0"', argv: [input] } }),
+  withStep({ task: { ...task, keys: [{ $concat: ['a:', input] }] } }),
+  withStep({ task: { argv: ['ls'] }, envFrom: { CODE: 'steps.list.exitCode' } }),
+  withPayload({ $from: 'schedule.at' }),
+  withPayload({ $from: 'input.y', default: input }),
+  nested(withPayload({ $from: 'schedule.at' })),
+])('checkWorkflow() marks a workflow that older workers must reject (%#)', (workflow) => {
+  const checked = checkWorkflow(workflow);
+  expect(checked.version).toBe(2);
+  expect(checkWorkflow(checked)).toEqual(checked);
+});
+
+test.each([
+  ['at least one step', { steps: {} }],
+  ['Unknown key "step" in the workflow. Did you mean "steps"?', { step: { a: { task } } }],
+  ['Unknown key "handler" in steps.a', { steps: { a: { handler: 'work' } } }],
+  ['steps.a.task: is required', { steps: { a: {} } }],
+  ['upgrade Reeve', { ...withStep({}), version: 3 }],
+  ['Did you mean "after"?', withStep({ afer: 'b' })],
+  ['after the unknown step "lits". Did you mean "list"?', withStep({ after: 'lits' })],
+  ['references the unknown step "lits"', withPayload({ x: [{ $from: 'lits.0' }] })],
+  ['references the unknown step "lits"', { ...withStep({}), result: { $from: 'steps.lits.outcome' } }],
+  ['a → b → c → a', { steps: { a: { task, after: 'c' }, b: { task, after: 'a' }, c: { task, after: ['b'] } } }],
+  ['a → a', withStep({ after: 'a' })],
+  ['"parallel", which requires "each"', withStep({ parallel: 3 })],
+  ['"failuresMax", which requires "each"', withStep({ failuresMax: 0 })],
+  ['percentage such as "5%"', withStep({ each: [1], failuresMax: '5 %' })],
+  ['Add "after"', withStep({ run: 'failed' })],
+  ['"item", which requires "each"', withPayload([item])],
+  ['"item", which requires "each"', withStep({ task: { argv: ['ls'] }, envFrom: { FILE: 'item.name' } })],
+  ['cannot reference "item" in "each"', withStep({ each: item })],
+  ['Write { $from: list.stdout }', withStep({ each: 'list.stdout' })],
+  ['Write { $from: input.mail }', withStep({ when: { value: 'input.mail', equals: true } })],
+  ['"each" must be a list', withStep({ each: null })],
+  ['requires "equals"', withStep({ when: { value: 1, equals: undefined } })],
+  ['Invalid step name "a b"', { steps: { 'a b': { task } } }],
+  ['"item" is reserved', { steps: { item: { task } } }],
+  ['"envFrom", which is for commands', withStep({ envFrom: { X: 'input.x' } })],
+  ['"output", which is for commands', withStep({ output: 'json' })],
+  ['unknown key "defualt"', withPayload({ $from: 'list', defualt: 1 })],
+  ['unknown key "$form"', withPayload({ id: { $form: 'input.id' } })],
+  ['unknown key "$from:list"', withPayload({ '$from:list': null })],
+  ['"$from" must be a string', withPayload({ $from: ['list'] })],
+  ['"list.stdot", which cannot exist', withStep({ when: { value: { $from: 'list.stdot' }, exists: true } })],
+  ['Add "output: json" to step list', withPayload({ $from: 'list.json.x' })],
+  ['Available keys: outcome', withPayload({ $from: 'steps.list.status' })],
+  ['run as code', withStep({ task: { shell: input } })],
+  ['run as code', withStep({ task: { argv: ['sh', '-c', input] } })],
+  [
+    'run as code',
+    withStep({ task: { argv: ['sudo', '/bin/bash', '-eo', 'pipefail', '-c', { $concat: ['ls ', input] }] } }),
+  ],
+  ['reference as its program', withStep({ task: { argv: [input] } })],
+  ['reference in "queue"', withStep({ task: { ...task, queue: input } })],
+  ['reference in "argv"', withStep({ task: { argv: input } })],
+  ['"timeout" must be a string with a unit', withStep({ task: { ...task, timeout: 30 } })],
+  ['Step a: Step a runs after the unknown step', nested(withStep({ after: 'x' }))],
+])('checkWorkflow() reports: %s (%#)', (message, workflow) => {
+  expect(() => checkWorkflow(workflow)).toThrow(message);
+});
+
+test('checkWorkflow() converts file spellings in nested workflows', () => {
+  const work = (own: object) => nested({ steps: { work: { task: own } } });
+  expect(checkWorkflow(work({ shell: 'true', once: true, timeout: '5m', memory: '1G' }))).toEqual(
+    work({ argv: [], shell: 'true', repeat: 'once', timeoutMs: 300_000, memoryMb: 1_024 }),
+  );
+});
+
+test('checkWorkflow() accepts a chain of 1,000 steps, but no more', () => {
   const steps = Object.fromEntries(
     Array.from({ length: 1_000 }, (_, i) => [`s${i}`, { task, ...(i > 0 && { after: `s${i - 1}` }) }]),
   );
   expect(Object.keys(checkWorkflow({ steps }).steps)).toHaveLength(1_000);
-  expect(() => checkWorkflow({ steps: { ...steps, more: { task } } })).toThrow('it has 1001 steps, and may have 1000');
+  expect(() => checkWorkflow({ steps: { ...steps, more: { task } } })).toThrow('1001 steps');
 });
 
-test('what it is run with stands beside it', () => {
-  expect(checkRun({ workflow: { steps: { a: { task } } }, input: 3 }).input).toBe(3);
-  expect(() => checkRun({ steps: {} })).toThrow('it must be { workflow, input }');
+test('checkRun() validates a payload; parseRun() opens any stored one', () => {
+  expect(checkRun({ workflow: withStep({}), input: 3 }).input).toBe(3);
+  expect(() => checkRun({ steps: {} })).toThrow('{ workflow, input }');
+  const stored = { workflow: withPayload({ $from: 'list', defualt: 1 }) };
+  expect(() => checkRun(stored)).toThrow('invalid reference');
+  expect(parseRun(stored)).toEqual(stored);
 });

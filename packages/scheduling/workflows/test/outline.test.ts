@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { TaskId } from '@reeve/tasks';
-import { type OutlineParts, outlineOf, type PartSeen, type Step } from '../src/index.ts';
+import { type ChildTask, type OutlineOptions, type Step, summarizeSteps } from '../src/index.ts';
 
 const task = { handler: 'do' };
 const steps: Readonly<Record<string, Step>> = {
@@ -11,48 +11,74 @@ const steps: Readonly<Record<string, Step>> = {
   tell: { task, after: 'list', when: { value: { $from: 'input' }, equals: true } },
 };
 
-function part(step: string, state: PartSeen['state'], more: Partial<PartSeen> = {}): PartSeen {
-  return { taskId: `${step}-${more.item}` as TaskId, step, state, submittedAt: 0, ...more };
+function child(step: string, state: ChildTask['state'], item?: number, submittedAt = 0): ChildTask {
+  const tags = { step, ...(item !== undefined && { item: `${item}` }) };
+  return { taskId: `${step}-${item}` as TaskId, tags, state, submittedAt };
 }
 
-test.each<[string, OutlineParts['run'], readonly PartSeen[], Readonly<Record<string, string>>]>([
+function states(options: Omit<OutlineOptions, 'workflow'>, own = steps): string {
+  return summarizeSteps({ workflow: { steps: own }, ...options })
+    .map(({ state, why }) => why ?? state)
+    .join(' ');
+}
+
+const list = child('list', 'succeeded');
+const failed = { outcome: 'failed' } as const;
+
+// The order is list, each, last, undo, tell.
+test.each<[string, OutlineOptions['status'], readonly ChildTask[], string]>([
   [
-    'one that runs has steps whose turn has not come',
-    'unfinished',
-    [part('list', 'succeeded'), part('each', 'succeeded', { item: '0' }), part('each', 'running', { item: '1' })],
-    { list: 'succeeded', each: 'running', last: 'open', undo: 'open', tell: 'open' },
+    'shows unreached steps as open',
+    undefined,
+    [list, child('each', 'succeeded', 0), child('each', 'running', 1)],
+    'succeeded running open open open',
   ],
   [
-    'one that has failed says what each skipped step has lacked',
-    'failed',
-    [part('list', 'succeeded'), part('each', 'failed', { item: '0' }), part('undo', 'succeeded')],
+    'infers why steps were skipped',
+    failed,
+    [list, child('each', 'failed', 0), child('undo', 'succeeded')],
+    'succeeded failed upstream_failed succeeded condition',
+  ],
+  [
+    'shows an empty fan-out as succeeded',
+    { outcome: 'succeeded' },
+    [list, child('last', 'succeeded')],
+    'succeeded succeeded succeeded not_needed condition',
+  ],
+  [
+    'uses the latest task of a step',
+    undefined,
+    [child('list', 'failed', 0, 1), child('list', 'running', 0, 2)],
+    'running open open open open',
+  ],
+  [
+    'prefers the step records of a failed run',
     {
-      list: 'succeeded',
-      each: 'failed',
-      last: 'it needs each, which has not succeeded',
-      undo: 'succeeded',
-      tell: 'its condition was not met',
+      ...failed,
+      error: { code: 'step_failed', message: '', steps: { each: { state: 'failed' }, tell: { state: 'stopped' } } },
     },
+    [list],
+    'succeeded failed upstream_failed not_needed stopped',
   ],
   [
-    'a step for each of nothing has succeeded where all has',
-    'succeeded',
-    [part('list', 'succeeded'), part('last', 'succeeded')],
-    {
-      list: 'succeeded',
-      each: 'succeeded',
-      last: 'succeeded',
-      undo: 'nothing has failed',
-      tell: 'its condition was not met',
-    },
+    'finds the failed step in the message of an older worker',
+    { ...failed, error: { code: 'step_failed', message: 'step each[2]: too large' } },
+    [list],
+    'succeeded failed upstream_failed not_needed condition',
   ],
-  [
-    'of two tasks for the same item the later one counts',
-    'unfinished',
-    [part('list', 'failed', { submittedAt: 1 }), part('list', 'running', { submittedAt: 2 })],
-    { list: 'running', each: 'open', last: 'open', undo: 'open', tell: 'open' },
-  ],
-])('%s', (_, run, parts, expected) => {
-  const outline = outlineOf({ workflow: { steps }, run, parts });
-  expect(Object.fromEntries(outline.map(({ name, state, message }) => [name, message ?? state]))).toEqual(expected);
+])('summarizeSteps() %s', (_, status, children, expected) => expect(states({ status, children })).toBe(expected));
+
+test.each([undefined, failed, { outcome: 'succeeded' } as const])(
+  'a step within failuresMax has succeeded: %j',
+  (status) => {
+    const own = { all: { task, each: [1, 2], failuresMax: 1 }, next: { task, after: 'all' } };
+    const children = [child('all', 'succeeded', 0), child('all', 'failed', 1), child('next', 'succeeded')];
+    expect(states({ status, children }, own)).toBe('succeeded succeeded');
+  },
+);
+
+test('summarizeSteps() tells items apart when the step has its own "item" tag', () => {
+  const workflow = { steps: { all: { task: { ...task, tags: { item: 'sku' } }, each: [1, 2] } } };
+  const children = ['0', '1'].map((index) => ({ ...list, tags: { step: 'all', item: 'sku', 'reeve.item': index } }));
+  expect(summarizeSteps({ workflow, status: undefined, children })[0]?.tasks).toEqual({ succeeded: 2 });
 });

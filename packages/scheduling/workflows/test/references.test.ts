@@ -1,53 +1,115 @@
 import { describe, expect, test } from '@jest/globals';
-import { failuresAllowed, holds, itemsOf, resolve, taskOf } from '@reeve/workflows';
+import {
+  buildTask,
+  chooseTagNames,
+  failuresAllowed,
+  findUsage,
+  isConditionMet,
+  resolve,
+  resolveResult,
+  type Scope,
+  type Step,
+  type StepOutcome,
+  selectItems,
+  toStepResult,
+} from '@reeve/workflows';
 
-const scope = new Map<string, unknown>([
-  ['input', { folder: 'a', mail: null }],
-  ['list', { files: ['x', 'y'], text: 'one\r\n\ntwo\n' }],
-  ['skipped', undefined],
-]);
+const command = { task: { argv: ['x'] } };
+const scope: Scope = {
+  input: { folder: 'a', mail: null, evil: '$(rm -rf /); *', big: 'x'.repeat(140_000) },
+  steps: new Map<string, StepOutcome>([
+    ['list', { kind: 'succeeded', result: { files: ['x', 'y'], text: 'one\r\n\ntwo\n' } }],
+    ['skipped', { kind: 'skipped', why: 'condition' }],
+    ['silent', { kind: 'succeeded' }],
+    ['broken', { kind: 'failed', started: true, diagnostics: { exitCode: 2 } }],
+    ['long', { kind: 'succeeded', ...toStepResult(command, { exitCode: 0, stdout: 'end', stdoutTruncated: true }) }],
+  ]),
+};
+const withCode = (code: string) => expect.objectContaining({ code });
 
-describe('a reference', () => {
+function build(step: Step, item?: unknown) {
+  const tagNames = chooseTagNames({ steps: { step } });
+  return buildTask(step, {
+    name: 'go',
+    scope,
+    tagNames,
+    item: item === undefined ? undefined : { index: 3, value: item },
+  });
+}
+
+describe('resolve()', () => {
   test.each([
     [{ $from: 'list.files.1' }, 'y'],
     [{ deep: [{ $from: 'input.folder' }] }, { deep: ['a'] }],
     [{ $from: 'input.none', default: 7 }, 7],
     [{ $from: 'input.mail', default: 7 }, 7],
-    [{ $from: 'skipped.anything' }, undefined],
     [{ $from: 'skipped', default: [] }, []],
-    // Somebody's own data.
+    [{ $from: 'skipped.x', default: { $from: 'input.folder' } }, 'a'],
+    [{ $from: 'long.exitCode' }, 0],
+    [{ $from: 'steps.broken.exitCode' }, 2],
+    [{ $from: 'steps.skipped.outcome' }, 'skipped'],
     [
-      { $from: 'list', other: 1 },
-      { $from: 'list', other: 1 },
+      { $from: 'Paris', to: 'Rome' },
+      { $from: 'Paris', to: 'Rome' },
     ],
     ['$from', '$from'],
-  ])('%j gives %j', (value, found) => expect(resolve(value, scope)).toEqual(found));
+  ])('turns %j into %j', (value, found) => expect(resolve(value, scope)).toEqual(found));
 
   test.each([
-    [{ $from: 'list.fils' }, 'there is no "list.fils": list has files, text'],
-    [{ $from: 'list.files.2' }, 'there is no "list.files.2": list.files is a list of 2'],
-    [{ $from: 'input.folder.name' }, 'there is no "input.folder.name": input.folder is a string'],
-  ])('%j leads nowhere, and says what there is', (value, said) => expect(() => resolve(value, scope)).toThrow(said));
+    ['list.fils', 'list has the keys files, text'],
+    ['list.files.2', 'list.files is a list of length 2'],
+    ['input.folder.name', 'input.folder is a string'],
+    ['skipped', 'step skipped was skipped'],
+    ['skipped.id', 'step skipped was skipped'],
+    ['silent.id', 'step silent returned no result'],
+    ['broken.stderr', 'use steps.broken.error'],
+    ['schedule.at', 'not started by a schedule'],
+    ['long.stdout', 'truncated'],
+    ['long', 'truncated'],
+  ])('rejects %s', ($from, reason) => expect(() => resolve({ filter: { $from } }, scope)).toThrow(reason));
 
-  test('what it gives is not looked through for others', () => {
-    const own = new Map([['item', { $from: 'input.folder' }]]);
-    expect(resolve({ is: { $from: 'item' } }, own)).toEqual({ is: { $from: 'input.folder' } });
-    expect(taskOf({ task: { handler: 'h' }, each: [] }, { name: 'a', at: 3, scope: own }).payload).toEqual({
-      $from: 'input.folder',
-    });
+  test('does not resolve references within substituted values', () => {
+    const item = { $from: 'input.folder' };
+    expect(resolve({ is: { $from: 'item' } }, { ...scope, item })).toEqual({ is: item });
+    expect(build({ task: { handler: 'h' }, each: [] }, item).payload).toEqual(item);
   });
 });
 
-test('the items of a step are those of a list, or the lines of a text', () => {
-  expect(itemsOf({ $from: 'list.files' }, scope)).toEqual(['x', 'y']);
-  expect(itemsOf({ $from: 'list.text' }, scope)).toEqual(['one', 'two']);
-  expect(itemsOf({ $from: 'skipped' }, scope)).toEqual([]);
-  expect(() => itemsOf('…2\n13\n14\n', scope)).toThrow('only the end was kept');
-  expect(() => itemsOf({ $from: 'list' }, scope)).toThrow('"each" came to object, and must be a list or lines of text');
-  expect(() => itemsOf(Array.from({ length: 10_001 }), scope)).toThrow('a step has at most 10000');
+test('resolveResult() gives null for a whole step without a result, but rejects a path into it', () => {
+  expect(resolveResult({ a: { $from: 'skipped' } }, scope)).toEqual({ a: null });
+  expect(resolveResult({ $from: 'silent' }, scope)).toBeUndefined();
+  expect(() => resolveResult({ $from: 'skipped.id' }, scope)).toThrow(withCode('reference_missing'));
 });
 
-test('a part of the tasks of a step that may fail is counted exactly', () => {
+test.each([
+  ['…and more\n', []],
+  [`…${'x'.repeat(20_000)}`, []],
+  [`…${'x'.repeat(8_192)}`, ['stdout']],
+  [`…${'語'.repeat(2_730)}`, ['stdout']],
+])('toStepResult() recognizes output that an older worker truncated (%#)', (stdout, truncated) => {
+  expect(toStepResult(command, { stdout }).truncated).toEqual(truncated);
+});
+
+test('findUsage() keeps only the output streams that are read', () => {
+  const steps = { a: command, b: { ...command, each: [1] }, c: command, d: command };
+  const result = ['a', 'b.0.stderr', 'c.exitCode', 'steps.d.stderr'].map(($from) => ({ $from }));
+  expect(Object.fromEntries(findUsage({ steps, result }).streams)).toEqual({
+    a: new Set(['stdout']),
+    b: new Set(['stderr']),
+  });
+});
+
+test('selectItems() takes the elements of a list or the lines of a string', () => {
+  const values = (each: unknown) => selectItems({ ...command, each }, scope).map(({ value }) => value);
+  expect(values({ $from: 'list.files' })).toEqual(['x', 'y']);
+  expect(values({ $from: 'list.text' })).toEqual(['one', 'two']);
+  expect(values('…and more\nsecond')).toEqual(['…and more', 'second']);
+  expect(() => values({ $from: 'silent' })).toThrow(withCode('reference_missing'));
+  expect(() => values({ $from: 'list' })).toThrow(withCode('no_list'));
+  expect(() => values(Array.from({ length: 10_001 }))).toThrow(withCode('too_wide'));
+});
+
+test('failuresAllowed() computes a percentage exactly', () => {
   const allowed = (failuresMax: number | string) => failuresAllowed({ task: {}, failuresMax }, 100);
   expect([0, 3, '0%', '7%', '29%', '57%', '100%'].map(allowed)).toEqual([0, 3, 0, 7, 29, 57, 100]);
 });
@@ -69,24 +131,76 @@ test.each([
   [null, { exists: true }, false],
   [undefined, { exists: false }, true],
   [undefined, { below: 1 }, false],
-] as const)('whether %j meets %j: %s, as a command prints it or a handler returns it', (value, condition, isMet) => {
-  expect(holds({ value: { $from: 'step' }, ...condition }, new Map([['step', value]]))).toBe(isMet);
+] as const)('isConditionMet() of %j and %j is %s', (input, condition, isMet) => {
+  expect(isConditionMet({ value: { $from: 'input' }, ...condition }, { ...scope, input })).toBe(isMet);
 });
 
-test('a workflow within a step keeps its references, and is given what it is run with', () => {
-  const workflow = { steps: { a: { task: { handler: 'h', payload: { $from: 'input.folder' } } } } };
-  const step = { task: { handler: 'workflow:inner', payload: { workflow, input: { $from: 'input' } } } };
-  expect(taskOf(step, { name: 'go', scope }).payload).toEqual({ workflow, input: { folder: 'a', mail: null } });
+test('isConditionMet() allows a missing path only with "exists", or into a skipped step', () => {
+  expect(isConditionMet({ value: { $from: 'input.no' }, exists: false }, scope)).toBe(true);
+  expect(isConditionMet({ value: { $from: 'skipped.ok' }, equals: true }, scope)).toBe(false);
+  expect(isConditionMet({ value: 'a', equals: { $from: 'input.folder' } }, scope)).toBe(true);
+  expect(() => isConditionMet({ value: { $from: 'list.ok' }, equals: true }, scope)).toThrow(
+    withCode('reference_missing'),
+  );
 });
 
-test('a command finds values in its environment, as text', () => {
-  const step = {
-    task: { argv: ['x'], env: { A: '1' } },
-    envFrom: { FILES: 'list.files', TEXT: 'list.text', NO: 'skipped', MAIL: 'input.mail' },
-  };
-  expect(taskOf(step, { name: 'go', scope })).toEqual({
-    argv: ['x'],
-    env: { A: '1', FILES: '["x","y"]', TEXT: 'one\r\n\ntwo', NO: '', MAIL: '' },
-    tags: { step: 'go' },
+describe('buildTask()', () => {
+  test('resolves the input of a nested workflow, but not its own references', () => {
+    const workflow = { steps: { a: { task: { handler: 'h', payload: { $from: 'input.folder' } } } } };
+    const task = { handler: 'workflow:inner', payload: { workflow, input: { $from: 'list.files' } } };
+    expect(build({ task }).payload).toEqual({ workflow, input: ['x', 'y'] });
+  });
+
+  test('converts envFrom values to strings', () => {
+    const envFrom = { FILES: 'list.files', TEXT: 'list.text', NO: 'skipped', MAIL: 'input.mail' };
+    expect(build({ task: { argv: ['x'], env: { A: '1' } }, envFrom })).toEqual({
+      argv: ['x'],
+      env: { A: '1', FILES: '["x","y"]', TEXT: 'one\r\n\ntwo', NO: '', MAIL: '' },
+      tags: { step: 'go' },
+    });
+  });
+
+  test('turns each reference in a string field into exactly one string', () => {
+    const evil = { $from: 'input.evil' };
+    const task = { argv: ['ls', evil], env: { A: evil }, keys: [{ $concat: ['customer:', { $from: 'item' }] }] };
+    expect(build({ task, each: [] }, 42)).toMatchObject({
+      argv: ['ls', '$(rm -rf /); *'],
+      env: { A: '$(rm -rf /); *' },
+      keys: ['customer:42'],
+    });
+  });
+
+  test.each(['input.mail', 'input.big'])('rejects %s as an argument', ($from) => {
+    expect(() => build({ task: { argv: ['rm', { $from }] } })).toThrow(withCode('value_invalid'));
+  });
+
+  test('applies the file spellings in a stored workflow', () => {
+    const task = { shell: 'true', once: true, timeout: '5m' };
+    expect(build({ task })).toEqual({
+      argv: [],
+      shell: 'true',
+      repeat: 'once',
+      timeoutMs: 300_000,
+      tags: { step: 'go' },
+    });
+  });
+
+  test('gives each item its own unique key', () => {
+    const key = (unique: unknown, item: string) =>
+      JSON.stringify(build({ task: { handler: 'h', unique }, each: [] }, item).unique);
+    for (const unique of ['k', { key: 'k' }, { key: { $from: 'input.folder' } }]) {
+      expect(key(unique, 'a')).not.toBe(key(unique, 'b'));
+      expect(key(unique, 'a')).toBe(key(unique, 'a'));
+    }
+    expect(key({ $from: 'item' }, 'a')).toBe('"a"');
+  });
+
+  test('keeps tags named "step" and "item"', () => {
+    const tags = { step: 'mine', item: 'sku-7' };
+    expect(build({ task: { handler: 'h', tags }, each: [] }, 'a').tags).toEqual({
+      ...tags,
+      'reeve.step': 'go',
+      'reeve.item': '3',
+    });
   });
 });

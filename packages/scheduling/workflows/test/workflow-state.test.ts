@@ -1,60 +1,58 @@
 import { describe, expect, test } from '@jest/globals';
-import { Course, isBad, type StepEnd, type Workflow } from '@reeve/workflows';
+import { isUnsuccessful, type StepOutcome, type Workflow, WorkflowState } from '@reeve/workflows';
 import fc from 'fast-check';
 
 const task = { handler: 'work' };
-type Fate = 'ok' | 'fails';
+type Fate = 'ok' | 'fails' | 'never_starts';
 
-/** Runs a workflow whose steps end at once, as told; gives what became of each. */
-function played(workflow: Workflow, fates: Readonly<Record<string, Fate>> = {}, input: unknown = {}) {
-  const course = new Course(workflow, input);
-  const order: string[] = [];
-  for (let turns = course.next(); turns.length > 0; turns = course.next()) {
-    for (const { name, is } of turns) {
-      if (is === 'stopped') course.end(name, { kind: 'skipped', why: is });
-      if (is !== 'run') continue;
-      order.push(name);
-      course.end(name, fates[name] === 'fails' ? { kind: 'failed' } : { kind: 'succeeded', result: name });
+/** Runs a workflow whose steps finish immediately, and returns the outcome of each. */
+function play(workflow: Workflow, fates: Readonly<Record<string, Fate>> = {}, input: unknown = {}) {
+  const state = new WorkflowState({ workflow, input });
+  for (let ready = state.takeReady(); ready.length > 0; ready = state.takeReady()) {
+    for (const { name, skip, error } of ready) {
+      if (skip === 'stopped') state.finish(name, { kind: 'skipped', why: skip });
+      if (skip !== undefined) continue;
+      const fate = error === undefined ? (fates[name] ?? 'ok') : 'never_starts';
+      state.finish(
+        name,
+        fate === 'ok' ? { kind: 'succeeded', result: name } : { kind: 'failed', started: fate === 'fails' },
+      );
     }
   }
-  const said = ([name]: readonly [string, unknown]) => {
-    const end = course.endOf(name);
-    return [name, end?.kind === 'skipped' ? end.why : end?.kind] as const;
-  };
-  return { order, ends: Object.fromEntries(Object.entries(workflow.steps).map(said)) };
+  return Object.fromEntries(
+    [...state.outcomes].map(([name, one]) => [name, one.kind === 'skipped' ? one.why : one.kind]),
+  );
 }
 
-describe('what runs after a step', () => {
-  // What became of the first, and what then becomes of one that runs if that has …
-  test.each([
-    ['succeeded', { succeeded: 'succeeded', finished: 'succeeded', failed: 'not_needed' }],
-    ['condition', { succeeded: 'succeeded', finished: 'succeeded', failed: 'not_needed' }],
-    ['failed', { succeeded: 'upstream_failed', finished: 'succeeded', failed: 'succeeded' }],
-    ['upstream_failed', { succeeded: 'upstream_failed', finished: 'succeeded', failed: 'succeeded' }],
-  ] as const)('that came to "%s"', (first, then) => {
-    const when = first === 'condition' ? { when: { value: { $from: 'input.no' }, exists: true } } : {};
-    const steps = {
-      before: { task },
-      first: { task, after: 'before', ...when },
-      succeeded: { task, after: 'first' },
-      finished: { task, after: 'first', run: 'finished' },
-      failed: { task, after: 'first', run: 'failed' },
-    } as const;
-    const fates = {
-      first: first === 'failed' ? 'fails' : 'ok',
-      before: first === 'upstream_failed' ? 'fails' : 'ok',
-    } as const;
-    const { ends } = played({ steps }, fates);
-    expect({ succeeded: ends.succeeded, finished: ends.finished, failed: ends.failed }).toEqual(then);
+describe('the "run" option', () => {
+  test.each<[string, Readonly<Record<string, Fate>>, readonly string[]]>([
+    ['succeeded', {}, ['succeeded', 'finished']],
+    ['was skipped by its condition', {}, ['succeeded', 'finished']],
+    ['failed', { first: 'fails' }, ['finished', 'failed', 'unsuccessful']],
+    ['failed before it started', { first: 'never_starts' }, ['finished', 'unsuccessful']],
+    ['was blocked by its own dependency', { before: 'fails' }, ['finished', 'unsuccessful']],
+    ['was stopped by an unrelated failure', { unrelated: 'fails' }, ['finished', 'unsuccessful']],
+  ])('after a dependency that %s', (title, fates, expected) => {
+    const when = title.includes('condition') ? { when: { value: { $from: 'input.no' }, exists: true } } : {};
+    const modes = ['succeeded', 'finished', 'failed', 'unsuccessful'] as const;
+    const dependents = Object.fromEntries(modes.map((run) => [run, { task, after: 'first', run }]));
+    const steps = { unrelated: { task }, before: { task }, first: { task, after: 'before', ...when }, ...dependents };
+    const outcomes = play({ steps }, fates);
+    expect(modes.filter((run) => outcomes[run] === 'succeeded')).toEqual(expected);
   });
 
-  test('what follows a step that was for failures is not needed either', () => {
+  test('skips the dependents of an unneeded failure handler', () => {
     const steps = { a: { task }, undo: { task, after: 'a', run: 'failed' }, tell: { task, after: 'undo' } } as const;
-    expect(played({ steps }).ends).toEqual({ a: 'succeeded', undo: 'not_needed', tell: 'not_needed' });
+    expect(play({ steps })).toEqual({ a: 'succeeded', undo: 'not_needed', tell: 'not_needed' });
   });
 });
 
-describe('after a failure elsewhere', () => {
+test('a mistyped path in "when" fails the step', () => {
+  const steps = { mail: { task, when: { value: { $from: 'input.mial' }, equals: true } } };
+  expect(play({ steps }, {}, { mail: true })).toEqual({ mail: 'failed' });
+});
+
+describe('the "onFailure" option', () => {
   const steps = {
     bad: { task },
     good: { task },
@@ -66,13 +64,13 @@ describe('after a failure elsewhere', () => {
     ['stop', 'stopped'],
     ['cancel', 'stopped'],
     ['continue', 'succeeded'],
-  ] as const)('%s: a step that does not need it comes to "%s"', (onFailure, next) => {
-    const { ends } = played({ steps, onFailure }, { bad: 'fails' });
+  ] as const)('%s: an independent step ends as "%s"', (onFailure, next) => {
+    const ends = play({ steps, onFailure }, { bad: 'fails' });
     expect(ends).toEqual({ bad: 'failed', good: 'succeeded', next, clean: 'succeeded' });
   });
 });
 
-test('each step has one end, after all that it waits for, and nothing runs on what has failed', () => {
+test('every step finishes once, after its dependencies, and as its "run" option requires', () => {
   const graph = fc
     .array(
       fc.record({
@@ -91,19 +89,20 @@ test('each step has one end, after all that it waits for, and nothing runs on wh
       const steps = Object.fromEntries(
         all.map(({ parents, run }, i) => [`s${i}`, { task, after: parents, run } as const]),
       );
-      const course = new Course({ steps, onFailure }, undefined);
+      const state = new WorkflowState({ workflow: { steps, onFailure } });
       const ended = new Set<string>();
-      for (let turns = course.next(); turns.length > 0; turns = course.next()) {
-        for (const { name, is } of turns) {
+      for (let ready = state.takeReady(); ready.length > 0; ready = state.takeReady()) {
+        for (const { name, skip } of ready) {
           const { parents, run, fails } = all[Number(name.slice(1))] as (typeof all)[0];
+          const upstream = parents.map((parent) => state.outcomes.get(parent) as StepOutcome);
           expect(ended.has(name)).toBe(false);
-          expect(parents.filter((parent) => course.endOf(parent) === undefined)).toEqual([]);
-          const isSpoilt = parents.some((parent) => isBad(course.endOf(parent) as StepEnd));
-          if (is === 'run') expect([name, isSpoilt && run === 'succeeded']).toEqual([name, false]);
-          if (run === 'finished') expect(is).toBe('run');
+          expect(upstream).not.toContain(undefined);
+          if (run === 'succeeded' && upstream.some(isUnsuccessful)) expect(skip).toBe('upstream_failed');
+          if (run === 'failed') expect(skip === undefined).toBe(upstream.some(({ kind }) => kind === 'failed'));
+          if (run === 'finished') expect(skip).toBeUndefined();
           ended.add(name);
-          if (is === 'run') course.end(name, { kind: fails ? 'failed' : 'succeeded' });
-          if (is === 'stopped') course.end(name, { kind: 'skipped', why: is });
+          if (skip === undefined) state.finish(name, fails ? { kind: 'failed', started: true } : { kind: 'succeeded' });
+          if (skip === 'stopped') state.finish(name, { kind: 'skipped', why: skip });
         }
       }
       expect(ended.size).toBe(all.length);

@@ -1,45 +1,24 @@
-/** How the items of a step went. */
-export interface ItemsDone<Failure> {
-  /** In the order of the items; `undefined` where there is none. */
-  readonly results: readonly unknown[];
-  readonly failures: readonly Failure[];
-  readonly done: number;
-}
-
-/** What came of one of them. */
-export type ItemEnd<Failure> =
-  | { readonly kind: 'succeeded'; readonly result?: unknown }
-  | { readonly kind: 'failed'; readonly failure: Failure };
-
-/** How the items of a step are done. */
-export interface ItemsPlan<Failure> {
-  readonly count: number;
-  /** So many at the same time. */
+export interface FanOutOptions<Item, Result> {
+  /** Maximum number of items that run concurrently. */
   readonly parallel: number;
-  /** Whether an item may begin. Whoever has met one that may not begins no other. */
-  readonly mayBegin: (at: number) => boolean | Promise<boolean>;
-  readonly run: (at: number) => Promise<ItemEnd<Failure>>;
-  readonly onDone: (done: number, failures: readonly Failure[]) => void;
+  /** A lane stops at the first item that may not start. */
+  readonly mayStart: (item: Item) => boolean | Promise<boolean>;
+  readonly run: (item: Item) => Promise<Result>;
 }
 
-/** Does something for each item, in their order, several at the same time. Resolves when nothing of it runs. */
-export async function eachItem<Failure>(plan: ItemsPlan<Failure>): Promise<ItemsDone<Failure>> {
-  const results: unknown[] = Array.from({ length: plan.count }, () => undefined);
-  const failures: Failure[] = [];
-  let begun = 0;
-  let done = 0;
+/** Runs the items in order, in parallel lanes. The results are in item order, without those that never started. */
+export async function fanOut<Item, Result extends object>(
+  items: readonly Item[],
+  { parallel, mayStart, run }: FanOutOptions<Item, Result>,
+): Promise<readonly Result[]> {
+  const results = Array.from(items, (): Result | undefined => undefined);
+  const queue = items.entries();
   const lane = async () => {
-    while (begun < plan.count) {
-      const at = begun;
-      begun += 1;
-      if (!(await plan.mayBegin(at))) return;
-      const end = await plan.run(at);
-      if (end.kind === 'failed') failures.push(end.failure);
-      else results[at] = end.result;
-      done += 1;
-      plan.onDone(done, failures);
+    for (const [position, item] of queue) {
+      if (!(await mayStart(item))) return;
+      results[position] = await run(item);
     }
   };
-  await Promise.all(Array.from({ length: Math.min(plan.parallel, plan.count) }, lane));
-  return { results, failures, done };
+  await Promise.all(Array.from({ length: Math.min(parallel, items.length) }, lane));
+  return results.filter((result) => result !== undefined);
 }

@@ -1,14 +1,14 @@
-import { type Backoff, backoffMs } from '@reeve/base';
-import { sleep } from '@reeve/base/timers';
+import type { Backoff } from '@reeve/base';
+import { retry } from '@reeve/base/async';
 import { type ChildAnswer, type ChildRequest, ReeveError } from '@reeve/sdk/in-handler';
 
-/** Does what a workflow asks for about its tasks. Never rejects. */
-export type Ask = (request: ChildRequest) => Promise<ChildAnswer>;
+/** Performs one request about a child task. Never rejects. */
+export type SendRequest = (request: ChildRequest) => Promise<ChildAnswer>;
 
-const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 30_000, jitter: 0.5 };
+const BACKOFF: Backoff = { baseMs: 200, factor: 2, ceilingMs: 30_000, jitter: 0.5 };
 
-/** What passes by itself: the coordinator is away, or there is no room for tasks. */
-const PASSING: ReadonlySet<string> = new Set([
+/** The coordinator is unavailable, or the namespace is full. */
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'aborted',
   'closed',
   'deadline_exceeded',
@@ -17,49 +17,46 @@ const PASSING: ReadonlySet<string> = new Set([
   'unreachable',
 ]);
 
-/** After so many failures in a row it is said why. */
-const TOLD_FROM = 2;
+const FAILURES_BEFORE_REPORT = 2;
 
-/** What requests are made with. */
-export interface AskerParts {
-  readonly ask: Ask;
-  /** Fires when nobody is to ask for anything any more. */
+export interface RetryingRequesterOptions {
+  readonly send: SendRequest;
   readonly signal: AbortSignal;
-  /** Told what stands in the way: once of each kind. */
-  readonly onWait: (why: string) => void;
+  /** Called once per error code, when a request keeps failing. */
+  readonly onBlocked: (reason: string) => void;
 }
 
-/** Asks for the same until it is answered: each of these requests may be repeated. */
-export class Asker {
-  readonly #parts: AskerParts;
-  readonly #told = new Set<string>();
+/** Retries idempotent requests until they succeed or fail permanently. */
+export class RetryingRequester {
+  readonly #options: RetryingRequesterOptions;
+  readonly #reportedCodes = new Set<string>();
 
-  constructor(parts: AskerParts) {
-    this.#parts = parts;
+  constructor(options: RetryingRequesterOptions) {
+    this.#options = options;
   }
 
   /**
-   * @param isWanted whether a task is still to be submitted for which there is no room
-   * @throws ReeveError, and whatever `signal` says when it fires
+   * @param isWanted whether to keep waiting for room in a full namespace
+   * @throws ReeveError, or the reason of the abort signal
    */
-  async for<T>(request: ChildRequest, isWanted = () => true): Promise<T> {
-    const { ask, signal } = this.#parts;
-    for (let failures = 1; ; failures += 1) {
-      signal.throwIfAborted();
-      const answer = await ask(request);
+  request<T>(request: ChildRequest, isWanted = (): boolean => true): Promise<T> {
+    const { send, signal, onBlocked } = this.#options;
+    const sendOnce = async () => {
+      const answer = await send(request);
       signal.throwIfAborted();
       if (answer.kind === 'done') return answer.value as T;
-      const { facts, message } = answer;
-      if (!PASSING.has(facts.code) || (facts.code === 'namespace_full' && !isWanted()))
-        throw new ReeveError(facts, message);
-      if (failures === TOLD_FROM) this.#tell(facts.code, message);
-      await sleep(backoffMs(backoff, failures, Math.random), { signal });
-    }
-  }
-
-  #tell(code: string, message: string): void {
-    if (this.#told.has(code)) return;
-    this.#told.add(code);
-    this.#parts.onWait(message);
+      throw new ReeveError(answer.facts, answer.message);
+    };
+    return retry(sendOnce, {
+      backoff: BACKOFF,
+      signal,
+      onError: (error, { failures }) => {
+        if (!(error instanceof ReeveError && TRANSIENT_CODES.has(error.code))) throw error;
+        if (error.code === 'namespace_full' && !isWanted()) throw error;
+        if (failures !== FAILURES_BEFORE_REPORT || this.#reportedCodes.has(error.code)) return;
+        this.#reportedCodes.add(error.code);
+        onBlocked(error.message);
+      },
+    });
   }
 }

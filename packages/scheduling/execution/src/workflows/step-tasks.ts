@@ -1,167 +1,193 @@
 import { type Deferred, deferred } from '@reeve/base';
 import { childId } from '@reeve/sdk/child-tasks';
 import { type ChildPlacement, type ChildRequest, ReeveError, type TaskReport } from '@reeve/sdk/in-handler';
-import type { TaskId, TaskStatus } from '@reeve/tasks';
-import type { Asker } from './retrying-requester.ts';
+import type { ScheduleTick, TaskId, TaskStatus } from '@reeve/tasks';
+import { isRecord, isWorkflowTask, type RunId, type TaskTemplate } from '@reeve/workflows';
+import type { RetryingRequester } from './retrying-requester.ts';
 
-/** The workflow whose tasks these are. */
-export interface Owner {
-  readonly taskId: TaskId;
-  /** How often it was run again after it had finished. */
-  readonly redriven: number;
+/** The workflow task that owns the step tasks. */
+export interface Owner extends RunId {
+  readonly resumes?: readonly RunId[] | undefined;
+  /** The scheduled run that the workflow belongs to. Its steps inherit it. */
+  readonly schedule?: ScheduleTick | undefined;
 }
 
-type Request = Extract<ChildRequest, { do: 'submit_step' }>['task'];
+type TaskRequest = Extract<ChildRequest, { do: 'submit_step' }>['task'];
 
-/** What a step is to do: a task of its own, or what an earlier run of the workflow has left. */
-export interface Wanted {
+/** Identifies the task of a step or item across the runs of a workflow. */
+export interface TaskLookup {
   readonly key: string;
-  /** Made when it is known that it is needed. */
-  readonly task: () => Readonly<Record<string, unknown>>;
-  /** What has succeeded since this run of the workflow is not done again: before, it was done with other results. */
-  readonly since: number;
-  /**
-   * `to_end`: it is there since before it was known that all is to end. `to_clean_up`: it runs on when all is to end.
-   */
-  readonly wish: 'to_run' | 'to_end' | 'to_clean_up';
+  /** The earliest run whose task may be reused. Tasks of older runs saw other upstream results. */
+  readonly sinceRun: number;
 }
 
-/** What came of it. */
-export interface Done {
+export interface StepTaskRequest extends TaskLookup {
+  /** Called only if no earlier task is reused. */
+  readonly build: () => TaskTemplate;
+  /** Whether the step can use the result of a task that succeeded in an earlier run. */
+  readonly isUsable: (result: unknown) => boolean;
+  /** `cancel`: it started before the workflow was cancelled. `cleanup`: it keeps running after a cancellation. */
+  readonly mode: 'run' | 'cancel' | 'cleanup';
+}
+
+export interface FinishedTask {
   readonly taskId: TaskId;
   readonly status: TaskStatus;
-  /** In which run of the workflow: they are counted as `redriven` is. */
+  /** The run of the workflow in which the task ran. Resumed runs have negative numbers. */
   readonly run: number;
 }
 
-/** A task that is not known to have ended. */
-interface Open {
-  wish: Wanted['wish'];
-  /** Resolves when that is `to_end`. */
-  readonly toEnd: Deferred<undefined>;
+interface PendingTask {
+  mode: StepTaskRequest['mode'];
+  /** Resolves when the mode becomes `cancel`. */
+  readonly cancelled: Deferred<undefined>;
 }
 
-/** Which task is looked for, in which runs of the workflow: the latest first. */
-interface Runs extends Pick<Wanted, 'key' | 'since'> {
-  readonly until: number;
+interface ExistingTask extends Omit<FinishedTask, 'status'> {
+  readonly report: TaskReport;
 }
 
-/** A task as it stands; without a status while it is not finished. */
-type Found = Omit<Done, 'status'> & { readonly status: TaskStatus | undefined };
+/** Maximum number of earlier runs that are searched for a reusable task. */
+const EARLIER_RUNS_MAX = 20;
 
-/** So many earlier runs are looked through, the latest first. */
-const EARLIER_MAX = 20;
-
-/** The tasks of a workflow: submits them, waits for them, cancels them. */
+/** Submits, awaits and cancels the tasks of a workflow. */
 export class StepTasks {
   readonly #owner: Owner;
-  readonly #asker: Asker;
+  readonly #requester: RetryingRequester;
   readonly #log: (line: string) => void;
-  readonly #open = new Set<Open>();
+  readonly #pending = new Set<PendingTask>();
+  #ownReport: Promise<TaskReport | undefined> | undefined;
 
-  constructor(owner: Owner, asker: Asker, log: (line: string) => void) {
+  constructor(owner: Owner, requester: RetryingRequester, log: (line: string) => void) {
     this.#owner = owner;
-    this.#asker = asker;
+    this.#requester = requester;
     this.#log = log;
   }
 
-  /** Has it done, once, however often it is asked for. */
-  async do(wanted: Wanted): Promise<Done> {
-    const entry: Open = { wish: wanted.wish, toEnd: deferred() };
-    if (entry.wish === 'to_end') entry.toEnd.resolve(undefined);
-    this.#open.add(entry);
+  /** Runs a task to completion. Idempotent: a later attempt of the same run finds the same task. */
+  async run(request: StepTaskRequest): Promise<FinishedTask> {
+    const pending: PendingTask = { mode: request.mode, cancelled: deferred() };
+    if (pending.mode === 'cancel') pending.cancelled.resolve(undefined);
+    this.#pending.add(pending);
     try {
-      return (await this.#earlier(wanted, entry)) ?? (await this.#submit(wanted, entry));
+      const earlier = await this.#findLatest(request, this.#owner.redriven - 1);
+      if (earlier !== undefined) {
+        const task = await this.#awaitEarlier(earlier, pending);
+        if (task.status.outcome === 'succeeded' && request.isUsable(task.status.result)) return task;
+        if (earlier.report.status === undefined && pending.mode === 'cancel') return task;
+      }
+      return await this.#submit(request, pending, earlier);
     } finally {
-      this.#open.delete(entry);
+      this.#pending.delete(pending);
     }
   }
 
-  async #submit({ key, task: make }: Wanted, entry: Open): Promise<Done> {
-    const task = make() as unknown as Request;
-    const isWanted = () => entry.wish !== 'to_end';
-    const place = await this.#asker.for<ChildPlacement>({ do: 'submit_step', task, mark: { key } }, isWanted);
-    return { taskId: place.taskId, status: await this.#end(entry, place), run: this.#owner.redriven };
-  }
-
-  /** How a task ends, whether by itself or because nobody wants it any more. */
-  async #end({ toEnd }: Open, { taskId, how }: ChildPlacement): Promise<TaskStatus> {
-    const ending = this.#asker.for<TaskStatus>({ do: 'finished', taskId, how });
-    if (how !== 'joined') {
-      void toEnd.promise.then(() => this.#cancel(taskId));
-      return ending;
-    }
-    // Somebody else wants it: it goes on, and only the wait for it ends.
-    ending.catch(() => undefined);
-    const status = await Promise.race([ending, toEnd.promise]);
-    if (status !== undefined) return status;
-    throw new ReeveError({ code: 'aborted', taskId }, `it does not wait for task ${taskId} any more, which goes on`);
-  }
-
-  /** Whether nothing new begins with it: this run of the workflow has submitted it, or an earlier one has left its result. */
-  async isThere({ key, since }: Pick<Wanted, 'key' | 'since'>): Promise<boolean> {
+  /** Whether this run has already started the task, or can reuse that of an earlier run. */
+  async exists(lookup: TaskLookup): Promise<boolean> {
     const { redriven } = this.#owner;
-    const found = await this.#latest({ key, since, until: redriven });
-    return found !== undefined && (found.run === redriven || found.status === undefined || hasSucceeded(found.status));
+    const found = await this.#findLatest(lookup, redriven);
+    return (
+      found !== undefined && (found.run === redriven || (found.report.status?.outcome ?? 'succeeded') === 'succeeded')
+    );
   }
 
-  /** Asks all to end that have not, but for what cleans up. */
+  /** Cancels all unfinished tasks except those of clean-up steps. */
   cancelAll(): void {
-    for (const entry of this.#open) {
-      if (entry.wish !== 'to_run') continue;
-      entry.wish = 'to_end';
-      entry.toEnd.resolve(undefined);
+    for (const pending of this.#pending) {
+      if (pending.mode !== 'run') continue;
+      pending.mode = 'cancel';
+      pending.cancelled.resolve(undefined);
     }
   }
 
-  /** Never rejects: where it is refused, the task is waited for. */
+  async #submit({ key, build }: StepTaskRequest, pending: PendingTask, earlier?: ExistingTask): Promise<FinishedTask> {
+    const { redriven, schedule } = this.#owner;
+    const task = withResumedRuns(build(), earlier) as unknown as TaskRequest;
+    const placement = await this.#requester.request<ChildPlacement>(
+      { do: 'submit_step', task, mark: { key }, ...(schedule && { schedule }) },
+      () => pending.mode !== 'cancel',
+    );
+    return { taskId: placement.taskId, status: await this.#awaitStatus(pending, placement), run: redriven };
+  }
+
+  async #awaitStatus({ cancelled }: PendingTask, { taskId, how }: ChildPlacement): Promise<TaskStatus> {
+    const finished = this.#requester.request<TaskStatus>({ do: 'finished', taskId, how });
+    if (how !== 'joined') {
+      void cancelled.promise.then(() => this.#cancel(taskId));
+      return finished;
+    }
+    // A joined task belongs to another submitter, so a cancellation ends only the wait.
+    finished.catch(() => undefined);
+    const status = await Promise.race([finished, cancelled.promise]);
+    if (status !== undefined) return status;
+    throw new ReeveError(
+      { code: 'aborted', taskId },
+      `Stopped waiting for the joined task ${taskId}, which keeps running.`,
+    );
+  }
+
+  /** Never rejects: if the cancellation is refused, the workflow waits for the task. */
   async #cancel(taskId: TaskId): Promise<void> {
     try {
-      await this.#asker.for({ do: 'cancel', taskId, reason: `its workflow ${this.#owner.taskId} is to end` });
+      await this.#requester.request({ do: 'cancel', taskId, reason: `workflow ${this.#owner.taskId} is stopping` });
     } catch (error) {
-      // All else is that the workflow was stopped.
-      if (error instanceof ReeveError && !isCode(error, 'task_finished', 'task_unknown'))
-        this.#log(`cannot cancel task ${taskId}: ${error.message}`);
+      // Any other error is the abort of this attempt.
+      if (error instanceof ReeveError && !hasCode(error, 'task_finished', 'task_unknown'))
+        this.#log(`Cannot cancel task ${taskId}: ${error.message}`);
     }
   }
 
-  /** What the latest earlier run did for this, if that has succeeded. */
-  async #earlier({ key, since }: Wanted, entry: Open): Promise<Done | undefined> {
-    const found = await this.#latest({ key, since, until: this.#owner.redriven - 1 });
-    if (found === undefined) return undefined;
-    const { taskId, run } = found;
-    if (found.status !== undefined)
-      return hasSucceeded(found.status) ? { taskId, status: found.status, run } : undefined;
-    // That run had ended before its task: as with a workflow that was lost.
-    const status = await this.#end(entry, { taskId, how: 'found' });
-    return hasSucceeded(status) || entry.wish === 'to_end' ? { taskId, status, run } : undefined;
+  /** A task can outlive its run, for example when the workflow was lost. */
+  async #awaitEarlier(found: ExistingTask, pending: PendingTask): Promise<FinishedTask> {
+    const { taskId, run, report } = found;
+    return { taskId, run, status: report.status ?? (await this.#awaitStatus(pending, { taskId, how: 'found' })) };
   }
 
-  /** The task that the latest of some runs has submitted. */
-  async #latest({ key, since, until }: Runs): Promise<Found | undefined> {
+  async #findLatest({ key, sinceRun }: TaskLookup, untilRun: number): Promise<ExistingTask | undefined> {
     const { taskId: owner, redriven } = this.#owner;
-    for (let run = until; run >= Math.max(since, redriven - EARLIER_MAX); run -= 1) {
-      const taskId = childId({ taskId: owner, redriven: run }, { key });
-      const report = await this.#report(taskId);
-      if (report !== undefined) return { taskId, status: report.status, run };
+    const resumed = await this.#resumedRuns();
+    const firstRun = Math.max(sinceRun, redriven > EARLIER_RUNS_MAX ? redriven - EARLIER_RUNS_MAX : -resumed.length);
+    for (let run = untilRun; run >= firstRun; run -= 1) {
+      const taskId = childId(run < 0 ? (resumed.at(run) as RunId) : { taskId: owner, redriven: run }, { key });
+      const report = await this.#describe(taskId);
+      if (report !== undefined) return { taskId, report, run };
     }
     return undefined;
   }
 
-  async #report(taskId: TaskId): Promise<TaskReport | undefined> {
+  /** Only a parent workflow may set `resumes`. Otherwise a submitter could use it to read the results of any workflow. */
+  async #resumedRuns(): Promise<readonly RunId[]> {
+    const { taskId, resumes = [] } = this.#owner;
+    if (resumes.length === 0) return resumes;
+    this.#ownReport ??= this.#describe(taskId);
+    return (await this.#ownReport)?.spec.parent === undefined ? [] : resumes;
+  }
+
+  async #describe(taskId: TaskId): Promise<TaskReport | undefined> {
     try {
-      return await this.#asker.for<TaskReport>({ do: 'describe', taskId });
+      return await this.#requester.request<TaskReport>({ do: 'describe', taskId });
     } catch (error) {
-      if (isCode(error, 'task_unknown')) return undefined;
+      if (hasCode(error, 'task_unknown')) return undefined;
       throw error;
     }
   }
 }
 
-function hasSucceeded({ outcome }: TaskStatus): boolean {
-  return outcome === 'succeeded';
+/** Lets the new task of a nested workflow reuse the succeeded steps of its failed predecessor. */
+function withResumedRuns(task: TaskTemplate, earlier: ExistingTask | undefined): TaskTemplate {
+  if (!isWorkflowTask(task) || !isRecord(task.payload) || !('workflow' in task.payload)) return task;
+  const { resumes: _, ...payload } = task.payload;
+  if (earlier === undefined) return { ...task, payload };
+  const { taskId, report } = earlier;
+  const { work } = report.spec;
+  const inherited = work.kind === 'handler' && isRecord(work.payload) ? work.payload.resumes : undefined;
+  // A report shows that a task was retried, but not how often.
+  const length = report.retried === undefined ? 1 : EARLIER_RUNS_MAX;
+  const own = Array.from({ length }, (_, redriven) => ({ taskId, redriven }));
+  const resumes = [...(Array.isArray(inherited) ? inherited : []), ...own].slice(-2 * EARLIER_RUNS_MAX);
+  return { ...task, payload: { ...payload, resumes } };
 }
 
-function isCode(error: unknown, ...codes: readonly string[]): boolean {
+function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof ReeveError && codes.includes(error.code);
 }

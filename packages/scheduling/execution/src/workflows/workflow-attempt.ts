@@ -1,269 +1,360 @@
 import { messageOf } from '@reeve/base';
 import type { TaskError, TaskId } from '@reeve/tasks';
 import {
-  Course,
+  buildTask,
+  chooseTagNames,
+  type Diagnostics,
   failuresAllowed,
-  itemsOf,
-  keyOf,
+  findUsage,
+  type Item,
+  isCleanupStep,
+  lacksResult,
   PARALLEL_DEFAULT,
-  parentsIn,
-  resolve,
-  resultsTaken,
-  type SkipReason,
+  type ReadyStep,
+  resolveResult,
+  SKIP_MESSAGES,
   type Step,
-  type StepEnd,
+  StepError,
   type StepName,
-  type TaskPlace,
-  taskOf,
+  type StepOutcome,
+  type StepResult,
+  type StepUsage,
+  selectItems,
+  type TagNames,
+  taskKey,
+  toDiagnostics,
+  toStepRecords,
+  toStepResult,
   type WorkflowRun,
+  WorkflowState,
 } from '@reeve/workflows';
-import { type AttemptResult, abortError, failed } from '../attempt/attempt-result.ts';
-import { type Ask, Asker } from './retrying-requester.ts';
-import { eachItem, type ItemEnd } from './fan-out.ts';
-import { type Owner, StepTasks, type Wanted } from './step-tasks.ts';
+import { type AttemptResult, abortError } from '../attempt/attempt-result.ts';
+import { fanOut } from './fan-out.ts';
+import { RetryingRequester, type SendRequest } from './retrying-requester.ts';
+import { type FinishedTask, type Owner, type StepTaskRequest, StepTasks, type TaskLookup } from './step-tasks.ts';
 
-/** What an attempt at a workflow is made of. */
-export interface WorkflowAttemptParts {
+export interface WorkflowAttemptOptions {
   readonly owner: Owner;
   readonly run: WorkflowRun;
-  readonly ask: Ask;
-  /** Writes a line into the log of the task. */
+  readonly ask: SendRequest;
+  /** Writes a line to the log of the workflow's task. */
   readonly log: (line: string) => void;
   readonly progress: (progress: { readonly fraction: number; readonly note: string }) => void;
-  /** What an earlier attempt has saved. */
+  /** The checkpoint of an earlier attempt. */
   readonly saved: unknown;
-  /** Saves a state for the next attempt. Never rejects. */
-  readonly save: (state: Halt) => Promise<unknown>;
-  /** Fires when it is to stop at once, and to touch nothing any more. */
+  /** Saves a checkpoint for the next attempt. Never rejects. */
+  readonly save: (state: HaltCheckpoint) => Promise<unknown>;
+  /** Aborts the attempt immediately and leaves its tasks running. */
   readonly signal: AbortSignal;
 }
 
-/** That nothing new is to begin: the next attempt would begin something before it has met again what had failed. */
-interface Halt {
-  /** In which run of the workflow. */
+/** Records a halt. Without it, the next attempt would start new steps before it rediscovers the failure. */
+interface HaltCheckpoint {
   readonly run: number;
   readonly cause?: TaskError;
 }
 
-/** What went wrong, and where. */
-interface Failure {
+interface TaskFailure {
+  readonly kind: 'failed';
   readonly key: string;
   readonly taskId?: TaskId;
   readonly message: string;
+  readonly started: boolean;
+  readonly diagnostics?: Diagnostics | undefined;
 }
 
-const WHY: Readonly<Record<SkipReason, string>> = {
-  condition: 'its condition is not met',
-  not_needed: 'nothing has failed',
-  upstream_failed: 'something that it needs has failed',
-  stopped: 'another step has failed, or all of it is to end',
-};
+type TaskOutcome = Extract<StepOutcome, { kind: 'succeeded' }> | TaskFailure;
 
-/** So many characters of results are kept for other steps: more would end the worker, with all that it runs. */
-const RESULTS_MAX = 100_000_000;
-
-/** How many failures of one step the log tells. */
-const TOLD_MAX = 10;
+/** Limits the results held in memory. Running out of memory would kill the worker and all its tasks. */
+const RESULT_CHARACTERS_MAX = 100_000_000;
+const FAILURES_LOGGED_MAX = 10;
+/** These limits keep the step records of a failed workflow well below the size limit of a status. */
+const ERRORS_RECORDED_MAX = 20;
+const ERROR_CHARACTERS_MAX = 500;
 
 /**
- * Runs a workflow: submits the tasks of each step as its turn comes. It remembers nothing but that all is to end: whoever begins
- * anew asks for the same tasks, and finds those that are there.
+ * Runs a workflow by submitting the tasks of each step when it is ready. Only a halt is saved: a later attempt replays the
+ * workflow, requests the same task ids and finds the existing tasks.
  */
 export class WorkflowAttempt {
-  readonly #parts: WorkflowAttemptParts;
-  readonly #course: Course;
+  readonly #options: WorkflowAttemptOptions;
+  readonly #state: WorkflowState;
   readonly #tasks: StepTasks;
-  readonly #parents: ReadonlyMap<StepName, readonly StepName[]>;
-  /** Steps whose results somebody needs: others are not kept in memory. */
-  readonly #taken: ReadonlySet<StepName>;
-  /**
-   * In which run of the workflow each step was done last; one that was skipped counts as what it waits for. What follows from
-   * it was done with other results before.
-   */
-  readonly #doneIn = new Map<StepName, number>();
-  readonly #running = new Map<StepName, string>();
-  /** How many characters of results are kept. */
-  #kept = 0;
-  #failure: Failure | undefined;
-  /** Why all of it is to end before its time. */
-  #cause: TaskError | undefined;
-  /** Settled when the next attempt would know that all is to end. */
-  #told: Promise<unknown> | undefined;
+  readonly #usage: StepUsage;
+  readonly #tagNames: TagNames;
+  /** The latest run in which each step executed. A skipped step takes the value of its dependencies. */
+  readonly #lastRun = new Map<StepName, number>();
+  readonly #progressNotes = new Map<StepName, string>();
+  readonly #errors = new Map<StepName, string>();
+  #resultCharacters = 0;
+  #firstFailure: TaskFailure | undefined;
+  /** Set by a cancellation or a timeout. */
+  #cancelCause: TaskError | undefined;
+  #haltSaved: Promise<unknown> | undefined;
 
-  constructor(parts: WorkflowAttemptParts) {
-    const { run, owner, ask, signal, log, saved } = parts;
-    this.#parts = parts;
-    this.#course = new Course(run.workflow, run.input);
-    this.#parents = parentsIn(run.workflow);
-    this.#taken = resultsTaken(run.workflow);
-    const asker = new Asker({ ask, signal, onWait: (why) => log(`it waits: ${why}`) });
-    this.#tasks = new StepTasks(owner, asker, log);
-    const halt = saved as Partial<Halt> | null | undefined;
-    // An earlier run may have left it.
-    if (halt?.run !== owner.redriven) return;
-    this.#cause = halt.cause;
-    this.#course.halt();
+  constructor(options: WorkflowAttemptOptions) {
+    const { run, owner, ask, signal, log, saved } = options;
+    this.#options = options;
+    this.#state = new WorkflowState(run, owner.schedule);
+    this.#usage = findUsage(run.workflow);
+    this.#tagNames = chooseTagNames(run.workflow);
+    const requester = new RetryingRequester({ send: ask, signal, onBlocked: (reason) => log(`waiting: ${reason}`) });
+    this.#tasks = new StepTasks({ ...owner, resumes: run.resumes }, requester, log);
+    const checkpoint = saved as Partial<HaltCheckpoint> | null | undefined;
+    // The checkpoint may belong to an earlier run.
+    if (checkpoint?.run !== owner.redriven) return;
+    this.#cancelCause = checkpoint.cause;
+    this.#state.halt();
   }
 
-  /** Whether nothing starts any more but what cleans up. */
+  /** Whether only clean-up steps may still start. */
   get isHalted(): boolean {
-    return this.#course.isHalted;
+    return this.#state.isHalted;
   }
 
-  /** Resolves when all of it has ended. Rejects when it is stopped. */
+  /** Resolves when all steps have finished. Rejects if the attempt is aborted. */
   async run(): Promise<AttemptResult> {
-    await this.#goOn();
-    if (this.#cause !== undefined) return { kind: 'failed', error: this.#cause, retry: 'never' };
-    if (this.#failure !== undefined) return failed('step_failed', `step ${said(this.#failure)}`, 'never');
+    await this.#advance();
+    if (this.#cancelCause !== undefined) return this.#fail(this.#cancelCause);
+    if (this.#firstFailure !== undefined)
+      return this.#fail({ code: 'step_failed', message: `step ${formatFailure(this.#firstFailure)}` });
     try {
-      return { kind: 'succeeded', result: resolve(this.#parts.run.workflow.result, this.#course.scope) };
+      return { kind: 'succeeded', result: resolveResult(this.#options.run.workflow.result, this.#state.scope) };
     } catch (error) {
-      return failed('reference_missing', `its result: ${messageOf(error)}`, 'never');
+      const code = error instanceof StepError ? error.code : 'reference_missing';
+      return this.#fail({ code, message: `Cannot build the workflow result. ${messageOf(error)}` });
     }
   }
 
-  /** Ends what runs, and starts nothing but what cleans up. It then ends with `cause`. */
+  /** Cancels the running steps, runs the clean-up steps, and then fails with `cause`. */
   cancel(cause: TaskError = abortError('cancelled')): void {
-    if (this.#cause !== undefined) return;
-    this.#cause = cause;
-    this.#parts.log(`it is to end: ${cause.message}`);
+    if (this.#cancelCause !== undefined) return;
+    this.#cancelCause = cause;
+    this.#options.log(`stopping: ${cause.message}`);
     this.#halt();
     this.#tasks.cancelAll();
   }
 
+  #fail(error: TaskError): AttemptResult {
+    const steps = toStepRecords(this.#state.outcomes, this.#errors);
+    return { kind: 'failed', error: { ...error, steps }, retry: 'never' };
+  }
+
   #halt(): void {
-    this.#course.halt();
-    const { save, owner } = this.#parts;
-    this.#told = save({ run: owner.redriven, ...(this.#cause !== undefined && { cause: this.#cause }) });
+    this.#state.halt();
+    const { save, owner } = this.#options;
+    this.#haltSaved = save({ run: owner.redriven, ...(this.#cancelCause && { cause: this.#cancelCause }) });
   }
 
-  /** Begins the steps whose turn has come. Resolves when these have ended, and all that follows from them. */
-  async #goOn(): Promise<void> {
-    await this.#told;
-    const begun: Promise<void>[] = [];
-    for (const { name, step, is } of this.#course.next()) {
-      this.#doneIn.set(name, this.#sinceOf(name));
-      if (is === 'run') begun.push(this.#begin(name, step));
-      else if (is === 'stopped') begun.push(this.#stop(name, step));
-      else this.#parts.log(`${name} skipped: ${WHY[is]}`);
+  /** Starts the ready steps. Resolves when they and all their dependents have finished. */
+  async #advance(): Promise<void> {
+    await this.#haltSaved;
+    const started: Promise<void>[] = [];
+    for (const ready of this.#state.takeReady()) {
+      const { name, skip } = ready;
+      this.#lastRun.set(name, this.#sinceRun(name));
+      if (skip === undefined) started.push(this.#runStep(ready));
+      else if (skip === 'stopped') started.push(this.#skipUnlessStarted(ready));
+      else this.#options.log(`${name} skipped: ${SKIP_MESSAGES[skip]}`);
     }
-    await Promise.all(begun);
+    await Promise.all(started);
   }
 
-  /** A step that is not to begin any more. One that an earlier attempt has begun is still seen to its end. */
-  async #stop(name: StepName, step: Step): Promise<void> {
-    if (await this.#isThere(name, step.each === undefined ? undefined : 0)) return this.#begin(name, step);
-    this.#parts.log(`${name} skipped: ${WHY.stopped}`);
-    this.#course.end(name, { kind: 'skipped', why: 'stopped' });
-    return this.#goOn();
+  /** After a halt, a step still runs to completion if an earlier attempt started it. */
+  async #skipUnlessStarted(ready: ReadyStep): Promise<void> {
+    const { name, step } = ready;
+    const first = step.each === undefined ? undefined : orUndefined(() => selectItems(step, this.#state.scope)[0]);
+    if (await this.#tasks.exists(this.#lookup(name, first))) return this.#runStep(ready);
+    this.#options.log(`${name} skipped: ${SKIP_MESSAGES.stopped}`);
+    this.#state.finish(name, { kind: 'skipped', why: 'stopped' });
+    return this.#advance();
   }
 
-  async #begin(name: StepName, step: Step): Promise<void> {
+  async #runStep(ready: ReadyStep): Promise<void> {
+    const { name, step } = ready;
     const startedAt = Date.now();
-    this.#tell(name, name);
-    const end = await (step.each === undefined ? this.#doOnce(name, step) : this.#doEach(name, step));
-    this.#running.delete(name);
-    this.#parts.log(`${name} ${end.kind} after ${((Date.now() - startedAt) / 1_000).toFixed(1)} s`);
-    this.#course.end(name, end);
-    await this.#goOn();
+    this.#reportProgress(name, name);
+    for (const [variable, path] of Object.entries(step.envFrom ?? {})) {
+      if (lacksResult(path, this.#state.scope))
+        this.#options.log(`${name}: ${variable} is empty, because ${path} has no value`);
+    }
+    const outcome = await this.#execute(ready);
+    this.#progressNotes.delete(name);
+    this.#options.log(`${name} ${outcome.kind} after ${((Date.now() - startedAt) / 1_000).toFixed(1)} s`);
+    this.#state.finish(name, outcome);
+    await this.#advance();
   }
 
-  async #doOnce(name: StepName, step: Step): Promise<StepEnd> {
-    const end = await this.#do(step, { name, scope: this.#course.scope });
-    return end.kind === 'succeeded' ? end : this.#failedBy([end.failure]);
+  async #execute({ name, step, error }: ReadyStep): Promise<StepOutcome> {
+    if (error !== undefined) return this.#failStep(name, [failedToStart(name, error)]);
+    if (step.each !== undefined) return this.#runFanOut(name, step);
+    const outcome = await this.#runTask(name, step);
+    return outcome.kind === 'succeeded' ? outcome : this.#failStep(name, [outcome]);
   }
 
-  async #doEach(name: StepName, step: Step): Promise<StepEnd> {
-    const { scope } = this.#course;
-    let items: readonly unknown[];
+  async #runFanOut(name: StepName, step: Step): Promise<StepOutcome> {
+    let items: readonly Item[];
     try {
-      items = itemsOf(step.each, scope);
+      items = selectItems(step, this.#state.scope);
     } catch (error) {
-      return this.#failedBy([{ key: name, message: messageOf(error) }]);
+      return this.#failStep(name, [failedToStart(name, error)]);
     }
     const failuresMax = failuresAllowed(step, items.length);
-    let isBroken = false;
-    const { results, failures, done } = await eachItem<Failure>({
-      count: items.length,
+    const failsFast = this.#options.run.workflow.onFailure !== 'continue';
+    const failures: TaskFailure[] = [];
+    let finished = 0;
+    const outcomes = await fanOut(items, {
       parallel: step.parallel ?? PARALLEL_DEFAULT,
-      mayBegin: (at) => !(isBroken || this.#isOver(step)) || this.#isThere(name, at),
-      run: (at) => this.#do(step, { name, at, scope: new Map([...scope, ['item', items[at]]]) }),
-      onDone: (some, lost) => {
-        isBroken = lost.length > failuresMax;
-        if (isBroken) this.#break(lost[0]);
-        this.#tell(name, `${name} ${some} of ${items.length}`);
+      mayStart: (item) => {
+        const isStopped = (failsFast && failures.length > failuresMax) || this.#isStopped(step);
+        return !isStopped || this.#tasks.exists(this.#lookup(name, item));
+      },
+      run: async (item) => {
+        const outcome = await this.#runTask(name, step, item);
+        if (outcome.kind === 'failed') failures.push(outcome);
+        if (failures.length > failuresMax) this.#applyFailurePolicy(failures[0]);
+        finished += 1;
+        this.#reportProgress(name, `${name} ${finished} of ${items.length}`);
+        return outcome;
       },
     });
-    if (failures.length > failuresMax) return this.#failedBy(failures);
-    if (done === items.length)
-      return this.#taken.has(name) ? { kind: 'succeeded', result: results } : { kind: 'succeeded' };
-    this.#parts.log(`${name} ended after ${done} of ${items.length}: ${WHY.stopped}`);
-    return { kind: 'failed' };
+    const started = outcomes.some((outcome) => outcome.kind === 'succeeded' || outcome.started);
+    if (failures.length > failuresMax) return { ...this.#failStep(name, failures), started };
+    if (finished === items.length) {
+      this.#logFailures(failures);
+      const results = this.#usage.results.has(name) ? combineResults(outcomes) : {};
+      return { kind: 'succeeded', ...results, diagnostics: failures[0]?.diagnostics };
+    }
+    const error = `stopped after ${finished} of ${items.length} items: ${SKIP_MESSAGES.stopped}`;
+    this.#options.log(`${name} ${error}`);
+    this.#recordError(name, error);
+    return { kind: 'failed', started, diagnostics: { cancelled: true, error } };
   }
 
-  /** Has one task done. Rejects only when the workflow is stopped. */
-  async #do(step: Step, place: TaskPlace): Promise<ItemEnd<Failure>> {
-    const { name, at } = place;
-    const key = keyOf(name, at);
+  /** Rejects only if the attempt is aborted. */
+  async #runTask(name: StepName, step: Step, item?: Item): Promise<TaskOutcome> {
+    const lookup = this.#lookup(name, item);
+    const { scope } = this.#state;
+    let task: FinishedTask;
     try {
-      const wanted = { key, since: this.#sinceOf(name), wish: this.#wishFor(step), task: () => taskOf(step, place) };
-      const { taskId, status, run } = await this.#tasks.do(wanted);
-      this.#doneIn.set(name, Math.max(run, this.#doneIn.get(name) ?? 0));
-      if (status.outcome !== 'succeeded')
-        return { kind: 'failed', failure: { key, taskId, message: status.error?.message ?? status.outcome } };
-      if (!this.#taken.has(name)) return { kind: 'succeeded' };
-      this.#kept += JSON.stringify(status.result ?? null).length;
-      if (this.#kept <= RESULTS_MAX) return { kind: 'succeeded', result: status.result };
-      const message = `the results that other steps take have more than ${RESULTS_MAX / 1e6} MB: return less of them`;
-      return { kind: 'failed', failure: { key, taskId, message } };
+      task = await this.#tasks.run({
+        ...lookup,
+        mode: this.#chooseMode(step),
+        isUsable: (result) => orUndefined(() => toStepResult(step, result)) !== undefined,
+        build: () =>
+          buildTask(step, { name, item, scope, tagNames: this.#tagNames, streams: this.#usage.streams.get(name) }),
+      });
     } catch (error) {
-      this.#parts.signal.throwIfAborted();
-      return { kind: 'failed', failure: { key, message: messageOf(error) } };
+      this.#options.signal.throwIfAborted();
+      return failedToStart(lookup.key, error);
+    }
+    const { taskId, status, run } = task;
+    this.#lastRun.set(name, Math.max(run, this.#lastRun.get(name) ?? run));
+    const diagnostics = this.#usage.statuses.has(name) ? toDiagnostics(step, taskId, status) : undefined;
+    const failure = (message: string): TaskFailure => {
+      const started = status.attempts > 0;
+      return {
+        kind: 'failed',
+        key: lookup.key,
+        taskId,
+        message,
+        started,
+        diagnostics: { ...diagnostics, error: message },
+      };
+    };
+    if (status.outcome !== 'succeeded') return failure(status.error?.message ?? status.outcome);
+    try {
+      const result = this.#retain(name, toStepResult(step, status.result));
+      return { kind: 'succeeded', ...result, diagnostics: item === undefined ? diagnostics : undefined };
+    } catch (error) {
+      return failure(messageOf(error));
     }
   }
 
-  #isThere(name: StepName, at?: number): Promise<boolean> {
-    return this.#tasks.isThere({ key: keyOf(name, at), since: this.#sinceOf(name) });
+  /** Drops a result that nothing references. @throws StepError */
+  #retain(name: StepName, result: StepResult): StepResult {
+    if (!this.#usage.results.has(name)) return {};
+    this.#resultCharacters += JSON.stringify(result.result ?? null).length;
+    if (this.#resultCharacters <= RESULT_CHARACTERS_MAX) return result;
+    const message = `The referenced step results exceed ${RESULT_CHARACTERS_MAX / 1e6} MB in total. Return smaller results.`;
+    throw new StepError({ code: 'output_invalid' }, message);
   }
 
-  /** The run of the workflow in which the latest of all was done that a step waits for. */
-  #sinceOf(name: StepName): number {
-    return (this.#parents.get(name) ?? []).reduce((run, parent) => Math.max(run, this.#doneIn.get(parent) ?? 0), 0);
+  #lookup(name: StepName, item: Item | undefined): TaskLookup {
+    return { key: taskKey(name, item?.index), sinceRun: this.#sinceRun(name) };
   }
 
-  #wishFor(step: Step): Wanted['wish'] {
-    if ((step.run ?? 'succeeded') !== 'succeeded') return 'to_clean_up';
-    const isToEnd = this.#cause !== undefined || this.#parts.run.workflow.onFailure === 'cancel';
-    return isToEnd && this.#isOver(step) ? 'to_end' : 'to_run';
+  /** The latest run in which a dependency of the step executed; -Infinity if it has none. */
+  #sinceRun(name: StepName): number {
+    const dependencies = this.#state.dependencies.get(name) ?? [];
+    return Math.max(...dependencies.flatMap((other) => this.#lastRun.get(other) ?? []));
   }
 
-  /** Whether nothing of a step is to begin any more. */
-  #isOver({ run = 'succeeded' }: Step): boolean {
-    return this.#course.isHalted && run === 'succeeded';
+  #chooseMode(step: Step): StepTaskRequest['mode'] {
+    if (isCleanupStep(step)) return 'cleanup';
+    const cancelsTasks = this.#cancelCause !== undefined || this.#options.run.workflow.onFailure === 'cancel';
+    return cancelsTasks && this.isHalted ? 'cancel' : 'run';
   }
 
-  #failedBy(failures: readonly Failure[]): StepEnd {
-    for (const failure of failures.slice(0, TOLD_MAX)) this.#parts.log(`failed: ${said(failure)}`);
-    if (failures.length > TOLD_MAX) this.#parts.log(`and ${failures.length - TOLD_MAX} others failed`);
-    this.#break(failures[0]);
-    return { kind: 'failed' };
+  #isStopped(step: Step): boolean {
+    return this.isHalted && !isCleanupStep(step);
   }
 
-  /** A step has failed, or is bound to while others of its tasks still run. */
-  #break(failure: Failure | undefined): void {
-    this.#failure ??= failure;
-    const { onFailure } = this.#parts.run.workflow;
+  #failStep(name: StepName, failures: readonly TaskFailure[]): Extract<StepOutcome, { kind: 'failed' }> {
+    const [first] = failures;
+    this.#logFailures(failures);
+    if (first !== undefined) this.#recordError(name, first.message);
+    this.#applyFailurePolicy(first);
+    return { kind: 'failed', started: first?.started === true, diagnostics: first?.diagnostics };
+  }
+
+  #logFailures(failures: readonly TaskFailure[]): void {
+    const { log } = this.#options;
+    for (const failure of failures.slice(0, FAILURES_LOGGED_MAX)) log(`failed: ${formatFailure(failure)}`);
+    if (failures.length > FAILURES_LOGGED_MAX) log(`${failures.length - FAILURES_LOGGED_MAX} more items failed`);
+  }
+
+  #recordError(name: StepName, message: string): void {
+    if (this.#errors.size < ERRORS_RECORDED_MAX) this.#errors.set(name, message.slice(0, ERROR_CHARACTERS_MAX));
+  }
+
+  /** Called as soon as a step is certain to fail, even while some of its items still run. */
+  #applyFailurePolicy(failure: TaskFailure | undefined): void {
+    this.#firstFailure ??= failure;
+    const { onFailure } = this.#options.run.workflow;
     if (onFailure !== 'continue' && !this.isHalted) this.#halt();
     if (onFailure === 'cancel') this.#tasks.cancelAll();
   }
 
-  #tell(name: StepName, what: string): void {
-    this.#running.set(name, what);
-    const fraction = this.#course.ended / this.#parents.size;
-    this.#parts.progress({ fraction, note: [...this.#running.values()].join(', ') });
+  #reportProgress(name: StepName, note: string): void {
+    this.#progressNotes.set(name, note);
+    const fraction = this.#state.outcomes.size / this.#state.dependencies.size;
+    this.#options.progress({ fraction, note: [...this.#progressNotes.values()].join(', ') });
   }
 }
 
-function said({ key, taskId, message }: Failure): string {
+function failedToStart(key: string, error: unknown): TaskFailure {
+  const message = messageOf(error);
+  return { kind: 'failed', key, message, started: false, diagnostics: { error: message } };
+}
+
+function combineResults(outcomes: readonly TaskOutcome[]): StepResult {
+  const results = outcomes.map((outcome): StepResult => (outcome.kind === 'succeeded' ? outcome : {}));
+  return {
+    result: results.map(({ result }) => result),
+    truncated: results.flatMap(({ truncated = [] }, position) => truncated.map((stream) => `${position}.${stream}`)),
+  };
+}
+
+function orUndefined<T>(compute: () => T): T | undefined {
+  try {
+    return compute();
+  } catch (error) {
+    if (error instanceof StepError) return undefined;
+    throw error;
+  }
+}
+
+function formatFailure({ key, taskId, message }: TaskFailure): string {
   return taskId === undefined ? `${key}: ${message}` : `${key}, task ${taskId}: ${message}`;
 }

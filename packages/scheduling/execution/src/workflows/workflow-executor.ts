@@ -90,7 +90,7 @@ export class WorkflowExecutor implements Executor {
     signal.throwIfAborted();
     try {
       running.attempt = new WorkflowAttempt({
-        owner: { taskId, redriven },
+        owner: { taskId, redriven, schedule: spec.schedule },
         run: checkRun(work.kind === 'handler' ? work.payload : undefined),
         ask: (request) => requests.child(spec, request),
         log: (line) => requests.output(spec, [{ at: Date.now(), stream: 'log', text: `${line}\n` }]),

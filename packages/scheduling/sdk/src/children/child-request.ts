@@ -1,4 +1,4 @@
-import type { TaskId, TraceContext } from '@reeve/tasks';
+import type { ScheduleTick, TaskId, TraceContext } from '@reeve/tasks';
 import type { ReeveFacts } from '../reeve-error.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
 import type { Placed } from '../submit/unique-submitter.ts';
@@ -16,7 +16,12 @@ export type ChildRequest =
       readonly trace?: TraceContext;
     }
   /** A step of a workflow: it may be a command. */
-  | { readonly do: 'submit_step'; readonly task: TaskRequest; readonly mark: ChildMark }
+  | {
+      readonly do: 'submit_step';
+      readonly task: TaskRequest;
+      readonly mark: ChildMark;
+      readonly schedule?: ScheduleTick;
+    }
   | { readonly do: 'finished'; readonly taskId: TaskId; readonly how: ChildPlacement['how'] }
   | { readonly do: 'describe' | 'start'; readonly taskId: TaskId }
   | { readonly do: 'retry'; readonly taskId: TaskId; readonly by?: string }

@@ -1,6 +1,6 @@
 import { messageOf, unreachable } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { Layout, type TaskId, type TraceContext } from '@reeve/tasks';
+import { Layout, type ScheduleTick, type TaskId, type TraceContext } from '@reeve/tasks';
 import { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { FinalStatuses } from '../results/final-statuses.ts';
@@ -27,6 +27,7 @@ interface Submission {
   readonly task: TaskRequest;
   readonly mark?: ChildMark;
   readonly trace?: TraceContext;
+  readonly schedule?: ScheduleTick;
 }
 
 /** Submits and follows tasks for handlers, through the session of their worker. */
@@ -86,10 +87,10 @@ export class ChildTasks {
     return new SubmittedTask(taskId, this.#handles, how);
   }
 
-  async #submit(parent: Parent, { task, mark, trace }: Submission): Promise<ChildPlacement> {
+  async #submit(parent: Parent, { task, mark, trace, schedule }: Submission): Promise<ChildPlacement> {
     const child = mark && ({ taskId: childId(parent, mark), same: 'key' in mark ? 'by key' : 'by content' } as const);
     try {
-      return await this.#submitter.submitChild(task, { parent: parent.taskId, child, trace });
+      return await this.#submitter.submitChild(task, { parent: parent.taskId, child, trace, schedule });
     } catch (error) {
       throw mark !== undefined && isTaken(error) ? outOfOrder(error) : error;
     }

@@ -40,6 +40,8 @@ export interface ChildPlan {
   readonly child: { readonly taskId: TaskId; readonly same: 'by key' | 'by content' } | undefined;
   /** The span in which its handler submits it. */
   readonly trace?: TraceContext | undefined;
+  /** The scheduled run that a workflow passes on to its steps. */
+  readonly schedule?: TaskSpec['schedule'] | undefined;
 }
 
 /** How many batches of one stream are under way together. */
@@ -70,8 +72,9 @@ export class Submitter {
   }
 
   /** Submits a task for a parent. An earlier attempt of that may have submitted it as this `child`. */
-  async submitChild(request: TaskRequest, { parent, child, trace }: ChildPlan): Promise<Placed> {
-    const task = newTask(request);
+  async submitChild(request: TaskRequest, { parent, child, trace, schedule }: ChildPlan): Promise<Placed> {
+    const own = newTask(request);
+    const task = schedule === undefined ? own : { ...own, spec: { ...own.spec, schedule } };
     const known = child && ({ taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' } as const);
     const [placed] = await this.#submitNow([{ ...tracedBy(trace, task), ...known }], {}, parent);
     return placed as Placed;

@@ -1,0 +1,77 @@
+import { nearest } from '@reeve/base';
+import { isTaskId, type TaskId } from '@reeve/tasks';
+import * as z from 'zod';
+import { FORMAT_VERSION, invalidWorkflow, type Workflow, type WorkflowRun } from './workflow.ts';
+
+const PERCENTAGE = /^(100|\d{1,2})%$/;
+const FAILURES_RULE = 'must be a number, or a percentage such as "5%"';
+
+const condition = z
+  .strictObject({
+    value: z.unknown(),
+    equals: z.unknown().optional(),
+    above: z.number().exactOptional(),
+    below: z.number().exactOptional(),
+    exists: z.boolean().exactOptional(),
+  })
+  .refine(
+    ({ value: _, ...comparisons }) => Object.values(comparisons).some((one) => one !== undefined),
+    'requires "equals", "above", "below" or "exists"',
+  );
+const step = z.strictObject({
+  task: z.record(z.string(), z.unknown(), 'is required, such as { handler: "resize" }'),
+  after: z.union([z.string(), z.array(z.string())], 'must be a step name or a list of step names').exactOptional(),
+  run: z.enum(['succeeded', 'finished', 'failed', 'unsuccessful']).exactOptional(),
+  when: condition.exactOptional(),
+  each: z.unknown().optional(),
+  parallel: z.int().min(1).exactOptional(),
+  failuresMax: z.union([z.int().min(0), z.string().regex(PERCENTAGE, FAILURES_RULE)], FAILURES_RULE).exactOptional(),
+  envFrom: z.record(z.string(), z.string('must be a path, such as "input.folder"')).exactOptional(),
+  output: z.literal('json').exactOptional(),
+});
+const workflow = z.strictObject({
+  version: z.int().min(1).max(FORMAT_VERSION, 'is newer than this release supports; upgrade Reeve').exactOptional(),
+  steps: z.record(z.string(), step, 'must be an object that maps names to steps'),
+  onFailure: z.enum(['stop', 'cancel', 'continue']).exactOptional(),
+  result: z.unknown().optional(),
+});
+const runId = z.object({ taskId: z.custom<TaskId>((id) => typeof id === 'string' && isTaskId(id)), redriven: z.int() });
+const run = z.strictObject({
+  workflow: z.unknown(),
+  input: z.unknown().optional(),
+  resumes: z.array(runId).exactOptional(),
+});
+
+/** The valid keys at each depth of a workflow. */
+const KEYS_BY_DEPTH = [workflow.shape, {}, step.shape, condition.shape].map((shape) => Object.keys(shape));
+
+/** Checks only the shape of a workflow task's payload, so that every stored run can be displayed. @throws WorkflowError */
+export function parseRun(payload: unknown): WorkflowRun {
+  const parsed = run.safeParse(payload);
+  if (!parsed.success) throw invalidWorkflow('The payload must be { workflow, input }.');
+  return { ...parsed.data, workflow: parseWorkflow(parsed.data.workflow) };
+}
+
+/** Checks only the shape of a workflow. @throws WorkflowError */
+export function parseWorkflow(value: unknown): Workflow {
+  const parsed = workflow.safeParse(value);
+  if (parsed.success) return parsed.data as Workflow;
+  const { issues } = parsed.error;
+  // A mistyped key also causes a "missing" issue for the correct one.
+  const issue = issues.find(({ code }) => code === 'unrecognized_keys') ?? issues[0];
+  const path = issue?.path ?? [];
+  const location = path.length === 0 ? 'the workflow' : path.join('.').slice(0, 200);
+  if (issue?.code !== 'unrecognized_keys') throw invalidWorkflow(`Invalid value for ${location}: ${issue?.message}.`);
+  const [key = ''] = issue.keys;
+  throw invalidWorkflow(`Unknown key ${quote(key)} in ${location}.${suggest(key, KEYS_BY_DEPTH[path.length] ?? [])}`);
+}
+
+/** Returns " Did you mean …?" if one of the words is similar. */
+export function suggest(word: string, words: readonly string[]): string {
+  const similar = nearest(word.slice(0, 200), words);
+  return similar === undefined ? '' : ` Did you mean "${similar}"?`;
+}
+
+export function quote(text: string): string {
+  return JSON.stringify(text.slice(0, 200));
+}

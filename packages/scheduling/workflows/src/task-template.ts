@@ -1,0 +1,99 @@
+import { parseDurationMs, parseMebibytes } from '@reeve/base';
+import { parseWorkflowName } from '@reeve/tasks';
+import { isReference } from './reference.ts';
+import { isRecord, type Step, StepError } from './workflow.ts';
+
+/** The `task` of a step, which may still contain references. */
+export type TaskTemplate = Step['task'];
+
+/** Joins strings and references into one string. Valid only in the string fields of a task. */
+export interface Concat {
+  readonly $concat: readonly unknown[];
+}
+
+/** Options that files spell with a unit: the SDK's name, the parser and an example. */
+const UNIT_OPTIONS = {
+  delay: ['delayMs', parseDurationMs, '30s'],
+  timeout: ['timeoutMs', parseDurationMs, '30s'],
+  backoff: ['backoffMs', parseDurationMs, '30s'],
+  memory: ['memoryMb', parseMebibytes, '512M'],
+} as const;
+
+export function isConcat(value: unknown): value is Concat {
+  return isRecord(value) && Array.isArray(value.$concat) && Object.keys(value).length === 1;
+}
+
+/** Whether a string field gets its value when the step starts. */
+export function isDynamic(value: unknown): boolean {
+  return isReference(value) || isConcat(value);
+}
+
+/** Converts the spellings of files (`once`, `timeout: 5m`, `shell` without `argv`) to those of the SDK. @throws StepError */
+export function normalizeTask({ once, ...task }: TaskTemplate): TaskTemplate {
+  if (once !== undefined && typeof once !== 'boolean') throw invalidValue('"once" must be true or false.');
+  const entries = Object.entries(task).map(([name, value]): readonly [string, unknown] => {
+    if (!Object.hasOwn(UNIT_OPTIONS, name) || value === undefined) return [name, value];
+    const [sdkName, parse, example] = UNIT_OPTIONS[name as keyof typeof UNIT_OPTIONS];
+    if (sdkName in task) throw invalidValue(`Use either "${name}" or "${sdkName}", not both.`);
+    const amount = typeof value === 'string' ? parse(value) : undefined;
+    if (amount !== undefined) return [sdkName, amount];
+    throw invalidValue(`"${name}" must be a string with a unit, such as "${example}". For a number, use "${sdkName}".`);
+  });
+  return {
+    ...('shell' in task && { argv: [] }),
+    ...Object.fromEntries(entries),
+    ...(once === true && { repeat: 'once' }),
+  };
+}
+
+/** Replaces each dynamic value in the string fields of a task. `field` is its path, such as `env.FILE`. */
+export function mapDynamicFields(
+  task: TaskTemplate,
+  replace: (value: unknown, field: string) => unknown,
+): TaskTemplate {
+  const one = (value: unknown, field: string) => (isDynamic(value) ? replace(value, field) : value);
+  const members = (value: unknown, field: string) => {
+    if (Array.isArray(value)) return value.map((member, index) => one(member, `${field}.${index}`));
+    if (!isRecord(value) || isDynamic(value)) return value;
+    return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, one(member, `${field}.${key}`)]));
+  };
+  const mapped = { ...task };
+  for (const field of ['argv', 'env', 'keys', 'tags']) if (field in task) mapped[field] = members(task[field], field);
+  for (const field of ['cwd', 'unique']) if (field in task) mapped[field] = one(task[field], field);
+  const { unique } = task;
+  if (isRecord(unique) && 'key' in unique) mapped.unique = { ...unique, key: one(unique.key, 'unique.key') };
+  return mapped;
+}
+
+/** Lists the dynamic values in the string fields of a task. */
+export function listDynamicFields(task: TaskTemplate): readonly unknown[] {
+  const values: unknown[] = [];
+  mapDynamicFields(task, (value) => values.push(value));
+  return values;
+}
+
+/** Fills the dynamic fields with valid strings, so that the other options can be validated before the workflow runs. */
+export function withPlaceholders(task: TaskTemplate): TaskTemplate {
+  return mapDynamicFields(task, (value, field) => {
+    const parts = isConcat(value) ? value.$concat : [value];
+    // A reference at the start of a concurrency key may supply the family too.
+    if (field.startsWith('keys.') && isReference(parts[0])) return 'family:value';
+    return parts.map((part) => (isReference(part) ? 'value' : String(part))).join('');
+  });
+}
+
+export function isWorkflowTask({ handler }: TaskTemplate): boolean {
+  return typeof handler === 'string' && parseWorkflowName(handler) !== undefined;
+}
+
+/** Separates a nested workflow from the rest of the payload, because its references point at its own steps. */
+export function splitPayload(task: TaskTemplate): { readonly payload: unknown; readonly nested?: object } {
+  const { payload } = task;
+  if (!isWorkflowTask(task) || !isRecord(payload)) return { payload };
+  const { workflow: nested, ...rest } = payload;
+  return isRecord(nested) && !isReference(nested) ? { payload: rest, nested } : { payload };
+}
+
+export function invalidValue(message: string): StepError {
+  return new StepError({ code: 'value_invalid' }, message);
+}

@@ -22,7 +22,7 @@ test.each([
 
 test('a file may have a name that no workflow has, if somebody says another', async () => {
   const file = fileWith(ONE, 'nightly build.yaml');
-  await expect(readWorkflow(file)).rejects.toThrow('"nightly build" is no name of a workflow');
+  await expect(readWorkflow(file)).rejects.toThrow('Invalid workflow name "nightly build"');
   expect(await readWorkflow(file, 'nightly')).toMatchObject({ name: 'nightly' });
 });
 

@@ -67,7 +67,7 @@ describe('a workflow over HTTP', () => {
     broken.clear();
     expect(await it.ask(`/workflows/${taskId}/retry`, { from: 'nothing' })).toMatchObject({
       status: 400,
-      detail: 'there is no step nothing',
+      detail: 'Unknown step "nothing".',
       advice: 'Its steps are list, each, last, clean.',
     });
     expect(await it.ask(`/workflows/${taskId}/retry`, {})).toEqual({ taskId, done: 'retried' });
@@ -112,16 +112,16 @@ describe('a workflow over HTTP', () => {
     expect(await send({ name: 'once', workflow, input: 0 }, 'a')).toEqual({ ...made, joined: true });
     expect(await send({ name: 'once', workflow, input: 1 }, 'a')).toMatchObject({ status: 409, code: 'task_exists' });
     const wrong = [
-      [{ name: 'a b', workflow }, '"a b" is no name of a workflow'],
+      [{ name: 'a b', workflow }, 'Invalid workflow name "a b"'],
       [{ name: 'a' }, '"workflow": must be an object with "steps"'],
       [{ name: 'a', workflow, retries: 3 }, '"retries" is not known'],
       [
-        { name: 'a', workflow: { steps: { b: { task: { handler: 'c', timeout: '5m' } } } } },
-        '"steps.b.task": "timeout" is not known',
+        { name: 'a', workflow: { steps: { b: { task: { handler: 'c', timout: '5m' } } } } },
+        'Step b: Unknown task option "timout"',
       ],
       [
         { name: 'a', workflow: { steps: { b: { task: { handler: 'c' }, after: 'd' } } } },
-        'step b needs "d", which is no step',
+        'Step b runs after the unknown step "d"',
       ],
     ] as const;
     for (const [body, detail] of wrong)
@@ -132,7 +132,7 @@ describe('a workflow over HTTP', () => {
     const { taskId } = await it.ask('/tasks', { handler: 'work' });
     expect(await it.ask(`/workflows/${taskId}`)).toMatchObject({
       status: 400,
-      detail: `task ${taskId} is no workflow`,
+      detail: `Task ${taskId} is not a workflow.`,
     });
     expect(await it.ask(`/workflows/${taskId}/retry`, {})).toMatchObject({ status: 400 });
     expect(await it.ask(`/workflows/${newTaskId()}`)).toMatchObject({ status: 404, code: 'task_unknown' });

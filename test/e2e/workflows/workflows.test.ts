@@ -122,7 +122,7 @@ describe('a workflow', () => {
       const again = (await run.result({ timeoutMs: 30_000 })) as readonly string[];
       expect([again[0] === before, again[1] === behind]).toEqual([true, false]);
       await expect(reeve.workflows.retry(run.taskId, { from: 'forth' })).rejects.toMatchObject({
-        message: 'there is no step forth',
+        message: 'Unknown step "forth".',
         facts: { advice: 'Its steps are first, second, third, undo.' },
       });
     },

@@ -5,45 +5,45 @@ import type { AuditRecord } from '@reeve/server';
 import { type Logger, pino } from 'pino';
 import { CoordinatorError } from './coordinator-error.ts';
 
-/** Bytes that may wait for a slow disk; lines beyond are lost, and that is logged. */
-const WAITING_BYTES_MAX = 16 * 1024 * 1024;
-/** How long closing waits for the disk, milliseconds. */
+/** Maximum bytes buffered for a slow disk. Further lines are dropped, and an error is logged. */
+const BUFFER_BYTES_MAX = 16 * 1024 * 1024;
+/** How long `close` waits for the buffer to flush, in milliseconds. */
 const CLOSE_MS_MAX = 2_000;
-/** How long trouble is not told again, milliseconds. */
-const QUIET_MS = 10_000;
+/** Minimum interval between error logs, in milliseconds. */
+const ERROR_LOG_INTERVAL_MS = 10_000;
 const STDOUT = 1;
 
-/** A file with a line of JSON for each change. */
+/** A JSON Lines file with one record per change. */
 export interface AuditLog {
   write(record: AuditRecord): void;
-  /** Resolves when what was written is in the file, or that takes too long. */
+  /** Resolves once the buffer is flushed, or after a timeout. */
   close(): Promise<void>;
 }
 
 /**
- * Opens an audit log, and goes on behind what is in it.
+ * Opens an audit log for appending.
  *
- * @param file `-` is standard output
- * @throws CoordinatorError when the file cannot be written
+ * @param file a path, or `-` for standard output
+ * @throws CoordinatorError if the file is not writable
  */
 export async function openAuditLog(file: string, logger: Logger): Promise<AuditLog> {
   const dest = file === '-' ? STDOUT : file;
-  const destination = pino.destination({ dest, sync: false, mkdir: true, maxLength: WAITING_BYTES_MAX });
+  const destination = pino.destination({ dest, sync: false, mkdir: true, maxLength: BUFFER_BYTES_MAX });
   try {
     if (dest !== STDOUT) await once(destination, 'ready');
   } catch (error) {
     const facts = { code: 'audit_unwritable', file, reason: messageOf(error) } as const;
     throw new CoordinatorError(facts, { cause: error });
   }
-  const trouble = troubleTold(file, logger);
-  destination.on('error', (error: Error) => trouble(error.message));
-  destination.on('drop', () => trouble('it is written too slowly'));
+  const reportError = createErrorReporter(file, logger);
+  destination.on('error', (error: Error) => reportError(error.message));
+  destination.on('drop', () => reportError('the write buffer is full'));
   const log = pino(
     { base: null, timestamp: pino.stdTimeFunctions.isoTime, formatters: { level: (label) => ({ level: label }) } },
     destination,
   );
   return {
-    // As ZooKeeper does: what was refused is an error.
+    // As in ZooKeeper, failed operations are logged at error level.
     write: (record) => (record.result === 'failure' ? log.error(record) : log.info(record)),
     async close() {
       const closed = once(destination, 'close');
@@ -53,11 +53,11 @@ export async function openAuditLog(file: string, logger: Logger): Promise<AuditL
   };
 }
 
-function troubleTold(file: string, logger: Logger): (reason: string) => void {
-  let toldMs = Number.NEGATIVE_INFINITY;
+function createErrorReporter(file: string, logger: Logger): (reason: string) => void {
+  let lastLoggedMs = Number.NEGATIVE_INFINITY;
   return (reason) => {
-    if (performance.now() - toldMs < QUIET_MS) return;
-    toldMs = performance.now();
+    if (performance.now() - lastLoggedMs < ERROR_LOG_INTERVAL_MS) return;
+    lastLoggedMs = performance.now();
     logger.error({ event: 'audit_lines_lost', file, reason }, 'cannot write the audit log; lines may be missing');
   };
 }

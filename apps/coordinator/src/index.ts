@@ -1,11 +1,11 @@
-/** One member of the ensemble as a process: configuration, log lines, start and stop. */
+/** The coordinator process: configuration, logging, startup and shutdown. */
 export { CoordinatorError, type CoordinatorFacts } from './coordinator-error.ts';
 export {
   configOfFile,
   type FileOptions,
-  type PlaceOptions,
   type RunningCoordinator,
   type RunOptions,
   runCoordinator,
+  type StandaloneOptions,
 } from './run-coordinator.ts';
 export type { TlsFiles } from './secure-place.ts';

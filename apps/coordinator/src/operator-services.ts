@@ -2,7 +2,7 @@ import { HttpError, type HttpService, serveAdmin, serveMetrics } from '@reeve/ad
 import type { Coordinator, CoordinatorConfig } from '@reeve/server';
 import type { Logger } from 'pino';
 
-/** What is served to operators beside the coordinator. */
+/** The coordinator's admin and metrics servers. */
 export interface OperatorServices {
   readonly adminPort: number | undefined;
   readonly metricsPort: number | undefined;
@@ -10,10 +10,10 @@ export interface OperatorServices {
 }
 
 /**
- * Serves admin commands and metrics, where that is wanted. As in ZooKeeper a coordinator goes on without an admin server
- * whose port is taken, and does not start without its metrics.
+ * Starts the admin and metrics servers that are configured. As in ZooKeeper, a failure of the admin server is only
+ * logged, but a failure of the metrics server is fatal.
  *
- * @throws HttpError when metrics cannot be served
+ * @throws HttpError if the metrics server cannot listen
  */
 export async function serveOperators(
   config: CoordinatorConfig,
@@ -23,7 +23,7 @@ export async function serveOperators(
   const report = () => coordinator.report();
   const metrics = config.metrics === undefined ? undefined : await serveMetrics(config.metrics, report, logger);
   const admin =
-    config.admin === undefined ? undefined : await withoutIfTaken(serveAdmin(config.admin, report, logger), logger);
+    config.admin === undefined ? undefined : await warnIfUnavailable(serveAdmin(config.admin, report, logger), logger);
   return {
     adminPort: admin?.port,
     metricsPort: metrics?.port,
@@ -33,7 +33,7 @@ export async function serveOperators(
   };
 }
 
-async function withoutIfTaken(serving: Promise<HttpService>, logger: Logger): Promise<HttpService | undefined> {
+async function warnIfUnavailable(serving: Promise<HttpService>, logger: Logger): Promise<HttpService | undefined> {
   try {
     return await serving;
   } catch (error) {

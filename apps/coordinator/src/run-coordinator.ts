@@ -12,52 +12,49 @@ import type { Logger } from 'pino';
 import { type AuditLog, openAuditLog } from './audit-log.ts';
 import { CoordinatorError } from './coordinator-error.ts';
 import { type OperatorServices, serveOperators } from './operator-services.ts';
-import { securePlace, type TlsFiles } from './secure-place.ts';
+import { endpointConfig, type TlsFiles } from './secure-place.ts';
 
-/** A coordinator by a ZooKeeper configuration file. */
+/** Runs a coordinator from a ZooKeeper configuration file. */
 export interface FileOptions {
   /** Path of a zoo.cfg. */
   readonly configFile: string;
-  /** The JAAS file with the users of SASL; that of the zoo.cfg unless given. */
+  /** The JAAS file with the SASL users. Overrides the one in zoo.cfg. */
   readonly jaasFile?: string | undefined;
 }
 
-/** A coordinator by its place and port. */
-export interface PlaceOptions {
-  /** The directory for snapshots and log; made when it is missing. */
+/** Runs a standalone coordinator without a configuration file. */
+export interface StandaloneOptions {
+  /** The directory for snapshots and the transaction log. Created if missing. */
   readonly dataDir: string;
-  /** 0 takes any free port; 2181 unless given. */
+  /** The client port, or 0 for any free port. Default: 2181. */
   readonly port?: number | undefined;
-  /** The address to listen on, `*` for every one of this machine; 127.0.0.1 unless given. */
+  /** The address to listen on, or `*` for all interfaces. Default: 127.0.0.1. */
   readonly host?: string | undefined;
-  /** The unit of session time-outs, milliseconds; 2000 unless given. */
+  /** ZooKeeper's `tickTime`, the unit of session timeouts, in milliseconds. Default: 2000. */
   readonly tickMs?: number | undefined;
-  /** Port of the admin server, 0 for any free one; there is none unless given. */
+  /** The admin server's port, or 0 for any free port. Default: disabled. */
   readonly adminPort?: number | undefined;
-  /** Port of the metrics for Prometheus, 0 for any free one; there are none unless given. */
+  /** The Prometheus metrics port, or 0 for any free port. Default: disabled. */
   readonly metricsPort?: number | undefined;
-  /** Serves TLS and nothing else. */
+  /** Accepts only TLS connections on the client port. */
   readonly tls?: TlsFiles | undefined;
-  /** The JAAS file with the users of SASL; nobody can use it without. */
+  /** The JAAS file with the SASL users. Default: SASL is disabled. */
   readonly jaasFile?: string | undefined;
 }
 
-/** How to run a coordinator: by a file, or by place and port. */
-export type RunOptions = (FileOptions | PlaceOptions) & { readonly logger: Logger };
+export type RunOptions = (FileOptions | StandaloneOptions) & { readonly logger: Logger };
 
-/** A coordinator that serves. */
 export type RunningCoordinator = Pick<Coordinator, 'port' | 'securePort' | 'stop'> &
   Pick<OperatorServices, 'adminPort' | 'metricsPort'> & {
     readonly config: CoordinatorConfig;
-    /** Fires, with a CoordinatorError, when it serves nobody any more: `stop` is all that is left to do. */
+    /** Aborted with a `CoordinatorError` on a fatal failure. The caller must then call `stop`. */
     readonly failed: AbortSignal;
   };
 
 /**
- * Starts one member of the ensemble and says so in the log. Signals are the caller's: call `stop` on SIGTERM.
+ * Starts a coordinator. It installs no signal handlers, so call `stop` on SIGTERM.
  *
- * @throws CoordinatorError, ConfigError, JournalError, SecurityError, ServerError, HttpError: all with a code, and advice
- * in the message
+ * @throws CoordinatorError, ConfigError, JournalError, SecurityError, ServerError or HttpError
  *
  * @example
  * const coordinator = await runCoordinator({ dataDir: './data', port: 0, logger: pino() });
@@ -66,7 +63,7 @@ export type RunningCoordinator = Pick<Coordinator, 'port' | 'securePort' | 'stop
 export async function runCoordinator(options: RunOptions): Promise<RunningCoordinator> {
   const { logger } = options;
   const config =
-    'configFile' in options ? await configOfFile(options.configFile, logger, options) : configOfPlace(options);
+    'configFile' in options ? await configOfFile(options.configFile, logger, options) : standaloneConfig(options);
   const { auditFile } = config;
   const audit = auditFile === undefined ? undefined : await openAuditLog(auditFile, logger);
   try {
@@ -87,11 +84,11 @@ async function serve(
   const options = { logger, onFailed, ...(audit === undefined ? {} : { audit: audit.write }) };
   const coordinator = await createServer(config, options);
   const { port, securePort, recovered } = coordinator;
-  const services = await servicesOf(config, coordinator, logger);
+  const services = await startServices(config, coordinator, logger);
   const { adminPort, metricsPort } = services;
   const { dataDirectory, host } = config;
-  const places = { host, port, securePort, adminPort, metricsPort, dataDirectory };
-  logger.info({ event: 'coordinator_started', ...places, ...recovered }, 'coordinator started');
+  const endpoints = { host, port, securePort, adminPort, metricsPort, dataDirectory };
+  logger.info({ event: 'coordinator_started', ...endpoints, ...recovered }, 'coordinator started');
   return {
     config,
     port,
@@ -114,7 +111,7 @@ function restartFailed({ dataDirectory }: CoordinatorConfig, error: unknown): Co
   return new CoordinatorError(facts, { cause: error });
 }
 
-async function servicesOf(
+async function startServices(
   config: CoordinatorConfig,
   coordinator: Coordinator,
   logger: Logger,
@@ -128,35 +125,35 @@ async function servicesOf(
 }
 
 /**
- * The configuration that a zoo.cfg stands for; what is odd in it is logged.
+ * Reads and parses a zoo.cfg, and logs its warnings.
  *
- * @throws CoordinatorError, ConfigError
+ * @throws CoordinatorError or ConfigError
  */
 export async function configOfFile(
   file: string,
   logger: Logger,
-  beside: Pick<FileOptions, 'jaasFile'> = {},
+  overrides: Pick<FileOptions, 'jaasFile'> = {},
 ): Promise<CoordinatorConfig> {
-  const { config, warnings } = parseZooCfg(await textOf(file), file, beside);
+  const { config, warnings } = parseZooCfg(await readConfigText(file), file, overrides);
   for (const { message, ...facts } of warnings) logger.warn({ event: 'config_questionable', file, ...facts }, message);
   return config;
 }
 
-async function textOf(file: string): Promise<string> {
+async function readConfigText(file: string): Promise<string> {
   try {
-    // Java takes what is no Unicode for Latin-1.
+    // Java reads properties files as Latin-1, so fall back to it.
     return decodeText(await readFile(file), { source: file, otherwise: 'Latin-1' });
   } catch (error) {
     throw new CoordinatorError({ code: 'config_unreadable', file, reason: messageOf(error) }, { cause: error });
   }
 }
 
-/** Every four-letter word is answered: who listens on loopback unless told otherwise has nothing to hide there. */
-function configOfPlace({ dataDir, host = '127.0.0.1', tickMs, ...place }: PlaceOptions): CoordinatorConfig {
-  const { adminPort, metricsPort } = place;
+/** Enables all four-letter words, because this mode listens on loopback by default. */
+function standaloneConfig({ dataDir, host = '127.0.0.1', tickMs, ...options }: StandaloneOptions): CoordinatorConfig {
+  const { adminPort, metricsPort } = options;
   return coordinatorConfig({
     dataDirectory: dataDir,
-    ...securePlace({ host, ...place }),
+    ...endpointConfig({ host, ...options }),
     tickMs,
     fourLetterWords: 'all',
     extendedTypes: 'enabled',

@@ -1,29 +1,29 @@
 import { type GivenConfig, HANDSHAKE_DEFAULTS, identityDefaults } from '@reeve/server';
 
-/** Files in PEM with which TLS is served. */
+/** The PEM files for serving TLS. */
 export interface TlsFiles {
   readonly cert: string;
   readonly key: string;
-  /** The certificates that clients' certificates must go back to; clients need none without. */
+  /** CA certificates for verifying clients. If set, clients must present a certificate. */
   readonly ca?: string | undefined;
 }
 
-/** How clients may prove who they are, and where they find the coordinator. */
-export interface SecurePlace {
+/** The client endpoint and its security settings. */
+export interface ClientEndpoint {
   readonly host: string;
   readonly port?: number | undefined;
-  /** Serves TLS and nothing else. */
+  /** Accepts only TLS connections. */
   readonly tls?: TlsFiles | undefined;
-  /** The JAAS file with the users of SASL; nobody can use it without. */
+  /** The JAAS file with the SASL users. Default: SASL is disabled. */
   readonly jaasFile?: string | undefined;
 }
 
-/** What a configuration says about place and security. */
-export function securePlace({ host, port, tls, jaasFile }: SecurePlace): Partial<GivenConfig> {
+/** Builds the listener, TLS and authentication settings. */
+export function endpointConfig({ host, port, tls, jaasFile }: ClientEndpoint): Partial<GivenConfig> {
   const jaas = jaasFile === undefined ? undefined : { file: jaasFile, section: 'Server', superPassword: undefined };
   return {
     host,
-    ...(tls === undefined ? { port } : secured(tls, { host, port })),
+    ...(tls === undefined ? { port } : tlsEndpointConfig(tls, { host, port })),
     identity: {
       ...identityDefaults,
       x509: tls?.ca === undefined ? 'refused' : 'accepted',
@@ -33,9 +33,9 @@ export function securePlace({ host, port, tls, jaasFile }: SecurePlace): Partial
   };
 }
 
-function secured(
+function tlsEndpointConfig(
   { cert, key, ca }: TlsFiles,
-  { host, port = 2181 }: Pick<SecurePlace, 'host' | 'port'>,
+  { host, port = 2181 }: Pick<ClientEndpoint, 'host' | 'port'>,
 ): Partial<GivenConfig> {
   const store = { type: 'PEM', password: '', passwordPath: undefined } as const;
   return {

@@ -28,8 +28,8 @@ function word(port: number, letters: string): Promise<string> {
   });
 }
 
-describe('a coordinator process', () => {
-  test('by place and port serves on a free one, and says what it found and when it stops', async () => {
+describe('runCoordinator()', () => {
+  test('serves on a free port without a zoo.cfg, and logs its start and stop', async () => {
     const { logger, lines, messages } = recorder();
     const dataDir = temporaryDirectory();
     const coordinator = await runCoordinator({ dataDir, port: 0, logger });
@@ -40,7 +40,7 @@ describe('a coordinator process', () => {
     expect(lines[0]).toMatchObject({ port: coordinator.port, dataDirectory: dataDir, lastZxid: 0, tornBytes: 0 });
   });
 
-  test('by a zoo.cfg obeys it, and warns of what it does not understand, by line', async () => {
+  test('applies a zoo.cfg, and warns about unknown keys with their line', async () => {
     const { logger, lines } = recorder();
     const directory = temporaryDirectory();
     const configFile = join(directory, 'zoo.cfg');
@@ -69,11 +69,11 @@ describe('a coordinator process', () => {
     expect(await configOfFile(file, recorder().logger)).toMatchObject({ dataDirectory: '/srv/käse', port: 2181 });
   });
 
-  test('by a zoo.cfg that is not there says so', async () => {
+  test('fails with config_unreadable if the zoo.cfg is missing', async () => {
     const configFile = join(temporaryDirectory(), 'zoo.cfg');
     await expect(runCoordinator({ configFile, logger: recorder().logger })).rejects.toMatchObject({
       code: 'config_unreadable',
-      message: expect.stringContaining('Name a readable zoo.cfg with --config'),
+      message: expect.stringContaining('Pass a readable zoo.cfg with --config'),
     });
   });
 });

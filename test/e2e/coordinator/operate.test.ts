@@ -67,7 +67,7 @@ describe('a coordinator', () => {
     const { process, ...ports } = await serving('--config', file);
     expect(ports.adminPort).toBeUndefined();
     await process.line(
-      /running without the admin server: 127\.0\.0\.1:\d+ is in use: .*\(admin\.serverPort, --admin-port\)/,
+      /running without the admin server: Cannot listen on 127\.0\.0\.1:\d+: the port is in use.*\(admin\.serverPort, --admin-port\)/,
     );
     const client = await RawClient.open(ports.port);
     expect((await client.create('/served')).error).toBe('ok');
@@ -80,7 +80,7 @@ describe('a coordinator', () => {
     const { file } = zooCfg('admin.enableServer=false', ...prometheus, `metricsProvider.httpPort=${port}`);
     const refused = new TestProcess(reeve('coordinator', '--config', file), {});
     expect((await refused.exited).code).toBe(5);
-    expect(refused.stderr).toContain(`127.0.0.1:${port} is in use: stop what listens there, or choose another`);
+    expect(refused.stderr).toContain(`127.0.0.1:${port}: the port is in use`);
     expect(refused.stderr).toContain('metricsProvider.httpPort');
     server.close();
   });
@@ -130,9 +130,7 @@ describe('a coordinator', () => {
     const { file } = zooCfg('admin.enableServer=false', 'audit.enable=true', 'audit.file=/dev/null/audit.log');
     const refused = new TestProcess(reeve('coordinator', '--config', file), {});
     expect((await refused.exited).code).toBe(5);
-    expect(refused.stderr).toMatch(
-      /the audit log \/dev\/null\/audit\.log cannot be written: .* Name another place with audit\.file/,
-    );
+    expect(refused.stderr).toMatch(/Cannot write the audit log \/dev\/null\/audit\.log: .* Set audit\.file/);
   });
 
   test('warns of a slow disk, once in a while', async () => {
@@ -141,8 +139,8 @@ describe('a coordinator', () => {
     const client = await RawClient.open(port);
     for (let i = 0; i < 5; i += 1) await client.create(`/n${i}`);
     await client.destroy();
-    await process.line(/the disk is slow; every write waits for it \(fsync\.warningthresholdms\)/);
+    await process.line(/slow fsync is delaying writes \(fsync\.warningthresholdms\)/);
     await process.stop();
-    expect(process.stderr.match(/the disk is slow/g)).toHaveLength(1);
+    expect(process.stderr.match(/slow fsync/g)).toHaveLength(1);
   });
 });

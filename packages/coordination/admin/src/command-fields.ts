@@ -1,2 +1,2 @@
-/** What a command answers, under the names that ZooKeeper's Commands.java gives it. */
+/** The response of a command, with the field names of ZooKeeper's Commands.java. */
 export type CommandFields = Readonly<Record<string, unknown>>;

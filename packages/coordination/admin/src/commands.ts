@@ -4,7 +4,6 @@ import type { CommandFields } from './command-fields.ts';
 import { leader, observers, votingView, zabState } from './ensemble-commands.ts';
 import { signedId } from './json-text.ts';
 
-/** One command of the admin server. */
 export interface AdminCommand {
   readonly name: string;
   readonly aliases: readonly string[];
@@ -16,14 +15,14 @@ function command(names: string, run: AdminCommand['run']): AdminCommand {
   return { name, aliases, run };
 }
 
-/** Every command of ZooKeeper 3.8, by name. One that is alone has no leader, no observers and no votes. */
+/** All admin commands of ZooKeeper 3.8. A standalone server has no leader, observers or voting view. */
 export const commands: readonly AdminCommand[] = [
   command('configuration conf config', configuration),
   command('connection_stat_reset crst', (report) => {
     report.resetConnections();
     return {};
   }),
-  command('connections cons', (report) => connectionsOf(report, connection)),
+  command('connections cons', (report) => listConnections(report, connection)),
   command('dirs', async (report) => {
     const { dataBytes, logBytes } = await report.directories();
     return { datadir_size: dataBytes, logdir_size: logBytes };
@@ -54,7 +53,7 @@ export const commands: readonly AdminCommand[] = [
   }),
   command('stats stat', async (report) => ({
     ...(await serverStats(report)),
-    ...connectionsOf(report, brief),
+    ...listConnections(report, brief),
   })),
   command('system_properties sysp', (report) => report.environment()),
   command('voting_view', votingView),
@@ -71,8 +70,8 @@ export const commands: readonly AdminCommand[] = [
   command('zabstate', zabState),
 ];
 
-/** What a member without a place in its ensemble answers all the same: as ZooKeeper, and its figures. */
-const alwaysAnswered: ReadonlySet<string> = new Set([
+/** Commands that work without a quorum: the same as in ZooKeeper, plus `monitor`. */
+const AVAILABLE_WITHOUT_QUORUM: ReadonlySet<string> = new Set([
   'environment',
   'get_trace_mask',
   'monitor',
@@ -84,7 +83,7 @@ const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
 const byName = new Map(commands.flatMap((one) => [one.name, ...one.aliases].map((name) => [name, one] as const)));
 
-/** Runs the command of a name; whatever is wrong is told in its field `error`, as ZooKeeper does. */
+/** Runs a command by name or alias. As in ZooKeeper, failures are reported in the `error` field. */
 export async function runCommand(
   name: string,
   report: CoordinatorReport,
@@ -92,7 +91,8 @@ export async function runCommand(
 ): Promise<CommandFields> {
   const known = byName.get(name);
   if (known === undefined) return { command: name, error: `Unknown command: ${name}` };
-  if (!report.isServing && !alwaysAnswered.has(known.name)) return { command: known.name, error: NOT_SERVING };
+  if (!report.isServing && !AVAILABLE_WITHOUT_QUORUM.has(known.name))
+    return { command: known.name, error: NOT_SERVING };
   const { error = null, ...fields } = await known.run(report, parameters);
   return { ...fields, command: known.name, error };
 }
@@ -156,16 +156,16 @@ function sizes({ last, min, max }: SizeReport): CommandFields {
 }
 
 function setTraceMask(report: CoordinatorReport, parameters: ReadonlyMap<string, string>): CommandFields {
-  const said = parameters.get('traceMask');
-  const wanted = 'setTraceMask requires long traceMask argument';
-  if (said === undefined) return { error: wanted };
-  const mask = Number(said);
-  if (!/^[+-]?\d+$/.test(said) || !Number.isSafeInteger(mask)) return { error: `${wanted}, got ${said}` };
+  const input = parameters.get('traceMask');
+  const usage = 'setTraceMask requires long traceMask argument';
+  if (input === undefined) return { error: usage };
+  const mask = Number(input);
+  if (!/^[+-]?\d+$/.test(input) || !Number.isSafeInteger(mask)) return { error: `${usage}, got ${input}` };
   report.traceMask = mask;
   return { tracemask: mask };
 }
 
-function connectionsOf(report: CoordinatorReport, form: (one: ConnectionReport) => CommandFields): CommandFields {
+function listConnections(report: CoordinatorReport, form: (one: ConnectionReport) => CommandFields): CommandFields {
   const over = (transport: ConnectionReport['transport']) =>
     report.connections().filter((one) => one.transport === transport);
   return { connections: over('plain').map(form), secure_connections: over('tls').map(form) };

@@ -1,26 +1,26 @@
-import type { CoordinatorReport, ObserverReport, Place, PlacedMember } from '@reeve/server';
+import type { CoordinatorReport, MemberAddress, MemberInfo, ObserverReport } from '@reeve/server';
 import type { CommandFields } from './command-fields.ts';
 
 type Address = { readonly host: string | undefined; readonly port: number } | undefined;
 
-/** `leader`: whether it leads, and who does. */
+/** `leader`: the current leader, and whether it is this member. */
 export function leader(report: CoordinatorReport): CommandFields {
-  const agreement = report.agreement();
-  if (agreement === undefined) return { error: 'server is not initialized' };
+  const quorum = report.quorum();
+  if (quorum === undefined) return { error: 'server is not initialized' };
   return {
-    is_leader: agreement.isLeader,
-    leader_id: agreement.leader?.id ?? -1,
-    leader_ip: agreement.leader?.place?.host ?? '',
+    is_leader: quorum.isLeader,
+    leader_id: quorum.leader?.id ?? -1,
+    leader_ip: quorum.leader?.place?.host ?? '',
   };
 }
 
-/** `observers`: who follows this leader without a vote. */
+/** `observers`: the observers that are in sync with this leader. */
 export function observers(report: CoordinatorReport): CommandFields {
-  const known = report.agreement()?.observers ?? [];
+  const known = report.quorum()?.observers ?? [];
   return { synced_observers: known.length, observers: known.map(observer) };
 }
 
-/** What ZooKeeper has under `requests` is not counted. */
+/** Omits ZooKeeper's `requests` field, which is not tracked. */
 function observer({ id, zxid, link }: ObserverReport): CommandFields {
   return {
     remote_socket_address: link === undefined ? '' : `/${addressText({ host: link.address, port: link.port })}`,
@@ -34,13 +34,13 @@ function observer({ id, zxid, link }: ObserverReport): CommandFields {
   };
 }
 
-/** `voting_view`: who votes, and where they are. */
+/** `voting_view`: the voting members and their addresses. */
 export function votingView(report: CoordinatorReport): CommandFields {
-  const participants = report.agreement()?.participants ?? [];
+  const participants = report.quorum()?.participants ?? [];
   return { current_config: Object.fromEntries(participants.map((member) => [member.id, voter(member)])) };
 }
 
-function voter({ role, place }: PlacedMember): CommandFields {
+function voter({ role, place }: MemberInfo): CommandFields {
   const listed = (address: Address) => (address === undefined ? [] : [addressText(address)]);
   return {
     server_addresses: listed(peerAddress(place)),
@@ -50,26 +50,26 @@ function voter({ role, place }: PlacedMember): CommandFields {
   };
 }
 
-/** `zabstate`: what this member is to agreement, and how far. */
+/** `zabstate`: this member's role and Zab phase. */
 export function zabState(report: CoordinatorReport): CommandFields {
-  const agreement = report.agreement();
-  if (agreement === undefined) return { voting: false, zabstate: '' };
-  const { own, client } = agreement;
+  const quorum = report.quorum();
+  if (quorum === undefined) return { voting: false, zabstate: '' };
+  const { own, client } = quorum;
   return {
     myid: own.id,
-    is_leader: agreement.isLeader,
+    is_leader: quorum.isLeader,
     quorum_address: addresses(peerAddress(own.place)),
     election_address: addresses(electionAddress(own.place)),
     client_address: addressText(client),
     voting: own.role === 'participant',
-    last_zxid: `0x${agreement.lastZxid.toString(16)}`,
-    zab_epoch: agreement.epoch,
-    zab_counter: agreement.counter,
-    zabstate: agreement.zabState,
+    last_zxid: `0x${quorum.lastZxid.toString(16)}`,
+    zab_epoch: quorum.epoch,
+    zab_counter: quorum.counter,
+    zabstate: quorum.zabState,
   };
 }
 
-/** A member's only address in the form in which ZooKeeper tells of several; its own is in reach of itself. */
+/** Formats a single address like ZooKeeper's `MultipleAddresses`. A member's own address counts as reachable. */
 function addresses(address: Address): CommandFields {
   if (address === undefined) return { empty: true };
   const one = addressText(address);
@@ -87,11 +87,11 @@ function addresses(address: Address): CommandFields {
   };
 }
 
-function peerAddress(place: Place | undefined): Address {
+function peerAddress(place: MemberAddress | undefined): Address {
   return place && { host: place.host, port: place.peerPort };
 }
 
-function electionAddress(place: Place | undefined): Address {
+function electionAddress(place: MemberAddress | undefined): Address {
   return place && { host: place.host, port: place.electionPort };
 }
 

@@ -1,29 +1,28 @@
 import { CodedError, codeOf, messageOf } from '@reeve/base';
 
-/** Where HTTP is to be served, and which settings say so. */
-export interface HttpPlace {
-  /** `*` is every address of this machine. */
+/** The listen address of an HTTP server. */
+export interface HttpAddress {
+  /** `*` means all interfaces. */
   readonly host: string;
-  /** 0 takes any free one. */
+  /** 0 means any free port. */
   readonly port: number;
-  /** How long a connection may say nothing, milliseconds. */
+  /** The idle timeout of a connection, in milliseconds. */
   readonly idleMs: number;
-  /** The settings of host and port, for messages. */
+  /** The names of the host and port settings, for error messages. */
   readonly settings: { readonly host: string; readonly port: string };
 }
 
-/** Why HTTP cannot be served there. */
 export interface HttpFacts {
   readonly code: 'port_in_use' | 'port_forbidden' | 'address_unknown' | 'cannot_listen';
   readonly host: string;
   readonly port: number;
 }
 
-/** HTTP cannot be served where it was asked for. */
+/** An HTTP server cannot listen on its address. */
 export class HttpError extends CodedError<HttpFacts> {
-  /** What a failed `listen` means. */
-  static ofListen(error: unknown, place: HttpPlace): HttpError {
-    const { host, port, settings } = place;
+  /** Converts a `listen` error. */
+  static ofListen(error: unknown, address: HttpAddress): HttpError {
+    const { host, port, settings } = address;
     const where = `${host}:${port}`;
     const failed = (code: HttpFacts['code'], message: string) =>
       new HttpError({ code, host, port }, message, { cause: error });
@@ -31,21 +30,21 @@ export class HttpError extends CodedError<HttpFacts> {
       case 'EADDRINUSE':
         return failed(
           'port_in_use',
-          `${where} is in use: stop what listens there, or choose another (${settings.port})`,
+          `Cannot listen on ${where}: the port is in use. Stop the other process or choose another port (${settings.port}).`,
         );
       case 'EACCES':
         return failed(
           'port_forbidden',
-          `this user may not listen on ${where}: choose a port above 1023 (${settings.port})`,
+          `Cannot listen on ${where}: permission denied. Choose a port above 1023 (${settings.port}).`,
         );
       case 'EADDRNOTAVAIL':
       case 'ENOTFOUND':
         return failed(
           'address_unknown',
-          `${host} is no address of this machine: correct it or leave it out (${settings.host})`,
+          `Cannot listen on ${host}: it is not an address of this machine. Correct or remove the setting (${settings.host}).`,
         );
       default:
-        return failed('cannot_listen', `cannot listen on ${where}: ${messageOf(error)}`);
+        return failed('cannot_listen', `Cannot listen on ${where}: ${messageOf(error)}`);
     }
   }
 }

@@ -1,54 +1,53 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { HttpError, type HttpPlace } from './http-error.ts';
+import { type HttpAddress, HttpError } from './http-error.ts';
 
-/** Connections at a time: a handful of people and scrapers. */
+/** Maximum concurrent connections. Only operators and scrapers connect. */
 const CONNECTIONS_MAX = 64;
-/** How long a request's head may take to arrive, milliseconds. */
+/** Timeout for receiving request headers, in milliseconds. */
 const HEAD_MS_MAX = 10_000;
-/** How often that is looked at. */
+/** How often the header timeout is checked. */
 const HEAD_CHECK_MS = 1_000;
-/** How long stopping waits for answers that are under way, milliseconds. */
+/** How long `stop` waits for responses in flight, in milliseconds. */
 const STOP_MS_MAX = 1_000;
 
-/** A GET that was understood: its path, and the first value of each parameter. */
-export interface HttpQuestion {
+/** A parsed request: its path and the first value of each query parameter. */
+export interface HttpRequest {
   readonly path: string;
   readonly parameters: ReadonlyMap<string, string>;
 }
 
-/** What is answered to it. */
 export interface HttpAnswer {
   readonly status: number;
   readonly contentType: string;
   readonly body: string;
 }
 
-/** HTTP that is being served. */
+/** A running HTTP server. */
 export interface HttpService {
   readonly port: number;
-  /** Lets what is being answered be read, shortly, and closes everything. */
+  /** Waits briefly for responses in flight, then closes all connections. */
   stop(): Promise<void>;
 }
 
-type Answering = (question: HttpQuestion) => Promise<HttpAnswer>;
+type HttpHandler = (parsed: HttpRequest) => Promise<HttpAnswer>;
 
 /**
- * Answers GET and HEAD with what `answering` makes of them.
+ * Serves GET and HEAD requests with `handler`.
  *
- * @throws HttpError when it cannot listen
+ * @throws HttpError if the server cannot listen
  */
-export async function serveHttp(place: HttpPlace, answering: Answering, logger: Logger): Promise<HttpService> {
+export async function serveHttp(address: HttpAddress, handler: HttpHandler, logger: Logger): Promise<HttpService> {
   const server = createServer(
-    { headersTimeout: Math.min(HEAD_MS_MAX, place.idleMs), connectionsCheckingInterval: HEAD_CHECK_MS },
-    (request, response) => void respond(request, response, { answering, logger }),
+    { headersTimeout: Math.min(HEAD_MS_MAX, address.idleMs), connectionsCheckingInterval: HEAD_CHECK_MS },
+    (request, response) => void respond(request, response, { handler, logger }),
   );
   server.maxConnections = CONNECTIONS_MAX;
-  server.requestTimeout = place.idleMs;
-  // Without a listener, a socket on which nothing moves for so long is destroyed: one that does not read, too.
-  server.setTimeout(place.idleMs);
-  const port = await listen(server, place);
+  server.requestTimeout = address.idleMs;
+  // Without a `timeout` listener, Node destroys inactive sockets, including those that stop reading.
+  server.setTimeout(address.idleMs);
+  const port = await listen(server, address);
   server.on('error', (error) => {
     logger.warn(
       { event: 'http_accept_failed', reason: messageOf(error) },
@@ -58,10 +57,10 @@ export async function serveHttp(place: HttpPlace, answering: Answering, logger: 
   return { port, stop: () => stop(server) };
 }
 
-function listen(server: Server, place: HttpPlace): Promise<number> {
-  const { host, port } = place;
+function listen(server: Server, address: HttpAddress): Promise<number> {
+  const { host, port } = address;
   return new Promise((resolve, reject) => {
-    const failed = (error: Error) => reject(HttpError.ofListen(error, place));
+    const failed = (error: Error) => reject(HttpError.ofListen(error, address));
     server.once('error', failed);
     server.listen({ port, ...(host === '*' ? {} : { host }) }, () => {
       server.off('error', failed);
@@ -73,25 +72,25 @@ function listen(server: Server, place: HttpPlace): Promise<number> {
 
 function stop(server: Server): Promise<void> {
   return new Promise((resolve) => {
-    const late = setTimeout(() => server.closeAllConnections(), STOP_MS_MAX);
+    const timer = setTimeout(() => server.closeAllConnections(), STOP_MS_MAX);
     server.close(() => {
-      clearTimeout(late);
+      clearTimeout(timer);
       resolve();
     });
     server.closeIdleConnections();
   });
 }
 
-interface Work {
-  readonly answering: Answering;
+interface HandlerContext {
+  readonly handler: HttpHandler;
   readonly logger: Logger;
 }
 
-async function respond(request: IncomingMessage, response: ServerResponse, work: Work): Promise<void> {
+async function respond(request: IncomingMessage, response: ServerResponse, context: HandlerContext): Promise<void> {
   const allow = { allow: 'GET, HEAD, OPTIONS' };
-  // What a body says is of no interest, and is not waited for.
+  // Request bodies are ignored.
   if (request.method === 'GET' || request.method === 'HEAD') {
-    const { status, contentType, body } = await answer(request.url ?? '', work);
+    const { status, contentType, body } = await answer(request.url ?? '', context);
     send(response, status, { 'content-type': contentType }, body);
   } else if (request.method === 'OPTIONS') send(response, 200, allow, '');
   else send(response, 405, { ...allow, connection: 'close' }, '');
@@ -102,21 +101,21 @@ function send(response: ServerResponse, status: number, headers: Record<string, 
   response.end(body);
 }
 
-async function answer(url: string, { answering, logger }: Work): Promise<HttpAnswer> {
-  const question = questionOf(url);
-  if (question === undefined) return plain(400, `${url} is no path\n`);
+async function answer(url: string, { handler, logger }: HandlerContext): Promise<HttpAnswer> {
+  const parsed = parseRequest(url);
+  if (parsed === undefined) return plain(400, `Invalid request path: ${url.slice(0, 200)}\n`);
   try {
-    return await answering(question);
+    return await handler(parsed);
   } catch (error) {
     logger.error(
       { event: 'http_request_failed', url, reason: messageOf(error) },
-      'cannot answer an HTTP request; replied with status 500',
+      'HTTP request failed with status 500',
     );
-    return plain(500, 'this should not happen: the log says more\n');
+    return plain(500, 'Internal server error. See the log for details.\n');
   }
 }
 
-function questionOf(url: string): HttpQuestion | undefined {
+function parseRequest(url: string): HttpRequest | undefined {
   try {
     const { pathname, searchParams } = new URL(url, 'http://coordinator');
     const parameters = new Map([...searchParams].reverse());
@@ -126,7 +125,7 @@ function questionOf(url: string): HttpQuestion | undefined {
   }
 }
 
-/** An answer for people. */
+/** A plain-text response. */
 export function plain(status: number, body: string): HttpAnswer {
   return { status, contentType: 'text/plain; charset=utf-8', body };
 }

@@ -1,33 +1,33 @@
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { Gauge, type Registry, Summary } from 'prom-client';
 
-/** Of prom-client's default metrics: how long each kind of garbage collection took. */
+/** The prom-client default metric for garbage collection time. */
 const COLLECTIONS = 'nodejs_gc_duration_seconds';
 
 /**
- * Heap and garbage collection under the names of Java's exporter: dashboards and alerts for ZooKeeper ask for them. The
- * default metrics must be in the registry already.
+ * Exports heap and garbage collection metrics under the JVM names that ZooKeeper dashboards and alerts use. The default
+ * metrics must already be registered.
  */
 export function exportJavaNames(registry: Registry): void {
   const inHeap = (read: () => number) => () => new Map([['heap', read()]]);
   const gauges = {
     jvm_memory_bytes_used: {
-      help: 'Bytes of the heap in use',
+      help: 'Used heap memory in bytes (area is always heap)',
       label: 'area',
       read: inHeap(() => getHeapStatistics().used_heap_size),
     },
     jvm_memory_bytes_committed: {
-      help: 'Bytes that the heap takes',
+      help: 'Allocated heap memory in bytes (area is always heap)',
       label: 'area',
       read: inHeap(() => getHeapStatistics().total_heap_size),
     },
     jvm_memory_bytes_max: {
-      help: 'Bytes that the heap may take',
+      help: 'Heap size limit in bytes (area is always heap)',
       label: 'area',
       read: inHeap(() => getHeapStatistics().heap_size_limit),
     },
     jvm_memory_pool_bytes_used: {
-      help: 'Bytes in use in each space of the heap',
+      help: 'Used heap memory in bytes, by V8 heap space (pool)',
       label: 'pool',
       read: () => new Map(getHeapSpaceStatistics().map((space) => [space.space_name, space.space_used_size])),
     },
@@ -46,14 +46,14 @@ export function exportJavaNames(registry: Registry): void {
   new Collections(registry);
 }
 
-/** Number and seconds of garbage collections, which prom-client counts already. */
+/** Re-exports prom-client's garbage collection count and time. */
 class Collections extends Summary {
   readonly #registry: Registry;
 
   constructor(registry: Registry) {
     super({
       name: 'jvm_gc_collection_seconds',
-      help: 'Garbage collections',
+      help: 'Garbage collection time in seconds, by kind of collection (gc)',
       labelNames: ['gc'],
       registers: [registry],
     });
@@ -71,7 +71,7 @@ class Collections extends Summary {
     });
     const about = {
       name: 'jvm_gc_collection_seconds',
-      help: 'Garbage collections',
+      help: 'Garbage collection time in seconds, by kind of collection (gc)',
       type: 'summary',
       aggregator: 'sum',
     };

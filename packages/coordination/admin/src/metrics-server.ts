@@ -6,10 +6,10 @@ const PATH = '/metrics';
 const IDLE_MS = 30_000;
 
 /**
- * Serves the figures of a coordinator at `/metrics`, for Prometheus.
+ * Serves Prometheus metrics at `/metrics`.
  *
- * @param report what the coordinator says of itself at the moment of the call
- * @throws HttpError when it cannot listen
+ * @param report returns the coordinator's current state
+ * @throws HttpError if the server cannot listen
  */
 export async function serveMetrics(
   config: MetricsConfig,
@@ -22,8 +22,8 @@ export async function serveMetrics(
   const settings = { host: 'metricsProvider.httpHost, --host', port: 'metricsProvider.httpPort, --metrics-port' };
   return serveHttp(
     { host, port, idleMs: IDLE_MS, settings },
-    async (question) => {
-      if (question.path !== PATH) return plain(404, `nothing is here: the metrics are at ${PATH}\n`);
+    async (request) => {
+      if (request.path !== PATH) return plain(404, `Not found. Metrics are at ${PATH}\n`);
       return { status: 200, contentType: metrics.contentType, body: await metrics.text() };
     },
     logger,

@@ -2,19 +2,19 @@ import type { CoordinatorReport, MonitorValue } from '@reeve/server';
 import { Counter, collectDefaultMetrics, Gauge, Registry, Summary } from 'prom-client';
 import { exportJavaNames } from './java-names.ts';
 
-type Figure<K extends MonitorValue['kind']> = Extract<MonitorValue, { kind: K }>;
+type Metric<K extends MonitorValue['kind']> = Extract<MonitorValue, { kind: K }>;
 
-/** What is told in words; that of each learner is for `mntr` alone, as it never stays the same. */
+/** Text values exported as labels. Per-learner values change constantly, so only `mntr` reports them. */
 const infoLabels: string[] = ['version', 'server_state', 'peer_state'];
 
-/** The figures of a coordinator in the form that Prometheus reads. */
+/** Renders a coordinator's metrics in the Prometheus text format. */
 export class Metrics {
   readonly #report: () => CoordinatorReport;
   readonly #registry = new Registry();
-  /** The figures of the scrape at hand, by name. */
-  readonly #figures = new Map<string, MonitorValue>();
+  /** The values of the current scrape, by name. */
+  readonly #values = new Map<string, MonitorValue>();
 
-  /** @param ofProcess whether memory, event loop and the like of the process are among them */
+  /** @param ofProcess whether to include process metrics, such as memory and event loop lag */
   constructor(report: () => CoordinatorReport, ofProcess: 'exported' | 'left_out') {
     this.#report = report;
     this.#info();
@@ -28,32 +28,32 @@ export class Metrics {
     return this.#registry.contentType;
   }
 
-  /** All of it, as of now. */
+  /** Collects and renders all metrics. */
   async text(): Promise<string> {
-    const figures = await this.#report().monitor();
-    this.#figures.clear();
-    for (const figure of figures) {
-      if (this.#registry.getSingleMetric(figure.name) === undefined) this.#register(figure);
-      this.#figures.set(figure.name, figure);
+    const metrics = await this.#report().monitor();
+    this.#values.clear();
+    for (const metric of metrics) {
+      if (this.#registry.getSingleMetric(metric.name) === undefined) this.#register(metric);
+      this.#values.set(metric.name, metric);
     }
     return this.#registry.metrics();
   }
 
-  #register(figure: MonitorValue): void {
-    const { name, help } = figure;
+  #register(metric: MonitorValue): void {
+    const { name, help } = metric;
     const about = { name, help, registers: [this.#registry] };
-    const value = () => (this.#figures.get(name) as Extract<MonitorValue, { value: number }> | undefined)?.value;
-    if (figure.kind === 'gauge') {
+    const value = () => (this.#values.get(name) as Extract<MonitorValue, { value: number }> | undefined)?.value;
+    if (metric.kind === 'gauge') {
       new Gauge({
         ...about,
         collect() {
           const now = value();
-          // What only a leader tells is not told by one that was.
+          // Drop leader-only gauges when this member stops leading.
           if (now === undefined) this.remove();
           else this.set(now);
         },
       });
-    } else if (figure.kind === 'counter') {
+    } else if (metric.kind === 'counter') {
       new Counter({
         ...about,
         collect() {
@@ -61,20 +61,20 @@ export class Metrics {
           this.inc(value() ?? 0);
         },
       });
-    } else if (figure.kind === 'summary') {
-      new KnownSummary(about, () => this.#figures.get(name) as Figure<'summary'>);
+    } else if (metric.kind === 'summary') {
+      new PrecomputedSummary(about, () => this.#values.get(name) as Metric<'summary'>);
     }
   }
 
-  /** What is told in words is told in labels. */
+  /** Exports the text values as the labels of an info metric. */
   #info(): void {
     const texts = () =>
-      [...this.#figures.values()].filter(
-        (figure): figure is Figure<'text'> => figure.kind === 'text' && infoLabels.includes(figure.name),
+      [...this.#values.values()].filter(
+        (metric): metric is Metric<'text'> => metric.kind === 'text' && infoLabels.includes(metric.name),
       );
     new Gauge({
       name: 'reeve_coordinator_info',
-      help: 'Always 1: version and state are in the labels',
+      help: 'Always 1. The labels give the version, server_state and peer_state',
       labelNames: infoLabels,
       registers: [this.#registry],
       collect() {
@@ -85,20 +85,20 @@ export class Metrics {
   }
 }
 
-/** A summary whose figures are kept elsewhere: prom-client would keep them a second time, at a price for each request. */
-class KnownSummary extends Summary {
+/** A summary backed by precomputed values. Observing each request in prom-client as well would slow the hot path. */
+class PrecomputedSummary extends Summary {
   readonly #about: { readonly name: string; readonly help: string };
-  readonly #figure: () => Figure<'summary'>;
+  readonly #read: () => Metric<'summary'>;
 
-  constructor(about: { name: string; help: string; registers: Registry[] }, figure: () => Figure<'summary'>) {
+  constructor(about: { name: string; help: string; registers: Registry[] }, metric: () => Metric<'summary'>) {
     super(about);
     this.#about = about;
-    this.#figure = figure;
+    this.#read = metric;
   }
 
   override async get(): ReturnType<Summary['get']> {
     const { name, help } = this.#about;
-    const { quantiles, sum, count } = this.#figure();
+    const { quantiles, sum, count } = this.#read();
     const values = [
       ...quantiles.map(({ share, value }) => ({ labels: { quantile: share }, value })),
       { metricName: `${name}_sum`, labels: {}, value: sum },

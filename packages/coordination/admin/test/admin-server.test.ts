@@ -39,7 +39,7 @@ describe('the admin server', () => {
     expect(await (await running.ask('/commands/')).text()).toBe(text);
   });
 
-  test('answers a command by its name and by its four letters', async () => {
+  test('runs a command by name or alias', async () => {
     const { status, headers } = await running.ask('/commands/ruok');
     expect([status, headers.get('content-type')]).toEqual([200, 'application/json']);
     expect(await running.run('ruok')).toEqual({ command: 'ruok', error: null });
@@ -47,7 +47,7 @@ describe('the admin server', () => {
     expect(await running.run('initial_configuration')).toMatchObject({ initial_configuration: 'tickTime=2000\n' });
   });
 
-  test('writes session ids in full, as ZooKeeper does', async () => {
+  test('writes 64-bit session ids without losing precision', async () => {
     const id = BigInt.asIntN(64, BigInt(`0x${client.ticket.sessionId}`));
     expect(id > BigInt(Number.MAX_SAFE_INTEGER)).toBe(true);
     const text = async (command: string) => (await running.ask(`/commands/${command}`)).text();
@@ -58,12 +58,12 @@ describe('the admin server', () => {
     expect(await text('watches_by_path')).toMatch(new RegExp(`"/here": \\[\\s+${id}\\s+\\]`));
   });
 
-  test('says of a command that is not there, in the answer, that it is unknown', async () => {
+  test('reports an unknown command in the error field', async () => {
     expect(await running.run('nonsense')).toEqual({ command: 'nonsense', error: 'Unknown command: nonsense' });
     expect(await running.run('ruok/x')).toEqual({ command: 'ruok/x', error: 'Unknown command: ruok/x' });
   });
 
-  test('sets the trace mask when it is told one', async () => {
+  test('sets the trace mask', async () => {
     const wanted = 'setTraceMask requires long traceMask argument';
     expect(await running.run('set_trace_mask')).toEqual({ command: 'set_trace_mask', error: wanted });
     expect(await running.run('stmk?traceMask=x')).toMatchObject({ error: `${wanted}, got x` });
@@ -72,7 +72,7 @@ describe('the admin server', () => {
     expect(await fourLetterWord(running.coordinator.port, 'gtmk')).toBe('12');
   });
 
-  test('tells what four-letter words tell', async () => {
+  test('reports the same values as the four-letter words', async () => {
     const { port } = running.coordinator;
     const mntr = (await fourLetterWord(port, 'mntr')).trim().split('\n');
     const names = mntr.map((line) => line.split('\t')[0]?.replace(/^zk_/, ''));
@@ -84,7 +84,7 @@ describe('the admin server', () => {
     expect(await running.run('configuration')).toMatchObject({ client_port: port, tick_time: 2000 });
   });
 
-  test('begins statistics anew when it is told to', async () => {
+  test('resets statistics', async () => {
     expect(await running.run('stats')).toMatchObject({
       server_stats: { client_response_stats: { max_buffer_size: 89 } },
     });
@@ -96,11 +96,11 @@ describe('the admin server', () => {
     expect(await running.run('connections')).toMatchObject({ connections: [{ packets_received: 0 }] });
   });
 
-  test('has no snapshot to tell of before there is one', async () => {
+  test('reports no last snapshot before the first one', async () => {
     expect(await running.run('last_snapshot')).toMatchObject({ zxid: 'ffffffffffffffff', timestamp: -1 });
   });
 
-  test('answers GET and HEAD alone, and says so', async () => {
+  test('accepts only GET, HEAD and OPTIONS', async () => {
     for (const method of ['POST', 'PUT', 'DELETE']) {
       const { status, headers } = await running.ask('/commands/ruok', { method });
       expect([status, headers.get('allow')]).toEqual([405, 'GET, HEAD, OPTIONS']);
@@ -110,26 +110,26 @@ describe('the admin server', () => {
     expect([head.status, head.headers.get('content-length'), await head.text()]).toEqual([200, '41', '']);
   });
 
-  test('has nothing beside the commands', async () => {
+  test('rejects other paths', async () => {
     expect((await running.ask('/')).status).toBe(404);
     expect((await running.ask('/commandsX')).status).toBe(404);
     expect((await running.ask('/commands/%')).status).toBe(400);
   });
 
-  test('says which setting to change when its port is taken', async () => {
+  test('names the setting to change when its port is in use', async () => {
     const { adminPort: port } = running;
     const serving = serveAdmin(
       { host: '127.0.0.1', port, commandUrl: '/commands', idleMs: 1 },
       () => running.coordinator.report(),
       silent,
     );
-    const message = `127.0.0.1:${port} is in use: stop what listens there, or choose another (admin.serverPort, --admin-port)`;
+    const message = `Cannot listen on 127.0.0.1:${port}: the port is in use. Stop the other process or choose another port (admin.serverPort, --admin-port).`;
     await expect(serving).rejects.toMatchObject({ code: 'port_in_use', message });
   });
 });
 
-describe('connections', () => {
-  test('over TLS are listed apart', async () => {
+describe('connection statistics', () => {
+  test('list TLS connections separately', async () => {
     const authority = new CertificateAuthority();
     const { both } = authority.issue({ subject: '/CN=server' });
     const keyStore = {
@@ -153,7 +153,7 @@ describe('connections', () => {
     await stop();
   });
 
-  test('that fail to prove who they are are counted', async () => {
+  test('count authentication failures', async () => {
     const { coordinator, run, stop } = await served();
     const stranger = await RawClient.open(coordinator.port);
     await stranger.request('auth', { type: 0, scheme: 'nonsense', auth: Buffer.from('x') });
@@ -164,8 +164,8 @@ describe('connections', () => {
   });
 });
 
-describe('an admin server of a member without a quorum', () => {
-  test('tells how far the member is, and its figures, and of all else that it does not serve', async () => {
+describe('the admin server of a member without a quorum', () => {
+  test('serves zabstate and monitor, and rejects other commands', async () => {
     const ports = await Promise.all(Array.from({ length: 6 }, freePort));
     const members = [1, 2, 3].map((id) => {
       const place = `127.0.0.1:${ports[2 * id - 2]}:${ports[2 * id - 1]}`;
@@ -195,8 +195,8 @@ describe('an admin server of a member without a quorum', () => {
   });
 });
 
-describe('an admin server whose client is slow', () => {
-  test('closes a connection that says nothing, or only half of what it wants', async () => {
+describe('the admin server with a slow client', () => {
+  test('closes idle connections and incomplete requests', async () => {
     const impatient = await served({}, { idleMs: 100 });
     const mute = halfAsked(impatient.adminPort, '');
     const half = halfAsked(impatient.adminPort, 'GET /commands/ruok HTTP/1.1\r\nHost: ');
@@ -206,7 +206,7 @@ describe('an admin server whose client is slow', () => {
     await impatient.stop();
   });
 
-  test('stops all the same', async () => {
+  test('still stops', async () => {
     const stopping = await served();
     const half = halfAsked(stopping.adminPort, 'GET /commands/ruok HTTP/1.1\r\n');
     await new Promise((resolve) => half.socket.once('connect', resolve));

@@ -21,7 +21,7 @@ async function scraped(): Promise<string> {
 }
 
 describe('metrics', () => {
-  test('are text that Prometheus reads, at /metrics and nowhere else', async () => {
+  test('are served in the Prometheus format, only at /metrics', async () => {
     const answer = await fetch(`http://127.0.0.1:${running.metricsPort}/metrics`);
     expect(answer.headers.get('content-type')).toBe('text/plain; version=0.0.4; charset=utf-8');
     expect((await fetch(`http://127.0.0.1:${running.metricsPort}/`)).status).toBe(404);
@@ -33,7 +33,7 @@ describe('metrics', () => {
     expect(text).toMatch(/fsynctime_sum [\d.]+\nfsynctime_count 2\n/);
   });
 
-  test('agree with the admin command and with mntr', async () => {
+  test('match the monitor command and mntr', async () => {
     const { command, error, version, server_state, ...monitor } = await running.run('monitor');
     const text = await scraped();
     expect([command, error, version, server_state]).toEqual(['monitor', null, '3.8.0-reeve', 'standalone']);
@@ -45,14 +45,14 @@ describe('metrics', () => {
     }
   });
 
-  test('follow what they measure from scrape to scrape', async () => {
+  test('are updated on each scrape', async () => {
     const received = async () => Number(/\nbytes_received_count (\d+)\n/.exec(await scraped())?.[1]);
     const before = await received();
     await client.exists('/here');
     expect(await received()).toBeGreaterThan(before);
   });
 
-  test('are lines of the format, and nothing else', async () => {
+  test('contain only valid exposition lines', async () => {
     for (const line of (await scraped()).split('\n')) {
       expect(line).toMatch(
         /^$|^# (HELP|TYPE) [a-z_]+ .+$|^[a-z_]+(\{[a-z_]+="[^"]*"(,[a-z_]+="[^"]*")*\})? -?[\d.e+-]+$/,
@@ -60,7 +60,7 @@ describe('metrics', () => {
     }
   });
 
-  test('are each explained in the documentation, and of one alone nothing else is', async () => {
+  test('of a standalone server match the documented list', async () => {
     const page = readFileSync(new URL('../../../../docs/reference/metrics.md', import.meta.url), 'utf8');
     const [alone = ''] = page.split('## Members of an ensemble');
     const rows = alone.split('\n').filter((line) => line.startsWith('| `'));
@@ -69,7 +69,7 @@ describe('metrics', () => {
     expect(explained.sort()).toEqual(served.sort());
   });
 
-  test('tell of the process when they are asked to', async () => {
+  test('include process metrics when enabled', async () => {
     const text = await new Metrics(() => running.coordinator.report(), 'exported').text();
     expect(text).toContain('nodejs_eventloop_lag_p99_seconds');
     expect(text).toContain('process_resident_memory_bytes');
@@ -83,10 +83,10 @@ describe('metrics', () => {
     'jvm_memory_pool_bytes_used{pool="old_space"}',
     'jvm_gc_collection_seconds_count{gc="minor"}',
     'jvm_gc_collection_seconds_sum{gc="minor"}',
-  ])("tell dashboards for ZooKeeper's %s", async (series) => {
+  ])('include %s for ZooKeeper dashboards', async (series) => {
     const metrics = new Metrics(() => running.coordinator.report(), 'exported');
     const value = async () => {
-      // Something to collect.
+      // Allocate garbage to trigger a collection.
       Array.from({ length: 100_000 }, (_, n) => ({ n }));
       const line = (await metrics.text()).split('\n').find((one) => one.startsWith(`${series} `));
       return Number(line?.split(' ')[1]);

@@ -5,14 +5,14 @@ import { atTestEnd, RawClient, temporaryDirectory } from '@reeve/testkit';
 import { serveAdmin } from '../src/admin-server.ts';
 import { serveMetrics } from '../src/metrics-server.ts';
 
-/** A coordinator with everything for operators, on ports of its own, for one test file. */
+/** A coordinator with admin and metrics servers on free ports. */
 export interface Served {
   readonly coordinator: Coordinator;
   readonly adminPort: number;
   readonly metricsPort: number;
-  /** The answer of the admin server at a path. */
+  /** Sends a request to the admin server. */
   ask(path: string, init?: RequestInit): Promise<Response>;
-  /** The fields of a command's answer. */
+  /** Runs a command and returns its fields. */
   run(command: string): Promise<Record<string, unknown>>;
   stop(): Promise<void>;
 }
@@ -42,7 +42,7 @@ export async function served(changes: Partial<GivenConfig> = {}, admin: Partial<
   };
 }
 
-/** A client of a coordinator, with an ephemeral and a watch. */
+/** Connects a client that has an ephemeral znode and a watch. */
 export async function clientOf({ port }: Coordinator): Promise<RawClient> {
   const client = await RawClient.open(port);
   await client.create('/here', 'x', 1);
@@ -50,7 +50,7 @@ export async function clientOf({ port }: Coordinator): Promise<RawClient> {
   return client;
 }
 
-/** A connection that has sent so much; resolves when the other side has ended it. */
+/** Opens a connection and sends an incomplete request. `ended` resolves when the server closes it. */
 export function halfAsked(port: number, text: string): { readonly socket: Socket; readonly ended: Promise<void> } {
   const socket = connect(port, '127.0.0.1', () => socket.write(text));
   socket.on('error', () => undefined);

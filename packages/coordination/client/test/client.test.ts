@@ -112,7 +112,7 @@ test('an unimplemented operation fails with engine_unsupported and a workaround'
   await expect(client.multiRead([{ op: 'getData', path: '/a' }])).rejects.toMatchObject({
     code: 'engine_unsupported',
     facts: { op: 'multiRead', outcome: 'failed' },
-    message: expect.stringMatching(/does not offer multiRead: .* read one znode at a time/),
+    message: expect.stringMatching(/does not support multiRead: .* read one znode at a time/),
   });
 });
 

@@ -1,6 +1,5 @@
 /** The transaction log and snapshots on disk: opaque entries in zxid order, one sync for all that waits. */
 export type { Entry } from './batch.ts';
-export * from './deprecated.ts';
 export { type DirectoryLock, lockDirectory } from './directory-lock.ts';
 export { type Disk, type DiskFile, nodeDisk, type OpenMode, unsyncedDisk } from './disk.ts';
 export { type EpochDisk, type Epochs, nodeEpochDisk, readEpochs, writeEpochs } from './epochs.ts';

@@ -3,29 +3,28 @@ import type { CoordinatorConfig } from './config.ts';
 import type { RateLimitedLog } from './rate-limited-log.ts';
 import type { Totals } from './traffic.ts';
 
-/** What decides who is admitted. */
-export interface AdmissionParts {
+export interface AdmissionOptions {
   readonly config: Pick<CoordinatorConfig, 'connectionsPerAddressMax' | 'connectionsMax'>;
-  readonly complaints: RateLimitedLog;
+  readonly throttledLog: RateLimitedLog;
   readonly totals: Totals;
 }
 
-/** Counts connections, and admits as many as are allowed. */
+/** Enforces the total and per-address connection limits. */
 export class Admission {
-  readonly #config: AdmissionParts['config'];
-  readonly #complaints: RateLimitedLog;
+  readonly #config: AdmissionOptions['config'];
+  readonly #throttledLog: RateLimitedLog;
   readonly #totals: Totals;
   readonly #perAddress = new Map<string, number>();
-  /** Addresses over their limit: one log line each, not one for each attempt. */
+  /** Addresses over their limit, so that each is logged once instead of on every attempt. */
   readonly #refused = new Set<string>();
   #connections = 0;
 
-  constructor({ config, complaints, totals }: AdmissionParts) {
+  constructor({ config, throttledLog, totals }: AdmissionOptions) {
     this.#config = config;
-    this.#complaints = complaints;
+    this.#throttledLog = throttledLog;
     this.#totals = totals;
   }
-  /** Whether a connection may stay; one that may not is closed. */
+  /** Counts a new connection, or closes it and returns `false` if it exceeds a limit. */
   admits(socket: Socket): boolean {
     const address = socket.remoteAddress ?? '';
     const { connectionsPerAddressMax, connectionsMax } = this.#config;
@@ -48,7 +47,7 @@ export class Admission {
     this.#refused.add(address);
     const { connectionsPerAddressMax, connectionsMax } = this.#config;
     const facts = { address, connectionsPerAddressMax, connectionsMax };
-    this.#complaints.warn(
+    this.#throttledLog.warn(
       { event: 'connection_limit_reached', ...facts },
       'too many connections; closing new ones (maxClientCnxns, maxCnxns)',
     );
@@ -63,7 +62,7 @@ export class Admission {
   }
 }
 
-/** Whether one more would be too many; 0 is no limit. */
+/** Whether one more connection would exceed the limit. 0 means no limit. */
 function exceeds(count: number, limit: number): boolean {
   return limit > 0 && count >= limit;
 }

@@ -2,16 +2,16 @@ import { counterOf, type EnsembleMember, epochOf, type MemberId, type Membership
 import type { CoordinatorFacts } from './coordinator-facts.ts';
 import { zabState } from './ensemble-values.ts';
 import type { LinkFacts } from './peers/link-traffic.ts';
-import { type Place, placeOf } from './peers/place.ts';
+import { type MemberAddress, parseMemberAddress } from './peers/place.ts';
 
-/** A member and where it is reached; nowhere when its place is in no form that is understood. */
-export interface PlacedMember {
+/** A member and its parsed address, which is undefined if it is malformed. */
+export interface MemberInfo {
   readonly id: MemberId;
   readonly role: EnsembleMember['role'];
-  readonly place: Place | undefined;
+  readonly place: MemberAddress | undefined;
 }
 
-/** An observer that has caught up, as its leader sees it. */
+/** An observer that is in sync, as seen by the leader. */
 export interface ObserverReport {
   readonly id: MemberId;
   /** The last zxid that it has acknowledged. */
@@ -19,34 +19,34 @@ export interface ObserverReport {
   readonly link: LinkFacts | undefined;
 }
 
-/** What a member of several says of agreement. */
-export interface AgreementReport {
-  readonly own: PlacedMember;
-  readonly leader: PlacedMember | undefined;
+/** The Zab state of an ensemble member. */
+export interface QuorumReport {
+  readonly own: MemberInfo;
+  readonly leader: MemberInfo | undefined;
   readonly isLeader: boolean;
   /** `election`, `discovery`, `synchronization` or `broadcast`. */
   readonly zabState: string;
-  /** The last one in its log, and its parts. */
+  /** The last logged zxid, followed by its epoch and counter. */
   readonly lastZxid: number;
   readonly epoch: number;
   readonly counter: number;
-  /** Where this member takes clients without TLS, if it does. */
-  readonly client: Place['client'];
-  readonly participants: readonly PlacedMember[];
-  /** Of a leader. */
+  /** This member's plaintext client address, if any. */
+  readonly client: MemberAddress['client'];
+  readonly participants: readonly MemberInfo[];
+  /** Empty unless this member is the leader. */
   readonly observers: readonly ObserverReport[];
 }
 
-/** What a member says of agreement; nothing when it is alone. */
-export function agreementReport({ config, ports, status, links }: CoordinatorFacts): AgreementReport | undefined {
+/** Builds the report. Returns `undefined` for a standalone server. */
+export function buildQuorumReport({ config, ports, status, links }: CoordinatorFacts): QuorumReport | undefined {
   if (config.ensemble === undefined) return undefined;
   const { id } = config.ensemble;
   const { membership, leader, role, phase, lastLogged, learners } = status.zab;
   const participants = membership.members.filter((member) => member.role === 'participant');
   const observers = learners.filter((learner) => learner.role === 'observer' && learner.phase === 'caught_up');
   return {
-    own: placedOf(id, membership) ?? { id, role: 'observer', place: undefined },
-    leader: leader === undefined ? undefined : placedOf(leader, membership),
+    own: findMember(id, membership) ?? { id, role: 'observer', place: undefined },
+    leader: leader === undefined ? undefined : findMember(leader, membership),
     isLeader: role === 'leading' && phase === 'serving',
     zabState: zabState(status.zab),
     lastZxid: lastLogged,
@@ -54,7 +54,7 @@ export function agreementReport({ config, ports, status, links }: CoordinatorFac
     counter: counterOf(lastLogged),
     client:
       ports.port === undefined ? undefined : { host: config.host === '*' ? undefined : config.host, port: ports.port },
-    participants: participants.map(placed),
+    participants: participants.map(withAddress),
     observers: observers.map(({ member, ackedZxid }) => {
       const link = links.find(({ peer, origin }) => peer === member && origin === 'accepted');
       return { id: member, zxid: ackedZxid, link };
@@ -62,11 +62,11 @@ export function agreementReport({ config, ports, status, links }: CoordinatorFac
   };
 }
 
-function placedOf(id: MemberId, { members }: Membership): PlacedMember | undefined {
+function findMember(id: MemberId, { members }: Membership): MemberInfo | undefined {
   const member = members.find((one) => one.id === id);
-  return member && placed(member);
+  return member && withAddress(member);
 }
 
-function placed({ id, role, place }: EnsembleMember): PlacedMember {
-  return { id, role, place: placeOf(place) };
+function withAddress({ id, role, place }: EnsembleMember): MemberInfo {
+  return { id, role, place: parseMemberAddress(place) };
 }

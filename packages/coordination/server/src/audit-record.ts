@@ -1,10 +1,10 @@
 import type { AuditNote } from '@reeve/replica';
 import { type Acl, type Identity, NO_SESSION, PERMISSIONS } from '@reeve/wire';
 
-/** One line of an audit log, under ZooKeeper's names; what does not apply is left out. */
+/** An audit log record, with ZooKeeper's field names. */
 export interface AuditRecord {
   readonly session?: string;
-  /** The names that the client had proved, its address among them; the owner of the process for what it does by itself. */
+  /** The client's authenticated identities, including its IP address. For server actions, the process owner. */
   readonly user: string;
   readonly ip?: string;
   readonly operation: AuditNote['operation'] | 'serverStart' | 'serverStop';
@@ -14,23 +14,23 @@ export interface AuditRecord {
   readonly result: 'success' | 'failure' | 'invoked';
 }
 
-/** The line for what a replica noted. */
+/** Converts a replica's audit note to a log record. */
 export function auditRecord(note: AuditNote, processUser: string): AuditRecord {
   const { session, asker, operation, path, mode, acl, result } = note;
   return {
     ...(session === NO_SESSION ? {} : { session: `0x${session.replace(/^0+/, '')}` }),
-    user: asker === undefined ? processUser : asker.identities.map(userOf).filter(Boolean).join(','),
+    user: asker === undefined ? processUser : asker.identities.map(toUserName).filter(Boolean).join(','),
     ...(asker === undefined ? {} : { ip: asker.address }),
     operation,
     ...(path === undefined ? {} : { znode: path }),
     ...(mode === undefined ? {} : { znode_type: mode }),
-    ...(acl === undefined ? {} : { acl: acl.map(entryText).join(',') }),
+    ...(acl === undefined ? {} : { acl: acl.map(formatAclEntry).join(',') }),
     result,
   };
 }
 
-/** Without the digest of a password. */
-function userOf({ scheme, id }: Identity): string {
+/** Returns the user name, without the password hash of a digest identity. */
+function toUserName({ scheme, id }: Identity): string {
   return scheme === 'digest' ? (id.split(':', 1)[0] ?? '') : id;
 }
 
@@ -42,7 +42,7 @@ const LETTERS = [
   [PERMISSIONS.admin, 'a'],
 ] as const;
 
-function entryText({ perms, id }: Acl): string {
+function formatAclEntry({ perms, id }: Acl): string {
   const granted = LETTERS.map(([bit, letter]) => ((perms & bit) === 0 ? '' : letter)).join('');
   return `${id.scheme}:${id.id}:${granted}`;
 }

@@ -1,10 +1,10 @@
 /**
- * Bytes that many connections hold together, and who must let go of theirs when it gets too much: whoever has held some
- * for longest without a break. Those who go on taking and giving are never that one for long.
+ * A memory budget shared by connections. When it is exceeded, the victim is the connection that has held bytes the
+ * longest without releasing them, so connections that make progress are spared.
  */
 export class ByteBudget<Holder> {
   readonly #bytesMax: number;
-  /** In the order in which they began to hold something. */
+  /** Ordered by when each holder began holding. */
   readonly #held = new Map<Holder, number>();
   #bytes = 0;
 
@@ -12,12 +12,12 @@ export class ByteBudget<Holder> {
     this.#bytesMax = bytesMax;
   }
 
-  /** What is held by all of them, bytes. */
+  /** The total bytes held. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Notes how much one holds now, and says who must let go: nobody, most of the time. */
+  /** Sets a holder's usage. Returns the holder to evict if the budget is exceeded. */
   hold(holder: Holder, bytes: number): Holder | undefined {
     this.#bytes += bytes - (this.#held.get(holder) ?? 0);
     this.#held.set(holder, bytes);
@@ -25,7 +25,6 @@ export class ByteBudget<Holder> {
     return this.#held.keys().next().value;
   }
 
-  /** Notes that one holds nothing any more. */
   release(holder: Holder): void {
     this.#bytes -= this.#held.get(holder) ?? 0;
     this.#held.delete(holder);

@@ -4,21 +4,21 @@ import { codeOf, type Logger, messageOf } from '@reeve/base';
 import type { ConnectionId } from '@reeve/replica';
 import { FrameSplitter, WireError } from '@reeve/wire';
 import { ConnectionStats } from './connection-stats.ts';
-import { type AskedWord, fourLetterWord } from './four-letter-words.ts';
+import { fourLetterWord, type WordRequest } from './four-letter-words.ts';
 import type { Accepted } from './listener.ts';
 import type { RateLimitedLog } from './rate-limited-log.ts';
 import type { Totals } from './traffic.ts';
 
-/** Bytes a client may leave unread that nobody counts. */
+/** Unsent output up to this size does not count towards the shared budget. */
 const UNREAD_BYTES_FREE = 64 * 1024;
-/** Bytes a client may leave unread before no more of its requests are taken. */
+/** Above this much unsent output, the server stops reading the client's requests. */
 const UNREAD_BYTES_SOFT = 256 * 1024;
-/** Bytes a client may leave unread before it is given up: its watches go on firing while its requests wait. */
+/** Above this much unsent output, the client is disconnected. Watch events accumulate even while reads are paused. */
 const UNREAD_BYTES_MAX = 16 * 1024 * 1024;
-/** Half a frame that nobody counts, bytes: most chunks end in one. */
+/** Partial frames up to this size do not count towards the shared budget. Most chunks end in one. */
 const HALF_FRAME_BYTES_FREE = 64 * 1024;
 
-/** A frame that waits, `bytes[start, end)`, and since when, milliseconds since the epoch. */
+/** A deferred frame, `bytes[start, end)`, and its arrival time in milliseconds since the epoch. */
 export interface HeldFrame {
   readonly bytes: Buffer;
   readonly start: number;
@@ -26,55 +26,55 @@ export interface HeldFrame {
   readonly sinceMs: number;
 }
 
-/** Who works for a connection. */
+/** The server side of a client connection. */
 export interface ConnectionHost {
   readonly logger: Logger;
-  /** Where to say what clients did wrong. */
-  readonly complaints: RateLimitedLog;
+  /** The log for client errors. */
+  readonly throttledLog: RateLimitedLog;
   readonly frameBytesMax: number;
-  /** What all connections add up to. */
+  /** Statistics across all connections. */
   readonly totals: Totals;
-  /** Takes one frame, `bytes[start, end)`. */
+  /** Processes one frame, `bytes[start, end)`. */
   frame(connection: ConnectionId, bytes: Buffer, start: number, end: number): void;
-  /** Whether the connection's next frame must wait for a later turn. */
+  /** Whether the connection's next frame must be deferred to a later turn. */
   mustWait(connection: ConnectionId): boolean;
-  /** Takes a frame that has waited, since when its connection had to. */
+  /** Processes a frame that was deferred. */
   heldFrame(connection: ConnectionId, frame: HeldFrame): void;
-  /** Answers what the connection has asked, if more of that waits only for what was sent to be read. */
-  goOn(connection: ConnectionId): void;
-  answer(word: AskedWord): Promise<string>;
-  /** Half a frame takes this much memory, bytes; none when it is 0. */
-  heldHalf(connection: ClientConnection, bytes: number): void;
-  /** So much has not been read by the client yet, bytes; nothing to speak of when it is 0. */
-  leftUnread(connection: ClientConnection, bytes: number): void;
-  /** Whether a handshake that begins with these bytes may go on; `unknown` while they are too few. */
-  handshake(bytes: Buffer): 'goes_on' | 'throttled' | 'unknown';
-  /** Its first bytes were those of the protocol, and no four-letter word. */
+  /** Resumes requests that were stalled until the client read its earlier responses. */
+  resumeStalled(connection: ConnectionId): void;
+  answer(word: WordRequest): Promise<string>;
+  /** Reports the memory held by a partial frame, or 0 to release it. */
+  trackPartialFrame(connection: ClientConnection, bytes: number): void;
+  /** Reports the size of the unsent output, or 0 to release it. */
+  trackUnsentOutput(connection: ClientConnection, bytes: number): void;
+  /** Applies the connection throttle to a handshake. Returns `unknown` if more bytes are needed. */
+  handshake(bytes: Buffer): 'admitted' | 'throttled' | 'unknown';
+  /** The connection started with a protocol frame instead of a four-letter word. */
   opened(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;
 }
 
-/** The socket of a client: cuts frames, writes replies, and reads no faster than they are taken and read. */
+/** A client socket. Splits incoming frames, writes responses and applies backpressure. */
 export class ClientConnection {
   readonly id: ConnectionId;
   readonly address: string;
   readonly port: number;
-  /** Subject of the certificate that its client proved to own. */
+  /** The subject of the client's verified certificate. */
   readonly x509: string | undefined;
   readonly transport: 'plain' | 'tls';
   readonly sinceMs = Date.now();
   readonly stats: ConnectionStats;
-  /** Whether its first bytes were those of the protocol. */
+  /** Whether the connection started with a protocol frame. */
   isOpen = false;
   /** Resolves when the socket is closed. */
   readonly gone: Promise<void>;
   #closing = false;
-  #holdsHalf = false;
+  #hasPartialFrame = false;
   readonly #socket: Socket;
   readonly #host: ConnectionHost;
   readonly #splitter: FrameSplitter;
   readonly #sink = (bytes: Buffer, start: number, end: number) => this.#take(bytes, start, end);
-  /** Frames that had been read when the connection had to wait. */
+  /** Frames that were already read when the connection was paused. */
   #held: HeldFrame[] = [];
   #first: Buffer = Buffer.alloc(0);
 
@@ -99,28 +99,28 @@ export class ClientConnection {
     });
   }
 
-  /** Writes the replies of one turn. Says whether that is done: whether nobody looks at the bytes any more. */
-  send(bytes: Buffer): 'done' | 'under_way' {
+  /** Writes the responses of one turn. Returns `pending` if the socket still references the buffer. */
+  send(bytes: Buffer): 'done' | 'pending' {
     if (this.#closing) return 'done';
     const socket = this.#socket;
-    this.stats.told(bytes);
+    this.stats.recordResponses(bytes);
     this.#host.totals.bytesSent += bytes.length;
     if (socket.writableLength > UNREAD_BYTES_MAX) {
-      this.giveUp('it reads too slowly');
+      this.evict('it reads responses too slowly');
       return 'done';
     }
     socket.write(bytes);
     const left = socket.writableLength;
     if (left === 0) return 'done';
     if (left > UNREAD_BYTES_SOFT) socket.pause();
-    if (left > UNREAD_BYTES_FREE) this.#host.leftUnread(this, left);
-    return 'under_way';
+    if (left > UNREAD_BYTES_FREE) this.#host.trackUnsentOutput(this, left);
+    return 'pending';
   }
 
-  /** Takes the frames that waited, and goes on reading when nothing hinders it. */
+  /** Processes deferred frames, and resumes reading if there is no backpressure. */
   resume(): void {
     if (this.#closing || this.#socket.writableLength > UNREAD_BYTES_SOFT) return;
-    this.#host.goOn(this.id);
+    this.#host.resumeStalled(this.id);
     while (this.#held.length > 0 && !this.#host.mustWait(this.id)) {
       const frame = this.#held.shift();
       if (frame !== undefined) this.#host.heldFrame(this.id, frame);
@@ -128,29 +128,29 @@ export class ClientConnection {
     if (this.#held.length === 0) this.#socket.resume();
   }
 
-  /** Reads nothing until `resume`. */
+  /** Stops reading until `resume`. */
   pause(): void {
     this.#socket.pause();
   }
 
-  /** Closes after the last bytes written. */
+  /** Closes after flushing pending writes. */
   end(): void {
     this.#closing = true;
     this.#held = [];
     this.#socket.destroySoon();
   }
 
-  /** Closes at once. */
+  /** Closes immediately. */
   destroy(): void {
     this.#closing = true;
     this.#held = [];
     this.#socket.destroy();
   }
 
-  /** Closes at once, because what it makes the server hold is too much. */
-  giveUp(why: string): void {
+  /** Disconnects a client that makes the server buffer too much. */
+  evict(why: string): void {
     if (this.#closing) return;
-    this.#host.complaints.warn({ event: 'client_too_slow', client: this.#name }, `client closed: ${why}`);
+    this.#host.throttledLog.warn({ event: 'client_too_slow', client: this.#name }, `client closed: ${why}`);
     this.destroy();
   }
 
@@ -160,22 +160,22 @@ export class ClientConnection {
     try {
       if (this.isOpen) this.#splitter.push(chunk, this.#sink);
       else this.#open(this.#first.length === 0 ? chunk : Buffer.concat([this.#first, chunk]));
-      if (this.#holdsHalf || this.#splitter.pending > HALF_FRAME_BYTES_FREE) this.#countHalf();
+      if (this.#hasPartialFrame || this.#splitter.pending > HALF_FRAME_BYTES_FREE) this.#trackPartialFrame();
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       const facts = { client: this.#name, ...error.facts };
-      this.#host.complaints.warn({ event: 'client_message_invalid', ...facts }, `client closed: ${error.message}`);
+      this.#host.throttledLog.warn({ event: 'client_message_invalid', ...facts }, `client closed: ${error.message}`);
       this.destroy();
     }
   }
 
-  #countHalf(): void {
-    this.#holdsHalf = this.#splitter.pending > HALF_FRAME_BYTES_FREE;
-    this.#host.heldHalf(this, this.#holdsHalf ? this.#splitter.pendingCapacity : 0);
+  #trackPartialFrame(): void {
+    this.#hasPartialFrame = this.#splitter.pending > HALF_FRAME_BYTES_FREE;
+    this.#host.trackPartialFrame(this, this.#hasPartialFrame ? this.#splitter.pendingCapacity : 0);
   }
 
   #drained(): void {
-    this.#host.leftUnread(this, 0);
+    this.#host.trackUnsentOutput(this, 0);
     this.resume();
   }
 
@@ -200,7 +200,7 @@ export class ClientConnection {
     this.#splitter.push(bytes, this.#sink);
   }
 
-  async #answer(word: AskedWord): Promise<void> {
+  async #answer(word: WordRequest): Promise<void> {
     this.#socket.pause();
     this.#socket.write(await this.#host.answer(word));
     this.end();
@@ -208,7 +208,7 @@ export class ClientConnection {
 
   #take(bytes: Buffer, start: number, end: number): void {
     if (this.#closing) return;
-    this.stats.asked(bytes, start, end);
+    this.stats.recordRequest(bytes, start, end);
     if (this.#held.length === 0 && !this.#host.mustWait(this.id)) return this.#host.frame(this.id, bytes, start, end);
     this.#held.push({ bytes, start, end, sinceMs: Date.now() });
     this.#socket.pause();

@@ -5,48 +5,47 @@ import type { CoordinatorConfig } from './config.ts';
 import { type Accepted, Listener } from './listener.ts';
 import type { Member } from './member.ts';
 import { RateLimitedLog } from './rate-limited-log.ts';
-import { type OpenGate, openGate } from './security/open-gate.ts';
+import { openTlsAcceptor, type ReloadingAcceptor } from './security/open-gate.ts';
 
-/** Where clients come in. */
+/** The open client ports. */
 export interface ClientListeners {
-  /** Lets nobody in any more. Those that are in stay. */
+  /** Stops accepting connections. Existing ones stay open. */
   close(): void;
 }
 
-/** What client listeners work with. */
-export interface ClientListenerParts {
+export interface ClientListenerOptions {
   readonly config: CoordinatorConfig;
   readonly logger: Logger;
   readonly member: Member;
 }
 
 /**
- * Lets clients in. When that fails the member is stopped.
+ * Starts accepting clients. On failure, stops the member.
  *
- * @throws SecurityError, ServerError
+ * @throws SecurityError or ServerError
  */
-export async function openClientListeners({ config, logger, member }: ClientListenerParts): Promise<ClientListeners> {
+export async function openClientListeners({ config, logger, member }: ClientListenerOptions): Promise<ClientListeners> {
   let lastId = 0;
   const accept = (client: Accepted) => {
     lastId += 1;
     member.add(new ClientConnection(lastId, client, member));
   };
-  const complaints = new RateLimitedLog(logger);
-  const admission = new Admission({ config, complaints, totals: member.totals });
-  let secure: OpenGate | undefined;
+  const throttledLog = new RateLimitedLog(logger);
+  const admission = new Admission({ config, throttledLog, totals: member.totals });
+  let secure: ReloadingAcceptor | undefined;
   try {
-    const tls = config.tls && { config: config.tls, logger, complaints };
-    secure = tls && (await openGate(tls, (socket, x509) => accept({ socket, x509 })));
-    const listener = new Listener({ config, complaints, admission, gate: secure?.gate, accept });
+    const tls = config.tls && { config: config.tls, logger, throttledLog };
+    secure = tls && (await openTlsAcceptor(tls, (socket, x509) => accept({ socket, x509 })));
+    const listener = new Listener({ config, throttledLog, admission, acceptor: secure?.acceptor, accept });
     member.ports = await listener.listen();
     return {
       close() {
-        secure?.forget();
+        secure?.unwatch();
         listener.stop();
       },
     };
   } catch (error) {
-    secure?.forget();
+    secure?.unwatch();
     await member.stop();
     throw error;
   }

@@ -5,120 +5,120 @@ import type { ConnectThrottleSettings } from './connect-throttle.ts';
 import type { EnsembleConfig } from './peers/ensemble-config.ts';
 import { type IdentityConfig, identityDefaults, type TlsConfig } from './security/security-config.ts';
 
-/** Where admin commands are served over HTTP. */
+/** Settings of the HTTP admin server. */
 export interface AdminConfig {
-  /** The address to listen on; `*` is every one of this machine. */
+  /** The listen address, or `*` for all interfaces. */
   readonly host: string;
   readonly port: number;
-  /** The path below which the commands lie. */
+  /** The base path of the commands. */
   readonly commandUrl: string;
-  /** How long a connection may say nothing, milliseconds. */
+  /** The idle timeout of a connection, in milliseconds. */
   readonly idleMs: number;
 }
 
-/** An admin server of which nobody said where and how; path and patience are ZooKeeper's. */
+/** ZooKeeper's defaults for the admin server. */
 export const ADMIN_DEFAULTS = { commandUrl: '/commands', idleMs: 30_000 } as const;
 
-/** Where metrics are served for Prometheus. */
+/** Settings of the Prometheus metrics server. */
 export interface MetricsConfig {
-  /** The address to listen on; `*` is every one of this machine. */
+  /** The listen address, or `*` for all interfaces. */
   readonly host: string;
   readonly port: number;
-  /** Whether memory, garbage collection, event loop and the like of the process are among them. */
+  /** Whether to include process metrics, such as memory, garbage collection and event loop lag. */
   readonly ofProcess: 'exported' | 'left_out';
 }
 
-/** Everything a coordinator is told at start. Complete: nobody reads a file or the environment later. */
+/** The complete, resolved configuration of a coordinator. */
 export interface CoordinatorConfig {
-  /** Where snapshots, and unless told otherwise the log, lie. */
+  /** The directory for snapshots (`dataDir`). */
   readonly dataDirectory: string;
-  /** Where the log lies. */
+  /** The directory for the transaction log (`dataLogDir`). */
   readonly logDirectory: string;
-  /** The address to listen on; `*` is every one of this machine. */
+  /** The plaintext listen address, or `*` for all interfaces. */
   readonly host: string;
-  /** The port to listen on without TLS; 0 takes any free one. */
+  /** The plaintext client port. 0 means any free port. */
   readonly port: number | 'none';
-  /** The address to listen on with TLS; `*` is every one of this machine. */
+  /** The TLS listen address, or `*` for all interfaces. */
   readonly secureHost: string;
-  /** The port to listen on with TLS; 0 takes any free one, none when left out. */
+  /** The TLS client port, if any. 0 means any free port. */
   readonly securePort: number | undefined;
-  /** Whether the port without TLS takes clients with TLS too. */
+  /** Whether the plaintext port also accepts TLS. */
   readonly portUnification: 'plain' | 'plain_and_tls';
-  /** Keys, certificates and rules of TLS; needed where it is served. */
+  /** Required if any client port accepts TLS. */
   readonly tls: TlsConfig | undefined;
-  /** Who clients may prove to be. */
+  /** Client authentication settings. */
   readonly identity: IdentityConfig;
-  /** The ensemble that it belongs to; it is alone without. */
+  /** Undefined for a standalone server. */
   readonly ensemble: EnsembleConfig | undefined;
-  /** The unit of time: sessions are checked once a tick, and their time-outs are counted in ticks. Milliseconds. */
+  /** The interval between session expiry checks, and the unit of default timeouts (`tickTime`). */
   readonly tickMs: number;
-  /** The shortest session time-out that is granted, milliseconds. */
+  /** The minimum negotiated session timeout. */
   readonly sessionTimeoutMsMin: number;
-  /** The longest session time-out that is granted, milliseconds. */
+  /** The maximum negotiated session timeout. */
   readonly sessionTimeoutMsMax: number;
-  /** Connections from one address at a time; 0 is no limit. */
+  /** Maximum connections per IP address (`maxClientCnxns`). 0 means no limit. */
   readonly connectionsPerAddressMax: number;
-  /** Connections at a time; 0 is no limit. */
+  /** Maximum connections in total (`maxCnxns`). 0 means no limit. */
   readonly connectionsMax: number;
-  /** The longest frame, and so about the largest data of a znode, bytes. */
+  /** The maximum frame size, which also bounds znode data (`jute.maxbuffer`). */
   readonly frameBytesMax: number;
-  /** Entries of the log after which a snapshot is due. */
+  /** The number of log entries between snapshots (`snapCount`). */
   readonly snapshotEntries: number;
-  /** How many snapshots are kept, with the logs they need. */
+  /** The number of snapshots to retain, along with the log segments they need. */
   readonly snapshotsKept: number | 'all';
-  /** How large a log file grows before the next is begun, bytes. */
+  /** The size at which a log segment is rolled. */
   readonly segmentBytesMax: number;
-  /** Whether a write is acknowledged only when it is on disk. */
+  /** Whether to fsync before acknowledging a write (`forceSync`). */
   readonly sync: 'always' | 'never';
-  /** The four-letter words that are answered. */
+  /** The enabled four-letter words. */
   readonly fourLetterWords: ReadonlySet<string> | 'all';
-  /** Whether there are znodes with a time to live. */
+  /** Whether TTL znodes are enabled. */
   readonly extendedTypes: 'enabled' | 'disabled';
-  /** `user:base64(sha1(user:password))` of the one who may do everything. */
+  /** The superuser's `user:base64(sha1(user:password))`. */
   readonly superDigest: string | undefined;
-  /** Whether hard quotas refuse writes beyond them, and soft ones warn; otherwise what is in use is counted only. */
+  /** `enforced`: hard quotas reject writes and soft quotas log warnings. `counted`: usage is only tracked. */
   readonly quotas: 'enforced' | 'counted';
-  /** What the digests of names and passwords are made with, by its name in OpenSSL. */
+  /** The OpenSSL name of the hash for digest authentication. */
   readonly digestAlgorithm: string;
-  /** Whether access lists bind anybody. */
+  /** Whether ACLs are enforced (`skipACL`). */
   readonly accessLists: 'checked' | 'skipped';
-  /** How a request to change the ensemble is refused. */
+  /** The error for `reconfig` requests. `unimplemented` means enabled, and is returned only by a standalone server. */
   readonly reconfiguration: 'unimplemented' | 'reconfig_disabled';
-  /** Writes of all clients not yet on disk above which connections with one of them are read no more. */
+  /** Above this many outstanding writes, connections that have one are paused (`globalOutstandingLimit`). */
   readonly writesMax: number;
-  /** Such writes at which no connection is read; none: there is no such limit. */
+  /** At this many outstanding writes, all connections are paused. Undefined means no limit. */
   readonly requestsMax: number | undefined;
-  /** How long a request that was read may wait before it is refused, milliseconds; none: as long as it must. */
+  /** How long a request may be deferred before it is rejected as throttled. Undefined means no limit. */
   readonly requestWaitMsMax: number | undefined;
-  /** How many handshakes are let through, and how fast; all of them, without. */
+  /** The rate limit for handshakes, if any. */
   readonly connectThrottle: ConnectThrottleSettings | undefined;
-  /** Connections that the kernel may hold until they are accepted. */
+  /** The TCP listen backlog. */
   readonly unacceptedConnectionsMax: number;
-  /** How often empty containers and outlived TTL znodes are looked for, milliseconds. */
+  /** The interval between checks for empty containers and expired TTL znodes. */
   readonly reapIntervalMs: number;
-  /** How long a container may wait for its first child, milliseconds; 0 is for ever. */
+  /** How long a container that never had a child is kept. 0 means forever. */
   readonly containerNeverUsedMs: number;
-  /** Where admin commands are served; nowhere when left out. */
+  /** Undefined if the admin server is disabled. */
   readonly admin: AdminConfig | undefined;
-  /** Where metrics are served; nowhere when left out. */
+  /** Undefined if the metrics server is disabled. */
   readonly metrics: MetricsConfig | undefined;
-  /** The file to which every change is logged with who made it, `-` for standard output; none when left out. */
+  /** The audit log path, or `-` for standard output. Undefined if auditing is disabled. */
   readonly auditFile: string | undefined;
-  /** How long the disk may take for a sync before it is worth a warning, milliseconds. */
+  /** An fsync slower than this logs a warning. */
   readonly syncWarnMs: number;
-  /** The configuration file, without its secrets; empty where there was none. */
+  /** The text of the configuration file with secrets redacted, or empty if there is none. */
   readonly initialConfiguration: string;
 }
 
 const TICKS_MIN = 2;
 const TICKS_MAX = 20;
 
-/** What somebody cares to say; what is left out, or `undefined`, gets its default. */
+/** A partial configuration. Missing and undefined fields get their defaults. */
 export type GivenConfig = Pick<CoordinatorConfig, 'dataDirectory'> & {
   readonly [K in keyof CoordinatorConfig]?: CoordinatorConfig[K] | undefined;
 };
 
-/** A complete configuration. */
+/** Applies the defaults. */
 export function coordinatorConfig(given: GivenConfig): CoordinatorConfig {
   const tickMs = given.tickMs ?? 2_000;
   const defaults: CoordinatorConfig = {
@@ -162,6 +162,6 @@ export function coordinatorConfig(given: GivenConfig): CoordinatorConfig {
     syncWarnMs: 1_000,
     initialConfiguration: '',
   };
-  const said = Object.entries(given).filter(([, value]) => value !== undefined);
-  return { ...defaults, ...Object.fromEntries(said) };
+  const overrides = Object.entries(given).filter(([, value]) => value !== undefined);
+  return { ...defaults, ...Object.fromEntries(overrides) };
 }

@@ -1,59 +1,59 @@
-/** How many handshakes are let through, and how fast: ZooKeeper's connection throttle (BlueThrottle). */
+/** Settings of the token bucket for handshakes, modelled on ZooKeeper's `BlueThrottle`. */
 export interface ConnectThrottleSettings {
-  /** Handshakes that may come at once, in tokens. */
+  /** The bucket's capacity. */
   readonly tokensMax: number;
-  /** So many tokens come back in each `fillMs`. */
+  /** Tokens added every `fillMs`. */
   readonly fillTokens: number;
   readonly fillMs: number;
-  /** What a new session costs, and what it costs to come back to one, in tokens. */
+  /** The cost of a new session in tokens, followed by the cost of resuming one. */
   readonly newSessionTokens: number;
   readonly renewalTokens: number;
-  /** How handshakes are refused at random while tokens are short; without, they are not. */
+  /** Random dropping of handshakes while tokens are scarce. Undefined disables it. */
   readonly drop: DropSettings | undefined;
 }
 
-/** How the chance to be refused follows what is left. */
+/** How the drop probability adapts to the load. */
 export interface DropSettings {
-  /** How often the chance is changed, milliseconds. */
+  /** The interval between adjustments. */
   readonly intervalMs: number;
-  /** Added while no token is left. */
+  /** Added to the probability while the bucket is empty. */
   readonly increase: number;
-  /** Taken off while no more than `relief` of the tokens are in use. */
+  /** Subtracted while at most the fraction `relief` of the tokens is in use. */
   readonly decrease: number;
   readonly relief: number;
 }
 
-/** Length of the frame, version and last zxid of the protocol, time-out: what comes before a handshake's session id. */
+/** The offset of the session id in a handshake: after the length, protocol version, last zxid and timeout. */
 const SESSION_ID_AT = 4 + 4 + 8 + 4;
 const SESSION_ID_BYTES = 8;
 
-/** What a client wants by its first bytes. What is no handshake will be found out later, and passes for a new one. */
-export function handshakeOf(bytes: Buffer): 'new_session' | 'renewal' | 'unknown' {
+/** Classifies a handshake from its first bytes. A malformed one counts as a new session, and is rejected later. */
+export function classifyHandshake(bytes: Buffer): 'new_session' | 'renewal' | 'unknown' {
   const end = SESSION_ID_AT + SESSION_ID_BYTES;
   if (bytes.length < end) return bytes.readInt32BE(0) + 4 < end ? 'new_session' : 'unknown';
   return bytes.readBigInt64BE(SESSION_ID_AT) === 0n ? 'new_session' : 'renewal';
 }
 
-/** Lets handshakes through as long as there are tokens for them. */
+/** A token bucket that limits the rate of handshakes. */
 export class ConnectThrottle {
   readonly #settings: ConnectThrottleSettings;
-  /** A number from 0 to 1, this one left out. */
-  readonly #chance: () => number;
+  /** Returns a number in [0, 1). */
+  readonly #random: () => number;
   #tokens: number;
   #filledMs: number;
   #adjustedMs: number;
-  #dropChance = 0;
+  #dropProbability = 0;
 
-  /** @param nowMs on a clock that never goes back, as in `admits` */
-  constructor(settings: ConnectThrottleSettings, nowMs: number, chance: () => number) {
+  /** @param nowMs monotonic time, on the same clock as in `admits` */
+  constructor(settings: ConnectThrottleSettings, nowMs: number, random: () => number) {
     this.#settings = settings;
-    this.#chance = chance;
+    this.#random = random;
     this.#tokens = settings.tokensMax;
     this.#filledMs = nowMs;
     this.#adjustedMs = nowMs;
   }
 
-  /** Whether a handshake may go on; takes its tokens, if so. */
+  /** Takes the tokens for a handshake, or returns `false` if it is throttled. */
   admits(handshake: 'new_session' | 'renewal', nowMs: number): boolean {
     const { tokensMax, fillTokens, fillMs, newSessionTokens, renewalTokens, drop } = this.#settings;
     const refill = ((nowMs - this.#filledMs) * fillTokens) / fillMs;
@@ -70,9 +70,10 @@ export class ConnectThrottle {
     if (nowMs - this.#adjustedMs > intervalMs) {
       this.#adjustedMs = nowMs;
       const used = this.#settings.tokensMax - this.#tokens;
-      if (this.#tokens < 1) this.#dropChance = Math.min(this.#dropChance + increase, 1);
-      else if (used <= this.#settings.tokensMax * relief) this.#dropChance = Math.max(this.#dropChance - decrease, 0);
+      if (this.#tokens < 1) this.#dropProbability = Math.min(this.#dropProbability + increase, 1);
+      else if (used <= this.#settings.tokensMax * relief)
+        this.#dropProbability = Math.max(this.#dropProbability - decrease, 0);
     }
-    return this.#chance() < this.#dropChance;
+    return this.#random() < this.#dropProbability;
   }
 }

@@ -6,24 +6,24 @@ import type { LinkFacts } from './peers/link-traffic.ts';
 import type { StorageStatistics } from './storage-statistics.ts';
 import type { Totals } from './traffic.ts';
 
-/** A connection, for those who list them. */
+/** The state of one client connection. */
 export interface ConnectionFacts {
   readonly address: string;
   readonly port: number;
   readonly transport: 'plain' | 'tls';
-  /** When it was made, milliseconds since the epoch. */
+  /** The connect time, in milliseconds since the epoch. */
   readonly sinceMs: number;
   readonly stats: ConnectionStats;
-  /** What the replica knows of it; nothing before its first frame. */
+  /** The replica's view of the connection. Undefined before the first frame. */
   readonly status: ConnectionStatus | undefined;
 }
 
-/** ZooKeeper's trace mask: it can be set and asked for, and nothing depends on it. */
+/** ZooKeeper's trace mask. It can be set and read, but has no effect. */
 export interface TraceMask {
   value: number;
 }
 
-/** Everything that is known of a running coordinator, at one moment. */
+/** A snapshot of a running coordinator's state. */
 export interface CoordinatorFacts {
   readonly config: CoordinatorConfig;
   readonly ports: Ports;
@@ -33,9 +33,9 @@ export interface CoordinatorFacts {
   readonly storage: StorageStatistics;
   readonly status: ReplicaStatus;
   readonly connections: readonly ConnectionFacts[];
-  /** To other members. */
+  /** The connections to other members. */
   readonly links: readonly LinkFacts[];
-  /** Log bytes on their way to the disk. */
+  /** Log bytes not yet written to disk. */
   readonly backlogBytes: number;
   readonly trace: TraceMask;
 }

@@ -6,39 +6,38 @@ import type { AuditRecord } from './audit-record.ts';
 import type { CoordinatorConfig } from './config.ts';
 import { userName } from './process-facts.ts';
 import type { CoordinatorReport } from './report.ts';
-import { type MemberSurroundings, type RunningMember, runMember } from './running-member.ts';
+import { type MemberEnvironment, type RunningMember, runMember } from './running-member.ts';
 
-/** A running coordinator: an ensemble of one, or one member of several. */
+/** A running coordinator, standalone or in an ensemble. */
 export interface Coordinator {
-  /** Where it listens without TLS; 0 when it does not. */
+  /** The plaintext client port, or 0 if there is none. */
   readonly port: number;
-  /** Where it listens with TLS; 0 when it does not. */
+  /** The TLS client port, or 0 if there is none. */
   readonly securePort: number;
-  /** What was on disk when it started. */
+  /** A summary of the state recovered at startup. */
   readonly recovered: Recovered;
-  /** What it says of itself at this moment. */
+  /** Returns the current state and statistics. */
   report(): CoordinatorReport;
-  /** Answers what has been asked, closes everything, and lets go of the data directory. Sessions live on. */
+  /** Shuts down gracefully and unlocks the data directory. Sessions survive the shutdown. */
   stop(): Promise<void>;
 }
 
-/** What a coordinator may be given beside its configuration. */
 export interface CoordinatorOptions {
   readonly logger?: Logger;
-  /** What to write to instead of the real disk: a simulated one, or one that fails. */
+  /** Replaces the real disk, for simulation and fault injection. */
   readonly disk?: Disk;
-  /** Takes a line for each change and each that was refused; without it nobody keeps who made them. */
+  /** Receives an audit record for each successful or rejected change. */
   readonly audit?: (record: AuditRecord) => void;
-  /** Learns that it had to start again from its disk, and could not: it serves nobody any more. */
+  /** Called if an internal restart fails. The coordinator then serves no requests. */
   readonly onFailed?: (error: unknown) => void;
 }
 
 /**
- * Starts a coordinator: takes the data directory, restores what it holds, and listens.
+ * Starts a coordinator: locks the data directory, recovers its state and starts listening.
  *
- * @throws JournalError when the directory is in use, cannot be used, or holds something that cannot be trusted
- * @throws SecurityError when keys, certificates or users cannot be read
- * @throws ServerError when it cannot listen
+ * @throws JournalError if the directory is locked, unusable or corrupt
+ * @throws SecurityError if keys, certificates or the JAAS file cannot be read
+ * @throws ServerError if it cannot listen
  *
  * @example
  * const coordinator = await createServer(coordinatorConfig({ dataDirectory: './data', port: 0 }));
@@ -63,67 +62,67 @@ async function start(
 ): Promise<Coordinator> {
   const { audit } = options;
   const user = userName();
-  const incarnations = new Incarnations(config, options);
-  const { ports, recovered } = await incarnations.begin();
+  const supervisor = new MemberSupervisor(config, options);
+  const { ports, recovered } = await supervisor.begin();
   audit?.({ user, operation: 'serverStart', result: 'success' });
   return {
     port: ports.port ?? 0,
     securePort: ports.securePort ?? 0,
     recovered,
-    report: () => incarnations.report(),
+    report: () => supervisor.report(),
     async stop() {
-      await incarnations.end();
+      await supervisor.end();
       audit?.({ user, operation: 'serverStop', result: 'invoked' });
       await release(locks);
     },
   };
 }
 
-/** A member that ran for less than the first before it had to start again waits: twice as long each time. */
-const RESTART_PACE = { steadyMs: 60_000, waitMsMin: 100, waitMsMax: 10_000 } as const;
+/** Exponential backoff for restarts of a member that ran for less than `steadyMs`. */
+const RESTART_BACKOFF = { steadyMs: 60_000, waitMsMin: 100, waitMsMax: 10_000 } as const;
 
-/** The member of this coordinator, and those that take its place when it must start again from its disk. */
-class Incarnations {
+/** Runs the member, and restarts it from disk when it requests that. */
+class MemberSupervisor {
   readonly #config: CoordinatorConfig;
-  readonly #surroundings: MemberSurroundings;
+  readonly #environment: MemberEnvironment;
   readonly #onFailed: CoordinatorOptions['onFailed'];
   #running: RunningMember | undefined;
-  #changing: Promise<void> = Promise.resolve();
-  #begunMs = 0;
+  #restarting: Promise<void> = Promise.resolve();
+  #startedMs = 0;
   #waitMs = 0;
   readonly #ended = new AbortController();
 
   constructor(config: CoordinatorConfig, { logger = silent, disk, audit, onFailed }: CoordinatorOptions) {
     this.#config = config;
     this.#onFailed = onFailed;
-    this.#surroundings = {
+    this.#environment = {
       logger,
       disk: disk ?? (config.sync === 'always' ? nodeDisk : unsyncedDisk),
       audit,
       restart: () => {
-        this.#changing = this.#changing.then(() => this.#restart());
+        this.#restarting = this.#restarting.then(() => this.#restart());
       },
     };
   }
 
   async begin(): Promise<RunningMember> {
-    this.#begunMs = performance.now();
-    this.#running = await runMember(this.#config, this.#surroundings);
+    this.#startedMs = performance.now();
+    this.#running = await runMember(this.#config, this.#environment);
     return this.#running;
   }
 
   report(): CoordinatorReport {
-    invariant(this.#running !== undefined, 'who reports has begun');
+    invariant(this.#running !== undefined, 'report() requires a started member');
     return this.#running.report();
   }
 
   async end(): Promise<void> {
     this.#ended.abort();
-    await this.#changing;
+    await this.#restarting;
     await this.#running?.stop();
   }
 
-  /** On the same ports, which clients and other members know. */
+  /** Restarts on the same ports, which clients and other members already know. */
   async #restart(): Promise<void> {
     const running = this.#running;
     if (running === undefined || this.#ended.signal.aborted) return;
@@ -132,27 +131,27 @@ class Incarnations {
     if (this.#ended.signal.aborted) return;
     const { port = 'none', securePort } = running.ports;
     try {
-      this.#begunMs = performance.now();
-      this.#running = await runMember({ ...this.#config, port, securePort }, this.#surroundings);
+      this.#startedMs = performance.now();
+      this.#running = await runMember({ ...this.#config, port, securePort }, this.#environment);
     } catch (error) {
-      this.#surroundings.logger.error(
+      this.#environment.logger.error(
         { event: 'restart_failed', reason: messageOf(error) },
-        'cannot restart from the files; serving nobody until the process is started again',
+        'cannot restart from disk; not serving until the process is restarted',
       );
       this.#onFailed?.(error);
     }
   }
 
-  /** Its leader has a snapshot to send each time: a disk that keeps failing must not have it sent all the time. */
+  /** Backs off, because the leader sends a snapshot after each restart and a failing disk would cause a tight loop. */
   async #pause(): Promise<void> {
-    const { steadyMs, waitMsMin, waitMsMax } = RESTART_PACE;
-    if (performance.now() - this.#begunMs >= steadyMs) this.#waitMs = 0;
+    const { steadyMs, waitMsMin, waitMsMax } = RESTART_BACKOFF;
+    if (performance.now() - this.#startedMs >= steadyMs) this.#waitMs = 0;
     else await sleep(this.#waitMs, { signal: this.#ended.signal }).catch(() => undefined);
     this.#waitMs = Math.min(waitMsMax, Math.max(waitMsMin, this.#waitMs * 2));
   }
 }
 
-/** The log may lie elsewhere; then both places are taken. */
+/** Locks the data directory, and the log directory if it is separate. */
 async function lockDirectories({ dataDirectory, logDirectory }: CoordinatorConfig): Promise<DirectoryLock[]> {
   const data = await lockDirectory(dataDirectory);
   if (resolve(logDirectory) === resolve(dataDirectory)) return [data];

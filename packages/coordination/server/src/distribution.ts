@@ -1,7 +1,7 @@
-/** How many of the latest values the quantiles are taken of. */
+/** The number of recent values used for quantiles. */
 const RECENT_MAX = 1024;
 
-/** Values that were measured: how many, their sum and range, and quantiles of the latest of them. */
+/** Tracks the count, sum and range of measurements, and quantiles of the most recent ones. */
 export class Distribution {
   count = 0;
   sum = 0;
@@ -13,7 +13,6 @@ export class Distribution {
     return this.count === 0 ? 0 : this.sum / this.count;
   }
 
-  /** Takes one value. */
   note(value: number): void {
     this.#recent[this.count % RECENT_MAX] = value;
     if (this.count === 0 || value < this.min) this.min = value;
@@ -22,7 +21,7 @@ export class Distribution {
     this.sum += value;
   }
 
-  /** The values below which these shares (0 to 1) of the latest values lie; 0 without any. */
+  /** Returns the given quantiles (0 to 1) of the recent values, or zeros if there are none. */
   quantiles(shares: readonly number[]): number[] {
     const sorted = this.#recent.slice(0, Math.min(this.count, RECENT_MAX)).sort();
     return shares.map((share) => sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0);

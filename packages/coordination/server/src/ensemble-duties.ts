@@ -16,34 +16,36 @@ import type { LinkFacts } from './peers/link-traffic.ts';
 import { Peers } from './peers/peers.ts';
 import { replaceSessionSecret } from './session-secret.ts';
 
-/** What one of several members works with, beside what serves clients. */
-export interface EnsembleDutiesParts {
+export interface EnsembleIoOptions {
   readonly config: EnsembleConfig;
   readonly dataDirectory: string;
   readonly logger: Logger;
   readonly step: (event: ReplicaEvent) => void;
-  /** Has the member made anew from its disk. */
+  /** Restarts the member from disk. */
   readonly restart: () => void;
 }
 
-/** Log bytes waiting for the disk above which a learner reads nothing from its leader, and below which it goes on. */
+/** High and low watermarks of the log backlog. Above the first, a learner stops reading from its leader. */
 const BACKLOG_BYTES_MAX = 32 * 1024 * 1024;
 const BACKLOG_BYTES_MIN = 8 * 1024 * 1024;
 
-/** Performs the part of an outbox that one member alone never fills: what concerns other members and the past of the log. */
-export class EnsembleDuties {
+/**
+ * Performs the outbox actions that only occur in an ensemble: peer messages, epochs, truncation and snapshot
+ * installation.
+ */
+export class EnsembleIo {
   readonly #config: EnsembleConfig;
   readonly #dataDirectory: string;
   readonly #logger: Logger;
-  readonly #step: EnsembleDutiesParts['step'];
-  readonly #restart: EnsembleDutiesParts['restart'];
+  readonly #step: EnsembleIoOptions['step'];
+  readonly #restart: EnsembleIoOptions['restart'];
   readonly #peers: Peers;
   #journal: Journal | undefined;
   #timer: NodeJS.Timeout | undefined;
   #wakeAtMs = 0;
-  #reading: 'on' | 'paused' = 'on';
+  #paused = false;
 
-  constructor({ config, dataDirectory, logger, step, restart }: EnsembleDutiesParts) {
+  constructor({ config, dataDirectory, logger, step, restart }: EnsembleIoOptions) {
     this.#config = config;
     this.#dataDirectory = dataDirectory;
     this.#logger = logger;
@@ -53,35 +55,34 @@ export class EnsembleDuties {
       config,
       logger,
       frames: { writeSlice, writeSnapshotEnd },
-      tell: (event) => step({ kind: 'zab', event } as ReplicaEvent),
+      emit: (event) => step({ kind: 'zab', event } as ReplicaEvent),
     });
   }
 
   /**
-   * Listens for other members.
+   * Starts listening for other members.
    *
-   * @param remembered who belongs to the ensemble by what was on disk, agreed on or not
-   * @throws ServerError when it cannot
+   * @param remembered the latest membership on disk, committed or not
+   * @throws ServerError if it cannot listen
    */
   async start(journal: Journal, remembered: Membership | undefined): Promise<void> {
     this.#journal = journal;
     if (remembered !== undefined && remembered.version > this.#config.membership.version) {
-      this.#tellOfChange(remembered);
+      this.#warnIfOutdated(remembered);
       this.#peers.remember(remembered);
     }
     await this.#peers.listen();
   }
 
-  /** The links to other members. */
   get links(): readonly LinkFacts[] {
     return this.#peers.links;
   }
 
   /**
-   * Performs what comes before the entries: nothing of the same outbox may be seen by anybody before it is on disk. When
-   * it cannot be, nothing may be seen any more: the member is made anew from what is there.
+   * Persists the state that must be durable before any other part of the outbox takes effect. If that fails, it returns
+   * `false` and restarts the member, and the rest of the outbox must be discarded.
    */
-  keep({ membership, secret, zab }: Outbox): 'kept' | 'not_kept' {
+  persist({ membership, secret, zab }: Outbox): boolean {
     try {
       if (membership !== undefined) this.#reconfigured(membership);
       if (secret !== undefined) replaceSessionSecret(this.#dataDirectory, secret);
@@ -90,32 +91,32 @@ export class EnsembleDuties {
       const facts = { reason: messageOf(error), dataDirectory: this.#dataDirectory };
       this.#logger.error(
         { event: 'promise_unwritten', ...facts },
-        'cannot save epoch, secret or membership; restarting',
+        'cannot save the epoch, session secret or membership; restarting',
       );
       this.#restart();
-      return 'not_kept';
+      return false;
     }
     if (zab.truncate !== undefined) void this.#truncate(zab.truncate);
     if (zab.install !== undefined) void this.#install(zab.install);
-    return 'kept';
+    return true;
   }
 
-  /** Performs what goes to other members. */
+  /** Sends the Zab messages, and applies backpressure to the leader. */
   send(zab: ZabOutbox): void {
     this.#peers.perform(zab);
-    for (const note of zab.notes) this.#note(note);
+    for (const note of zab.notes) this.#log(note);
     if (zab.restart === 'needed') this.#restart();
     const backlogBytes = this.#journal?.backlogBytes ?? 0;
-    if (this.#reading === 'on' && backlogBytes > BACKLOG_BYTES_MAX) {
-      this.#reading = 'paused';
+    if (!this.#paused && backlogBytes > BACKLOG_BYTES_MAX) {
+      this.#paused = true;
       this.#peers.pause();
-    } else if (this.#reading === 'paused' && backlogBytes < BACKLOG_BYTES_MIN) {
-      this.#reading = 'on';
+    } else if (this.#paused && backlogBytes < BACKLOG_BYTES_MIN) {
+      this.#paused = false;
       this.#peers.resume();
     }
   }
 
-  /** Has the replica's agreement stepped in so many milliseconds, or before. */
+  /** Schedules a Zab timer event in at most `ms` milliseconds. */
   wakeIn(ms: number | undefined): void {
     if (ms === undefined) return;
     const atMs = performance.now() + ms;
@@ -133,16 +134,20 @@ export class EnsembleDuties {
     this.#peers.stop();
   }
 
-  /** What the tree says counts, whatever the server lines say, as soon as it is agreed on. */
-  #tellOfChange(remembered: Membership): void {
+  /** Warns that the stored membership, which takes precedence once committed, differs from the `server.N` lines. */
+  #warnIfOutdated(remembered: Membership): void {
     const { membership, dynamicConfigFile } = this.#config;
     if (sameMembers(membership, remembered)) return;
-    const facts = { configured: idsOf(membership), members: idsOf(remembered), version: versionText(remembered) };
+    const facts = {
+      configured: formatMembers(membership),
+      members: formatMembers(remembered),
+      version: versionText(remembered),
+    };
     const advice =
       dynamicConfigFile === undefined
-        ? 'update the configuration, or set a dynamicConfigFile, which is kept up to date'
+        ? 'update the configuration, or set dynamicConfigFile to keep it updated automatically'
         : 'updating the dynamicConfigFile';
-    const message = `the configuration lists other members than the ensemble has now; ${advice}`;
+    const message = `the configured members differ from the current ensemble; ${advice}`;
     this.#logger.warn({ event: 'configured_members_outdated', ...facts }, message);
   }
 
@@ -151,7 +156,7 @@ export class EnsembleDuties {
     this.#peers.reconfigured(membership);
     const isMember = membership.members.some((member) => member.id === id);
     if (!isMember) {
-      // It would not find itself in its file at its next start, and could not be taken back in.
+      // Do not rewrite the file: without its own line, the member could not start and be added again.
       return this.#logger.warn(
         { event: 'member_removed', version: versionText(membership) },
         'this member was removed from the ensemble; stop it, or add it again',
@@ -161,7 +166,7 @@ export class EnsembleDuties {
     try {
       writeDynamicConfig(dynamicConfigFile, membership);
     } catch (error) {
-      // The tree has it as well, and is newer than the file from now on.
+      // Not fatal: the membership is also stored in the tree, whose newer version takes precedence.
       const facts = { file: dynamicConfigFile, reason: messageOf(error), version: versionText(membership) };
       this.#logger.error(
         { event: 'dynamic_config_unwritten', ...facts },
@@ -174,7 +179,7 @@ export class EnsembleDuties {
     try {
       await this.#journal?.truncate(zxid);
     } catch (error) {
-      return this.#failed(error, 'cannot remove log entries that the leader does not have');
+      return this.#failed(error, 'cannot truncate the log to match the leader');
     }
     this.#step({ kind: 'zab', event: { kind: 'truncated' } });
   }
@@ -190,23 +195,23 @@ export class EnsembleDuties {
     this.#step({ kind: 'zab', event: { kind: 'installed' } });
   }
 
-  /** A member that cannot put its disk in order is made anew from what is there. */
+  /** Restarts the member from disk after a failed truncation or snapshot installation. */
   #failed(error: unknown, what: string): void {
     const fault: LogFault = { code: 'disk_failed', reason: messageOf(error) };
-    this.#logger.error({ event: 'synchronisation_failed', reason: fault.reason }, `${what}; restarting from the files`);
+    this.#logger.error({ event: 'synchronisation_failed', reason: fault.reason }, `${what}; restarting from disk`);
     this.#step({ kind: 'journal_failed', fault });
   }
 
-  #note({ level, message, facts }: ZabNote): void {
+  #log({ level, message, facts }: ZabNote): void {
     this.#logger[level]({ ...facts }, message);
   }
 }
 
-function idsOf({ members }: Membership): string {
+function formatMembers({ members }: Membership): string {
   return members.map(({ id, role }) => `${id}:${role}`).join(' ');
 }
 
-/** As in the file itself. */
+/** Hexadecimal, as in the dynamic configuration file. */
 function versionText({ version }: Membership): string {
   return version.toString(16);
 }

@@ -25,27 +25,27 @@ const WORDS = [
   'wchs',
 ] as const;
 
-/** The four-letter words that are understood. They arrive in place of the first frame; the answer is text. */
+/** A supported four-letter word. It arrives instead of the first frame, and its response is plain text. */
 type FourLetterWord = (typeof WORDS)[number];
 
-/** A word with the bytes that came with it. */
-export interface AskedWord {
+/** A four-letter word and its argument. */
+export interface WordRequest {
   readonly word: FourLetterWord;
-  /** What follows the word: the mask of `stmk`. */
+  /** The bytes after the word: the mask of `stmk`. */
   readonly argument: Buffer;
 }
 
-/** Words that a member without a place in its ensemble answers all the same, as ZooKeeper does. */
-const alwaysAnswered: ReadonlySet<FourLetterWord> = new Set(['envi', 'gtmk', 'isro', 'ruok', 'stmk']);
+/** As in ZooKeeper, these words work without a quorum. */
+const AVAILABLE_WITHOUT_QUORUM: ReadonlySet<FourLetterWord> = new Set(['envi', 'gtmk', 'isro', 'ruok', 'stmk']);
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n';
 const WORD_BYTES = 4;
 const MASK_BYTES = 8;
 
 /**
- * The word that the first bytes of a connection spell; `none` when they are a frame's length, `more` when they are not
- * enough to tell.
+ * Parses the first bytes of a connection. Returns `none` if they are not a four-letter word, or `more` if more bytes
+ * are needed.
  */
-export function fourLetterWord(bytes: Buffer): AskedWord | 'more' | 'none' {
+export function fourLetterWord(bytes: Buffer): WordRequest | 'more' | 'none' {
   if (bytes.length < WORD_BYTES) return 'more';
   const text = bytes.toString('latin1', 0, WORD_BYTES);
   const word = WORDS.find((known) => known === text);
@@ -55,8 +55,8 @@ export function fourLetterWord(bytes: Buffer): AskedWord | 'more' | 'none' {
 }
 
 /**
- * Whether a word is answered. Two are whatever the whitelist says, as in ZooKeeper (FourLetterCommands.isEnabled): `srvr`
- * is how scripts ask for the state, and `isro` how clients look for a server that takes writes.
+ * Whether a word is enabled. As in ZooKeeper's `FourLetterCommands.isEnabled`, two bypass the whitelist: `srvr`, which
+ * status scripts use, and in read-only mode `isro`, which clients use to find a writable server.
  */
 function isAllowed(word: FourLetterWord, { fourLetterWords, ensemble }: AnswerRules): boolean {
   if (word === 'srvr' || fourLetterWords === 'all' || fourLetterWords.has(word)) return true;
@@ -65,14 +65,14 @@ function isAllowed(word: FourLetterWord, { fourLetterWords, ensemble }: AnswerRu
 
 type AnswerRules = Pick<CoordinatorConfig, 'fourLetterWords' | 'ensemble'>;
 
-/** The answer to a word, or that it is not allowed. */
+/** Returns the response to a word. The texts match ZooKeeper's, because tools parse them. */
 export async function answer(
-  { word, argument }: AskedWord,
+  { word, argument }: WordRequest,
   report: CoordinatorReport,
   rules: AnswerRules,
 ): Promise<string> {
   if (!isAllowed(word, rules)) return `${word} is not executed because it is not in the whitelist.\n`;
-  if (!report.isServing && !alwaysAnswered.has(word)) return NOT_SERVING;
+  if (!report.isServing && !AVAILABLE_WITHOUT_QUORUM.has(word)) return NOT_SERVING;
   return word === 'stmk' ? setTraceMask(report, argument) : compose(word, report);
 }
 
@@ -87,13 +87,13 @@ function compose(word: Exclude<FourLetterWord, 'stmk'>, report: CoordinatorRepor
     case 'srvr':
       return server(report, []);
     case 'stat':
-      return server(report, ['Clients:', ...report.connections().map(briefly), '']);
+      return server(report, ['Clients:', ...report.connections().map(formatBrief), '']);
     case 'mntr':
       return monitor(report);
     case 'conf':
       return configuration(report);
     case 'cons':
-      return `${report.connections().map(fully).join('\n')}\n\n`;
+      return `${report.connections().map(formatFull).join('\n')}\n\n`;
     case 'dirs':
       return directories(report);
     case 'envi':
@@ -104,7 +104,7 @@ function compose(word: Exclude<FourLetterWord, 'stmk'>, report: CoordinatorRepor
     case 'dump':
       return dump(report);
     case 'hash':
-      // ZooKeeper lists digests of the tree here, when it is told to make them; there are none.
+      // ZooKeeper lists tree digests here. Reeve does not compute them.
       return '';
     case 'wchs':
       return watchSummary(report);
@@ -123,7 +123,7 @@ function compose(word: Exclude<FourLetterWord, 'stmk'>, report: CoordinatorRepor
   }
 }
 
-/** `null` is what ZooKeeper says while it serves nobody. */
+/** ZooKeeper responds with `null` while it is not serving. */
 function readOnly(report: CoordinatorReport): string {
   if (!report.isServing) return 'null';
   return report.isReadOnly ? 'ro' : 'rw';
@@ -134,24 +134,24 @@ function setTraceMask(report: CoordinatorReport, argument: Buffer): string {
   return String(report.traceMask);
 }
 
-/** A session id as ZooKeeper prints it: without leading zeros. */
+/** Formats a session id as ZooKeeper does, without leading zeros. */
 function hexId(id: SessionId): string {
   return `0x${id.replace(/^0+(?=.)/, '')}`;
 }
 
-function briefly(connection: ConnectionReport): string {
-  return `${inBrief(connection)})`;
+function formatBrief(connection: ConnectionReport): string {
+  return `${formatPrefix(connection)})`;
 }
 
-function inBrief({ address, port, interest, waiting, received, sent }: ConnectionReport): string {
+function formatPrefix({ address, port, interest, waiting, received, sent }: ConnectionReport): string {
   return ` /${address}:${port}[${interest}](queued=${waiting},recved=${received},sent=${sent}`;
 }
 
-function fully(connection: ConnectionReport): string {
-  if (connection.session === NO_SESSION) return briefly(connection);
+function formatFull(connection: ConnectionReport): string {
+  if (connection.session === NO_SESSION) return formatBrief(connection);
   const { latencyMs, lastXid } = connection;
   const parts = [
-    inBrief(connection),
+    formatPrefix(connection),
     `sid=${hexId(connection.session)}`,
     `lop=${connection.lastOperation}`,
     `est=${connection.sinceMs}`,
@@ -167,7 +167,7 @@ function fully(connection: ConnectionReport): string {
   return `${parts.join(',')})`;
 }
 
-/** As Java prints a double: what reads such answers may look for the point. */
+/** Formats a double as Java does, because parsers may expect the decimal point. */
 function decimal(value: number): string {
   const rounded = Number(value.toFixed(4));
   return Number.isInteger(rounded) ? `${rounded}.0` : String(rounded);
@@ -244,7 +244,7 @@ function dump(report: CoordinatorReport): string {
     'SessionTracker dump:',
     `Session Sets (${expiries.length})/(${sessions}):`,
     ...expiries.flatMap(([ms, ids]) => [
-      `${ids.length} expire at ${asJava(ms)}:`,
+      `${ids.length} expire at ${formatJavaDate(ms)}:`,
       ...ids.map((id) => `\t${hexId(id)}`),
     ]),
     'ephemeral nodes dump:',
@@ -256,8 +256,8 @@ function dump(report: CoordinatorReport): string {
   ]);
 }
 
-/** A moment as Java prints a Date, such as `Fri Nov 20 19:10:17 UTC 2026`. */
-function asJava(ms: number): string {
+/** Formats a timestamp like Java's `Date.toString`, such as `Fri Nov 20 19:10:17 UTC 2026`. */
+function formatJavaDate(ms: number): string {
   const [day, date, month, year, time] = new Date(ms).toUTCString().replace(',', '').split(' ');
   return `${day} ${month} ${date} ${time} UTC ${year}`;
 }

@@ -1,20 +1,20 @@
-import { type KeyRow, oneOf, text, trueOrFalse, whole } from './key-row.ts';
+import { integer, type KeySpec, oneOf, text, trueOrFalse } from './key-row.ts';
 
 const INT_MIN = -0x80000000;
 const INT_MAX = 0x7fffffff;
-const number = whole('', INT_MIN, INT_MAX);
-const count = whole('', 0, INT_MAX);
-const positive = whole('', 1, INT_MAX);
-const ticks = whole('ticks', 1, INT_MAX);
-const ms = whole('milliseconds', -1, INT_MAX);
-const className = text('must be the name of a class');
+const number = integer('', INT_MIN, INT_MAX);
+const count = integer('', 0, INT_MAX);
+const positive = integer('', 1, INT_MAX);
+const ticks = integer('ticks', 1, INT_MAX);
+const ms = integer('milliseconds', -1, INT_MAX);
+const className = text('must be a Java class name');
 
-/** Between members of an ensemble that is built otherwise. */
+/** Tuning of ZooKeeper's quorum protocol. */
 const ensemble = {
   connectToLearnerMasterLimit: ticks,
   syncEnabled: trueOrFalse,
   'observer.syncEnabled': trueOrFalse,
-  observerMasterPort: whole('', 0, 65_535),
+  observerMasterPort: integer('', 0, 65_535),
   'observer.reconnectDelayMs': ms,
   'observer.election.DelayMs': ms,
   quorumCnxnTimeoutMs: ms,
@@ -42,13 +42,13 @@ const ensemble = {
   enableEagerACLCheck: trueOrFalse,
   'messageTracker.BufferSize': positive,
   'messageTracker.Enabled': trueOrFalse,
-  // A server alone opens global sessions whatever these say, in ZooKeeper too.
+  // A standalone ZooKeeper server ignores these too.
   localSessionsEnabled: trueOrFalse,
   localSessionsUpgradingEnabled: trueOrFalse,
-} as const satisfies Record<string, KeyRow<unknown>>;
+} as const satisfies Record<string, KeySpec<unknown>>;
 
-/** Threads, queues and caches of a server that is built otherwise. */
-const works = {
+/** ZooKeeper's threads, queues and caches. */
+const internals = {
   'nio.numSelectorThreads': positive,
   'nio.numWorkerThreads': count,
   'nio.directBufferBytes': count,
@@ -73,11 +73,11 @@ const works = {
   'jvm.pause.warn-threshold.ms': ms,
   'jvm.pause.sleep.time.ms': ms,
   'jvm.pause.monitor': trueOrFalse,
-  // Connections are kept alive anyway, so that the dead are found.
+  // TCP keep-alive is always on.
   clientTcpKeepAlive: trueOrFalse,
-} as const satisfies Record<string, KeyRow<unknown>>;
+} as const satisfies Record<string, KeySpec<unknown>>;
 
-/** The log and its batches: it syncs as soon as it can, everything that has come by then at once. */
+/** Log batching. Reeve syncs as soon as possible, with all entries that have arrived. */
 const storage = {
   flushDelay: ms,
   maxWriteQueuePollTime: ms,
@@ -85,15 +85,15 @@ const storage = {
   preAllocEnabled: trueOrFalse,
   snapSizeLimitInKb: number,
   'digest.enabled': trueOrFalse,
-  'snapshot.compression.method': oneOf(['', 'gz', 'snappy'], 'must be gz, snappy or nothing'),
+  'snapshot.compression.method': oneOf(['', 'gz', 'snappy'], 'must be gz, snappy or empty'),
   'snapshot.trust.empty': trueOrFalse,
   emulate353TTLNodes: trueOrFalse,
   'jute.maxbuffer.extrasize': count,
   'znode.container.maxPerMinute': positive,
-} as const satisfies Record<string, KeyRow<unknown>>;
+} as const satisfies Record<string, KeySpec<unknown>>;
 
-/** What waits is bounded here without them, and goes with its connection. */
-const waiting = {
+/** Request throttling. Reeve's queues are always bounded, and are dropped with their connection. */
+const throttling = {
   requestThrottleStallTime: ms,
   request_throttle_stall_time: ms,
   requestThrottleDropStale: trueOrFalse,
@@ -105,22 +105,22 @@ const waiting = {
   'request_throttler.shutdownTimeout': ms,
   largeRequestMaxBytes: positive,
   largeRequestThreshold: number,
-} as const satisfies Record<string, KeyRow<unknown>>;
+} as const satisfies Record<string, KeySpec<unknown>>;
 
-/** Names that ZooKeeper's guide gives, and that do nothing in a zoo.cfg of its own, or not without others. */
-const namesOnly = {
+/** Keys from ZooKeeper's guide that have no effect on their own in ZooKeeper's zoo.cfg either. */
+const documentedOnly = {
   authProvider: className,
-  ensembleAuthName: text('must be names with commas between them'),
+  ensembleAuthName: text('must be a comma-separated list of names'),
   'outstandingHandshake.limit': number,
   'fips-mode': trueOrFalse,
   'kerberos.canonicalizeHostNames': trueOrFalse,
-} as const satisfies Record<string, KeyRow<unknown>>;
+} as const satisfies Record<string, KeySpec<unknown>>;
 
-/** Keys that are right in a zoo.cfg and make no difference here; their values must be right all the same. */
-export const idleKeys: Readonly<Record<string, KeyRow<unknown>>> = {
+/** Valid zoo.cfg keys that have no effect in Reeve. Their values are still validated. */
+export const ignoredKeys: Readonly<Record<string, KeySpec<unknown>>> = {
   ...ensemble,
-  ...works,
+  ...internals,
   ...storage,
-  ...waiting,
-  ...namesOnly,
+  ...throttling,
+  ...documentedOnly,
 };

@@ -1,5 +1,5 @@
-/** A replica with sockets and a journal: `createServer(config)` starts a coordinator. */
-export type { AgreementReport, ObserverReport, PlacedMember } from './agreement-report.ts';
+/** The coordinator server: a replica with sockets and a journal. Start it with `createServer(config)`. */
+export type { MemberInfo, ObserverReport, QuorumReport } from './agreement-report.ts';
 export type { AuditRecord } from './audit-record.ts';
 export {
   ADMIN_DEFAULTS,
@@ -11,11 +11,10 @@ export {
 } from './config.ts';
 export { ConfigError, type ConfigFacts, type ConfigProblem } from './config-error.ts';
 export { type Coordinator, type CoordinatorOptions, createServer } from './coordinator.ts';
-export * from './deprecated.ts';
 export { type MonitorValue, monitorLines } from './monitor-value.ts';
 export type { EnsembleConfig, PeerSecurityConfig, PeerTlsConfig } from './peers/ensemble-config.ts';
 export type { LinkFacts } from './peers/link-traffic.ts';
-export type { Place } from './peers/place.ts';
+export type { MemberAddress } from './peers/place.ts';
 export {
   type ConfigurationReport,
   type ConnectionReport,
@@ -33,5 +32,5 @@ export {
   type TlsConfig,
 } from './security/security-config.ts';
 export { SecurityError, type SecurityFacts } from './security/security-error.ts';
-export { type ListenPlace, ServerError, type ServerFacts } from './server-error.ts';
-export { type BesideZooCfg, type ConfigWarning, parseZooCfg, type ZooCfg } from './zoo-cfg.ts';
+export { type ListenAddress, ServerError, type ServerFacts } from './server-error.ts';
+export { type ConfigWarning, parseZooCfg, type ZooCfg, type ZooCfgOptions } from './zoo-cfg.ts';

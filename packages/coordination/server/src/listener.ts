@@ -3,30 +3,29 @@ import { setTimeout } from '@reeve/base/timers';
 import type { Admission } from './admission.ts';
 import type { CoordinatorConfig } from './config.ts';
 import type { RateLimitedLog } from './rate-limited-log.ts';
-import type { TlsGate } from './security/tls-gate.ts';
-import { type ListenPlace, ServerError } from './server-error.ts';
+import type { TlsAcceptor } from './security/tls-gate.ts';
+import { type ListenAddress, ServerError } from './server-error.ts';
 
-/** How a handshake of TLS begins; nothing of the client protocol begins so. */
+/** The first byte of a TLS handshake. No client protocol frame starts with it. */
 const TLS_HANDSHAKE = 0x16;
 
-/** A client that may speak. */
+/** An accepted client, after any TLS handshake. */
 export interface Accepted {
   readonly socket: Socket;
-  /** Subject of the certificate that it proved to own. */
+  /** The subject of its verified certificate. */
   readonly x509: string | undefined;
 }
 
-/** What a listener works with. */
-export interface ListenerParts {
+export interface ListenerOptions {
   readonly config: CoordinatorConfig;
-  readonly complaints: RateLimitedLog;
+  readonly throttledLog: RateLimitedLog;
   readonly admission: Admission;
-  /** Where TLS begins; there where it is served. */
-  readonly gate: TlsGate | undefined;
+  /** Undefined if TLS is disabled. */
+  readonly acceptor: TlsAcceptor | undefined;
   readonly accept: (client: Accepted) => void;
 }
 
-/** Where a coordinator listens; `undefined` where it does not. */
+/** The bound client ports. A disabled port is `undefined`. */
 export interface Ports {
   readonly port: number | undefined;
   readonly securePort: number | undefined;
@@ -34,21 +33,21 @@ export interface Ports {
 
 /** Accepts clients on all ports. */
 export class Listener {
-  readonly #parts: ListenerParts;
+  readonly #options: ListenerOptions;
   readonly #servers: Server[] = [];
 
-  constructor(parts: ListenerParts) {
-    this.#parts = parts;
+  constructor(options: ListenerOptions) {
+    this.#options = options;
   }
 
   /**
-   * Begins to listen, and says on which ports.
+   * Starts listening and returns the bound ports.
    *
    * @throws ServerError
    */
   async listen(): Promise<Ports> {
-    const { host, port, secureHost, securePort, portUnification } = this.#parts.config;
-    const first = portUnification === 'plain' ? this.#plain : this.#either;
+    const { host, port, secureHost, securePort, portUnification } = this.#options.config;
+    const first = portUnification === 'plain' ? this.#plain : this.#detectProtocol;
     try {
       return {
         port: port === 'none' ? undefined : await this.#open({ host, port, setting: 'clientPort' }, first),
@@ -63,48 +62,48 @@ export class Listener {
     }
   }
 
-  /** Accepts nobody any more. Those that are connected stay. */
+  /** Stops accepting connections. Existing ones stay open. */
   stop(): void {
     for (const server of this.#servers) server.close();
-    this.#parts.gate?.stop();
+    this.#options.acceptor?.stop();
   }
 
-  readonly #plain = (socket: Socket): void => this.#parts.accept({ socket, x509: undefined });
+  readonly #plain = (socket: Socket): void => this.#options.accept({ socket, x509: undefined });
 
-  readonly #secure = (socket: Socket): void => this.#parts.gate?.take(socket);
+  readonly #secure = (socket: Socket): void => this.#options.acceptor?.take(socket);
 
-  /** Looks at the first byte. */
-  readonly #either = (socket: Socket): void => {
-    const giveUp = () => socket.destroy();
-    const impatient = setTimeout(giveUp, this.#parts.config.tls?.handshakeMs ?? 0);
-    socket.on('error', giveUp);
-    socket.once('close', () => clearTimeout(impatient));
+  /** Port unification: detects TLS from the first byte. */
+  readonly #detectProtocol = (socket: Socket): void => {
+    const abort = () => socket.destroy();
+    const timer = setTimeout(abort, this.#options.config.tls?.handshakeMs ?? 0);
+    socket.on('error', abort);
+    socket.once('close', () => clearTimeout(timer));
     socket.once('readable', () => {
       const bytes: Buffer | null = socket.read();
       if (bytes === null) return;
-      clearTimeout(impatient);
-      socket.off('error', giveUp);
+      clearTimeout(timer);
+      socket.off('error', abort);
       socket.unshift(bytes);
       if (bytes[0] === TLS_HANDSHAKE) this.#secure(socket);
       else this.#plain(socket);
     });
   };
 
-  #open(place: ListenPlace, take: (socket: Socket) => void): Promise<number> {
-    const { admission, complaints } = this.#parts;
+  #open(place: ListenAddress, take: (socket: Socket) => void): Promise<number> {
+    const { admission, throttledLog } = this.#options;
     const server = createServer({ noDelay: true, keepAlive: true }, (socket) => {
       if (admission.admits(socket)) take(socket);
     });
     this.#servers.push(server);
     const { host, port } = place;
-    const backlog = this.#parts.config.unacceptedConnectionsMax;
+    const backlog = this.#options.config.unacceptedConnectionsMax;
     return new Promise((resolve, reject) => {
       server.once('error', (error) => reject(ServerError.ofListen(error, place)));
       server.listen({ port, backlog, ...(host === '*' ? {} : { host }) }, () => {
         const address = server.address();
         server.removeAllListeners('error');
         server.on('error', ({ message: reason }) => {
-          complaints.warn(
+          throttledLog.warn(
             { event: 'client_accept_failed', reason },
             'cannot accept a connection; others are not affected',
           );

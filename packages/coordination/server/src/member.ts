@@ -5,115 +5,114 @@ import type { AuditNote, ConnectionId, QuotaNote, Replica, ReplicaEvent, Session
 import { ByteBudget } from './byte-budget.ts';
 import type { ClientConnection, ConnectionHost, HeldFrame } from './client-connection.ts';
 import type { CoordinatorConfig } from './config.ts';
-import { ConnectThrottle, handshakeOf } from './connect-throttle.ts';
+import { ConnectThrottle, classifyHandshake } from './connect-throttle.ts';
 import type { TraceMask } from './coordinator-facts.ts';
-import { EnsembleDuties } from './ensemble-duties.ts';
-import { type AskedWord, answer } from './four-letter-words.ts';
+import { EnsembleIo } from './ensemble-duties.ts';
+import { answer, type WordRequest } from './four-letter-words.ts';
 import type { Ports } from './listener.ts';
 import { RateLimitedLog } from './rate-limited-log.ts';
 import { CoordinatorReport } from './report.ts';
 import type { StorageStatistics } from './storage-statistics.ts';
 import { Totals } from './traffic.ts';
 
-/** Reply bytes of one connection in one turn above which its next requests wait for a later one. */
+/** Above this many response bytes in one turn, a connection's further requests are deferred. */
 const REPLY_BYTES_PER_TURN = 1024 * 1024;
-/** Log bytes waiting for the disk above which every request waits. */
+/** Above this many unwritten log bytes, all requests are deferred. */
 const BACKLOG_BYTES_MAX = 32 * 1024 * 1024;
-/** How long requests are taken in one turn; then answers go out, and others have theirs taken. */
+/** Maximum time spent on requests in one turn, so that responses go out and other connections get served. */
 const TURN_MS_MAX = 20;
-/** What halves of frames take together, and what clients have not read, before the slowest is given up, bytes. */
+/** Shared budgets for partial frames and unsent output. When one is exceeded, the slowest client is disconnected. */
 const HALF_FRAME_BYTES_MAX = 256 * 1024 * 1024;
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
-/** How often in a tick the replica is told that time passed. */
+/** How many tick events the replica receives per `tickTime`. */
 const STEPS_PER_TICK = 4;
-/** So many short frames in a row share a reading of the clock, which takes 40 ns where a get takes 700. */
-const FRAMES_PER_READING = 8;
+/** This many consecutive short frames share one clock read, which costs 40 ns against 700 ns for a `getData`. */
+const FRAMES_PER_CLOCK_READ = 8;
 const SHORT_FRAME_BYTES_MAX = 1024;
-/** How long a client may take for its first frame. */
+/** Timeout for a client's first frame, in ticks. */
 const HANDSHAKE_TICKS_MAX = 5;
-/** How long stopping waits for the disk, and then for clients to read their last bytes. */
+/** How long `stop` waits for the disk, and then for clients to read their last responses. */
 const STOP_MS_MAX = 10_000;
-const GOODBYE_MS_MAX = 1_000;
-/** ZooKeeper's (ZooTrace). */
+const DRAIN_MS_MAX = 1_000;
+/** ZooKeeper's default (`ZooTrace`). */
 const TRACE_MASK_AT_START = 306;
 
-/** What a member is made of. */
-export interface MemberParts {
+export interface MemberOptions {
   readonly config: CoordinatorConfig;
   readonly replica: Replica;
   readonly logger: Logger;
   readonly storage: StorageStatistics;
-  /** Takes what the replica notes when its audit is on. */
+  /** Receives the replica's audit notes, if auditing is enabled. */
   readonly audit: ((note: AuditNote) => void) | undefined;
-  /** Has the member made anew from its disk. */
+  /** Restarts the member from disk. */
   readonly restart: () => void;
 }
 
 /**
- * The loop around a replica: steps whatever happens, and performs the outbox once per turn of the event loop, so that
- * everything that arrives in one turn shares one sync and one write per socket.
+ * The I/O loop around a replica. It feeds the replica events and performs its outbox once per event loop iteration (a
+ * turn), so that all requests of a turn share one fsync and one write per socket.
  */
 export class Member implements LogListener, ConnectionHost {
   readonly logger: Logger;
-  readonly complaints: RateLimitedLog;
+  readonly throttledLog: RateLimitedLog;
   readonly frameBytesMax: number;
   readonly totals = new Totals();
-  /** Where clients connect. */
+  /** The bound client ports. */
   ports: Ports = { port: undefined, securePort: undefined };
   readonly #config: CoordinatorConfig;
   readonly #replica: Replica;
   readonly #connections = new Map<ConnectionId, ClientConnection>();
-  /** Connections whose next frame waits for a later turn. */
-  readonly #waiting = new Set<ConnectionId>();
-  readonly #halves: ByteBudget<ClientConnection>;
+  /** Connections whose next frame is deferred to a later turn. */
+  readonly #deferred = new Set<ConnectionId>();
+  readonly #partialFrames: ByteBudget<ClientConnection>;
   readonly #unread = new ByteBudget<ClientConnection>(UNREAD_BYTES_MAX);
   readonly #perform = () => this.#turn();
   readonly #startedMs = Date.now();
   readonly #storage: StorageStatistics;
-  readonly #audit: MemberParts['audit'];
+  readonly #audit: MemberOptions['audit'];
   readonly #trace: TraceMask = { value: TRACE_MASK_AT_START };
   readonly #throttle: ConnectThrottle | undefined;
-  /** What it does for the ensemble, unless it is alone. */
-  readonly #duties: EnsembleDuties | undefined;
+  /** Undefined for a standalone server. */
+  readonly #ensembleIo: EnsembleIo | undefined;
   #journal: Journal | undefined;
-  /** Nothing is performed any more when it is broken. */
-  #word: 'kept' | 'broken' = 'kept';
+  /** Set when required state could not be persisted. No further outbox is performed. */
+  #persistFailed = false;
   #turnDue = false;
-  /** When the first step of this turn was, and the last one, milliseconds since the epoch. */
+  /** The times of the first and the latest step of this turn, in milliseconds since the epoch. */
   #turnBegunMs = 0;
   #stepMs = 0;
-  /** Frames since one read the clock. */
+  /** Frames since the last clock read. */
   #frames = 0;
   #ticking: NodeJS.Timeout | undefined;
 
-  constructor({ config, replica, logger, storage, audit, restart }: MemberParts) {
+  constructor({ config, replica, logger, storage, audit, restart }: MemberOptions) {
     this.#config = config;
     this.#replica = replica;
     this.#storage = storage;
     this.#audit = audit;
     this.logger = logger;
-    this.complaints = new RateLimitedLog(logger);
+    this.throttledLog = new RateLimitedLog(logger);
     this.frameBytesMax = config.frameBytesMax;
-    this.#halves = new ByteBudget(Math.max(HALF_FRAME_BYTES_MAX, config.frameBytesMax * 2));
+    this.#partialFrames = new ByteBudget(Math.max(HALF_FRAME_BYTES_MAX, config.frameBytesMax * 2));
     const { dataDirectory, ensemble } = config;
     if (ensemble !== undefined) {
       const step = (event: ReplicaEvent) => this.#step(event);
-      this.#duties = new EnsembleDuties({ config: ensemble, dataDirectory, logger, step, restart });
+      this.#ensembleIo = new EnsembleIo({ config: ensemble, dataDirectory, logger, step, restart });
     }
     const { connectThrottle: throttle } = config;
     if (throttle !== undefined) this.#throttle = new ConnectThrottle(throttle, performance.now(), Math.random);
   }
 
   /**
-   * Begins, with what the journal gave back.
+   * Starts the member after recovery.
    *
-   * @throws ServerError when it cannot listen for other members
+   * @throws ServerError if it cannot listen for other members
    */
   async start(journal: Journal): Promise<void> {
     this.#journal = journal;
     const now = Date.now();
     const remembered = this.#replica.start(now);
-    await this.#duties?.start(journal, remembered);
+    await this.#ensembleIo?.start(journal, remembered);
     this.#turnSoon(now);
     this.#ticking = setInterval(() => this.#tick(), Math.max(1, this.#config.tickMs / STEPS_PER_TICK));
   }
@@ -129,7 +128,7 @@ export class Member implements LogListener, ConnectionHost {
   }
 
   frame(connection: ConnectionId, bytes: Buffer, start: number, end: number): void {
-    const isRecent = this.#turnDue && this.#frames < FRAMES_PER_READING && end - start <= SHORT_FRAME_BYTES_MAX;
+    const isRecent = this.#turnDue && this.#frames < FRAMES_PER_CLOCK_READ && end - start <= SHORT_FRAME_BYTES_MAX;
     this.#frames = isRecent ? this.#frames + 1 : 1;
     this.#step({ kind: 'frame', connection, bytes, start, end }, isRecent ? this.#stepMs : Date.now());
   }
@@ -140,50 +139,50 @@ export class Member implements LogListener, ConnectionHost {
     this.#step({ kind, connection, bytes, start, end });
   }
 
-  handshake(bytes: Buffer): 'goes_on' | 'throttled' | 'unknown' {
-    if (this.#throttle === undefined) return 'goes_on';
-    const kind = handshakeOf(bytes);
+  handshake(bytes: Buffer): 'admitted' | 'throttled' | 'unknown' {
+    if (this.#throttle === undefined) return 'admitted';
+    const kind = classifyHandshake(bytes);
     if (kind === 'unknown') return 'unknown';
-    if (this.#throttle.admits(kind, performance.now())) return 'goes_on';
+    if (this.#throttle.admits(kind, performance.now())) return 'admitted';
     this.totals.connectionsRejected += 1;
     return 'throttled';
   }
 
-  answer(word: AskedWord): Promise<string> {
+  answer(word: WordRequest): Promise<string> {
     return answer(word, this.report(), this.#config);
   }
 
   mustWait(connection: ConnectionId): boolean {
     const replies = this.#replica.outbox.replies.get(connection);
-    const mayGoOn =
+    const canProceed =
       this.#stepMs - this.#turnBegunMs < TURN_MS_MAX &&
       (replies === undefined || replies.length < REPLY_BYTES_PER_TURN) &&
       !this.#replica.congested(connection) &&
       (this.#journal?.backlogBytes ?? 0) < BACKLOG_BYTES_MAX;
-    if (!mayGoOn) this.#waiting.add(connection);
-    return !mayGoOn;
+    if (!canProceed) this.#deferred.add(connection);
+    return !canProceed;
   }
 
-  goOn(connection: ConnectionId): void {
+  resumeStalled(connection: ConnectionId): void {
     if (this.#replica.stalled(connection)) this.#step({ kind: 'resumed', connection });
   }
 
-  heldHalf(connection: ClientConnection, bytes: number): void {
-    if (bytes === 0) return this.#halves.release(connection);
-    this.#halves.hold(connection, bytes)?.giveUp('too many clients have begun large frames and not ended them');
+  trackPartialFrame(connection: ClientConnection, bytes: number): void {
+    if (bytes === 0) return this.#partialFrames.release(connection);
+    this.#partialFrames.hold(connection, bytes)?.evict('incomplete requests of all clients exceed the memory budget');
   }
 
-  leftUnread(connection: ClientConnection, bytes: number): void {
+  trackUnsentOutput(connection: ClientConnection, bytes: number): void {
     if (bytes === 0) return this.#unread.release(connection);
-    this.#unread.hold(connection, bytes)?.giveUp('too many clients do not read what they asked for');
+    this.#unread.hold(connection, bytes)?.evict('unread responses of all clients exceed the memory budget');
   }
 
   closed(connection: ClientConnection): void {
-    this.#halves.release(connection);
+    this.#partialFrames.release(connection);
     this.#unread.release(connection);
     this.totals.connectionsDropped += 1;
     this.#connections.delete(connection.id);
-    this.#waiting.delete(connection.id);
+    this.#deferred.delete(connection.id);
     if (connection.isOpen) this.#step({ kind: 'closed', connection: connection.id });
   }
 
@@ -192,7 +191,7 @@ export class Member implements LogListener, ConnectionHost {
   }
 
   failed(fault: LogFault): void {
-    // What was to be appended in this turn shares the fate of what was being written.
+    // Entries queued in this turn fail along with the batch that was being written.
     this.#replica.outbox.entries.length = 0;
     this.#step({ kind: 'journal_failed', fault });
   }
@@ -201,7 +200,7 @@ export class Member implements LogListener, ConnectionHost {
     this.#step({ kind: 'journal_recovered' });
   }
 
-  /** What there is to say at this moment. */
+  /** Captures the current state and statistics. */
   report(): CoordinatorReport {
     const status = this.#replica.status();
     const statuses = new Map([...status.eachConnection()].map((one) => [one.id, one] as const));
@@ -219,16 +218,16 @@ export class Member implements LogListener, ConnectionHost {
       storage: this.#storage,
       status,
       connections,
-      links: this.#duties?.links ?? [],
+      links: this.#ensembleIo?.links ?? [],
       backlogBytes: this.#journal?.backlogBytes ?? 0,
       trace: this.#trace,
     });
   }
 
-  /** Answers what has been asked, then lets everyone go. Nobody may be added any more. */
+  /** Completes pending requests, then closes all connections. The listeners must already be closed. */
   async stop(): Promise<void> {
     clearInterval(this.#ticking);
-    this.#duties?.stop();
+    this.#ensembleIo?.stop();
     for (const connection of this.#connections.values()) connection.pause();
     this.#turn();
     await withDeadline(this.#journal?.close(), STOP_MS_MAX);
@@ -236,7 +235,7 @@ export class Member implements LogListener, ConnectionHost {
     this.#journal = undefined;
     const open = [...this.#connections.values()];
     for (const connection of open) connection.end();
-    await withDeadline(Promise.all(open.map(({ gone }) => gone)), GOODBYE_MS_MAX);
+    await withDeadline(Promise.all(open.map(({ gone }) => gone)), DRAIN_MS_MAX);
     for (const connection of open) connection.destroy();
   }
 
@@ -253,35 +252,35 @@ export class Member implements LogListener, ConnectionHost {
     setImmediate(this.#perform);
   }
 
-  /** Performs the outbox, in the order that its type lays down. */
+  /** Performs the outbox, in the order that `Outbox` specifies. */
   #turn(): void {
     this.#turnDue = false;
     this.#turnBegunMs = this.#stepMs;
     const { outbox } = this.#replica;
     const journal = this.#journal;
-    if (journal === undefined || this.#word === 'broken') return;
-    const duties = this.#duties;
-    if (duties?.keep(outbox) === 'not_kept') {
-      this.#word = 'broken';
+    if (journal === undefined || this.#persistFailed) return;
+    const ensembleIo = this.#ensembleIo;
+    if (ensembleIo?.persist(outbox) === false) {
+      this.#persistFailed = true;
       return;
     }
     if (outbox.entries.length > 0) journal.append(outbox.entries);
-    duties?.send(outbox.zab);
+    ensembleIo?.send(outbox.zab);
     for (const [id, writer] of outbox.replies) {
-      if (this.#connections.get(id)?.send(writer.view()) !== 'under_way') outbox.reuse(writer);
+      if (this.#connections.get(id)?.send(writer.view()) !== 'pending') outbox.reuse(writer);
     }
     for (const id of outbox.closing) this.#connections.get(id)?.end();
-    for (const id of outbox.stalled) this.#waiting.add(id);
+    for (const id of outbox.stalled) this.#deferred.add(id);
     for (const note of outbox.notes) this.#note(note);
     for (const note of outbox.audit) this.#audit?.(note);
     outbox.clear();
-    duties?.wakeIn(this.#replica.wakeInMs);
+    ensembleIo?.wakeIn(this.#replica.wakeInMs);
     if (journal.snapshotDue && this.#replica.isSettled) void journal.snapshot(this.#replica.snapshot());
-    if (this.#waiting.size > 0) this.#wake();
+    if (this.#deferred.size > 0) this.#wake();
   }
 
   #note(note: SessionNote | QuotaNote): void {
-    if (note.kind === 'beyond_quota') return this.#noteExcess(note.excess);
+    if (note.kind === 'beyond_quota') return this.#logQuotaExcess(note.excess);
     const { kind, session, connection: id } = note;
     if (kind === 'expired') this.totals.sessionsExpired += 1;
     else if (kind === 'denied') this.totals.authFailures += 1;
@@ -289,28 +288,28 @@ export class Member implements LogListener, ConnectionHost {
     const client = connection === undefined ? undefined : `${connection.address}:${connection.port}`;
     const facts = { session: `0x${session}`, client };
     if (kind === 'over_watched') {
-      const message = 'watch limit exceeded; closed the client with the most watches';
-      this.complaints.warn({ event: 'watch_limit_exceeded', ...facts }, message);
+      const message = 'watch limit exceeded; disconnected the client with the most watches';
+      this.throttledLog.warn({ event: 'watch_limit_exceeded', ...facts }, message);
     } else if (kind === 'denied') {
-      this.complaints.warn(
+      this.throttledLog.warn(
         { event: 'client_auth_failed', ...facts },
         'client failed to authenticate; connection closed',
       );
     } else this.logger.debug(facts, `session ${kind}`);
   }
 
-  /** The replica tells of one such write a second at most. */
-  #noteExcess(excess: QuotaNote['excess']): void {
+  /** The replica reports at most one quota violation per second. */
+  #logQuotaExcess(excess: QuotaNote['excess']): void {
     if (excess.limit === 'soft')
       this.logger.warn({ event: 'soft_quota_exceeded', ...excess }, 'soft quota exceeded; write accepted');
-    else this.logger.warn({ event: 'hard_quota_exceeded', ...excess }, 'hard quota exceeded; write refused');
+    else this.logger.warn({ event: 'hard_quota_exceeded', ...excess }, 'hard quota exceeded; write rejected');
   }
 
-  /** Lets those who wait go on, each in its turn: who must wait again comes after all the others. */
+  /** Resumes deferred connections in round-robin order. */
   #wake(): void {
-    for (const id of [...this.#waiting]) {
+    for (const id of [...this.#deferred]) {
       if (this.#stepMs - this.#turnBegunMs >= TURN_MS_MAX) return;
-      this.#waiting.delete(id);
+      this.#deferred.delete(id);
       this.#connections.get(id)?.resume();
     }
   }
@@ -326,7 +325,7 @@ export class Member implements LogListener, ConnectionHost {
   }
 }
 
-/** Waits for `promise`, but not for ever: who stops wants to stop. */
+/** Waits for `promise`, but at most `deadlineMs`. */
 async function withDeadline(promise: Promise<unknown> | undefined, deadlineMs: number): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const deadline = new Promise<void>((resolve) => {

@@ -1,18 +1,18 @@
 import type { CoordinatorFacts } from './coordinator-facts.ts';
 import type { Distribution } from './distribution.ts';
-import { ensembleValues } from './ensemble-values.ts';
+import { ensembleMetrics } from './ensemble-values.ts';
 import { counter, gauge, type MonitorValue, text } from './monitor-value.ts';
 import { descriptors } from './process-facts.ts';
 import { VERSION } from './version.ts';
 
-/** Shares that ZooKeeper tells of. */
-const SHARES = [0.5, 0.95, 0.99, 0.999] as const;
+/** The quantiles that ZooKeeper reports. */
+const QUANTILES = [0.5, 0.95, 0.99, 0.999] as const;
 
-/** Every figure: what `mntr`, the admin command `monitor` and the metrics are made of. */
+/** Collects all metrics, for `mntr`, the `monitor` admin command and Prometheus. */
 export async function monitorValues(facts: CoordinatorFacts): Promise<readonly MonitorValue[]> {
   return [
     ...state(facts),
-    ...ensembleValues(facts.status.zab, facts.config.ensemble?.id),
+    ...ensembleMetrics(facts.status.zab, facts.config.ensemble?.id),
     ...clients(facts),
     ...(await resources()),
     ...counters(facts),
@@ -22,22 +22,18 @@ export async function monitorValues(facts: CoordinatorFacts): Promise<readonly M
 
 function state({ status, backlogBytes, uptimeMs }: CoordinatorFacts): MonitorValue[] {
   return [
-    text('version', VERSION, 'Version'),
-    text(
-      'server_state',
-      status.mode,
-      'The mode: standalone, leader, follower or observer, or read-only while no writes are taken',
-    ),
-    gauge('uptime', uptimeMs, 'Time since the start, milliseconds'),
-    gauge('znode_count', status.znodes, 'Znodes'),
-    gauge('ephemerals_count', status.ephemerals, 'Ephemeral znodes'),
-    gauge('watch_count', status.watches.watches, 'Watches'),
-    gauge('approximate_data_size', status.approximateDataBytes, 'Bytes of paths and data of all znodes'),
+    text('version', VERSION, 'Server version'),
+    text('server_state', status.mode, 'Server mode: standalone, leader, follower, observer or read-only'),
+    gauge('uptime', uptimeMs, 'Uptime in milliseconds'),
+    gauge('znode_count', status.znodes, 'Number of znodes'),
+    gauge('ephemerals_count', status.ephemerals, 'Number of ephemeral znodes'),
+    gauge('watch_count', status.watches.watches, 'Number of watches'),
+    gauge('approximate_data_size', status.approximateDataBytes, 'Total size of all znode paths and data, in bytes'),
     gauge('global_sessions', status.sessions, 'Open sessions'),
-    gauge('local_sessions', 0, 'Sessions that only this server knows: there are none'),
-    gauge('outstanding_requests', status.outstanding, 'Writes that wait for the disk'),
-    gauge('reeve_coordinator_pending_znodes', status.pendingZnodes, 'Znodes that outstanding writes will change'),
-    gauge('reeve_coordinator_log_backlog_bytes', backlogBytes, 'Log bytes on their way to the disk'),
+    gauge('local_sessions', 0, 'Local sessions (always 0)'),
+    gauge('outstanding_requests', status.outstanding, 'Writes that are not yet committed'),
+    gauge('reeve_coordinator_pending_znodes', status.pendingZnodes, 'Znodes affected by outstanding writes'),
+    gauge('reeve_coordinator_log_backlog_bytes', backlogBytes, 'Transaction log bytes not yet written to disk'),
     gauge(
       'reeve_coordinator_read_only',
       status.mode === 'read-only' || status.mode === 'looking' ? 1 : 0,
@@ -49,57 +45,65 @@ function state({ status, backlogBytes, uptimeMs }: CoordinatorFacts): MonitorVal
 function clients({ totals, connections }: CoordinatorFacts): MonitorValue[] {
   return [
     gauge('num_alive_connections', connections.length, 'Client connections'),
-    gauge('avg_latency', totals.latencyMsAverage, 'Average time of a request since the last reset, milliseconds'),
-    gauge('min_latency', totals.latencyMsMin, 'Shortest time of a request since the last reset, milliseconds'),
-    gauge('max_latency', totals.latencyMsMax, 'Longest time of a request since the last reset, milliseconds'),
-    gauge('packets_received', totals.received, 'Requests since the last reset'),
-    gauge('packets_sent', totals.sent, 'Answers and notifications since the last reset'),
-    gauge('last_client_response_size', totals.replyBytesLast, 'Bytes of the last answer'),
-    gauge('min_client_response_size', totals.replyBytesMin, 'Bytes of the smallest answer'),
-    gauge('max_client_response_size', totals.replyBytesMax, 'Bytes of the largest answer'),
+    gauge('avg_latency', totals.latencyMsAverage, 'Average request latency since the last reset, in milliseconds'),
+    gauge('min_latency', totals.latencyMsMin, 'Minimum request latency since the last reset, in milliseconds'),
+    gauge('max_latency', totals.latencyMsMax, 'Maximum request latency since the last reset, in milliseconds'),
+    gauge('packets_received', totals.received, 'Requests received since the last reset'),
+    gauge('packets_sent', totals.sent, 'Responses and watch events sent since the last reset'),
+    gauge('last_client_response_size', totals.replyBytesLast, 'Size of the last response in bytes'),
+    gauge('min_client_response_size', totals.replyBytesMin, 'Size of the smallest response in bytes'),
+    gauge('max_client_response_size', totals.replyBytesMax, 'Size of the largest response in bytes'),
   ];
 }
 
 async function resources(): Promise<MonitorValue[]> {
   const files = await descriptors();
   return [
-    gauge('open_file_descriptor_count', files.open, 'Files and sockets that are open'),
-    gauge('max_file_descriptor_count', files.max, 'Files and sockets that may be open'),
+    gauge('open_file_descriptor_count', files.open, 'Open file descriptors'),
+    gauge('max_file_descriptor_count', files.max, 'File descriptor limit'),
   ];
 }
 
 function counters({ totals, storage }: CoordinatorFacts): MonitorValue[] {
   return [
-    counter('bytes_received_count', totals.bytesReceived, 'Bytes from clients'),
-    counter('response_bytes', totals.bytesSent, 'Bytes to clients'),
-    counter('reeve_coordinator_sent_bytes', totals.bytesSent, 'The same as response_bytes, under its older name'),
-    counter('connection_request_count', totals.handshakes, 'Handshakes of clients'),
-    counter('connection_drop_count', totals.connectionsDropped, 'Connections that ended, whoever ended them'),
-    counter('connection_rejected', totals.connectionsRejected, 'Connections over a limit'),
-    counter('sessionless_connections_expired', totals.silentConnections, 'Connections closed for saying nothing'),
-    counter('stale_sessions_expired', totals.sessionsExpired, 'Sessions that expired'),
-    counter('auth_failed_count', totals.authFailures, 'Clients that failed to prove who they are'),
-    counter('sync_processor_request_queued', storage.batches.sum, 'Log entries written'),
-    counter('fsync_threshold_exceed_count', storage.slowSyncs, 'Syncs slower than fsync.warningthresholdms'),
-    counter('reeve_coordinator_snapshot_failures', storage.snapshotsFailed, 'Snapshots that could not be taken'),
+    counter('bytes_received_count', totals.bytesReceived, 'Bytes received from clients'),
+    counter('response_bytes', totals.bytesSent, 'Bytes sent to clients'),
+    counter('reeve_coordinator_sent_bytes', totals.bytesSent, 'Alias of response_bytes'),
+    counter('connection_request_count', totals.handshakes, 'Client handshakes'),
+    counter('connection_drop_count', totals.connectionsDropped, 'Client connections closed by either side'),
+    counter(
+      'connection_rejected',
+      totals.connectionsRejected,
+      'Client connections rejected by a connection limit or the throttle',
+    ),
+    counter(
+      'sessionless_connections_expired',
+      totals.silentConnections,
+      'Client connections closed for not sending a handshake',
+    ),
+    counter('stale_sessions_expired', totals.sessionsExpired, 'Expired sessions'),
+    counter('auth_failed_count', totals.authFailures, 'Failed client authentications'),
+    counter('sync_processor_request_queued', storage.batches.sum, 'Transaction log entries written'),
+    counter('fsync_threshold_exceed_count', storage.slowSyncs, 'Log syncs slower than fsync.warningthresholdms'),
+    counter('reeve_coordinator_snapshot_failures', storage.snapshotsFailed, 'Failed snapshots'),
   ];
 }
 
 function summaries({ totals, storage }: CoordinatorFacts): MonitorValue[] {
   return [
-    summary('readlatency', totals.reads, 'Time of a request that changes nothing, milliseconds; sampled'),
-    summary('updatelatency', totals.updates, 'Time of a request that changes something, milliseconds; sampled'),
-    summary('fsynctime', storage.syncs, 'Writing and syncing a batch of the log, milliseconds'),
-    summary('sync_processor_batch_size', storage.batches, 'Log entries that share one sync'),
-    summary('snapshottime', storage.snapshots, 'Taking a snapshot, milliseconds'),
-    summary('dbinittime', storage.loads, 'Reading snapshot and log at the start, milliseconds'),
-    summary('startup_txns_loaded', storage.loadedEntries, 'Log entries read after the snapshot at the start'),
+    summary('readlatency', totals.reads, 'Read latency in milliseconds (sampled)'),
+    summary('updatelatency', totals.updates, 'Write latency in milliseconds (sampled)'),
+    summary('fsynctime', storage.syncs, 'Time to write and fsync a batch of log entries, in milliseconds'),
+    summary('sync_processor_batch_size', storage.batches, 'Log entries per fsync'),
+    summary('snapshottime', storage.snapshots, 'Time to write a snapshot, in milliseconds'),
+    summary('dbinittime', storage.loads, 'Time to load the snapshot and log at startup, in milliseconds'),
+    summary('startup_txns_loaded', storage.loadedEntries, 'Log entries replayed at startup'),
   ];
 }
 
 function summary(name: string, distribution: Distribution, help: string): MonitorValue {
   const { count, sum, min, max, average } = distribution;
-  const values = distribution.quantiles(SHARES);
-  const quantiles = SHARES.map((share, position) => ({ share, value: values[position] ?? 0 }));
+  const values = distribution.quantiles(QUANTILES);
+  const quantiles = QUANTILES.map((share, position) => ({ share, value: values[position] ?? 0 }));
   return { kind: 'summary', name, help, count, sum, min, max, average, quantiles };
 }

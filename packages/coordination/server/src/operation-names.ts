@@ -1,6 +1,6 @@
 import { type OpName, opName } from '@reeve/wire';
 
-/** ZooKeeper's four letters for an operation. */
+/** ZooKeeper's abbreviations of operations. */
 const SHORT_NAMES: Readonly<Partial<Record<OpName, string>>> = {
   create: 'CREA',
   create2: 'CRE2',
@@ -31,7 +31,7 @@ const SHORT_NAMES: Readonly<Partial<Record<OpName, string>>> = {
   closeSession: 'CLOS',
 };
 
-/** The four letters for the number of an operation; `SESS` for none, which is the handshake. */
+/** Returns the abbreviation of an opcode. `SESS` stands for the handshake. */
 export function shortName(op: number): string {
   const name = opName(op);
   return name === undefined ? 'SESS' : (SHORT_NAMES[name] ?? 'NA');

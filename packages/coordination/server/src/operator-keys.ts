@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { JOURNAL_DEFAULTS } from '@reeve/journal';
 import { ADMIN_DEFAULTS, type CoordinatorConfig } from './config.ts';
-import { key, oneOf, ownAddress, type RowValue, text, trueOrFalse, whole } from './key-row.ts';
+import { integer, type KeyValue, key, oneOf, ownAddress, text, trueOrFalse } from './key-row.ts';
 import { withoutSecrets } from './properties.ts';
 
 const PROVIDERS = {
@@ -12,43 +12,43 @@ const PROVIDERS = {
 
 type ProviderName = keyof typeof PROVIDERS;
 
-/** Fewer are not kept, whatever is asked for: ZooKeeper's rule. */
+/** As in ZooKeeper, lower settings are raised to this. */
 const SNAPSHOTS_KEPT_MIN = 3;
 
-/** The keys of a zoo.cfg for those who operate a server: admin server, metrics, audit log, old files, slow disks. */
+/** The zoo.cfg keys for the admin server, metrics, auditing, purging and slow-disk warnings. */
 export const operatorKeys = {
   'admin.enableServer': trueOrFalse,
-  'admin.serverPort': whole('', 0, 65_535),
+  'admin.serverPort': integer('', 0, 65_535),
   'admin.serverAddress': ownAddress,
   'admin.commandURL': key(
     (path) => (/^\/[\w./-]*[\w.-]$/.test(path) ? path : undefined),
     'must be a path such as /commands',
   ),
-  'admin.idleTimeout': whole('milliseconds', 1, 0x7fffffff),
-  'admin.forceHttps': oneOf(['false'], 'must be false: the admin server speaks plain HTTP here'),
+  'admin.idleTimeout': integer('milliseconds', 1, 0x7fffffff),
+  'admin.forceHttps': oneOf(['false'], 'must be false: the admin server does not support HTTPS'),
   'metricsProvider.className': oneOf(
     Object.keys(PROVIDERS) as ProviderName[],
     `must be one of ${Object.keys(PROVIDERS).join(', ')}`,
   ),
-  'metricsProvider.httpPort': whole('', 0, 65_535),
+  'metricsProvider.httpPort': integer('', 0, 65_535),
   'metricsProvider.httpHost': ownAddress,
   'metricsProvider.exportJvmInfo': trueOrFalse,
   'audit.enable': trueOrFalse,
-  'audit.file': text('must be a file for the audit log, or - for standard output'),
-  'fsync.warningthresholdms': whole('milliseconds', 0),
+  'audit.file': text('must be the path of the audit log, or - for standard output'),
+  'fsync.warningthresholdms': integer('milliseconds', 0),
   'autopurge.snapRetainCount': {
-    ...whole('snapshots', 0),
+    ...integer('snapshots', 0),
     remark: (count: number) =>
-      count < SNAPSHOTS_KEPT_MIN ? `${SNAPSHOTS_KEPT_MIN} are kept: fewer never are` : undefined,
+      count < SNAPSHOTS_KEPT_MIN ? `raised to the minimum of ${SNAPSHOTS_KEPT_MIN} snapshots` : undefined,
   },
-  'autopurge.purgeInterval': whole('hours (0: keep everything; otherwise old files go with each snapshot)', 0),
+  'autopurge.purgeInterval': integer('hours (0 disables purging; any other value purges after each snapshot)', 0),
 } as const;
 
 type OperatorValues = {
-  readonly [K in keyof typeof operatorKeys]?: RowValue<(typeof operatorKeys)[K]>;
+  readonly [K in keyof typeof operatorKeys]?: KeyValue<(typeof operatorKeys)[K]>;
 } & { readonly dataDir?: string; readonly dataLogDir?: string };
 
-/** Keys for operators that are right in a zoo.cfg and make no difference here. */
+/** Valid operations keys that have no effect in Reeve. */
 export const OPERATOR_KEYS_WITHOUT_EFFECT: readonly string[] = [
   'admin.httpVersion',
   'admin.needClientAuth',
@@ -65,7 +65,7 @@ type OperatorConfig = Pick<
 
 const DEFAULTS = { adminPort: 8080, metricsPort: 7000 } as const;
 
-/** What a zoo.cfg says to operators' keys; what it leaves out is as in ZooKeeper, but for the purge. */
+/** Builds the operations settings. The defaults match ZooKeeper's, except that purging is enabled. */
 export function operatorConfig(values: OperatorValues, file: string): OperatorConfig {
   return {
     admin: adminConfig(values),

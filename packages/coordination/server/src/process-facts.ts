@@ -6,7 +6,7 @@ import { VERSION } from './version.ts';
 
 const MEBIBYTE = 1024 * 1024;
 
-/** The bytes that the files of a directory take together. What is gone counts nothing. */
+/** The total size of the files in a directory. Files that disappear meanwhile count as 0. */
 export async function directoryBytes(directory: string): Promise<number> {
   const names = await readdir(directory).catch((): string[] => []);
   const sizes = names.map((name) =>
@@ -18,7 +18,7 @@ export async function directoryBytes(directory: string): Promise<number> {
   return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
 }
 
-/** The newest snapshot in a directory: its zxid, and when it was written, milliseconds since the epoch. */
+/** The zxid of the newest snapshot in a directory, and its modification time in milliseconds since the epoch. */
 export async function newestSnapshot(directory: string): Promise<{ zxid: number; writtenMs: number } | undefined> {
   const newest = snapshotsIn(await readdir(directory).catch((): string[] => []))[0];
   if (newest === undefined) return undefined;
@@ -26,7 +26,7 @@ export async function newestSnapshot(directory: string): Promise<{ zxid: number;
   return written === undefined ? undefined : { zxid: newest.zxid, writtenMs: written.mtimeMs };
 }
 
-/** How many files and sockets this process has open, and may have; unknown (-1) where there is no `/proc`. */
+/** The open and maximum file descriptors of this process, or -1 without `/proc`. */
 export async function descriptors(): Promise<{ readonly open: number; readonly max: number }> {
   try {
     const limits = await readFile('/proc/self/limits', 'utf8');
@@ -37,7 +37,7 @@ export async function descriptors(): Promise<{ readonly open: number; readonly m
   }
 }
 
-/** Whose process this is; its number where it has no name, as in some containers. */
+/** The name of the process owner, or the uid if it has no name, as in some containers. */
 export function userName(): string {
   try {
     return userInfo().username;
@@ -46,7 +46,7 @@ export function userName(): string {
   }
 }
 
-/** Where and in what the process runs; names as in ZooKeeper where they mean the same. */
+/** The output of `envi`, with ZooKeeper's property names where they apply. */
 export function environment(): Record<string, string> {
   const { heapUsed, heapTotal } = process.memoryUsage();
   return {

@@ -1,23 +1,20 @@
 import { parseLines } from 'dot-properties';
 import type { ConfigLine } from './peers/server-lines.ts';
-import { SECRET_WORD, shownKey, shownValue } from './secret-keys.ts';
+import { redactKey, redactValue, SECRET_WORD } from './secret-keys.ts';
 
-/** A line of a properties file, with what Java would refuse it for. */
+/** A line of a properties file. `fault` is set if Java would reject it. */
 export interface PropertyLine extends ConfigLine {
   readonly fault?: string;
 }
 
-/** A pair as `dot-properties` finds it: where its key begins and ends, and its value. */
+/** A pair as parsed by `dot-properties`. `range` has the start and end offsets of the key and the value. */
 interface Pair {
   readonly key: string;
   readonly value: string;
   readonly range: readonly [number, number, number, number];
 }
 
-/**
- * The keys and values of a file as `java.util.Properties` reads them, and without the blanks around them, which
- * ZooKeeper removes. Of several lines with the same key all are there.
- */
+/** Parses a file like `java.util.Properties`, and trims keys and values as ZooKeeper does. Keeps duplicate keys. */
 export function propertyLines(file: string): PropertyLine[] {
   const text = unixLines(file);
   let line = 1;
@@ -30,32 +27,32 @@ export function propertyLines(file: string): PropertyLine[] {
   });
 }
 
-/** What was meant to be no part of a value, but is one in a properties file. */
-export function oddityOf({ key, value }: ConfigLine): string | undefined {
-  if (shownValue(key, value) !== value) return undefined;
-  if (/\s[#!]/.test(value)) return 'what looks like a comment is part of the value: give it a line of its own';
-  return /^(["']).*\1$/.test(value) ? 'the quotes are part of the value: leave them out' : undefined;
+/** Warns about trailing comments and quotes, which a properties file treats as part of the value. */
+export function findValueMistake({ key, value }: ConfigLine): string | undefined {
+  if (redactValue(key, value) !== value) return undefined;
+  if (/\s[#!]/.test(value)) return 'the trailing comment is part of the value; move it to its own line';
+  return /^(["']).*\1$/.test(value) ? 'the quotes are part of the value; remove them' : undefined;
 }
 
-/** The file as it was written, but for the values that nobody else is to see. */
+/** Returns the file's text with secrets redacted. */
 export function withoutSecrets(file: string): string {
   const text = unixLines(file);
   let shown = '';
   let copied = 0;
   for (const { key, value, range } of pairsIn(text)) {
     const [keyStart, , valueStart, valueEnd] = range;
-    const start = shownKey(key.trim()) === key.trim() ? valueStart : keyStart;
-    const isShown = start === valueStart && shownValue(key, value) === value;
+    const start = redactKey(key.trim()) === key.trim() ? valueStart : keyStart;
+    const isShown = start === valueStart && redactValue(key, value) === value;
     shown += text.slice(copied, start) + (isShown ? text.slice(start, valueEnd) : '***');
     copied = valueEnd;
   }
   return `${shown}${text.slice(copied)}`.replace(SECRET_IN_COMMENT, '$1***');
 }
 
-/** `\u` without four hexadecimal digits, such as in `C:\users`: Java does not read such a file. */
+/** `\u` without four hexadecimal digits, as in `C:\users`. Java rejects such a file. */
 const MALFORMED_ESCAPE = /(?<!\\)(?:\\\\)*\\u(?![0-9a-f]{4})/i;
-const MALFORMED_ALLOWED = 'a backslash begins an escape: write / or \\\\ instead';
-/** A setting that was turned off, or a sentence such as `password: …`. */
+const MALFORMED_ALLOWED = 'a backslash starts an escape sequence; write / or \\\\ instead';
+/** A secret in a comment: a commented-out setting, or text such as `password: …`. */
 const SECRET_IN_COMMENT = new RegExp(
   `^([ \\t\\f]*[#!].*?(?:(?:${SECRET_WORD})[^\\s=:]*\\s*[=:]|\\.[^\\s=:]*(?:${SECRET_WORD})[^\\s=:]*\\s)\\s*).+$`,
   'gim',
@@ -65,7 +62,7 @@ function pairsIn(text: string): readonly Pair[] {
   return parseLines(text, true).filter(({ type }) => type === 'PAIR') as unknown as readonly Pair[];
 }
 
-/** Lines may end as on any system; `dot-properties` continues only those that end as on Unix. */
+/** Normalizes line endings, because `dot-properties` handles line continuations only with LF. */
 function unixLines(text: string): string {
   return text.replace(/\r\n?/g, '\n');
 }

@@ -1,17 +1,17 @@
 import type { ReplicaStatus } from '@reeve/replica';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
 import type { EnsembleMember, ZabStatus } from '@reeve/zab';
-import { type AgreementReport, agreementReport } from './agreement-report.ts';
+import { buildQuorumReport, type QuorumReport } from './agreement-report.ts';
 import type { CoordinatorConfig } from './config.ts';
 import type { ConnectionFacts, CoordinatorFacts } from './coordinator-facts.ts';
 import type { MonitorValue } from './monitor-value.ts';
 import { monitorValues } from './monitor-values.ts';
 import { shortName } from './operation-names.ts';
-import { placeOf } from './peers/place.ts';
+import { parseMemberAddress } from './peers/place.ts';
 import { directoryBytes, environment, newestSnapshot } from './process-facts.ts';
 import { VERSION } from './version.ts';
 
-/** How long requests took, milliseconds; of those that were timed. */
+/** Latency of the sampled requests, in milliseconds. */
 export interface LatencyReport {
   readonly last: number;
   readonly min: number;
@@ -19,14 +19,14 @@ export interface LatencyReport {
   readonly max: number;
 }
 
-/** The size of the last one, the smallest and the largest. */
+/** The last, smallest and largest size, in bytes. */
 export interface SizeReport {
   readonly last: number;
   readonly min: number;
   readonly max: number;
 }
 
-/** What a coordinator is at and has done since its statistics were reset. */
+/** A coordinator's state, and its statistics since the last reset. */
 export interface ServerReport {
   readonly version: string;
   readonly mode: ReplicaStatus['mode'];
@@ -34,37 +34,35 @@ export interface ServerReport {
   readonly received: number;
   readonly sent: number;
   readonly connections: number;
-  /** Writes that wait for the disk. */
+  /** Writes that are not yet committed. */
   readonly outstanding: number;
   readonly zxid: number;
   readonly znodes: number;
   readonly uptimeMs: number;
   readonly slowSyncs: number;
-  /** Clients that failed to prove who they are. */
   readonly authFailures: number;
-  /** Bytes of the answers; 0 before the first. */
+  /** Response sizes. 0 before the first response. */
   readonly replyBytes: SizeReport;
-  /** Bytes of its proposals, of a leader; -1 before the first. */
+  /** Proposal sizes, on a leader. -1 before the first proposal. */
   readonly proposalBytes: SizeReport | undefined;
 }
 
-/** One client connection. */
 export interface ConnectionReport {
   readonly address: string;
   readonly port: number;
   readonly transport: 'plain' | 'tls';
-  /** 1 when it is read from, as a selector of Java would say; 0 before the protocol's first bytes. */
+  /** The Java NIO interest set: 1 (read) once the first frame has arrived, otherwise 0. */
   readonly interest: 0 | 1;
-  /** Requests without an answer. */
+  /** Unanswered requests. */
   readonly waiting: number;
   readonly received: number;
   readonly sent: number;
-  /** When it was made, milliseconds since the epoch. */
+  /** The connect time, in milliseconds since the epoch. */
   readonly sinceMs: number;
-  /** None before the end of the handshake. */
+  /** `NO_SESSION` until the handshake completes. */
   readonly session: SessionId;
   readonly sessionTimeoutMs: number;
-  /** ZooKeeper's four letters for the last request. */
+  /** ZooKeeper's abbreviation of the last operation. */
   readonly lastOperation: string;
   readonly lastXid: number;
   readonly lastZxid: number;
@@ -72,7 +70,7 @@ export interface ConnectionReport {
   readonly latencyMs: LatencyReport;
 }
 
-/** What a coordinator was told at its start, as far as ZooKeeper's `conf` tells of it. */
+/** The settings that ZooKeeper's `conf` command reports. */
 export interface ConfigurationReport {
   readonly clientPort: number;
   readonly secureClientPort: number;
@@ -84,24 +82,24 @@ export interface ConfigurationReport {
   readonly maxSessionTimeout: number;
   readonly clientPortListenBacklog: number;
   readonly serverId: number;
-  /** Of one member of several. */
+  /** Undefined for a standalone server. */
   readonly ensemble: EnsembleReport | undefined;
 }
 
-/** What a member was told of its ensemble, and who belongs to it now. */
+/** A member's ensemble settings and the current membership. */
 export interface EnsembleReport {
   readonly initLimit: number;
   readonly syncLimit: number;
   readonly electionAlg: 3;
   readonly electionPort: number;
   readonly quorumPort: number;
-  /** 0 is a participant, 1 an observer: ZooKeeper's numbers. */
+  /** As in ZooKeeper, 0 is a participant and 1 an observer. */
   readonly peerType: 0 | 1;
   readonly members: readonly EnsembleMember[];
   readonly version: number;
 }
 
-/** What a coordinator says of itself to those who operate it: four-letter words and admin commands are forms of this. */
+/** The data behind the four-letter words, the admin commands and the metrics. */
 export class CoordinatorReport {
   readonly #facts: CoordinatorFacts;
 
@@ -109,12 +107,12 @@ export class CoordinatorReport {
     this.#facts = facts;
   }
 
-  /** Whether it takes requests: a member that has no leader does not. */
+  /** False while the member has no leader. */
   get isServing(): boolean {
     return this.#facts.status.mode !== 'looking';
   }
 
-  /** Whether writes are refused: the disk takes none, or there is no quorum. */
+  /** Whether writes are rejected, because the disk has failed or there is no quorum. */
   get isReadOnly(): boolean {
     return this.#facts.status.mode === 'read-only';
   }
@@ -125,7 +123,7 @@ export class CoordinatorReport {
     return {
       version: VERSION,
       mode: status.mode,
-      latencyMs: latencyOf(totals),
+      latencyMs: latencyReport(totals),
       received,
       sent,
       connections: connections.length,
@@ -161,17 +159,17 @@ export class CoordinatorReport {
     };
   }
 
-  /** What it says of agreement with others; nothing when it is alone. */
-  agreement(): AgreementReport | undefined {
-    return agreementReport(this.#facts);
+  /** The Zab state, or `undefined` for a standalone server. */
+  quorum(): QuorumReport | undefined {
+    return buildQuorumReport(this.#facts);
   }
 
-  /** The configuration file as it was read, without its secrets. */
+  /** The configuration file as read at startup, with secrets redacted. */
   initialConfiguration(): string {
     return this.#facts.config.initialConfiguration;
   }
 
-  /** What snapshots and log take, bytes. */
+  /** The sizes of the data and log directories. */
   async directories(): Promise<{ readonly dataBytes: number; readonly logBytes: number }> {
     const { dataDirectory, logDirectory } = this.#facts.config;
     return { dataBytes: await directoryBytes(dataDirectory), logBytes: await directoryBytes(logDirectory) };
@@ -182,7 +180,7 @@ export class CoordinatorReport {
     return newestSnapshot(this.#facts.config.dataDirectory);
   }
 
-  /** The open sessions by the tick at whose end they expire unless they are heard of, milliseconds since the epoch. */
+  /** The open sessions, grouped by the tick at which they would expire, in milliseconds since the epoch. */
   expiries(): Map<number, SessionId[]> {
     const { status, nowMs, config } = this.#facts;
     const expiries = new Map<number, SessionId[]>();
@@ -193,22 +191,19 @@ export class CoordinatorReport {
     return new Map([...expiries].sort(([a], [b]) => a - b));
   }
 
-  /** The ephemerals of the sessions that own any. */
+  /** The ephemeral paths of each session that has any. */
   ephemerals(): Map<SessionId, readonly string[]> {
     return new Map([...this.#facts.status.eachOwner()].map(([id, paths]) => [id, [...paths]]));
   }
 
-  /** How many watch how much. */
   watchSummary(): { readonly watchers: number; readonly paths: number; readonly watches: number } {
     return this.#facts.status.watches;
   }
 
-  /** The sessions that watch a path. */
   watchesByPath(): Map<string, readonly SessionId[]> {
     return new Map(this.#facts.status.eachWatch());
   }
 
-  /** The paths that a session watches. */
   watchesBySession(): Map<SessionId, readonly string[]> {
     const paths = new Map<SessionId, string[]>();
     for (const [path, sessions] of this.#facts.status.eachWatch()) {
@@ -217,17 +212,16 @@ export class CoordinatorReport {
     return paths;
   }
 
-  /** Every figure, in the order of `mntr`. */
+  /** All metrics, in `mntr` order. */
   monitor(): Promise<readonly MonitorValue[]> {
     return monitorValues(this.#facts);
   }
 
-  /** Where and in what the process runs. */
   environment(): Record<string, string> {
     return environment();
   }
 
-  /** ZooKeeper's trace mask: kept, and without effect. */
+  /** ZooKeeper's trace mask. It is stored but has no effect. */
   get traceMask(): number {
     return this.#facts.trace.value;
   }
@@ -236,17 +230,17 @@ export class CoordinatorReport {
     this.#facts.trace.value = mask;
   }
 
-  /** Begins to count and time requests anew. */
+  /** Resets the server's request statistics. */
   resetServer(): void {
     this.#facts.totals.reset();
   }
 
-  /** Begins to count anew what goes over links to other members. */
+  /** Resets the statistics of the links to other members. */
   resetLinks(): void {
     for (const { traffic } of this.#facts.links) traffic.reset();
   }
 
-  /** Begins to count and time the requests of each connection anew. */
+  /** Resets the statistics of each client connection. */
   resetConnections(): void {
     for (const { stats } of this.#facts.connections) stats.traffic.reset();
   }
@@ -269,7 +263,7 @@ function connectionReport({ address, port, transport, sinceMs, stats, status }: 
     lastXid,
     lastZxid,
     lastReplyMs,
-    latencyMs: latencyOf(traffic),
+    latencyMs: latencyReport(traffic),
   };
 }
 
@@ -283,7 +277,7 @@ function ensembleReport(
 ): EnsembleReport | undefined {
   if (ensemble === undefined) return undefined;
   const own = membership.members.find(({ id }) => id === ensemble.id);
-  const { electionPort = -1, peerPort = -1 } = placeOf(own?.place ?? '') ?? {};
+  const { electionPort = -1, peerPort = -1 } = parseMemberAddress(own?.place ?? '') ?? {};
   return {
     initLimit: Math.round(ensemble.initTimeoutMs / tickMs),
     syncLimit: Math.round(ensemble.syncTimeoutMs / tickMs),
@@ -296,7 +290,7 @@ function ensembleReport(
   };
 }
 
-function latencyOf(traffic: ConnectionFacts['stats']['traffic']): LatencyReport {
+function latencyReport(traffic: ConnectionFacts['stats']['traffic']): LatencyReport {
   const { latencyMsLast: last, latencyMsMin: min, latencyMsAverage: average, latencyMsMax: max } = traffic;
   return { last, min, average, max };
 }

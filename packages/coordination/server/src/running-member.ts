@@ -16,44 +16,43 @@ import { openClientListeners } from './client-listeners.ts';
 import type { CoordinatorConfig } from './config.ts';
 import type { Ports } from './listener.ts';
 import { Member } from './member.ts';
-import { placeOf, placeText } from './peers/place.ts';
+import { formatMemberAddress, parseMemberAddress } from './peers/place.ts';
 import { userName } from './process-facts.ts';
 import type { CoordinatorReport } from './report.ts';
 import { saslServer } from './security/sasl-users.ts';
 import { firstSessionId, sessionPassword, sessionSecret } from './session-secret.ts';
 import { StorageStatistics } from './storage-statistics.ts';
 
-// Chance is not for the core: it is given the one number that no client must know, before there is a tree.
+// The core has no source of randomness, so seed the name hash here, before any tree exists. Clients must not know the
+// seed.
 keyNameHashes(randomBytes(4).readInt32LE());
 
-const aloneMembership: Membership = { version: 0, members: [{ id: 1, role: 'participant', place: '' }] };
+const STANDALONE_MEMBERSHIP: Membership = { version: 0, members: [{ id: 1, role: 'participant', place: '' }] };
 
-/** What a member is run with. */
-export interface MemberSurroundings {
+export interface MemberEnvironment {
   readonly logger: Logger;
   readonly disk: Disk;
   readonly audit: ((record: AuditRecord) => void) | undefined;
-  /** The member can go on only when it is made anew from what is on its disk. */
+  /** Restarts the member from disk. */
   readonly restart: () => void;
 }
 
-/** A member at work, from its recovery to its end. */
 export interface RunningMember {
   readonly ports: Ports;
-  /** What was on disk when it started. */
+  /** A summary of the state recovered at startup. */
   readonly recovered: Recovered;
   report(): CoordinatorReport;
   stop(): Promise<void>;
 }
 
 /**
- * Restores what is on disk, and lets members and clients in.
+ * Recovers the state from disk, then accepts members and clients.
  *
- * @throws JournalError, SecurityError, ServerError
+ * @throws JournalError, SecurityError or ServerError
  */
 export async function runMember(
   config: CoordinatorConfig,
-  { logger, disk, audit, restart }: MemberSurroundings,
+  { logger, disk, audit, restart }: MemberEnvironment,
 ): Promise<RunningMember> {
   const replica = new Replica({ ...(await replicaOptions(config)), audit: audit === undefined ? 'off' : 'on' });
   const storage = new StorageStatistics({ syncWarnMs: config.syncWarnMs, logger });
@@ -67,9 +66,9 @@ export async function runMember(
     restart,
   });
   const settings: JournalSettings = { ...config, disk, logger, retry: JOURNAL_DEFAULTS.retry, observer: storage };
-  const begunMs = performance.now();
-  const { journal, recovered } = await openJournal(settings, restoring(replica), member);
-  storage.loaded(recovered.entries, performance.now() - begunMs);
+  const startedMs = performance.now();
+  const { journal, recovered } = await openJournal(settings, recoverySink(replica), member);
+  storage.loaded(recovered.entries, performance.now() - startedMs);
   await member.start(journal);
   const listeners = await openClientListeners({ config, logger, member });
   return {
@@ -99,7 +98,7 @@ async function replicaOptions(config: CoordinatorConfig): Promise<ReplicaOptions
     superDigest: config.superDigest,
     quotas: config.quotas,
     accessLists: config.accessLists,
-    // One alone has nothing to reconfigure, whether that is enabled or not.
+    // A standalone server cannot be reconfigured, even with `reconfigEnabled`.
     reconfiguration:
       config.ensemble !== undefined && config.reconfiguration === 'unimplemented' ? 'offered' : config.reconfiguration,
     writesMax: config.writesMax,
@@ -118,13 +117,13 @@ async function replicaOptions(config: CoordinatorConfig): Promise<ReplicaOptions
 }
 
 const readPlace: ReplicaOptions['readPlace'] = (text) => {
-  const place = placeOf(text);
-  return place && { role: place.role, place: placeText(place) };
+  const place = parseMemberAddress(text);
+  return place && { role: place.role, place: formatMemberAddress(place) };
 };
 
-/** One alone is an ensemble of one: it elects itself, and keeps no epochs. */
+/** A standalone server is an ensemble of one. It elects itself and stores no epochs. */
 function zabOptions({ dataDirectory, ensemble, tickMs }: CoordinatorConfig): ZabOptions {
-  if (ensemble === undefined) return { ...ZAB_DEFAULTS, id: 1, membership: aloneMembership, epochs: undefined };
+  if (ensemble === undefined) return { ...ZAB_DEFAULTS, id: 1, membership: STANDALONE_MEMBERSHIP, epochs: undefined };
   const { id, membership, initTimeoutMs, syncTimeoutMs } = ensemble;
   const pingIntervalMs = tickMs / 2;
   return {
@@ -138,7 +137,7 @@ function zabOptions({ dataDirectory, ensemble, tickMs }: CoordinatorConfig): Zab
   };
 }
 
-function restoring(replica: Replica): RecoverySink {
+function recoverySink(replica: Replica): RecoverySink {
   return {
     async snapshot(_zxid, slices) {
       const loader = replica.restore();

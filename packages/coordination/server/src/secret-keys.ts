@@ -1,16 +1,16 @@
-/** What the name of each key has in it whose value is a secret, or the file of one; that of a misspelt one too. */
+/** Matches the names of keys whose value is a secret or a secret's path, loosely enough to catch misspellings. */
 export const SECRET_WORD = 'pas|pwd|secret|superd';
 
 const SECRET_NAME = new RegExp(SECRET_WORD, 'i');
-/** Where a line before it goes on by mistake, a whole setting is part of another's value. */
+/** An accidental line continuation can make a secret setting part of another key's value. */
 const SECRET_SETTING = new RegExp(`(?:${SECRET_WORD})[^\\s=:]*\\s*[=:]`, 'i');
 
-/** What is shown of a setting's value: nothing of a secret. */
-export function shownValue(key: string, value: string): string {
+/** Returns the value for display, redacted if it may be a secret. */
+export function redactValue(key: string, value: string): string {
   return value !== '' && (SECRET_NAME.test(key) || SECRET_SETTING.test(value)) ? '***' : value;
 }
 
-/** What is shown of a key: not what was meant to be its value. */
-export function shownKey(key: string): string {
+/** Returns the key for display, without any text that was meant to be its value. */
+export function redactKey(key: string): string {
   return key.split(/[\s=:]/, 1)[0] ?? '';
 }

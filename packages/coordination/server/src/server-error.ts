@@ -1,30 +1,29 @@
 import { CodedError, codeOf, messageOf } from '@reeve/base';
 
-/** Why a coordinator cannot listen. */
 export type ServerFacts =
-  | ({ readonly code: 'port_in_use' | 'port_forbidden' | 'address_unknown' } & ListenPlace)
-  | ({ readonly code: 'cannot_listen'; readonly reason: string } & ListenPlace);
+  | ({ readonly code: 'port_in_use' | 'port_forbidden' | 'address_unknown' } & ListenAddress)
+  | ({ readonly code: 'cannot_listen'; readonly reason: string } & ListenAddress);
 
-/** Where to listen, and which key of the configuration says so. */
-export interface ListenPlace {
+/** A listen address and the setting that it comes from. */
+export interface ListenAddress {
   readonly host: string;
   readonly port: number;
   readonly setting: 'clientPort' | 'secureClientPort' | 'peerPort' | 'electionPort';
 }
 
-/** The coordinator cannot listen where it was told to. */
+/** The coordinator cannot listen on a configured address. */
 export class ServerError extends CodedError<ServerFacts> {
   constructor(facts: ServerFacts, options?: ErrorOptions) {
     super(facts, messageFor(facts), options);
   }
 
-  /** What a failed `listen` means. */
-  static ofListen(error: unknown, place: ListenPlace): ServerError {
+  /** Converts a `listen` error. */
+  static ofListen(error: unknown, place: ListenAddress): ServerError {
     return new ServerError(listenFacts(error, place), { cause: error });
   }
 }
 
-function listenFacts(error: unknown, where: ListenPlace): ServerFacts {
+function listenFacts(error: unknown, where: ListenAddress): ServerFacts {
   switch (codeOf(error)) {
     case 'EADDRINUSE':
       return { code: 'port_in_use', ...where };
@@ -38,31 +37,31 @@ function listenFacts(error: unknown, where: ListenPlace): ServerFacts {
   }
 }
 
-const OWN_LINE = "this member's own server.N line";
-const MEMBER_ADDRESS = `correct ${OWN_LINE}, or listen on every address with quorumListenOnAllIPs=true`;
+const OWN_LINE = "this member's server.N line";
+const MEMBER_ADDRESS = `Correct ${OWN_LINE}, or set quorumListenOnAllIPs=true`;
 
-/** How people say port and address of each place. */
+/** The settings to mention in error messages. */
 const SETTINGS = {
-  clientPort: { port: 'clientPort, --port', address: 'correct clientPortAddress or --host, or leave it out' },
+  clientPort: { port: 'clientPort, --port', address: 'Correct or remove clientPortAddress or --host' },
   secureClientPort: {
     port: 'secureClientPort, --port',
-    address: 'correct secureClientPortAddress or --host, or leave it out',
+    address: 'Correct or remove secureClientPortAddress or --host',
   },
-  peerPort: { port: `the first one in ${OWN_LINE}`, address: MEMBER_ADDRESS },
-  electionPort: { port: `the second one in ${OWN_LINE}`, address: MEMBER_ADDRESS },
-} as const satisfies Record<ListenPlace['setting'], { readonly port: string; readonly address: string }>;
+  peerPort: { port: `the first port in ${OWN_LINE}`, address: MEMBER_ADDRESS },
+  electionPort: { port: `the second port in ${OWN_LINE}`, address: MEMBER_ADDRESS },
+} as const satisfies Record<ListenAddress['setting'], { readonly port: string; readonly address: string }>;
 
 function messageFor(facts: ServerFacts): string {
   const where = `${facts.host}:${facts.port}`;
   const { port, address } = SETTINGS[facts.setting];
   switch (facts.code) {
     case 'port_in_use':
-      return `${where} is in use: stop what listens there, or choose another port (${port})`;
+      return `Cannot listen on ${where}: the port is in use. Stop the other process or choose another port (${port}).`;
     case 'port_forbidden':
-      return `this user may not listen on ${where}: choose a port above 1023 (${port})`;
+      return `Cannot listen on ${where}: permission denied. Choose a port above 1023 (${port}).`;
     case 'address_unknown':
-      return `${facts.host} is no address of this machine: ${address}`;
+      return `Cannot listen on ${facts.host}: it is not an address of this machine. ${address}.`;
     case 'cannot_listen':
-      return `cannot listen on ${where}: ${facts.reason}`;
+      return `Cannot listen on ${where}: ${facts.reason}`;
   }
 }

@@ -10,19 +10,19 @@ const SECRET_BYTES = 32;
 const PASSWORD_BYTES = 16;
 
 /**
- * The key from which the passwords of sessions are made, so that a session outlives a restart although no password is
- * stored. Made at the first start; readable by the owner of the directory alone.
+ * Loads the key that session passwords are derived from, or creates it at the first start with mode 0600. Deriving the
+ * passwords lets sessions survive a restart without storing them.
  */
 export async function sessionSecret(directory: string): Promise<Buffer> {
   const path = join(directory, SESSION_SECRET_FILE);
   try {
-    return (await knownSecret(path)) ?? (await freshSecret(path));
+    return (await readSecret(path)) ?? (await createSecret(path));
   } catch (error) {
     throw new JournalError({ code: 'directory_unusable', directory, reason: messageOf(error) }, { cause: error });
   }
 }
 
-async function knownSecret(path: string): Promise<Buffer | undefined> {
+async function readSecret(path: string): Promise<Buffer | undefined> {
   try {
     const known = await readFile(path);
     return known.length === SECRET_BYTES ? known : undefined;
@@ -32,7 +32,7 @@ async function knownSecret(path: string): Promise<Buffer | undefined> {
   }
 }
 
-async function freshSecret(path: string): Promise<Buffer> {
+async function createSecret(path: string): Promise<Buffer> {
   const fresh = randomBytes(SECRET_BYTES);
   await writeDurably(path, fresh);
   return fresh;
@@ -50,7 +50,7 @@ async function writeDurably(path: string, bytes: Buffer): Promise<void> {
   await rename(temporary, path);
 }
 
-/** Keeps what a leader says the key is: on disk when this returns. Other members open the same sessions by it. */
+/** Durably stores the leader's key, so that a session can be resumed on any member. */
 export function replaceSessionSecret(directory: string, secret: Buffer): void {
   const path = join(directory, SESSION_SECRET_FILE);
   const fd = openSync(`${path}.tmp`, 'w', 0o600);
@@ -63,14 +63,14 @@ export function replaceSessionSecret(directory: string, secret: Buffer): void {
   renameSync(`${path}.tmp`, path);
 }
 
-/** The password of a session: the same for the same id, and not to be guessed without the secret. */
+/** Derives a session's password from its id with an HMAC. */
 export function sessionPassword(secret: Buffer, session: SessionId): Buffer {
   return createHmac('sha256', secret).update(session).digest().subarray(0, PASSWORD_BYTES);
 }
 
 /**
- * An id that no session had before: made of the time and, in the top byte, of the member that opens it, as ZooKeeper's
- * are. There is room for 65536 sessions a millisecond. One alone is member 0.
+ * Returns the first session id for this run. As in ZooKeeper, it combines the member id in the top byte (0 when
+ * standalone) with the time, which leaves room for 65536 sessions per millisecond.
  */
 export function firstSessionId(nowMs: number, member: number): SessionId {
   const high = (Math.floor(nowMs / 0x10000) % 0x1000000) + (member % 0x100) * 0x1000000;

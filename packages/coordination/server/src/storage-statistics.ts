@@ -2,40 +2,39 @@ import type { Logger } from '@reeve/base';
 import type { JournalObserver } from '@reeve/journal';
 import { Distribution } from './distribution.ts';
 
-/** How long slow syncs are only counted after one was logged: a slow disk is one piece of news, not thousands. */
-const QUIET_MS = 10_000;
+/** Minimum interval between slow-disk warnings. */
+const WARN_INTERVAL_MS = 10_000;
 
-/** How a journal is watched. */
-export interface StorageWatch {
-  /** How long the disk may take for a batch before it is worth a warning, milliseconds. */
+export interface StorageStatisticsOptions {
+  /** An fsync slower than this logs a warning. */
   readonly syncWarnMs: number;
   readonly logger: Logger;
 }
 
-/** What the disk has done, counted and timed by batch, and a warning when it is slow. */
+/** Collects journal statistics, and warns when the disk is slow. */
 export class StorageStatistics implements JournalObserver {
-  /** Milliseconds from the write of a batch to its being on disk. */
+  /** Milliseconds to write and fsync a batch. */
   readonly syncs = new Distribution();
-  /** Log entries in a batch: how many writes share one sync. */
+  /** Log entries per fsync. */
   readonly batches = new Distribution();
-  /** Milliseconds that snapshots took. */
+  /** Milliseconds to write a snapshot. */
   readonly snapshots = new Distribution();
   snapshotsFailed = 0;
-  /** Milliseconds that reading snapshot and log took at the start. */
+  /** Milliseconds to load the snapshot and log at startup. */
   readonly loads = new Distribution();
-  /** Log entries read after the snapshot at the start. */
+  /** Log entries replayed at startup. */
   readonly loadedEntries = new Distribution();
   /** Syncs that took longer than the warning threshold. */
   slowSyncs = 0;
-  readonly #watch: StorageWatch;
+  readonly #options: StorageStatisticsOptions;
   #warnedMs = Number.NEGATIVE_INFINITY;
-  #slowSyncsTold = 0;
+  #slowSyncsLogged = 0;
 
-  constructor(watch: StorageWatch) {
-    this.#watch = watch;
+  constructor(options: StorageStatisticsOptions) {
+    this.#options = options;
   }
 
-  /** Snapshot and log have been read. */
+  /** Records the recovery at startup. */
   loaded(entries: number, tookMs: number): void {
     this.loads.note(tookMs);
     this.loadedEntries.note(entries);
@@ -44,7 +43,7 @@ export class StorageStatistics implements JournalObserver {
   synced(entries: number, tookMs: number): void {
     this.syncs.note(tookMs);
     this.batches.note(entries);
-    if (tookMs > this.#watch.syncWarnMs) this.#slow(entries, tookMs);
+    if (tookMs > this.#options.syncWarnMs) this.#slow(entries, tookMs);
   }
 
   snapshotTaken(tookMs: number): void {
@@ -58,14 +57,14 @@ export class StorageStatistics implements JournalObserver {
   #slow(entries: number, tookMs: number): void {
     this.slowSyncs += 1;
     const nowMs = performance.now();
-    if (nowMs - this.#warnedMs < QUIET_MS) return;
+    if (nowMs - this.#warnedMs < WARN_INTERVAL_MS) return;
     this.#warnedMs = nowMs;
-    const slowSyncs = this.slowSyncs - this.#slowSyncsTold;
-    this.#slowSyncsTold = this.slowSyncs;
-    const facts = { tookMs: Math.round(tookMs), entries, slowSyncs, thresholdMs: this.#watch.syncWarnMs };
-    this.#watch.logger.warn(
+    const slowSyncs = this.slowSyncs - this.#slowSyncsLogged;
+    this.#slowSyncsLogged = this.slowSyncs;
+    const facts = { tookMs: Math.round(tookMs), entries, slowSyncs, thresholdMs: this.#options.syncWarnMs };
+    this.#options.logger.warn(
       { event: 'disk_slow', ...facts },
-      'the disk is slow; every write waits for it (fsync.warningthresholdms)',
+      'slow fsync is delaying writes (fsync.warningthresholdms)',
     );
   }
 }

@@ -1,22 +1,22 @@
 import type { CoordinatorConfig } from './config.ts';
 import type { ConnectThrottleSettings } from './connect-throttle.ts';
-import { fraction, type RowValue, trueOrFalse, whole } from './key-row.ts';
+import { fraction, integer, type KeyValue, trueOrFalse } from './key-row.ts';
 
 const INT_MAX = 0x7fffffff;
-const requests = whole('requests (0: no limit)', 0, INT_MAX);
-const lateAfter = whole('milliseconds (0: requests may wait as long as they must)', 0, INT_MAX);
-const tokens = whole('tokens (0: no throttling)', 0, INT_MAX);
-const fillTime = whole('milliseconds', 1, INT_MAX);
-const fillCount = whole('tokens', 1, INT_MAX);
-const freezeTime = whole('milliseconds (-1: nothing is dropped at random)', -1, INT_MAX);
-const weight = whole('tokens', 1, INT_MAX);
+const requests = integer('requests (0: no limit)', 0, INT_MAX);
+const lateAfter = integer('milliseconds (0: no limit)', 0, INT_MAX);
+const tokens = integer('tokens (0: no throttling)', 0, INT_MAX);
+const fillTime = integer('milliseconds', 1, INT_MAX);
+const fillCount = integer('tokens', 1, INT_MAX);
+const freezeTime = integer('milliseconds (-1: no random drops)', -1, INT_MAX);
+const weight = integer('tokens', 1, INT_MAX);
 
 /**
- * The keys of a zoo.cfg that say how much a server takes on at once. Some have two names: that of ZooKeeper's guide, and
- * that of the Java system property it becomes.
+ * The zoo.cfg keys for request and connection throttling. Some have two names: one from ZooKeeper's guide and one from
+ * its Java system property.
  */
 export const throttleKeys = {
-  globalOutstandingLimit: whole('requests', 1, INT_MAX),
+  globalOutstandingLimit: integer('requests', 1, INT_MAX),
   requestThrottleLimit: requests,
   request_throttle_max_requests: requests,
   throttledOpWaitTime: lateAfter,
@@ -39,11 +39,11 @@ export const throttleKeys = {
   connection_throttle_global_session_weight: weight,
   connection_throttle_local_session_weight: weight,
   connection_throttle_renew_session_weight: weight,
-  clientPortListenBacklog: whole('connections (-1: the default)', -1, 65_535),
+  clientPortListenBacklog: integer('connections (-1: the default)', -1, 65_535),
 } as const;
 
 type ThrottleValues = {
-  readonly [K in keyof typeof throttleKeys]?: RowValue<(typeof throttleKeys)[K]>;
+  readonly [K in keyof typeof throttleKeys]?: KeyValue<(typeof throttleKeys)[K]>;
 };
 
 type ThrottleConfig = {
@@ -54,7 +54,7 @@ type ThrottleConfig = {
 
 const DEFAULT_WEIGHTS = { new: 3, local: 1, renewal: 2 } as const;
 
-/** What a zoo.cfg says to these keys. */
+/** Builds the throttling settings. */
 export function throttleConfig(values: ThrottleValues): ThrottleConfig {
   const backlog = values.clientPortListenBacklog ?? -1;
   return {
@@ -71,7 +71,7 @@ function connectThrottle(values: ThrottleValues): ConnectThrottleSettings | unde
   if (tokensMax === undefined) return undefined;
   const { newSession, renewal } = weights(values);
   return {
-    // As in ZooKeeper: what is said of tokens is said of new sessions.
+    // As in ZooKeeper, the configured token counts are in units of new sessions.
     tokensMax: tokensMax * newSession,
     fillTokens: (values.connection_throttle_fill_count ?? values.connectionTokenFillCount ?? 1) * newSession,
     fillMs: values.connection_throttle_fill_time ?? values.connectionTokenFillTime ?? 1,

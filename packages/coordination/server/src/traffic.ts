@@ -1,6 +1,6 @@
 import { Distribution } from './distribution.ts';
 
-/** Requests and answers, counted and timed: of one connection, or of all. */
+/** Request counts and latencies, of one connection or of the whole server. */
 export class Traffic {
   received = 0;
   sent = 0;
@@ -14,7 +14,7 @@ export class Traffic {
     return this.#latencies === 0 ? 0 : this.#latencyMsSum / this.#latencies;
   }
 
-  /** Notes how long one request took; not every request is timed. */
+  /** Records the latency of a sampled request. */
   timed(latencyMs: number): void {
     this.latencyMsMin = this.#latencies === 0 ? latencyMs : Math.min(this.latencyMsMin, latencyMs);
     this.latencyMsMax = Math.max(this.latencyMsMax, latencyMs);
@@ -34,24 +34,23 @@ export class Traffic {
   }
 }
 
-/** What a coordinator counts over all its connections. */
+/** Statistics across all connections. */
 export class Totals extends Traffic {
-  /** Milliseconds that requests took which change nothing; not every one is timed. */
+  /** Sampled read latencies, in milliseconds. */
   readonly reads = new Distribution();
-  /** Milliseconds that requests took which change something; not every one is timed. */
+  /** Sampled write latencies, in milliseconds. */
   readonly updates = new Distribution();
   bytesReceived = 0;
   bytesSent = 0;
-  /** Connections that began with a handshake. */
+  /** Connections that started a handshake. */
   handshakes = 0;
-  /** Connections closed for saying nothing. */
+  /** Connections closed for not sending a handshake. */
   silentConnections = 0;
-  /** Connections that ended, whoever ended them. */
+  /** Connections closed by either side. */
   connectionsDropped = 0;
-  /** Connections over a limit. */
+  /** Connections rejected by a limit or the throttle. */
   connectionsRejected = 0;
   sessionsExpired = 0;
-  /** Clients that failed to prove who they are. */
   authFailures = 0;
   replyBytesLast = 0;
   replyBytesMin = 0;
@@ -66,7 +65,7 @@ export class Totals extends Traffic {
     this.replyBytesMax = 0;
   }
 
-  /** Notes the length of one answer or notification, bytes. */
+  /** Records the size of a response or watch event. */
   replied(bytes: number): void {
     this.replyBytesLast = bytes;
     if (bytes > this.replyBytesMax) this.replyBytesMax = bytes;

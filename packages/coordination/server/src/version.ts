@@ -1,2 +1,2 @@
-/** What this coordinator calls itself where ZooKeeper's version is expected: clients read the three numbers. */
+/** The version reported in place of ZooKeeper's. Clients parse the three numbers. */
 export const VERSION = '3.8.0-reeve';

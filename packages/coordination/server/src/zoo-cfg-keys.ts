@@ -1,16 +1,16 @@
-import { idleKeys } from './idle-keys.ts';
-import { anything, choice, type KeyRow, key, list, oneOf, ownAddress, text, trueOrFalse, whole } from './key-row.ts';
+import { ignoredKeys } from './idle-keys.ts';
+import { anything, choice, integer, type KeySpec, key, list, oneOf, ownAddress, text, trueOrFalse } from './key-row.ts';
 import { OPERATOR_KEYS_WITHOUT_EFFECT, operatorKeys } from './operator-keys.ts';
 import { ensembleKeys } from './peers/ensemble-keys.ts';
 import { SECURITY_KEYS_WITHOUT_EFFECT, securityKeys } from './security/security-keys.ts';
 import { throttleKeys } from './throttle-keys.ts';
 
-/** How large the files of the log may be set to grow. */
+/** The allowed range of the log segment size. */
 export const SEGMENT_KILOBYTES = { min: 64, max: 1024 * 1024 } as const;
 
-const idle = anything('may be anything');
+const ignored = anything('any value is accepted');
 
-/** What the digests of user names and passwords are made with, by its name in Java. */
+/** Maps Java's names of digest algorithms to OpenSSL's. */
 const DIGEST_ALGORITHMS = {
   MD5: 'md5',
   SHA1: 'sha1',
@@ -36,33 +36,32 @@ const digestAlgorithm = key(
 );
 const skipAcl = {
   ...choice('yes', 'no'),
-  remark: (answer: 'yes' | 'no') =>
-    answer === 'yes' ? 'access lists bind nobody: every client may do everything' : undefined,
+  remark: (answer: 'yes' | 'no') => (answer === 'yes' ? 'ACLs are disabled: every client has full access' : undefined),
 };
 
-/** The keys of a zoo.cfg that mean something here. */
-export const meant = {
-  dataDir: text('must be the directory for snapshots and log'),
-  dataLogDir: text('must be the directory for the log'),
-  clientPort: whole('', 0, 65_535),
+/** The zoo.cfg keys that Reeve implements. */
+export const supportedKeys = {
+  dataDir: text('must be the directory for snapshots and the transaction log'),
+  dataLogDir: text('must be the directory for the transaction log'),
+  clientPort: integer('', 0, 65_535),
   clientPortAddress: ownAddress,
-  tickTime: whole('milliseconds', 1),
-  minSessionTimeout: whole('milliseconds', -1),
-  maxSessionTimeout: whole('milliseconds', -1),
-  maxClientCnxns: whole('connections (0: no limit)', 0),
-  maxCnxns: whole('connections (0: no limit)', 0),
-  snapCount: whole('log entries', 2),
-  preAllocSize: whole('kilobytes', SEGMENT_KILOBYTES.min, SEGMENT_KILOBYTES.max),
-  '4lw.commands.whitelist': list('must be a list of four-letter words with commas between them, or *'),
+  tickTime: integer('milliseconds', 1),
+  minSessionTimeout: integer('milliseconds', -1),
+  maxSessionTimeout: integer('milliseconds', -1),
+  maxClientCnxns: integer('connections (0: no limit)', 0),
+  maxCnxns: integer('connections (0: no limit)', 0),
+  snapCount: integer('log entries', 2),
+  preAllocSize: integer('kilobytes', SEGMENT_KILOBYTES.min, SEGMENT_KILOBYTES.max),
+  '4lw.commands.whitelist': list('must be a comma-separated list of four-letter words, or *'),
   extendedTypesEnabled: trueOrFalse,
   forceSync: choice('yes', 'no'),
-  'jute.maxbuffer': whole('bytes', 1024, 0x7fffffff),
+  'jute.maxbuffer': integer('bytes', 1024, 0x7fffffff),
   'DigestAuthenticationProvider.superDigest': text('must be user:base64(sha1(user:password))'),
   'DigestAuthenticationProvider.digestAlg': digestAlgorithm,
-  'DigestAuthenticationProvider.enabled': oneOf(['true'], 'must be true: digests cannot be turned off here'),
-  'znode.container.checkIntervalMs': whole('milliseconds', 1),
-  'znode.container.maxNeverUsedIntervalMs': whole('milliseconds (0: for ever)', 0),
-  txnLogSizeLimitInKb: whole('kilobytes (-1: the default)', -1),
+  'DigestAuthenticationProvider.enabled': oneOf(['true'], 'must be true: digest authentication cannot be disabled'),
+  'znode.container.checkIntervalMs': integer('milliseconds', 1),
+  'znode.container.maxNeverUsedIntervalMs': integer('milliseconds (0: forever)', 0),
+  txnLogSizeLimitInKb: integer('kilobytes (-1: the default)', -1),
   enforceQuota: trueOrFalse,
   skipACL: skipAcl,
   reconfigEnabled: trueOrFalse,
@@ -72,17 +71,16 @@ export const meant = {
   ...ensembleKeys,
 } as const;
 
-/** A key that means something here. */
-export type MeantKey = keyof typeof meant;
+export type SupportedKey = keyof typeof supportedKeys;
 
-/** Keys that are right in a zoo.cfg and make no difference here. */
-export const withoutEffect: Readonly<Record<string, KeyRow<unknown>>> = {
-  ...Object.fromEntries(OPERATOR_KEYS_WITHOUT_EFFECT.map((name) => [name, idle])),
-  ...Object.fromEntries(SECURITY_KEYS_WITHOUT_EFFECT.map((name) => [name, idle])),
-  ...idleKeys,
+/** Valid zoo.cfg keys that have no effect in Reeve. */
+export const keysWithoutEffect: Readonly<Record<string, KeySpec<unknown>>> = {
+  ...Object.fromEntries(OPERATOR_KEYS_WITHOUT_EFFECT.map((name) => [name, ignored])),
+  ...Object.fromEntries(SECURITY_KEYS_WITHOUT_EFFECT.map((name) => [name, ignored])),
+  ...ignoredKeys,
 };
 
-/** Keys that ask, with one value, for what is not there: it is said, and the coordinator starts without. */
-export const MISSING: Readonly<Record<string, { readonly value: string; readonly message: string }>> = {
-  'admin.portUnification': { value: 'true', message: 'the admin server speaks plain HTTP alone' },
+/** Settings that request an unsupported feature. They log a warning and are otherwise ignored. */
+export const UNSUPPORTED_SETTINGS: Readonly<Record<string, { readonly value: string; readonly message: string }>> = {
+  'admin.portUnification': { value: 'true', message: 'ignored: the admin server does not support HTTPS' },
 };

@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connectRequest, NO_SESSION, type OpName, ops, type RequestOf, requestHeader, Writer } from '@reeve/wire';
 
-/** Fewer than a system holds until they are accepted. */
+/** Stays below the listen backlog. */
 const BURST_MAX = 500;
 
-/** A request as it goes over the wire. */
+/** Encodes a request frame. */
 export function frameOf<N extends OpName>(op: N, request: RequestOf<N>): Buffer {
   const writer = new Writer();
   const frame = writer.beginFrame();
@@ -15,7 +15,7 @@ export function frameOf<N extends OpName>(op: N, request: RequestOf<N>): Buffer 
   return writer.take();
 }
 
-/** The first frame of a client that wants a session. */
+/** Encodes a handshake for a new session. */
 export function helloFrame(timeoutMs = 10_000): Buffer {
   const writer = new Writer();
   const frame = writer.beginFrame();
@@ -25,14 +25,14 @@ export function helloFrame(timeoutMs = 10_000): Buffer {
   return writer.take();
 }
 
-/** The length of a frame, and nothing of the frame. */
+/** Encodes a length prefix without a body. */
 export function announced(length: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(length);
   return bytes;
 }
 
-/** A connection that keeps to no rule. It reads nothing unless told. */
+/** A raw connection that ignores the protocol. It reads nothing by default. */
 export class Attacker {
   readonly socket: Socket;
   readonly closed: Promise<void>;
@@ -50,7 +50,7 @@ export class Attacker {
     return attacker;
   }
 
-  /** Many, as fast as they are accepted. */
+  /** Opens many connections, as fast as the server accepts them. */
   static async many(port: number, count: number): Promise<Attacker[]> {
     const attackers: Attacker[] = [];
     while (attackers.length < count) {
@@ -64,7 +64,7 @@ export class Attacker {
     return this.socket.destroyed;
   }
 
-  /** Bytes that were read. */
+  /** The number of bytes read. */
   get received(): number {
     return this.#received;
   }
@@ -73,7 +73,7 @@ export class Attacker {
     if (!this.socket.destroyed) this.socket.write(Buffer.concat(frames));
   }
 
-  /** Reads from now on, and forgets what it reads. */
+  /** Starts reading and discarding data. */
   read(): void {
     this.socket.on('data', (bytes: Buffer) => {
       this.#received += bytes.length;

@@ -20,8 +20,8 @@ const note: AuditNote = {
   acl: undefined,
 };
 
-describe('a line of the audit log', () => {
-  test('names the client without its secrets', () => {
+describe('auditRecord()', () => {
+  test('names the client without its password hash', () => {
     expect(auditRecord(note, 'reeve')).toEqual({
       session: '0x10000aba88300',
       user: '10.0.0.1,bob',
@@ -33,7 +33,7 @@ describe('a line of the audit log', () => {
     });
   });
 
-  test('of what the coordinator does by itself names the owner of its process', () => {
+  test('names the process owner for server actions', () => {
     const alone = { ...note, session: NO_SESSION, asker: undefined, operation: 'delete', mode: undefined } as const;
     expect(auditRecord(alone, 'reeve')).toEqual({
       user: 'reeve',
@@ -43,7 +43,7 @@ describe('a line of the audit log', () => {
     });
   });
 
-  test('spells an access list', () => {
+  test('formats ACLs', () => {
     const acl = [
       { perms: 31, id: { scheme: 'world', id: 'anyone' } },
       { perms: 1 | 2 | 16, id: { scheme: 'digest', id: 'bob:x=' } },

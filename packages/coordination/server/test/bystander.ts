@@ -1,6 +1,6 @@
 import { eventually, RawClient } from '@reeve/testkit';
 
-/** A client that does nothing wrong, one request after the other, and wants every one of them answered. */
+/** A well-behaved client that sends requests in a loop and expects every one to succeed. */
 export class Bystander {
   readonly #client: RawClient;
   readonly #path: string;
@@ -20,7 +20,7 @@ export class Bystander {
     return bystander;
   }
 
-  /** Waits until it has been served several times more, whatever else goes on. */
+  /** Waits until `rounds` more requests have been served. */
   async goesOn(rounds = 10): Promise<void> {
     const goal = this.#rounds + rounds;
     const what = `a client beside an attack is served (${rounds} rounds)`;

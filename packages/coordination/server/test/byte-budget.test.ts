@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { ByteBudget } from '../src/byte-budget.ts';
 
-describe('a budget of bytes', () => {
-  test('asks nobody to let go while all together hold little enough', () => {
+describe('ByteBudget', () => {
+  test('evicts no holder within the budget', () => {
     const budget = new ByteBudget<string>(100);
     expect(budget.hold('a', 60)).toBeUndefined();
     expect(budget.hold('b', 40)).toBeUndefined();
@@ -10,7 +10,7 @@ describe('a budget of bytes', () => {
     expect(budget.bytes).toBe(90);
   });
 
-  test('asks who has held something for longest, whoever goes beyond it', () => {
+  test('evicts the longest holder, not the one that exceeded the budget', () => {
     const budget = new ByteBudget<string>(100);
     budget.hold('a', 10);
     budget.hold('b', 80);
@@ -20,7 +20,7 @@ describe('a budget of bytes', () => {
     expect(budget.hold('c', 30)).toBe('b');
   });
 
-  test('takes who had let go for somebody new', () => {
+  test('resets the age of a holder that released its bytes', () => {
     const budget = new ByteBudget<string>(100);
     budget.hold('a', 10);
     budget.hold('b', 10);

@@ -26,7 +26,7 @@ afterEach(async () => {
 });
 
 describe('a coordinator', () => {
-  test('keeps znodes and sessions over a restart', async () => {
+  test('keeps znodes and sessions across a restart', async () => {
     const directory = temporaryDirectory();
     const first = await started(directory);
     const client = await connected(first);
@@ -43,7 +43,7 @@ describe('a coordinator', () => {
     expect(await again.exists('/mine')).toBe(true);
   });
 
-  test('does not reopen a session for a wrong password', async () => {
+  test('does not resume a session with the wrong password', async () => {
     const coordinator = await started(temporaryDirectory());
     const { ticket } = await connected(coordinator);
     const thief = await connected(coordinator, { ...ticket, password: Buffer.alloc(16, 7) });
@@ -51,7 +51,7 @@ describe('a coordinator', () => {
     await thief.ended;
   });
 
-  test('restores from snapshots and the log after them, and keeps few of them', async () => {
+  test('recovers from a snapshot and the log, and purges old snapshots', async () => {
     const directory = temporaryDirectory();
     const changes = { snapshotEntries: 20, snapshotsKept: 2 };
     const client = await connected(await started(directory, changes));
@@ -64,7 +64,7 @@ describe('a coordinator', () => {
     for (let i = 0; i < 100; i += 1) expect(await again.data(`/n${i}`)).toBe(`${i}`);
   });
 
-  test('answers everything that was asked before it stops', async () => {
+  test('completes pending requests before it stops', async () => {
     const directory = temporaryDirectory();
     const client = await connected(await started(directory));
     const answers = Array.from({ length: 500 }, (_, i) => client.create(`/n${i}`));
@@ -76,13 +76,13 @@ describe('a coordinator', () => {
     expect(await again.exists(`/n${created}`)).toBe(false);
   });
 
-  test('lets nobody else use its directory', async () => {
+  test('locks its data directory', async () => {
     const directory = temporaryDirectory();
     await started(directory);
     await expect(started(directory)).rejects.toMatchObject({ code: 'directory_locked' });
   });
 
-  test('says so when its port is taken, and lets go of the directory', async () => {
+  test('fails with port_in_use and unlocks the data directory', async () => {
     const other = createNetServer();
     const port = await new Promise<number>((resolve) => {
       other.listen(0, '127.0.0.1', () => resolve((other.address() as { port: number }).port));
@@ -90,13 +90,13 @@ describe('a coordinator', () => {
     const directory = temporaryDirectory();
     await expect(started(directory, { port })).rejects.toMatchObject({
       code: 'port_in_use',
-      message: `127.0.0.1:${port} is in use: stop what listens there, or choose another port (clientPort, --port)`,
+      message: `Cannot listen on 127.0.0.1:${port}: the port is in use. Stop the other process or choose another port (clientPort, --port).`,
     });
     await new Promise((resolve) => other.close(resolve));
     await started(directory, { port });
   });
 
-  test('says so when its address is none of this machine', async () => {
+  test('fails if its address is not local', async () => {
     await expect(started(temporaryDirectory(), { host: '203.0.113.1' })).rejects.toMatchObject({
       code: 'address_unknown',
     });
@@ -104,14 +104,14 @@ describe('a coordinator', () => {
 });
 
 describe('a client that', () => {
-  test('announces too large a frame is closed, and nobody else', async () => {
+  test('announces an oversized frame is disconnected without affecting others', async () => {
     const coordinator = await started(temporaryDirectory(), { frameBytesMax: 4096 });
     const [rude, polite] = [await connected(coordinator), await connected(coordinator)];
     expect((await rude.create('/large', 'x'.repeat(5000))).error).toBe('lost');
     expect(await polite.exists('/large')).toBe(false);
   });
 
-  test('sends garbage is closed, and nobody else', async () => {
+  test('sends garbage is disconnected without affecting others', async () => {
     const coordinator = await started(temporaryDirectory());
     const [rude, polite] = [await RawClient.silent(coordinator.port), await connected(coordinator)];
     rude.socket.write(Buffer.from('GET / HTTP/1.1\r\n\r\n'));
@@ -119,13 +119,13 @@ describe('a client that', () => {
     expect((await polite.create('/fine')).error).toBe('ok');
   });
 
-  test('says nothing is closed after five ticks', async () => {
+  test('sends no handshake is disconnected after five ticks', async () => {
     const coordinator = await started(temporaryDirectory(), { tickMs: 20 });
     const mute = await RawClient.silent(coordinator.port);
     await mute.ended;
   });
 
-  test('comes when its address has too many connections is closed at once', async () => {
+  test('exceeds maxClientCnxns is disconnected immediately', async () => {
     const coordinator = await started(temporaryDirectory(), { connectionsPerAddressMax: 2 });
     const first = await connected(coordinator);
     await connected(coordinator);
@@ -136,7 +136,7 @@ describe('a client that', () => {
     await eventually(welcome, { what: 'a place is free again' });
   });
 
-  test('does not read its replies is not read from either, and gets them all later', async () => {
+  test('does not read responses gets backpressure, and receives them all later', async () => {
     const coordinator = await started(temporaryDirectory(), { fourLetterWords: 'all' });
     const client = await connected(coordinator);
     await client.create('/large', 'x'.repeat(500_000));
@@ -154,7 +154,7 @@ describe('a client that', () => {
     expect(sizes).toEqual(Array.from({ length: 200 }, () => true));
   });
 
-  test('never reads what its watches tell is given up', async () => {
+  test('never reads its watch events is disconnected', async () => {
     const coordinator = await started(temporaryDirectory());
     const [deaf, writer] = [await connected(coordinator), await connected(coordinator)];
     const path = `/${'long'.repeat(500)}`;
@@ -172,7 +172,7 @@ describe('a client that', () => {
 });
 
 describe('a four-letter word', () => {
-  test('is answered in place of a handshake, even letter by letter', async () => {
+  test('is answered even if it arrives byte by byte', async () => {
     const { port } = await started(temporaryDirectory(), { fourLetterWords: 'all' });
     expect(await fourLetterWord(port, 'ruok')).toBe('imok');
     const slow = await RawClient.silent(port);
@@ -184,13 +184,13 @@ describe('a four-letter word', () => {
     expect(said.join('')).toBe('rw');
   });
 
-  test('that is not allowed says so', async () => {
+  test('is rejected if it is not in the whitelist', async () => {
     const { port } = await started(temporaryDirectory());
     expect(await fourLetterWord(port, 'mntr')).toBe('mntr is not executed because it is not in the whitelist.\n');
     expect(await fourLetterWord(port, 'srvr')).toContain('Mode: standalone');
   });
 
-  test('tells of connections, sessions, ephemerals and watches', async () => {
+  test('reports connections, sessions, ephemeral znodes and watches', async () => {
     const coordinator = await started(temporaryDirectory(), { fourLetterWords: 'all' });
     const client = await connected(coordinator);
     await client.create('/here', '', 1);
@@ -221,14 +221,14 @@ describe('a four-letter word', () => {
     );
   });
 
-  test('keeps the trace mask that it is told', async () => {
+  test('sets and gets the trace mask', async () => {
     const { port } = await started(temporaryDirectory(), { fourLetterWords: 'all' });
     expect(await fourLetterWord(port, 'gtmk')).toBe('306');
     expect(await fourLetterWord(port, `stmk${'\0'.repeat(7)}\x0c`)).toBe('12');
     expect(await fourLetterWord(port, 'gtmk')).toBe('12');
   });
 
-  test('is answered even when the directory is gone', async () => {
+  test('is answered even if the data directory was deleted', async () => {
     const directory = temporaryDirectory();
     const { port } = await started(directory, { fourLetterWords: 'all' });
     rmSync(directory, { recursive: true });

@@ -3,24 +3,24 @@ import { type Answer, RawClient } from '@reeve/testkit';
 import { NO_SESSION, ops, Reader, type SessionId } from '@reeve/wire';
 import { SmallWorld, type WorldWrite, type WorldZnode } from './small-world.ts';
 
-/** Requests in flight at a time. */
+/** The number of requests in flight. */
 const DEPTH = 40;
 
-/** The world after a write, and the zxid by which the server acknowledged it. */
+/** The model state after a write, and the write's zxid. */
 interface Moment {
   readonly world: SmallWorld;
   readonly zxid: number;
 }
 
 /**
- * One writer with many requests in flight, who knows what each must be answered with, and what its znodes are after any
- * of them. Its session lives through the crashes of the server.
+ * A pipelining writer that checks every response and the resulting znodes against a model. Its session survives server
+ * crashes.
  */
 export class CrashWriter {
   readonly base: string;
-  /** What was acknowledged since the last `verify`, oldest first; the first is what was there then. */
+  /** The state at the last `verify`, followed by each acknowledged state since. */
   readonly history: Moment[];
-  /** The worlds of requests that were sent and not answered. */
+  /** The states after each unanswered request. */
   #unknown: SmallWorld[] = [];
   #world: SmallWorld;
   #client: RawClient | undefined;
@@ -34,17 +34,15 @@ export class CrashWriter {
     this.history = [{ world: this.#world, zxid: 0 }];
   }
 
-  /** The zxid of the last write that was acknowledged. */
   get acknowledgedZxid(): number {
     return this.history.at(-1)?.zxid ?? 0;
   }
 
-  /** The session that owns its ephemerals. */
   get sessionId(): SessionId {
     return this.#ticket?.sessionId ?? NO_SESSION;
   }
 
-  /** Connects, for the first time or with the session it had. */
+  /** Connects, resuming the previous session if there is one. */
   async connect(port: number): Promise<void> {
     this.#client = await RawClient.open(port, this.#ticket);
     expect(this.#client.welcome?.timeoutMs).toBeGreaterThan(0);
@@ -52,7 +50,7 @@ export class CrashWriter {
     expect(['ok', 'node_exists']).toContain((await this.#client.create(this.base)).error);
   }
 
-  /** Writes, with many requests in flight, until the connection is lost or `count` are answered. */
+  /** Writes until the connection is lost or `count` requests are answered. */
   async write(count = Number.POSITIVE_INFINITY, inFlight = DEPTH): Promise<void> {
     let left = count;
     const lane = async () => {
@@ -65,8 +63,8 @@ export class CrashWriter {
   }
 
   /**
-   * Looks at everything, and expects it to be what it was after the last acknowledged write, or after a later one that
-   * was under way. Goes on from there, and says what it is.
+   * Checks that the server's state matches the last acknowledged write or a later one in flight. Continues from that
+   * state and returns it.
    */
   async verify(): Promise<SmallWorld> {
     const there = await look(this.#client as RawClient, this.base, this.sessionId);
@@ -108,7 +106,7 @@ function outcome({ op }: WorldWrite, { error, body }: Answer): string {
   return results.some((result) => result.op === 'error') ? 'failed' : 'ok';
 }
 
-/** What a server has below `base`; an ephemeral counts as such when `session` owns it. */
+/** Reads the state under `base`. Ephemeral znodes must belong to `session`. */
 export async function look(client: RawClient, base: string, session: string): Promise<SmallWorld> {
   const { body, error } = await client.request('getChildren2', { path: base, watch: false });
   if (error === 'no_node') return new SmallWorld(base);

@@ -19,7 +19,7 @@ afterEach(async () => {
   for (const coordinator of running.splice(0)) await coordinator.stop();
 });
 
-/** Whether `promise` settles before a read that is asked for after it is answered on another connection. */
+/** Whether `promise` settles before a later read on another connection is answered. */
 async function answeredBefore(promise: Promise<unknown>, port: number): Promise<boolean> {
   let answered = false;
   void promise.then(() => {
@@ -32,7 +32,7 @@ async function answeredBefore(promise: Promise<unknown>, port: number): Promise<
 }
 
 describe('a coordinator', () => {
-  test('acknowledges nothing before the disk has it, and answers reads meanwhile', async () => {
+  test('acknowledges a write only after fsync, and serves reads meanwhile', async () => {
     const disk = new HeldDisk();
     const { client, port } = await started(temporaryDirectory(), disk);
     const reader = await RawClient.open(port);
@@ -45,13 +45,13 @@ describe('a coordinator', () => {
     expect(await reader.exists('/later')).toBe(true);
   });
 
-  test('shares one write among all that waits for the disk', async () => {
+  test('batches pending writes into few disk writes', async () => {
     const disk = new HeldDisk();
     const { client, port } = await started(temporaryDirectory(), disk);
     disk.hold();
     const before = disk.writes;
     const writes = Array.from({ length: 1000 }, (_, i) => client.create(`/n${i}`));
-    // Everything must have arrived: a busy machine takes requests in several turns.
+    // Wait for all requests: on a busy machine they arrive over several turns.
     await eventually(async () => (await fourLetterWord(port, 'mntr')).includes('zk_outstanding_requests\t1000\n'), {
       what: 'a thousand writes wait for the disk',
     });
@@ -60,13 +60,13 @@ describe('a coordinator', () => {
     expect(disk.writes - before).toBeLessThan(10);
   });
 
-  test('whose disk is full refuses writes, serves reads, and takes writes again when there is space', async () => {
+  test('becomes read-only when the disk is full, and recovers when space is freed', async () => {
     const directory = temporaryDirectory();
     const disk = new HeldDisk();
     const { client, port } = await started(directory, disk);
     expect((await client.create('/before', 'kept')).error).toBe('ok');
     disk.failing = 'ENOSPC';
-    // Its fate is not known to the client: the connection goes, and the session stays.
+    // The write's outcome is unknown, so the connection is closed. The session survives.
     expect((await client.create('/unknown')).error).toBe('lost');
     const again = await RawClient.open(port, client.ticket);
     expect(await again.data('/before')).toBe('kept');
@@ -81,7 +81,7 @@ describe('a coordinator', () => {
     expect(there).toEqual([true, false, false, true]);
   });
 
-  test('whose disk fails serves reads until it is restarted', async () => {
+  test('stays read-only after a disk error until it is restarted', async () => {
     const directory = temporaryDirectory();
     const disk = new HeldDisk();
     const { client, port } = await started(directory, disk);
@@ -98,7 +98,7 @@ describe('a coordinator', () => {
     expect((await last.create('/after')).error).toBe('ok');
   });
 
-  test('whose disk has no room for a snapshot goes on, leaves nothing behind, and takes one when there is space', async () => {
+  test('cleans up after a snapshot fails for lack of space, and retries later', async () => {
     const directory = temporaryDirectory();
     const disk = new HeldDisk();
     const { client } = await started(directory, disk);
@@ -114,7 +114,7 @@ describe('a coordinator', () => {
     for (let i = 0; i < 240; i += 1) expect(await last.exists(`/n${i}`)).toBe(true);
   });
 
-  test('whose directory has become read-only refuses writes when it needs another file, and serves reads', async () => {
+  test('becomes read-only when it cannot create the next log segment', async () => {
     const directory = temporaryDirectory();
     const disk = new HeldDisk();
     const { client, port } = await started(directory, disk);
@@ -134,7 +134,7 @@ describe('a coordinator', () => {
     for (let i = 0; i < answers.length - 1; i += 1) expect(await last.exists(`/n${i}`)).toBe(true);
   });
 
-  test('whose directory is removed stops acknowledging writes within seconds, and serves reads', async () => {
+  test('becomes read-only within seconds when its directory is deleted', async () => {
     const directory = temporaryDirectory();
     const { client, port } = await started(directory, new HeldDisk());
     expect((await client.create('/before', 'kept')).error).toBe('ok');

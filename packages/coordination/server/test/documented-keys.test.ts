@@ -27,8 +27,8 @@ function refusal(text: string): string {
   }
 }
 
-/** What a configuration says that the least of them does not. */
-function said(text: string): object {
+/** Returns the settings that differ from those of a minimal configuration. */
+function changedSettings(text: string): object {
   const { config } = parseZooCfg(text, 'zoo.cfg');
   const fallback: Record<string, unknown> = { ...parseZooCfg(LEAST, 'zoo.cfg').config };
   return Object.fromEntries(
@@ -38,8 +38,8 @@ function said(text: string): object {
   );
 }
 
-// Every key of the administrator's guide of 3.8 that means something here, but for those of TLS, SASL and operators.
-const meant: [line: string, config: object, wrong: string | undefined, before?: string][] = [
+// The implemented keys from the ZooKeeper 3.8 administrator's guide, except for TLS, SASL and operations keys.
+const supported: [line: string, config: object, wrong: string | undefined, before?: string][] = [
   ['dataLogDir=/log', { logDirectory: '/log' }, ''],
   ['clientPortAddress=127.0.0.1', { host: '127.0.0.1' }, ''],
   ['tickTime=500', { tickMs: 500, sessionTimeoutMsMin: 1000, sessionTimeoutMsMax: 10_000 }, 'soon'],
@@ -106,8 +106,8 @@ const meant: [line: string, config: object, wrong: string | undefined, before?: 
   ],
 ];
 
-// Those that make no difference to a server of one that is built like this one.
-const idle: [line: string, wrong: string][] = [
+// The keys that have no effect on a standalone Reeve server.
+const ignored: [line: string, wrong: string][] = [
   ['initLimit=10', '0'],
   ['syncLimit=5', 'five'],
   ['connectToLearnerMasterLimit=5', '0'],
@@ -184,7 +184,7 @@ const idle: [line: string, wrong: string][] = [
   ['kerberos.canonicalizeHostNames=false', '0'],
 ];
 
-// Those of TLS, SASL, metrics, audit and the admin server: what they mean is tested where they are taken.
+// The keys for TLS, SASL, metrics, auditing and the admin server. Other files test their effect.
 const ELSEWHERE: readonly string[] = [
   'secureClientPort=2281',
   'secureClientPortAddress=127.0.0.1',
@@ -241,7 +241,7 @@ const ELSEWHERE: readonly string[] = [
   'fsync.warningthresholdms=1000',
 ];
 
-/** Everything that is said of a configuration, be it taken or refused. */
+/** Returns all warnings and errors of a configuration. */
 function remarks(text: string): string {
   try {
     return parseZooCfg(text, 'zoo.cfg')
@@ -256,43 +256,45 @@ function wrongly(line: string, wrong: string): string {
   return line.replace(/=.*/, `=${wrong}`);
 }
 
-describe('a key that ZooKeeper documents', () => {
-  test.each(meant)('%s is taken', (line, config, _, before = '') => {
-    expect(said(`${LEAST}${before}${line}`)).toEqual(config);
+describe('keys documented by ZooKeeper', () => {
+  test.each(supported)('%s is applied', (line, config, _, before = '') => {
+    expect(changedSettings(`${LEAST}${before}${line}`)).toEqual(config);
   });
 
-  test.each(idle)('%s makes no difference, and is known', (line) => {
-    expect(said(`${LEAST}${line}`)).toEqual({});
+  test.each(ignored)('%s is accepted and has no effect', (line) => {
+    expect(changedSettings(`${LEAST}${line}`)).toEqual({});
     expect(parseZooCfg(`${LEAST}${line}`, 'zoo.cfg').warnings).toEqual([]);
   });
 
-  const mistakes = [...meant.map(([line, , wrong]) => [line, wrong] as const), ...idle].flatMap(([line, wrong]) =>
-    wrong === undefined ? [] : [[line, wrong] as const],
+  const mistakes = [...supported.map(([line, , wrong]) => [line, wrong] as const), ...ignored].flatMap(
+    ([line, wrong]) => (wrong === undefined ? [] : [[line, wrong] as const]),
   );
-  test.each(mistakes)('%s cannot be "%s": the line is named, and what is allowed', (line, wrong) => {
+  test.each(mistakes)('%s rejects "%s" with the line number and the valid values', (line, wrong) => {
     const wrongLine = wrongly(line, wrong);
     const named = wrongLine.replace(/^zookeeper\./, '');
     expect(refusal(`${LEAST}${wrongLine}`)).toMatch(new RegExp(`^zoo.cfg, line 3: ${escaped(named)}: (must|may) `));
   });
 
-  test.each(ELSEWHERE)('%s is known', (line) => {
+  test.each(ELSEWHERE)('%s is recognized', (line) => {
     expect(remarks(`${LEAST}${line}`)).not.toContain('unknown key');
   });
 
-  test('of the weights and groups of members makes no difference to a server alone', () => {
+  test('weights and groups have no effect on a standalone server', () => {
     expect(parseZooCfg(`${LEAST}group.1=1:2\nweight.1=2`, 'zoo.cfg')).toMatchObject({ warnings: [] });
   });
 
-  test('skipACL says what it opens', () => {
+  test('skipACL logs a warning', () => {
     const { warnings } = parseZooCfg(`${LEAST}skipACL=yes`, 'zoo.cfg');
-    expect(warnings).toMatchObject([{ key: 'skipACL', line: 3, message: expect.stringContaining('bind nobody') }]);
+    expect(warnings).toMatchObject([
+      { key: 'skipACL', line: 3, message: expect.stringContaining('ACLs are disabled') },
+    ]);
   });
 
-  test.each(['a', 'a:1', 'a:1:2:voter', 'a:1:2;b', 'a:1:2;2181:x'])('server.1=%s is refused', (value) => {
-    expect(refusal(`${LEAST}server.1=${value}`)).toContain(`server.1=${value}: must be host:port:port`);
+  test.each(['a', 'a:1', 'a:1:2:voter', 'a:1:2;b', 'a:1:2;2181:x'])('server.1=%s is rejected', (value) => {
+    expect(refusal(`${LEAST}server.1=${value}`)).toContain(`server.1=${value}: must be host:peerPort:electionPort`);
   });
 
-  test('may be left out', () => {
+  test('omitted keys get their defaults', () => {
     expect(defaults).toMatchObject({ quotas: 'counted', accessLists: 'checked', connectThrottle: undefined });
   });
 });

@@ -17,10 +17,10 @@ afterEach(async () => {
   for (const coordinator of running.splice(0)) await coordinator.stop();
 });
 
-/** Warnings and errors of a member, with their facts. */
+/** The warnings and errors that a member logged. */
 type Complaints = { readonly message: string; readonly facts: object }[];
 
-/** A member that is started with what it is told of its ensemble, again on the same data when it was there before. */
+/** An ensemble member that can be restarted on the same data directory. */
 class Seat {
   readonly dataDirectory = temporaryDirectory();
   readonly complaints: Complaints = [];
@@ -75,7 +75,7 @@ async function party(membership: Membership, more: (id: number) => Partial<Ensem
   return seats;
 }
 
-/** Has these as members from now on, and says since when. */
+/** Reconfigures the ensemble and returns the new version. */
 async function reconfigured(seat: Seat, members: readonly EnsembleMember[]): Promise<number> {
   const client = await RawClient.open(seat.coordinator?.port ?? 0);
   const newMembers = members.map(({ id, place }) => `server.${id}=${place}`).join(',');
@@ -86,14 +86,14 @@ async function reconfigured(seat: Seat, members: readonly EnsembleMember[]): Pro
   return zxid;
 }
 
-/** These members, one of them at other ports. */
+/** Returns the members, with one of them moved to new ports. */
 async function elsewhere({ members }: Membership, id: number): Promise<EnsembleMember[]> {
   const [moved] = (await membershipOf([id])).members;
   return members.map((member) => (member.id === id && moved !== undefined ? moved : member));
 }
 
 describe('a dynamicConfigFile', () => {
-  test('that was written back is read as what was written', () => {
+  test('survives a write and read round trip', () => {
     const dataDir = temporaryDirectory();
     const file = join(dataDir, 'members');
     writeFileSync(join(dataDir, 'myid'), '2');
@@ -112,7 +112,7 @@ describe('a dynamicConfigFile', () => {
     expect(config.ensemble?.membership).toEqual({ version: 0x1_0000_0012, members });
   });
 
-  test('that cannot be written is complained of, and the member goes on', async () => {
+  test('logs an error if it cannot be written, and the member keeps serving', async () => {
     const place = join(temporaryDirectory(), 'members');
     mkdirSync(place);
     const membership = await membershipOf([1, 2, 3]);
@@ -126,8 +126,8 @@ describe('a dynamicConfigFile', () => {
   }, 60_000);
 });
 
-describe('a member whose configuration is older than what was agreed on', () => {
-  test('takes what was agreed on, says so, and is where that says it is', async () => {
+describe('a member whose configuration is older than the committed membership', () => {
+  test('warns, and uses the committed membership and addresses', async () => {
     const membership = await membershipOf([1, 2, 3]);
     const seats = await party(membership);
     const [first, , third] = seats as [Seat, Seat, Seat];
@@ -137,17 +137,17 @@ describe('a member whose configuration is older than what was agreed on', () => 
     await third.start(membership);
     await third.serves();
     expect(third.complaints).toContainEqual({
-      message: expect.stringMatching(/lists other members than the ensemble has.* set a dynamicConfigFile/),
+      message: expect.stringMatching(/configured members differ from the current ensemble.* set dynamicConfigFile/),
       facts: expect.objectContaining({ version: version.toString(16) }),
     });
-    // Only who is reached where the others look for it hears of an election.
+    // The member can only take part in an election if it listens on its committed address.
     for (const seat of [first, third]) await seat.stop();
     await first.start(membership);
     await third.start(membership);
     await first.serves();
   }, 60_000);
 
-  test('says nothing when the members are the same', async () => {
+  test('treats the same members in any order as up to date', async () => {
     const [version, members] = [7, (await membershipOf([1, 2])).members];
     expect(sameMembers({ version: 0, members }, { version, members: members.toReversed() })).toBe(true);
     const [one] = members;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { messageOf } from '@reeve/base';
 import type { EnsembleConfig } from '../src/peers/ensemble-config.ts';
-import { placeOf, placeText } from '../src/peers/place.ts';
+import { formatMemberAddress, parseMemberAddress } from '../src/peers/place.ts';
 import { parseZooCfg, type ZooCfg } from '../src/zoo-cfg.ts';
 
 const THREE = 'server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888:observer';
@@ -32,8 +32,8 @@ function refusal(text: string, files?: Record<string, string>): string {
 
 const messages = (text: string) => parse(text).warnings.map(({ message }) => message);
 
-describe('server lines', () => {
-  test('make an ensemble, in which myid says which member this is', () => {
+describe('server.N lines', () => {
+  test('define an ensemble, in which myid identifies this member', () => {
     expect(ensembleOf(`${LEAST}tickTime=1000\n${THREE}`)).toEqual({
       id: 2,
       membership: {
@@ -56,13 +56,13 @@ describe('server lines', () => {
     });
   });
 
-  test('give this member its client address', () => {
+  test("set this member's client address", () => {
     const lines = 'server.1=a:1:2;10.0.0.1:2001\nserver.2=b:1:2:participant;[::1]:2002\nserver.3=c:1:2;2003';
     expect(parse(`dataDir=/data\n${lines}`).config).toMatchObject({ host: '::1', port: 2002 });
     expect(parse(`dataDir=/data\n${lines}`, { '/data/myid': '3' }).config).toMatchObject({ host: '*', port: 2003 });
   });
 
-  test('may stand in a file of their own, with the zxid since which they hold', () => {
+  test('can be in a dynamic configuration file with a version', () => {
     const files = { '/data/myid': '1', '/etc/members': `${voters}\nversion=10000000a` };
     const { membership, dynamicConfigFile } = ensembleOf(`${LEAST}dynamicConfigFile=/etc/members`, files);
     expect([membership.members.length, membership.version]).toEqual([3, 0x10000000a]);
@@ -70,48 +70,43 @@ describe('server lines', () => {
   });
 
   test.each([
-    ['one line alone', 'server.1=a:2888:3888', {}],
+    ['a single line', 'server.1=a:2888:3888', {}],
     ['no line', '', {}],
-  ])('%s: the server is alone, and asks for no myid', (_, lines, files) => {
+  ])('%s means standalone, and needs no myid', (_, lines, files) => {
     expect(parse(`${LEAST}${lines}`, files).config.ensemble).toBeUndefined();
   });
 
-  test('make an ensemble that can grow out of one line with standaloneEnabled=false', () => {
+  test('define an ensemble of one with standaloneEnabled=false', () => {
     const { membership } = ensembleOf(`${LEAST}standaloneEnabled=false\nserver.2=a:2888:3888`);
     expect(membership.members).toHaveLength(1);
   });
 });
 
-describe('an ensemble is refused', () => {
+describe('an ensemble configuration is rejected', () => {
   const members = `${LEAST}${voters}`;
 
   test.each([
-    ['without myid', members, {}, 'myid is missing: there is no /data/myid: write the number'],
+    ['without myid', members, {}, 'myid is missing: there is no /data/myid: write this'],
+    ['with an unknown myid', members, { '/data/myid': '7' }, 'myid=7: no server.N line has this id; write this'],
+    ['with no number in myid', members, { '/data/myid': 'b' }, "this server's id (one of 1, 2, 3) to /data/myid"],
     [
-      'with another myid',
-      members,
-      { '/data/myid': '7' },
-      'myid=7: no server.N line has this number: write the number of',
-    ],
-    ['with no number in myid', members, { '/data/myid': 'b' }, "this server's line (one of 1, 2, 3) into /data/myid"],
-    [
-      'with a number too large',
+      'with an id above 255',
       `${members}\nserver.256=d:1:2`,
       undefined,
-      'server.256=d:1:2: the number must be from 1',
+      'server.256=d:1:2: the server id must be from 1',
     ],
-    ['with a number twice', `${members}\nserver.3=d:1:2`, undefined, 'line 6: server.3=d:1:2: is there already'],
-    ['with a port twice', `${members}\nserver.4=a:9:2888`, undefined, 'a:2888 is there already, in server.1'],
-    ['with one port for both', `${members}\nserver.4=d:9:9`, undefined, 'd:9 is there already, in server.4'],
-    ['without a voter', `${LEAST}server.1=a:1:2:observer\nserver.2=b:1:2:observer`, undefined, 'somebody must vote'],
-    ['with one voter', `${LEAST}server.1=a:1:2:observer\nserver.2=b:1:2`, undefined, 'observers need more than one'],
-    ['with weights', `${members}\nweight.1=2`, undefined, 'line 6: weight.1=2: members have no weights'],
-    ['with groups', `${members}\ngroup.1=1:2:3`, undefined, 'group.1=1:2:3: members have no weights and no groups'],
+    ['with a duplicate id', `${members}\nserver.3=d:1:2`, undefined, 'line 6: server.3=d:1:2: duplicate server id'],
+    ['with a port twice', `${members}\nserver.4=a:9:2888`, undefined, 'a:2888 is already used by server.1'],
+    ['with one port for both', `${members}\nserver.4=d:9:9`, undefined, 'd:9 is already used by server.4'],
+    ['without a voter', `${LEAST}server.1=a:1:2:observer\nserver.2=b:1:2:observer`, undefined, 'no voting member'],
+    ['with one voter', `${LEAST}server.1=a:1:2:observer\nserver.2=b:1:2`, undefined, 'observers require more than one'],
+    ['with weights', `${members}\nweight.1=2`, undefined, 'line 6: weight.1=2: weights and groups are not supported'],
+    ['with groups', `${members}\ngroup.1=1:2:3`, undefined, 'group.1=1:2:3: weights and groups are not supported'],
     [
       'with another client port',
       `${LEAST}server.1=a:1:2\nserver.2=b:1:2;99`,
       undefined,
-      'not clientPort, which is 2181',
+      'differs from clientPort=2181',
     ],
     ['with another election', `${members}\nelectionAlg=1`, undefined, 'electionAlg=1: must be 3'],
     [
@@ -124,38 +119,46 @@ describe('an ensemble is refused', () => {
       `with members that come from "${places}"`,
       `${members}\nreeve.peerAddresses=${places}`,
       undefined,
-      'must be addresses, networks such as 10.0.0.0/8, and names',
+      'list of addresses, host names and networks such as 10.0.0.0/8',
     ]),
-    ['with SASL', `${members}\nquorum.auth.enableSasl=true`, undefined, 'by reeve.ensembleSecretFile or sslQuorum'],
+    ['with SASL', `${members}\nquorum.auth.enableSasl=true`, undefined, 'with reeve.ensembleSecretFile or sslQuorum'],
     ['without its file', `${LEAST}dynamicConfigFile=/no`, undefined, 'dynamicConfigFile=/no: there is no /no'],
   ])('%s', (_, text, files, message) => {
     expect(refusal(text, files)).toContain(message);
   });
 
-  test('with something else in the file of members, by file and line', () => {
+  test('with other keys in the dynamic file, naming the file and line', () => {
     const files = { '/data/myid': '1', '/etc/members': `${voters}\ntickTime=5` };
     expect(refusal(`${LEAST}dynamicConfigFile=/etc/members`, files)).toBe(
-      '/etc/members, line 4: tickTime=5: belongs into the configuration file',
+      '/etc/members, line 4: tickTime=5: not allowed in the dynamic configuration file; move it to zoo.cfg',
     );
   });
 });
 
-describe('an ensemble is warned', () => {
+describe('an ensemble configuration warns', () => {
   test.each([
-    ['of two participants', THREE, 'two participants bear the failure of none'],
-    ['of four', `${voters}\nserver.4=d:1:2`, '4 participants bear the failure of no more than 3 do'],
-    ['of a peerType that is not that of its line', `${voters}\npeerType=observer`, 'server.2 says participant'],
-    ['of several addresses', voters.replace('a:2888:3888', 'a:2888:3888|b:1:2'), 'server.1 has several addresses'],
+    ['about two participants', THREE, 'two participants tolerate no failure'],
+    [
+      'about an even number of participants',
+      `${voters}\nserver.4=d:1:2`,
+      '4 participants tolerate no more failures than 3',
+    ],
+    [
+      'about a peerType that contradicts the server.N line',
+      `${voters}\npeerType=observer`,
+      'server.2 specifies participant',
+    ],
+    ['about several addresses', voters.replace('a:2888:3888', 'a:2888:3888|b:1:2'), 'server.1 has several addresses'],
   ])('%s', (_, lines, message) => {
     expect(messages(`${LEAST}${lines}`).join()).toContain(message);
   });
 
-  test('of nothing when all is well', () => {
+  test('about nothing when it is sound', () => {
     expect(messages(`${LEAST}${voters}\nweight.1=1`)).toEqual([]);
   });
 });
 
-describe('keys about the ensemble', () => {
+describe('ensemble keys', () => {
   test.each([
     ['initLimit=5', { initTimeoutMs: 10_000 }],
     ['syncLimit=2', { syncTimeoutMs: 4_000 }],
@@ -170,7 +173,7 @@ describe('keys about the ensemble', () => {
     expect(ensembleOf(`${LEAST}${voters}\n${line}`)).toMatchObject(config);
   });
 
-  test('ask for TLS between members as ZooKeeper has it', () => {
+  test('configure quorum TLS as in ZooKeeper', () => {
     const lines = [
       'sslQuorum=true',
       'ssl.quorum.keyStore.location=/k.pem',
@@ -192,17 +195,19 @@ describe('keys about the ensemble', () => {
   });
 });
 
-describe('the place of a member', () => {
+describe('member addresses', () => {
   test.each([
     'a:2888:3888:participant',
     'host.example:1:2:observer;2181',
     '[::1]:1:2:participant;[fe80::1]:2181',
     '10.0.0.1:1:2:participant;0.0.0.0:2181',
-  ])('%s is written as it was read', (text) => {
-    expect(placeText(placeOf(text) as NonNullable<ReturnType<typeof placeOf>>)).toBe(text);
+  ])('%s survives a round trip', (text) => {
+    expect(formatMemberAddress(parseMemberAddress(text) as NonNullable<ReturnType<typeof parseMemberAddress>>)).toBe(
+      text,
+    );
   });
 
-  test.each(['a', 'a:1', 'a:1:99999', 'a:1:2:voter', 'a:1:2;b', 'a b c', '::1:1:2'])('"%s" is none', (text) => {
-    expect(placeOf(text)).toBeUndefined();
+  test.each(['a', 'a:1', 'a:1:99999', 'a:1:2:voter', 'a:1:2;b', 'a b c', '::1:1:2'])('"%s" is invalid', (text) => {
+    expect(parseMemberAddress(text)).toBeUndefined();
   });
 });

@@ -4,7 +4,7 @@ import { eventually, fourLetterWord, temporaryDirectory } from '@reeve/testkit';
 import type { ZabStatus } from '@reeve/zab';
 import { coordinatorConfig } from '../src/config.ts';
 import { type Coordinator, createServer } from '../src/coordinator.ts';
-import { ensembleValues } from '../src/ensemble-values.ts';
+import { ensembleMetrics } from '../src/ensemble-values.ts';
 import { monitorLines } from '../src/monitor-value.ts';
 import { membershipOf, wholeConfig } from './party.ts';
 
@@ -54,10 +54,10 @@ const leading: ZabStatus = {
   },
 };
 
-const figures = (status: ZabStatus) => Object.fromEntries(ensembleValues(status, 1).flatMap(monitorLines));
+const figures = (status: ZabStatus) => Object.fromEntries(ensembleMetrics(status, 1).flatMap(monitorLines));
 
-describe('the figures of a member of several', () => {
-  test('tell of a leader what ZooKeeper tells, and of each learner how far it is', () => {
+describe('ensemble metrics', () => {
+  test("include ZooKeeper's leader metrics and the progress of each learner", () => {
     expect(figures(leading)).toMatchObject({
       peer_state: 'leading - broadcast',
       leader_uptime: 1235,
@@ -85,13 +85,13 @@ describe('the figures of a member of several', () => {
     [{ role: 'leading', phase: 'discovering', learners: [] }, 'leading - discovery'],
     [{ role: 'observing', phase: 'synchronizing', learners: [] }, 'observing - synchronization'],
     [{ role: 'looking', phase: 'electing', leader: undefined, learners: [] }, 'looking - election'],
-  ])('tell of one with %j that it is "%s", and of learners when it leads', (changes, state) => {
+  ])('report %j as "%s", with learners only on a leader', (changes, state) => {
     const told = figures({ ...leading, ...changes });
     expect(told.peer_state).toBe(state);
     expect('learners' in told).toBe(changes.role === 'leading');
   });
 
-  test('tell how long elections and outages took, and how fast a quorum is, under the names of ZooKeeper', () => {
+  test("report election, outage and quorum times under ZooKeeper's names", () => {
     expect(figures({ ...leading, role: 'following' })).toMatchObject({
       looking_count: 2,
       cnt_election_time: 2,
@@ -109,22 +109,22 @@ describe('the figures of a member of several', () => {
     });
   });
 
-  test('are each explained in the documentation, and nothing else is', () => {
+  test('match the documented list', () => {
     const page = readFileSync(new URL('../../../../docs/reference/metrics.md', import.meta.url), 'utf8');
     const [members = ''] = (page.split('## Members of an ensemble')[1] ?? '').split('\n## ');
     const rows = members.matchAll(/^\| (`.*?) \|/gm);
     const explained = [...rows].flatMap(([, names]) => names?.match(/[a-z_]+/g) ?? []);
-    const told = ensembleValues(leading, 1).filter(({ kind }) => kind !== 'text');
+    const told = ensembleMetrics(leading, 1).filter(({ kind }) => kind !== 'text');
     expect(explained.sort()).toEqual(told.map(({ name }) => name).sort());
   });
 
-  test('are none of one that is alone', () => {
-    expect(ensembleValues(leading, undefined)).toEqual([]);
+  test('are empty for a standalone server', () => {
+    expect(ensembleMetrics(leading, undefined)).toEqual([]);
   });
 });
 
 describe('a member without a quorum', () => {
-  test('says to four-letter words that it does not serve, as ZooKeeper does, and that it lives', async () => {
+  test('answers ruok, and reports that it is not serving, as ZooKeeper does', async () => {
     const ensemble = wholeConfig(1, await membershipOf([1, 2, 3]));
     const dataDirectory = temporaryDirectory();
     const coordinator = await createServer(
@@ -137,7 +137,7 @@ describe('a member without a quorum', () => {
     expect([await ask('ruok'), await ask('isro')]).toEqual(['imok', 'null']);
   });
 
-  test('says that it is read-only to those who may read, whatever else the whitelist allows', async () => {
+  test('reports read-only mode regardless of the whitelist', async () => {
     const ensemble = { ...wholeConfig(1, await membershipOf([1, 2, 3])), readOnlyMode: 'enabled' } as const;
     const config = { dataDirectory: temporaryDirectory(), port: 0, tickMs: 100, fourLetterWords: new Set(['conf']) };
     const coordinator = await createServer(coordinatorConfig({ ...config, ensemble }));

@@ -41,7 +41,7 @@ function several<T>(max: number, random: Random, make: () => T): T[] {
   return Array.from({ length: Math.floor(random() * (max + 1)) }, make);
 }
 
-/** Mostly in a small world of their own, so that requests meet each other. */
+/** Picks a path, mostly from a small set so that requests interact. */
 function path(random: Random): string {
   if (random() < 0.05) return pick(oddPaths, random);
   return `/f${several(4, random, () => `/${pick(names, random)}`).join('')}`;
@@ -81,7 +81,7 @@ function paths(random: Random): string[] {
   return several(random() < 0.02 ? 3_000 : 5, random, () => path(random));
 }
 
-/** The fields of any request; each operation takes those that it knows. */
+/** Generates the fields of all operations. Each codec uses the ones it needs. */
 function anyFields(op: OpName, random: Random): unknown {
   if (op === 'multi') return several(random() < 0.05 ? 500 : 5, random, () => part(random));
   if (op === 'multiRead') {
@@ -123,7 +123,7 @@ function xidOf(op: OpName, xid: number): number {
   return op === 'setWatches' || op === 'setWatches2' ? SPECIAL_XIDS.setWatches : xid;
 }
 
-/** A whole frame with any request that a client could send. Few of them end a session. */
+/** Generates a valid request frame. Few of them close the session. */
 export function anyRequest(xid: number, random: Random): Buffer {
   let op = pick(opNames, random);
   if (op === 'closeSession' || op === 'createSession') op = random() < 0.1 ? op : 'getData';
@@ -135,7 +135,7 @@ export function anyRequest(xid: number, random: Random): Buffer {
   return writer.take();
 }
 
-/** The first frame of a client. */
+/** Generates a handshake frame. */
 export function handshake(random: Random): Buffer {
   const writer = new Writer();
   const frame = writer.beginFrame();
@@ -153,7 +153,7 @@ export function handshake(random: Random): Buffer {
   return writer.take();
 }
 
-/** What becomes of a frame on its way: most often something small, which gets deep into the server. */
+/** Frame mutations. Most are small, so that the frame gets past early validation. */
 const mutations: readonly ((frame: Buffer, random: Random) => Buffer)[] = [
   flipped,
   flipped,
@@ -174,12 +174,12 @@ const mutations: readonly ((frame: Buffer, random: Random) => Buffer)[] = [
   (_frame, random) => noise(Math.floor(random() * 2_000), random),
 ];
 
-/** A frame that is not as it was. */
+/** Applies a random mutation. */
 export function mutated(frame: Buffer, random: Random): Buffer {
   return pick(mutations, random)(Buffer.from(frame), random);
 }
 
-/** Bits of the body, whose meaning changes while its length stays true. */
+/** Flips bits in the body, keeping the length prefix valid. */
 function flipped(frame: Buffer, random: Random): Buffer {
   for (let flips = 1 + Math.floor(random() * 4); flips > 0; flips -= 1) {
     const at = 4 + Math.floor(random() * Math.max(1, frame.length - 4));

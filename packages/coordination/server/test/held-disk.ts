@@ -1,14 +1,14 @@
 import { CodedError } from '@reeve/base';
 import { type Disk, type DiskFile, nodeDisk } from '@reeve/journal';
 
-/** The real disk, which can be told to keep writes waiting, or to be full. */
+/** The real disk, with injectable stalls and errors. */
 export class HeldDisk implements Disk {
-  /** What the next writes fail with, and to which files. */
+  /** The error that writes fail with. */
   failing: 'ENOSPC' | 'EIO' | undefined;
   failingFiles = /./;
-  /** What making a file fails with. */
+  /** The error that file creation fails with. */
   failingToMake: 'EROFS' | undefined;
-  /** How many writes there were. */
+  /** The number of writes so far. */
   writes = 0;
   readonly list = nodeDisk.list;
   readonly size = nodeDisk.size;
@@ -41,7 +41,7 @@ export class HeldDisk implements Disk {
     };
   }
 
-  /** Keeps every write waiting until `release`. */
+  /** Blocks all writes until `release`. */
   hold(): void {
     this.#gate = new Promise((resolve) => {
       this.#open = resolve;

@@ -5,8 +5,8 @@ const LEAST = 'dataDir=/data\nclientPort=2181\n';
 const configOf = (lines: string) => parseZooCfg(`${LEAST}${lines}`, 'zoo.cfg').config;
 const provider = (name: string) => `metricsProvider.className=org.apache.zookeeper.metrics.${name}\n`;
 
-describe('a zoo.cfg, to those who operate a server,', () => {
-  test('has an admin server on port 8080 of every address, no metrics and no audit log, unless it says so', () => {
+describe('the operations keys of zoo.cfg', () => {
+  test('default to an admin server on port 8080, no metrics and no audit log', () => {
     expect(configOf('')).toMatchObject({
       admin: { host: '*', port: 8080, commandUrl: '/commands', idleMs: 30_000 },
       syncWarnMs: 1000,
@@ -15,7 +15,7 @@ describe('a zoo.cfg, to those who operate a server,', () => {
     expect(configOf('')).toHaveProperty('auditFile', undefined);
   });
 
-  test('may move the admin server, or do without', () => {
+  test('can move or disable the admin server', () => {
     const moved = `admin.serverPort=0
 admin.serverAddress=127.0.0.1
 admin.commandURL=/zk/commands
@@ -24,7 +24,7 @@ admin.idleTimeout=500`;
     expect(configOf('admin.enableServer=false').admin).toBeUndefined();
   });
 
-  test('has metrics with the provider for Prometheus, on port 7000 unless it says where', () => {
+  test('enable Prometheus metrics, on port 7000 by default', () => {
     const prometheus = provider('prometheus.PrometheusMetricsProvider');
     expect(configOf(prometheus).metrics).toEqual({ host: '*', port: 7000, ofProcess: 'exported' });
     const placed = `${prometheus}metricsProvider.httpHost=127.0.0.1
@@ -34,22 +34,22 @@ metricsProvider.exportJvmInfo=false`;
     expect(configOf(provider('impl.DefaultMetricsProvider')).metrics).toBeUndefined();
   });
 
-  test('keeps an audit log beside the log unless it names a file', () => {
+  test('put the audit log in the log directory by default', () => {
     expect(configOf('audit.enable=true').auditFile).toBe('/data/audit.log');
     expect(configOf('dataLogDir=/log\naudit.enable=true').auditFile).toBe('/log/audit.log');
     expect(configOf('audit.enable=true\naudit.file=-').auditFile).toBe('-');
     expect(configOf('audit.enable=false\naudit.file=/a').auditFile).toBeUndefined();
   });
 
-  test('keeps three snapshots at least, and says so', () => {
+  test('raise snapRetainCount to 3 with a warning', () => {
     const { config, warnings } = parseZooCfg(`${LEAST}autopurge.snapRetainCount=1`, 'zoo.cfg');
     expect(config.snapshotsKept).toBe(3);
-    const message = '3 are kept: fewer never are';
+    const message = 'raised to the minimum of 3 snapshots';
     expect(warnings).toEqual([{ key: 'autopurge.snapRetainCount', line: 3, message }]);
     expect(configOf('autopurge.snapRetainCount=0\nautopurge.purgeInterval=0').snapshotsKept).toBe('all');
   });
 
-  test('is shown again without its secrets', () => {
+  test('keep the initial configuration with secrets redacted', () => {
     const text = `DigestAuthenticationProvider.superDigest=super:abc=\nssl.keyStore.password = pw\n# no password here\n`;
     expect(configOf(text).initialConfiguration).toBe(
       `${LEAST}DigestAuthenticationProvider.superDigest=***\nssl.keyStore.password = ***\n# no password here\n`,
@@ -57,12 +57,12 @@ metricsProvider.exportJvmInfo=false`;
   });
 
   test.each([
-    ['admin.serverPort=70000', 'must be a whole number, from 0 to 65535'],
+    ['admin.serverPort=70000', 'must be an integer, from 0 to 65535'],
     ['admin.commandURL=commands', 'must be a path such as /commands'],
-    ['admin.forceHttps=true', 'must be false: the admin server speaks plain HTTP here'],
+    ['admin.forceHttps=true', 'must be false: the admin server does not support HTTPS'],
     ['admin.enableServer=maybe', 'must be true or false'],
     ['metricsProvider.className=com.example.Mine', 'must be one of org.apache.zookeeper.metrics.prometheus'],
-  ])('is refused with %s, and told what is allowed', (line, allowed) => {
+  ])('reject %s and describe the valid values', (line, allowed) => {
     expect(() => configOf(line)).toThrow(`zoo.cfg, line 3: ${line}: ${allowed}`);
   });
 });

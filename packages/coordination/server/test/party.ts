@@ -3,16 +3,16 @@ import { atTestEnd, eventually, freePort } from '@reeve/testkit';
 import { Writer } from '@reeve/wire';
 import type { LinkId, MemberId, Membership, Notification, SnapshotSource, ZabEvent, ZabOutbox } from '@reeve/zab';
 import type { EnsembleConfig } from '../src/peers/ensemble-config.ts';
-import { Peers, type PeersParts } from '../src/peers/peers.ts';
-import { placeOf } from '../src/peers/place.ts';
+import { Peers, type PeersOptions } from '../src/peers/peers.ts';
+import { parseMemberAddress } from '../src/peers/place.ts';
 
-/** What a test may want otherwise for one member. */
-export interface PartyOptions {
+/** Per-member overrides. */
+export interface TestPeerOptions {
   readonly config?: Partial<EnsembleConfig>;
-  readonly parts?: Partial<PeersParts>;
+  readonly parts?: Partial<PeersOptions>;
 }
 
-/** A membership on free ports of this machine. */
+/** Creates a membership on free local ports. */
 export async function membershipOf(ids: readonly MemberId[]): Promise<Membership> {
   const members = [];
   for (const id of ids) {
@@ -22,7 +22,7 @@ export async function membershipOf(ids: readonly MemberId[]): Promise<Membership
   return { version: 0, members };
 }
 
-/** Frames whose first byte says what they are. */
+/** Test frames, tagged by their first byte. */
 const testFrames = {
   writeSlice: (writer: Writer, slice: Buffer) => writeFrame(writer, Buffer.concat([Buffer.from('s'), slice])),
   writeSnapshotEnd: (writer: Writer, zxid: number) => writeFrame(writer, Buffer.from(`e${zxid}`)),
@@ -34,7 +34,7 @@ function writeFrame(writer: Writer, body: Buffer): void {
   writer.endFrame(start);
 }
 
-/** An outbox with nothing in it but what is given. */
+/** Creates an outbox that is empty except for `parts`. */
 export function outbox(parts: Partial<ZabOutbox> = {}): ZabOutbox {
   return {
     epochs: undefined,
@@ -53,7 +53,7 @@ export function outbox(parts: Partial<ZabOutbox> = {}): ZabOutbox {
   };
 }
 
-/** What a member is told of its ensemble, for tests that do not care. */
+/** A default ensemble configuration. */
 export function wholeConfig(id: MemberId, membership: Membership): EnsembleConfig {
   return {
     id,
@@ -70,22 +70,22 @@ export function wholeConfig(id: MemberId, membership: Membership): EnsembleConfi
   };
 }
 
-/** A member without agreement: its connections alone, and what came over them. */
-export class Party {
+/** A member's network layer without Zab. It records everything that it receives. */
+export class TestPeer {
   readonly id: MemberId;
   readonly peers: Peers;
-  /** Where it listens, as a `server.N` line has it. */
+  /** Its address, in `server.N` format. */
   readonly place: string;
   readonly notifications: Notification[] = [];
-  /** Events of links in short: `opened 1 dialled`, `closed 1`. */
+  /** Link events, such as `opened 1 dialled` and `closed 1`. */
   readonly links: string[] = [];
-  /** What came over links, as text. */
+  /** The messages received over links. */
   readonly heard: string[] = [];
-  /** Sentences of warnings. */
+  /** The warning messages logged. */
   readonly warnings: string[];
   lastLink: LinkId | undefined;
 
-  private constructor(config: EnsembleConfig, parts: Partial<PeersParts>) {
+  private constructor(config: EnsembleConfig, parts: Partial<PeersOptions>) {
     this.id = config.id;
     this.place = config.membership.members.find(({ id }) => id === config.id)?.place ?? '';
     const warnings: string[] = [];
@@ -95,17 +95,17 @@ export class Party {
       warnings.push(reason === undefined ? message : `${message}: ${reason}`);
     };
     const logger: Logger = { debug() {}, info() {}, warn, error: warn };
-    this.peers = new Peers({ config, logger, frames: testFrames, tell: (event) => this.#tell(event), ...parts });
+    this.peers = new Peers({ config, logger, frames: testFrames, emit: (event) => this.#tell(event), ...parts });
   }
 
-  static async start(id: MemberId, membership: Membership, { config, parts }: PartyOptions = {}): Promise<Party> {
-    const party = new Party({ ...wholeConfig(id, membership), ...config }, parts ?? {});
+  static async start(id: MemberId, membership: Membership, { config, parts }: TestPeerOptions = {}): Promise<TestPeer> {
+    const party = new TestPeer({ ...wholeConfig(id, membership), ...config }, parts ?? {});
     await party.peers.listen();
     atTestEnd(() => party.peers.stop());
     return party;
   }
 
-  /** Says to another how it votes, with a round to tell one time from another. */
+  /** Sends an election notification. `round` distinguishes notifications. */
   notify(to: MemberId, round: number): void {
     const vote = { leader: this.id, epoch: 3, zxid: 3 * 2 ** 32 + 7 };
     const notification = {
@@ -122,14 +122,14 @@ export class Party {
     this.peers.perform(outbox({ dial: { leader } }));
   }
 
-  /** Dials, and waits until both have the link. */
-  async follow(leader: Party): Promise<void> {
+  /** Connects to a leader and waits until both sides have the link. */
+  async follow(leader: TestPeer): Promise<void> {
     const [own, others] = [this.links.length, leader.links.length];
     this.dial(leader.id);
     await eventually(() => this.links.length > own && leader.links.length > others, { what: 'there is a link' });
   }
 
-  /** Sends texts over the last link, in one turn. */
+  /** Sends messages over the latest link, in one turn. */
   say(...texts: readonly string[]): Writer {
     const writer = new Writer();
     for (const text of texts) writeFrame(writer, Buffer.from(text));
@@ -137,7 +137,7 @@ export class Party {
     return writer;
   }
 
-  /** Sends a text, then a snapshot, then another text. */
+  /** Sends a message, a snapshot and another message. */
   saySnapshot(before: string, source: SnapshotSource, behind: string): void {
     const writer = new Writer();
     writeFrame(writer, Buffer.from(before));
@@ -146,7 +146,7 @@ export class Party {
     this.peers.perform(outbox({ messages: this.#onLastLink(writer), snapshots: this.#onLastLink({ after, source }) }));
   }
 
-  /** Sends bytes over the last link that are no message. */
+  /** Sends unframed bytes over the latest link. */
   sayRaw(bytes: Buffer): void {
     const writer = new Writer();
     writer.raw(bytes);
@@ -154,7 +154,7 @@ export class Party {
   }
 
   port(which: 'peerPort' | 'electionPort'): number {
-    return placeOf(this.place)?.[which] ?? 0;
+    return parseMemberAddress(this.place)?.[which] ?? 0;
   }
 
   hasHeard(...texts: readonly string[]): Promise<unknown> {

@@ -3,7 +3,7 @@ import { messageOf } from '@reeve/base';
 import { propertyLines, withoutSecrets } from '../src/properties.ts';
 import { parseZooCfg } from '../src/zoo-cfg.ts';
 
-/** What `java.util.Properties` and `trim` make of a file. */
+/** The results of `java.util.Properties` followed by `trim`. */
 const AS_IN_JAVA: readonly (readonly [text: string, pairs: readonly (readonly [key: string, value: string])[]])[] = [
   ['a=1 # no comment', [['a', '1 # no comment']]],
   ['a="1"', [['a', '"1"']]],
@@ -49,14 +49,14 @@ describe('a properties file', () => {
     expect(propertyLines(text).map(({ key, value }) => [key, value])).toEqual(pairs);
   });
 
-  test('has lines that are counted, whatever ends them', () => {
+  test('has correct line numbers with any line ending', () => {
     expect(propertyLines('a=1\r\n\r\nb=2\\\r\n 3\r\nc=4').map(({ line }) => line)).toEqual([1, 3, 5]);
   });
 
-  test('with half an escape is refused, as by Java', () => {
+  test('with a malformed Unicode escape is rejected, as in Java', () => {
     const text = 'dataDir=C:\\users\nclientPort=1';
     expect(() => parseZooCfg(text, 'zoo.cfg')).toThrow(
-      /^zoo.cfg, line 1: dataDir=C:users: a backslash begins an escape/,
+      /^zoo.cfg, line 1: dataDir=C:users: a backslash starts an escape/,
     );
   });
 });
@@ -77,24 +77,26 @@ describe('a secret in a zoo.cfg', () => {
     '#ssl.keyStore.password=hunter2',
     '  ! ssl.keyStore.password hunter2',
     '# the old password: hunter2',
-  ])('is not shown again: %j', (line) => {
+  ])('is redacted: %j', (line) => {
     const shown = withoutSecrets(`dataDir=/data\n${line}\ntickTime=7\n`);
     expect(shown).toMatch(/^dataDir=\/data\n.*\*\*\*\ntickTime=7\n$/s);
     expect(shown).not.toMatch(/hun|ter2/);
   });
 
-  test('is not part of a warning', () => {
+  test('does not appear in warnings', () => {
     const { warnings } = parseZooCfg('dataDir=/data\nclientPort=1\nssl.keyStore.password\\=hunter2', 'zoo.cfg');
     expect(warnings).toMatchObject([{ key: 'ssl.keyStore.password', line: 3 }]);
     expect(JSON.stringify(warnings)).not.toContain('hunter2');
   });
 
-  test('is not part of what is said of a mistake', () => {
+  test('does not appear in errors', () => {
     const files = { read: () => 'ssl.keyStore.password=hunter2\nssl.trustStore.password=\\uhunter2' };
     try {
       parseZooCfg('dataDir=/data\nssl.keyStore.password=hunter2\\u1\ndynamicConfigFile=members', 'zoo.cfg', files);
     } catch (error) {
-      expect(messageOf(error)).toContain('ssl.keyStore.password=***: belongs into the configuration file');
+      expect(messageOf(error)).toContain(
+        'ssl.keyStore.password=***: not allowed in the dynamic configuration file; move it to zoo.cfg',
+      );
       expect(`${messageOf(error)} ${JSON.stringify(error)}`).not.toContain('hunter2');
       return;
     }

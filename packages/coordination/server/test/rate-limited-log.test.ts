@@ -13,7 +13,7 @@ function started(): { readonly log: RateLimitedLog; readonly lines: object[] } {
   return { log: new RateLimitedLog(logger), lines };
 }
 
-test('a warning is said once in ten seconds, however often it comes', () => {
+test('RateLimitedLog logs a repeated warning once in ten seconds', () => {
   const { log, lines } = started();
   for (let time = 0; time < 11; time += 1) {
     log.warn({ event: 'refused', address: 'a' }, 'refused');
@@ -25,7 +25,7 @@ test('a warning is said once in ten seconds, however often it comes', () => {
   ]);
 });
 
-test('of many warnings the first twenty are said, and how many were not', () => {
+test('RateLimitedLog logs twenty warnings per window, then reports the number dropped', () => {
   const { log, lines } = started();
   for (let port = 1; port <= 25; port += 1) log.warn({ event: 'refused', port }, 'refused');
   expect(lines).toHaveLength(20);

@@ -15,7 +15,7 @@ interface Seat {
   readonly dataDirectory: string;
 }
 
-/** A disk on which no file can be made, nor a directory be read, from some time on. */
+/** A disk that can be made to fail on creating files and reading directories. */
 class DyingDisk extends HeldDisk {
   override readonly list = async (directory: string) => {
     if (this.failingToMake === undefined) return nodeDisk.list(directory);
@@ -23,7 +23,7 @@ class DyingDisk extends HeldDisk {
   };
 }
 
-/** Starts a member that takes a snapshot after every few writes. */
+/** Starts a member that takes a snapshot every few writes. */
 async function start(
   { id, dataDirectory }: Seat,
   membership: Membership,
@@ -39,7 +39,7 @@ async function start(
 const serves = (coordinator: Coordinator) =>
   eventually(() => coordinator.report().isServing, { what: 'it serves', deadlineMs: 20_000 });
 
-/** Two members whose logs begin with a snapshot, and a third that was not there yet. */
+/** Starts two members and purges their logs, so that the third will need a snapshot. */
 async function twoAndALate(): Promise<{ readonly membership: Membership; readonly seats: readonly Seat[] }> {
   const membership = await membershipOf([1, 2, 3]);
   const seats = [1, 2, 3].map((id) => ({ id, dataDirectory: temporaryDirectory() }));
@@ -52,8 +52,8 @@ async function twoAndALate(): Promise<{ readonly membership: Membership; readonl
   return { membership, seats };
 }
 
-describe('a member that cannot take a snapshot of its leader', () => {
-  test('nor start again says so, and can be stopped', async () => {
+describe("a member that cannot install its leader's snapshot", () => {
+  test('reports the failure if it cannot restart either, and can still be stopped', async () => {
     const { membership, seats } = await twoAndALate();
     const disk = new DyingDisk();
     const failures: unknown[] = [];
@@ -66,7 +66,7 @@ describe('a member that cannot take a snapshot of its leader', () => {
     await late.stop();
   }, 60_000);
 
-  test('tries again, and follows when its disk takes files again', async () => {
+  test('retries with backoff, and follows once its disk works again', async () => {
     const { membership, seats } = await twoAndALate();
     for (const founder of await Promise.all(seats.slice(0, 2).map((seat) => start(seat, membership)))) {
       await serves(founder);
@@ -78,15 +78,15 @@ describe('a member that cannot take a snapshot of its leader', () => {
     const logger: Logger = { ...silent, error: (_facts, message) => void tries.push(message) };
     const late = await start(seats[2] as Seat, membership, { disk, logger });
     await eventually(() => tries.length > 1, { what: 'it tried several times', deadlineMs: 30_000 });
-    expect(new Set(tries)).toEqual(new Set(["cannot write the leader's snapshot; restarting from the files"]));
+    expect(new Set(tries)).toEqual(new Set(["cannot write the leader's snapshot; restarting from disk"]));
     disk.failing = undefined;
     await serves(late);
-    // Without a pause it would have tried hundreds of times.
+    // Without backoff it would have tried hundreds of times.
     expect(tries.length).toBeLessThan(20);
   }, 60_000);
 });
 
-test('a member that cannot write what it promises follows nobody, tries again, and follows when it can', async () => {
+test('a member that cannot persist its epoch does not follow until a retry succeeds', async () => {
   const membership = await membershipOf([1, 2, 3]);
   const [one, ...others] = [1, 2, 3].map((id) => ({ id, dataDirectory: temporaryDirectory() })) as [Seat, ...Seat[]];
   const obstacle = join(one.dataDirectory, 'epochs.tmp');
@@ -96,7 +96,7 @@ test('a member that cannot write what it promises follows nobody, tries again, a
   const logger: Logger = { ...silent, error: (_facts, message) => void complaints.push(message) };
   const hindered = await start(one, membership, { logger });
   await eventually(() => complaints.length > 1, { what: 'it tried and tried again' });
-  expect(complaints[0]).toBe('cannot save epoch, secret or membership; restarting');
+  expect(complaints[0]).toBe('cannot save the epoch, session secret or membership; restarting');
   expect(hindered.report().isServing).toBe(false);
   rmdirSync(obstacle);
   await serves(hindered);

@@ -15,7 +15,7 @@ function problems(lines: readonly string[]): readonly string[] {
 }
 
 describe('TLS in a zoo.cfg', () => {
-  test('is served on a port of its own, with or without a plain one', () => {
+  test('uses its own port, with or without a plaintext port', () => {
     const { config, warnings } = parse(secure);
     expect(warnings).toEqual([]);
     expect(config).toMatchObject({ port: 'none', securePort: 2281, secureHost: '*', portUnification: 'plain' });
@@ -31,7 +31,7 @@ describe('TLS in a zoo.cfg', () => {
     expect(parse([...secure, 'clientPort=2181']).config.port).toBe(2181);
   });
 
-  test('takes the keys as ZooKeeper has them', () => {
+  test("accepts ZooKeeper's keys", () => {
     const { config } = parse([
       ...secure,
       'secureClientPortAddress=10.0.0.1',
@@ -62,14 +62,14 @@ describe('TLS in a zoo.cfg', () => {
   });
 
   test.each(['ssl.hostnameVerification', 'ssl.clientHostnameVerification'])(
-    'takes clients with the certificate of any host, with %s=true too',
+    'does not verify client host names, even with %s=true',
     (key) => {
       const { config, warnings } = parse([...secure, `${key}=true`]);
       expect({ tls: config.tls, warnings }).toEqual({ tls: parse(secure).config.tls, warnings: [] });
     },
   );
 
-  test('on the plain port needs the same keys', () => {
+  test('with port unification requires the same keys', () => {
     const unified = [...base, 'clientPort=1', 'client.portUnification=true'];
     expect(problems(unified)[0]).toMatch(/^ssl.keyStore.location/);
     const { config } = parse([...unified, 'ssl.keyStore.location=k', 'ssl.clientAuth=none']);
@@ -78,7 +78,7 @@ describe('TLS in a zoo.cfg', () => {
   });
 
   test.each([
-    [[...base, 'secureClientPort=1', 'ssl.clientAuth=none'], /^ssl.keyStore.location: must be the file/],
+    [[...base, 'secureClientPort=1', 'ssl.clientAuth=none'], /^ssl.keyStore.location: must be the path/],
     [[...base, 'secureClientPort=1', 'ssl.keyStore.location=k'], /^ssl.trustStore.location: .*ssl.clientAuth=none/],
     [[...base, 'clientPort=1', 'secureClientPortAddress=1.2.3.4'], /^secureClientPort: /],
     [[...secure, 'ssl.keyStore.type=JKS'], /keytool -importkeystore/],
@@ -86,16 +86,16 @@ describe('TLS in a zoo.cfg', () => {
     [[...secure, 'ssl.ciphersuites=TLS_NULL'], /^ssl.ciphersuites/],
     [[...secure, 'ssl.crl=true'], /^ssl.crl: must be false/],
     [[...secure, 'ssl.clientAuth=maybe'], /^ssl.clientAuth: must be need, want or none/],
-  ])('%j is refused', (lines, says) => {
+  ])('rejects %j', (lines, says) => {
     expect(problems(lines)).toEqual([expect.stringMatching(says)]);
   });
 });
 
-describe('identities in a zoo.cfg', () => {
+describe('authentication in a zoo.cfg', () => {
   const plain = [...base, 'clientPort=2181'];
   const sasl = 'authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider';
 
-  test('SASL is known by its provider, its users by a JAAS file', () => {
+  test('SASL is enabled by its provider, with users from a JAAS file', () => {
     const { config } = parse([
       ...plain,
       sasl,
@@ -115,36 +115,39 @@ describe('identities in a zoo.cfg', () => {
     });
   });
 
-  test('a JAAS file may be named beside it', () => {
+  test('the JAAS file can be passed separately', () => {
     const { config } = parseZooCfg([...plain, sasl].join('\n'), 'zoo.cfg', { jaasFile: 'j.conf' });
     expect(config.identity.jaas).toMatchObject({ file: 'j.conf', section: 'Server' });
   });
 
-  test('one may be required', () => {
+  test('a scheme can be required', () => {
     const required = (...lines: string[]) => [...parse([...plain, sasl, ...lines]).config.identity.requiredSchemes];
     expect(required('sessionRequireClientSASLAuth=true')).toEqual(['sasl']);
     expect(required('enforce.auth.enabled=true', 'enforce.auth.schemes=sasl, digest')).toEqual(['sasl', 'digest']);
     expect(required('enforce.auth.schemes=sasl')).toEqual([]);
   });
 
-  test('a digest that nobody can prove is required with a warning', () => {
+  test('requiring digest without any valid credentials logs a warning', () => {
     const required = ['enforce.auth.enabled=true', 'enforce.auth.schemes=digest'];
     const superDigest = 'DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=';
-    const message = expect.stringMatching(/^no client will be served/);
+    const message = expect.stringMatching(/^all clients will be rejected/);
     expect(parse([...plain, ...required]).warnings).toEqual([{ key: 'enforce.auth.schemes', line: 0, message }]);
     expect(parse([...plain, ...required, superDigest]).warnings).toEqual([]);
   });
 
   test.each([
-    [['sessionRequireClientSASLAuth=true'], /^sessionRequireClientSASLAuth: clients cannot prove sasl here/],
-    [['enforce.auth.enabled=true'], /^enforce.auth.schemes: enforce.auth.enabled=true needs them/],
-    [['enforce.auth.enabled=true', 'enforce.auth.schemes=x509'], /^enforce.auth.schemes: clients cannot prove x509/],
-    [['authProvider.1=com.example.Own'], /^authProvider.1: must be one of SASL, X509, Digest/],
-  ])('%j is refused', (lines, says) => {
+    [['sessionRequireClientSASLAuth=true'], /^sessionRequireClientSASLAuth: the sasl scheme is not enabled/],
+    [['enforce.auth.enabled=true'], /^enforce.auth.schemes: required by enforce.auth.enabled=true/],
+    [
+      ['enforce.auth.enabled=true', 'enforce.auth.schemes=x509'],
+      /^enforce.auth.schemes: the x509 scheme is not enabled/,
+    ],
+    [['authProvider.1=com.example.Own'], /^authProvider.1: must be SASLAuthenticationProvider/],
+  ])('rejects %j', (lines, says) => {
     expect(problems([...plain, ...lines])).toEqual([expect.stringMatching(says)]);
   });
 
-  test('what is said of other members makes no difference', () => {
+  test('quorum security keys have no effect on a standalone server', () => {
     const lines = ['sslQuorum=true', 'ssl.quorum.keyStore.location=k', 'quorum.auth.enableSasl=true'];
     expect(parse([...plain, ...lines]).warnings).toEqual([]);
   });

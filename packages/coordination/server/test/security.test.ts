@@ -40,7 +40,7 @@ function fileWith(content: string | Buffer, name = 'file'): string {
 const subjectOf = (pem: string) => new X509Certificate(pem).subject;
 
 describe('a key store', () => {
-  test.each(['ec', 'rsa'] as const)('is read from PEM and from PKCS12, with a key of kind %s', async (key) => {
+  test.each(['ec', 'rsa'] as const)('is read from PEM and from PKCS12, with an %s key', async (key) => {
     const issued = authority.issue({ subject: '/CN=server', key });
     const fromPem = await readKeyPair(keyStore(issued.both), now());
     const location = authority.pkcs12(issued, 'secret');
@@ -49,14 +49,14 @@ describe('a key store', () => {
     expect(fromPkcs12).toEqual(fromPem);
   });
 
-  test('may have its key encrypted, and its password in a file', async () => {
+  test('can have an encrypted key and a password file', async () => {
     const { both } = authority.issue({ subject: '/CN=server', password: 'secret' });
     const passwordPath = fileWith('secret\n');
     const pair = await readKeyPair(keyStore(both, { password: 'wrong', passwordPath }), now());
     expect(pair.key).toContain('BEGIN PRIVATE KEY');
   });
 
-  test('gives the certificates that vouch for its own with it', async () => {
+  test('includes the certificate chain', async () => {
     const both = readFileSync(authority.cert, 'utf8') + readFileSync(server.both, 'utf8');
     const { cert } = await readKeyPair(keyStore(fileWith(both, 'chain.pem')), now());
     expect(subjectOf(cert)).toBe('CN=server');
@@ -65,53 +65,53 @@ describe('a key store', () => {
 
   test.each<[what: string, store: () => StoreConfig, code: string, says: RegExp]>([
     [
-      'is not there',
+      'is missing',
       () => keyStore('/nowhere/key.pem'),
       'security_file_unreadable',
-      /keyStore.location=.*no such file/,
+      /keyStore.location=.*file not found/,
     ],
     [
-      'has its password nowhere',
+      'has a missing password file',
       () => keyStore(server.both, { passwordPath: '/nowhere/pw' }),
       'security_file_unreadable',
       /passwordPath=/,
     ],
     [
-      'does not open with the password',
+      'has the wrong password',
       () => keyStore(authority.pkcs12(server, 'secret'), { password: 'wrong' }),
       'key_store_unusable',
-      /the password opens/,
+      /the password is wrong/,
     ],
     [
-      'has a key that the password does not open',
+      'has a key with another password',
       () => keyStore(authority.issue({ subject: '/CN=a', password: 'secret' }).both, { password: 'wrong' }),
       'key_store_unusable',
-      /cannot be read with the password/,
+      /check the password/,
     ],
     ['has no key', () => keyStore(server.cert), 'key_store_unusable', /no private key/],
     ['has no certificate', () => keyStore(server.key), 'key_store_unusable', /no certificate/],
     [
-      'has a key of another certificate',
+      'has a key that matches no certificate',
       () => keyStore(fileWith(readFileSync(authority.cert, 'utf8') + readFileSync(server.key, 'utf8'), 'x.pem')),
       'key_store_unusable',
-      /none of its certificates/,
+      /does not match any certificate/,
     ],
     [
-      'is one of Java',
+      'is in JKS format',
       () => keyStore(fileWith(Buffer.from('feedfeed00000002', 'hex'), 'key.jks')),
       'key_store_type_unsupported',
       /keytool -importkeystore/,
     ],
-    ['is nothing of the kind', () => keyStore(fileWith('hello', 'a.p12')), 'key_store_unusable', /no PKCS12 file/],
-  ])('that %s is refused', async (_what, store, code, says) => {
+    ['is not a key store', () => keyStore(fileWith('hello', 'a.p12')), 'key_store_unusable', /not a PKCS12 file/],
+  ])('that %s is rejected', async (_what, store, code, says) => {
     const refusal = readKeyPair(store(), now());
     await expect(refusal).rejects.toMatchObject({ code });
     await expect(refusal).rejects.toThrow(says);
   });
 
-  test('is refused when its certificate is not valid at the time', async () => {
+  test('is rejected if its certificate is expired or not yet valid', async () => {
     const store = keyStore(server.both);
-    await expect(readKeyPair(store, now() + 30 * DAY_MS)).rejects.toThrow(/of CN=server has expired on/);
+    await expect(readKeyPair(store, now() + 30 * DAY_MS)).rejects.toThrow(/of CN=server expired on/);
     await expect(readKeyPair(store, now() - 30 * DAY_MS)).rejects.toThrow(/is not valid before/);
   });
 });
@@ -128,7 +128,7 @@ test('a trust store is read from PEM and from PKCS12 without a key', async () =>
 
 test('certificates of every length are read from PKCS12', async () => {
   const setting = 'ssl.trustStore.location' as const;
-  // Each character is there twice, as subject and as issuer: among 24 lengths one fills its last line of base64.
+  // The name appears as both subject and issuer, so one of 24 lengths exactly fills the last base64 line.
   for (let length = 1; length <= 24; length += 1) {
     const name = 'x'.repeat(length);
     const location = new CertificateAuthority(name).pkcs12OfTrust('secret');
@@ -137,8 +137,8 @@ test('certificates of every length are read from PKCS12', async () => {
   }
 });
 
-describe('the name of a subject', () => {
-  // What `getSubjectX500Principal().getName()` of Java 17 says of the same certificates.
+describe('subjectName()', () => {
+  // Recorded from Java 17's `getSubjectX500Principal().getName()` for the same certificates.
   test.each([
     ['/C=DE/ST=Bayern/L=München/O=Acme, Inc./OU=R,CN=bob', 'OU=R\\,CN\\=bob,O=Acme\\, Inc.,L=München,ST=Bayern,C=DE'],
     ['/DC=org/DC=example/UID=u1/CN=a=b#c;"x"\\\\<y>', 'CN=a\\=b\\#c\\;\\"x\\"\\\\\\<y\\>,UID=u1,DC=example,DC=org'],
@@ -155,7 +155,7 @@ describe('the name of a subject', () => {
   });
 });
 
-describe('a cipher suite of Java', () => {
+describe('cipherName()', () => {
   test.each([
     ['TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256', 'ECDHE-RSA-AES128-GCM-SHA256'],
     ['TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA384', 'ECDHE-ECDSA-AES256-SHA384'],
@@ -171,7 +171,7 @@ describe('a cipher suite of Java', () => {
 });
 
 describe('a JAAS file', () => {
-  test('holds sections of modules with options, and comments', () => {
+  test('is parsed into sections, modules and options, skipping comments', () => {
     const sections = parseJaas(`
       // users
       Server { /* those
@@ -190,47 +190,47 @@ describe('a JAAS file', () => {
   });
 
   test.each([
-    ['Server {', 1, /a word is missing before the end/],
-    ['Server\n{ M required a="1" };', 2, /a word is missing before }/],
-    ['Server { M required a; };', 1, /= is missing before ;/],
+    ['Server {', 1, /expected a name or value before the end/],
+    ['Server\n{ M required a="1" };', 2, /expected a name or value before }/],
+    ['Server { M required a; };', 1, /expected = before ;/],
     ['Server { M maybe a=1; };', 1, /M must be followed by one of required/],
-    ['Server { M required user_a "pw"; };', 1, /^= is missing before a word$/],
+    ['Server { M required user_a "pw"; };', 1, /^expected = before a word$/],
     ['Server { M required a=1; M "pw"; };', 1, /^M must be followed by one of required[a-z, ]+$/],
     ['Server { M required a="1; };', 1, /is missing/],
-    ['Server { M required; }', 1, /; is missing before the end/],
-    ['= {', 1, /a word is missing before =/],
-  ])('%j is refused', (text, line, reason) => {
+    ['Server { M required; }', 1, /expected ; before the end/],
+    ['= {', 1, /expected a name or value before =/],
+  ])('%j is rejected', (text, line, reason) => {
     expect(parseJaas(text)).toMatchObject({ line, reason: expect.stringMatching(reason) });
   });
 });
 
-describe('the users of SASL', () => {
+describe('SASL users', () => {
   const module = 'org.apache.zookeeper.server.auth.DigestLoginModule';
   const users = (text: string, superPassword?: string, section = 'Server') => {
     return saslServer({ ...identityDefaults, jaas: { file: fileWith(text), section, superPassword } });
   };
 
-  test('are those of the section, and super may have another password', async () => {
+  test('come from the configured section, with an optional override for super', async () => {
     const server = await users(`Server { ${module} required user_super="one" user_bob="two"; };`, 'three');
     expect(['super', 'bob', 'eve'].map((user) => server?.passwordOf(user))).toEqual(['three', 'two', undefined]);
     expect(server?.nonce()).not.toBe(server?.nonce());
   });
 
-  test('are none without a file', async () => {
+  test('are disabled without a JAAS file', async () => {
     expect(await saslServer(identityDefaults)).toBeUndefined();
   });
 
   test.each([
-    ['Client { x.DigestLoginModule required; };', /there is no section Server/],
-    [`Server { ${module} required username="bob"; };`, /names no user/],
+    ['Client { x.DigestLoginModule required; };', /no section named Server/],
+    [`Server { ${module} required username="bob"; };`, /defines no users/],
     ['Server { com.sun.security.auth.module.Krb5LoginModule required; };', /Krb5LoginModule is not offered/],
     ['Server {', /line 1: /],
-  ])('%s is refused', async (text, reason) => {
+  ])('%s is rejected', async (text, reason) => {
     await expect(users(text)).rejects.toMatchObject({ code: 'jaas_unusable' });
     await expect(users(text)).rejects.toThrow(reason);
   });
 
-  test('in a file that is not there are refused', async () => {
+  test('fail to load if the file is missing', async () => {
     const jaas = { file: '/nowhere/jaas.conf', section: 'Server', superPassword: undefined };
     await expect(saslServer({ ...identityDefaults, jaas })).rejects.toThrow(
       /java.security.auth.login.config=\/nowhere/,

@@ -1,13 +1,13 @@
 import { CREATE_FLAGS, type MultiPart, OPEN_ACL, type RequestOf } from '@reeve/wire';
 
-/** A write to the small world. */
+/** A write to the model. */
 export type WorldWrite =
   | { readonly op: 'create'; readonly request: RequestOf<'create'> }
   | { readonly op: 'delete'; readonly request: RequestOf<'delete'> }
   | { readonly op: 'setData'; readonly request: RequestOf<'setData'> }
   | { readonly op: 'multi'; readonly request: RequestOf<'multi'> };
 
-/** A znode as a client sees it. */
+/** A znode in the model. */
 export interface WorldZnode {
   readonly data: string;
   readonly version: number;
@@ -20,13 +20,13 @@ const SEQUENCE_DIGITS = 10;
 const DATA_CHARACTERS_MAX = 600;
 
 /**
- * What a parent and its children are, said as plainly as possible: one writer, one level, every write with an answer that
- * can be foretold. Each write gives a new world, so that any moment can be compared with what a server has.
+ * An immutable model of one parent and its children under a single writer. It predicts the result of every write, and
+ * each state can be compared with a server's.
  */
 export class SmallWorld {
   readonly base: string;
   readonly znodes: ReadonlyMap<string, WorldZnode>;
-  /** How many children were ever created: the next sequence number. */
+  /** The next sequence number: how many children were ever created. */
   readonly creates: number;
 
   constructor(base: string, znodes: ReadonlyMap<string, WorldZnode> = new Map(), creates = 0) {
@@ -35,7 +35,7 @@ export class SmallWorld {
     this.creates = creates;
   }
 
-  /** Any write, sensible or not. */
+  /** Generates a random write, which may be invalid. */
   anyWrite(random: () => number): WorldWrite {
     const parts = Math.floor(random() * 6);
     if (random() > 0.2) return this.#simple(random);
@@ -47,7 +47,7 @@ export class SmallWorld {
     return { op: 'multi', request };
   }
 
-  /** The world after a write, and what the write is answered with: a multi whose parts fail, with `failed`. */
+  /** Returns the state after a write, and the expected error code: `failed` for a failed multi. */
   after(write: WorldWrite): { readonly world: SmallWorld; readonly error: string } {
     if (write.op !== 'multi') return this.#afterSimple(write);
     let world: SmallWorld = this;
@@ -59,7 +59,7 @@ export class SmallWorld {
     return { world, error: 'ok' };
   }
 
-  /** Everything that can be seen of it, to be compared. */
+  /** Serializes the observable state for comparison. */
   toString(): string {
     const lines = [...this.znodes].map(([path, { data, version, ephemeral }]) =>
       [path, version, ephemeral, data].join(' '),
@@ -79,7 +79,7 @@ export class SmallWorld {
       : { op: 'delete', request: { path, version } };
   }
 
-  /** A sequential create, or, when there are enough of those, the end of one. */
+  /** Generates a sequential create, or a delete once there are enough sequential znodes. */
   #sequential(data: Buffer, random: () => number): Exclude<WorldWrite, { op: 'multi' }> {
     const there = [...this.znodes.keys()].filter((path) => path.startsWith(`${this.base}/s`));
     if (there.length >= SEQUENTIAL_MAX) return { op: 'delete', request: { path: there[0] as string, version: -1 } };

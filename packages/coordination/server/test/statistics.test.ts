@@ -3,8 +3,8 @@ import type { Logger } from '@reeve/base';
 import { Distribution } from '../src/distribution.ts';
 import { StorageStatistics } from '../src/storage-statistics.ts';
 
-describe('a distribution', () => {
-  test('knows count, sum and range of all values, and quantiles of the latest', () => {
+describe('Distribution', () => {
+  test('tracks count, sum and range of all values, and quantiles of the recent ones', () => {
     const values = new Distribution();
     expect(values.quantiles([0.5, 0.99])).toEqual([0, 0]);
     for (let value = 5000; value > 0; value -= 1) values.note(value);
@@ -14,7 +14,7 @@ describe('a distribution', () => {
     expect(values.quantiles([0.5, 1])).toEqual([512, 1024]);
   });
 
-  test('of few values has them for quantiles', () => {
+  test('computes quantiles of a few values', () => {
     const values = new Distribution();
     for (const value of [3, 1, 2]) values.note(value);
     expect(values.quantiles([0, 0.5, 0.95, 1])).toEqual([1, 2, 3, 3]);
@@ -24,7 +24,7 @@ describe('a distribution', () => {
 });
 
 describe('a slow disk', () => {
-  test('is counted each time and logged once in a while', () => {
+  test('is counted on every sync, but its warning is rate-limited', () => {
     const lines: object[] = [];
     const logger = { warn: (facts: object) => void lines.push(facts) } as unknown as Logger;
     const storage = new StorageStatistics({ syncWarnMs: 100, logger });

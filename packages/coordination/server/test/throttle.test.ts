@@ -18,7 +18,7 @@ afterEach(async () => {
   for (const coordinator of running.splice(0)) await coordinator.stop();
 });
 
-/** One client's write waits for the disk; says what another's read is answered when it goes on. */
+/** Stalls one client's write on the disk, and returns the result of another client's read. */
 async function answerBehind(given: Partial<GivenConfig>): Promise<string> {
   const disk = new HeldDisk();
   const port = await started({ ...given, requestsMax: 1 }, disk);
@@ -38,15 +38,15 @@ async function answerBehind(given: Partial<GivenConfig>): Promise<string> {
 }
 
 describe('a coordinator', () => {
-  test('at the most requests that it serves at once lets the next ones wait', async () => {
+  test('defers requests at its outstanding request limit', async () => {
     expect(await answerBehind({})).toBe('ok');
   });
 
-  test('refuses requests that have waited longer than they may', async () => {
+  test('rejects requests that were deferred for too long', async () => {
     expect(await answerBehind({ requestWaitMsMax: 1 })).toBe('throttled_op');
   });
 
-  test('lets no more handshakes through than it is told to, and counts the others', async () => {
+  test('throttles handshakes and counts the rejections', async () => {
     const connectThrottle = {
       tokensMax: 1,
       fillTokens: 1,
@@ -62,7 +62,7 @@ describe('a coordinator', () => {
     expect(await fourLetterWord(port, 'mntr')).toMatch(/connection_rejected\t1/);
   });
 
-  test('takes names and passwords by the digest it is told', async () => {
+  test('uses the configured digest algorithm', async () => {
     const superDigest = 'super:wjySwxg860UATFtciuZ1lpzrCHrPeov6SPu/ZD56uig=';
     const port = await started({ digestAlgorithm: 'sha256', superDigest });
     const client = await RawClient.open(port);

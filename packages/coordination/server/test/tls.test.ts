@@ -85,7 +85,7 @@ async function identities(client: RawClient): Promise<readonly unknown[]> {
 }
 
 describe('the secure port', () => {
-  test('serves clients with a certificate, beside a plain port on the same znodes', async () => {
+  test('serves clients with a certificate, sharing the tree with the plaintext port', async () => {
     const { port, securePort } = await started();
     const client = await secured(securePort, as(alice));
     expect((await client.create('/by-tls', 'hello')).error).toBe('ok');
@@ -93,13 +93,13 @@ describe('the secure port', () => {
     expect(await identities(client)).toEqual(['ip:127.0.0.1', 'x509:CN=alice,O=Acme']);
   });
 
-  test('is there without a plain one', async () => {
+  test('works without a plaintext port', async () => {
     const coordinator = await started({ port: 'none' });
     expect(coordinator.port).toBe(0);
     expect((await secured(coordinator.securePort, as(alice))).welcome?.timeoutMs).toBe(10_000);
   });
 
-  test('gives the znodes of a certificate to nobody else', async () => {
+  test('enforces x509 ACLs', async () => {
     const identity = { ...coordinatorConfig({ dataDirectory: '' }).identity, x509: 'accepted' as const };
     const { port, securePort } = await started({ identity });
     const client = await secured(securePort, as(alice));
@@ -112,7 +112,7 @@ describe('the secure port', () => {
     expect(await (await secured(securePort, as(bob))).data('/hers')).toBe('no_auth');
   });
 
-  test.each(['TLSv1.2', 'TLSv1.3'] as const)('speaks %s alone where that is asked for', async (version) => {
+  test.each(['TLSv1.2', 'TLSv1.3'] as const)('can be restricted to %s', async (version) => {
     const { securePort } = await started({ tls: tls({ versionMin: version, versionMax: version }) });
     const client = await secured(securePort, as(alice));
     expect((client.socket as TLSSocket).getProtocol()).toBe(version);
@@ -121,7 +121,7 @@ describe('the secure port', () => {
     expect(refused.welcome).toBeUndefined();
   });
 
-  test('uses the cipher suites that are asked for', async () => {
+  test('uses the configured cipher suites', async () => {
     const { securePort } = await started({ tls: tls({ ciphers: 'ECDHE-ECDSA-AES256-GCM-SHA384' }) });
     const { socket } = await secured(securePort, as(alice));
     expect((socket as TLSSocket).getCipher().standardName).toBe('TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384');
@@ -137,7 +137,7 @@ describe('the secure port', () => {
   });
 });
 
-describe('a certificate of the client', () => {
+describe('client certificates', () => {
   const stranger = () => new CertificateAuthority('Stranger').issue({ subject: '/CN=eve' });
 
   test.each([
@@ -156,8 +156,8 @@ describe('a certificate of the client', () => {
   });
 });
 
-describe('one port for both', () => {
-  test('tells TLS from plain by the first byte', async () => {
+describe('port unification', () => {
+  test('detects TLS from the first byte', async () => {
     const { port } = await started({ securePort: undefined, portUnification: 'plain_and_tls', fourLetterWords: 'all' });
     const client = await secured(port, as(alice));
     expect((await client.create('/a', '1')).error).toBe('ok');
@@ -166,21 +166,21 @@ describe('one port for both', () => {
     expect(await identities(client)).toContain('x509:CN=alice,O=Acme');
   });
 
-  test('does not wait for ever for the first byte', async () => {
+  test('times out waiting for the first byte', async () => {
     const { port } = await started({ portUnification: 'plain_and_tls', tls: tls({ handshakeMs: 50 }) });
     const silent = await RawClient.silent(port);
     await silent.ended;
   });
 });
 
-describe('handshakes', () => {
-  test('that never end are ended', async () => {
+describe('TLS handshakes', () => {
+  test('time out', async () => {
     const { securePort } = await started({ tls: tls({ handshakeMs: 50 }) });
     const silent = await RawClient.silent(securePort);
     await silent.ended;
   });
 
-  test('are so many at a time, and others are closed at once', async () => {
+  test('are limited in concurrency, and excess connections are closed', async () => {
     const { securePort } = await started({ tls: tls({ handshakesMax: 1 }) });
     const silent = await RawClient.silent(securePort);
     clients.push(silent);
@@ -192,7 +192,7 @@ describe('handshakes', () => {
     });
   });
 
-  test('count as connections of their address until they end', async () => {
+  test('count towards maxClientCnxns', async () => {
     const { securePort } = await started({ connectionsPerAddressMax: 1, tls: tls({ handshakeMs: 50 }) });
     await (await RawClient.silent(securePort)).ended;
     await eventually(async () => (await secured(securePort, as(alice))).welcome !== undefined, {
@@ -202,7 +202,7 @@ describe('handshakes', () => {
     expect((await secured(securePort, as(alice))).welcome).toBeUndefined();
   });
 
-  test('with something else than TLS harm nobody', async () => {
+  test('with non-TLS data do not affect other clients', async () => {
     const { securePort } = await started();
     const socket = connect(securePort, '127.0.0.1', () => socket.write(Buffer.alloc(512, 0x61)));
     socket.on('error', () => {}).resume();
@@ -210,7 +210,7 @@ describe('handshakes', () => {
     expect((await secured(securePort, as(alice))).welcome?.timeoutMs).toBe(10_000);
   });
 
-  test('under way do not hold up the end', async () => {
+  test('in progress do not delay shutdown', async () => {
     const coordinator = await started();
     const silent = await RawClient.silent(coordinator.securePort);
     running.splice(0);
@@ -219,8 +219,8 @@ describe('handshakes', () => {
   });
 });
 
-describe('changed files', () => {
-  test('are taken for new connections, and those there are stay', async () => {
+describe('changed credential files', () => {
+  test('apply to new connections and keep existing ones open', async () => {
     const file = join(temporaryDirectory(), 'server.pem');
     copyFileSync(server.both, file);
     const keyStore = store('ssl.keyStore', file);
@@ -235,7 +235,7 @@ describe('changed files', () => {
     expect((await before.create('/still', 'here')).error).toBe('ok');
   });
 
-  test('that cannot be used change nothing but the log', async () => {
+  test('are logged and ignored if they are invalid', async () => {
     const file = join(temporaryDirectory(), 'server.pem');
     copyFileSync(server.both, file);
     const said: string[] = [];

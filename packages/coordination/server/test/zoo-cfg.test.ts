@@ -15,7 +15,7 @@ function refusal(text: string): string {
 }
 
 describe('a zoo.cfg', () => {
-  test('that says only where and on which port gets the defaults, on every address', () => {
+  test('with only dataDir and clientPort gets the defaults and listens on all interfaces', () => {
     const { config, warnings } = parseZooCfg(LEAST, 'zoo.cfg');
     const { admin, initialConfiguration } = config;
     expect(config).toEqual(
@@ -25,12 +25,12 @@ describe('a zoo.cfg', () => {
     expect(warnings).toEqual([]);
   });
 
-  test('is read as Java reads properties: continued lines, comments, colons, escapes', () => {
+  test('is parsed as Java properties: continuation lines, comments, colons and escapes', () => {
     const text = '# where\n! it lies\ndataDir = /da\\\n   ta\n\nclientPort: 21\\u0038\\u0031\n';
     expect(parseZooCfg(text, 'zoo.cfg').config).toMatchObject({ dataDirectory: '/data', port: 2181 });
   });
 
-  test('sets everything that a coordinator knows', () => {
+  test('can set every configuration field', () => {
     const text = `dataDir=/data
 dataLogDir=/log
 clientPort=0
@@ -71,32 +71,32 @@ znode.container.checkIntervalMs=1000`;
     });
   });
 
-  test('may name its keys as the Java system properties they also are', () => {
+  test('accepts the zookeeper. prefix of Java system properties', () => {
     const { config } = parseZooCfg(`${LEAST}zookeeper.snapCount=500\nzookeeper.4lw.commands.whitelist=*`, 'zoo.cfg');
     expect(config).toMatchObject({ snapshotEntries: 500, fourLetterWords: 'all' });
   });
 
   test.each([
-    ['dataDir=/data # where', { dataDirectory: '/data # where' }, 'what looks like a comment is part of the value'],
+    ['dataDir=/data # where', { dataDirectory: '/data # where' }, 'the trailing comment is part of the value'],
     ['dataDir="/data"', { dataDirectory: '"/data"' }, 'the quotes are part of the value'],
-    ['dataDir=/old\ndataDir=/new', { dataDirectory: '/new' }, 'dataDir is set again in line 3, which counts'],
-    ['dataDir=/data\ntickTime=soon\ntickTime=+500', { tickMs: 500 }, 'tickTime is set again in line 4, which counts'],
-  ])('with %j is read as ZooKeeper reads it, and warned of', (text, config, warning) => {
+    ['dataDir=/old\ndataDir=/new', { dataDirectory: '/new' }, 'dataDir is overridden by line 3'],
+    ['dataDir=/data\ntickTime=soon\ntickTime=+500', { tickMs: 500 }, 'tickTime is overridden by line 4'],
+  ])('with %j is parsed as in ZooKeeper, with a warning', (text, config, warning) => {
     const read = parseZooCfg(`clientPort=2181\n${text}`, 'zoo.cfg');
     expect(read.config).toMatchObject(config);
     expect(read.warnings).toEqual([expect.objectContaining({ message: expect.stringContaining(warning) })]);
   });
 
-  test('has one super user where two lines name one', () => {
+  test('uses the last of two superUser lines', () => {
     const { config } = parseZooCfg(`${LEAST}superUser=bob\nsuperUser=eve`, 'zoo.cfg');
     expect([...config.identity.saslSuperUsers]).toEqual(['eve']);
   });
 
   test.each([
-    ['tickTime=500 # half a second', 'milliseconds, at least 1; what looks like a comment is part of the value'],
+    ['tickTime=500 # half a second', 'milliseconds, at least 1; the trailing comment is part of the value'],
     ['tickTime="500"', 'milliseconds, at least 1; the quotes are part of the value'],
-    ['server.1=a:1:2 # this one', 'after it as in :participant;2181; what looks like a comment'],
-  ])('with %j is refused, and told why', (line, message) => {
+    ['server.1=a:1:2 # this one', 'such as zk1:2888:3888:participant;2181; the trailing comment'],
+  ])('with %j is rejected with an explanation', (line, message) => {
     expect(refusal(`${LEAST}${line}`)).toContain(message);
   });
 
@@ -111,12 +111,12 @@ znode.container.checkIntervalMs=1000`;
     expect(parseZooCfg(`dataDir=/data\n${text}`, 'zoo.cfg').config).toMatchObject(ports);
   });
 
-  test('that turns purging off keeps every snapshot', () => {
+  test('with purging disabled keeps every snapshot', () => {
     expect(parseZooCfg(`${LEAST}autopurge.purgeInterval=0`, 'zoo.cfg').config.snapshotsKept).toBe('all');
     expect(parseZooCfg(`${LEAST}autopurge.purgeInterval=24`, 'zoo.cfg').config.snapshotsKept).toBe(3);
   });
 
-  test('with one server line runs an ensemble of one, at the client address of that line', () => {
+  test("with one server.N line runs standalone at that line's client address", () => {
     const { config } = parseZooCfg('dataDir=/d\nserver.1=a:2888:3888:participant;127.0.0.1:2999', 'zoo.cfg');
     expect(config).toMatchObject({ host: '127.0.0.1', port: 2999 });
     expect(parseZooCfg('dataDir=/d\nserver.1=a:2888:3888;2999', 'zoo.cfg').config).toMatchObject({
@@ -125,7 +125,7 @@ znode.container.checkIntervalMs=1000`;
     });
   });
 
-  test('with unknown keys warns once each, with the line and the nearest known key', () => {
+  test('warns about each unknown key, with its line and a suggestion', () => {
     const { warnings } = parseZooCfg(`${LEAST}ticktime=1\nfoo.bar.baz=2\nadmin.portUnification=true`, 'zoo.cfg');
     expect(warnings).toEqual([
       { key: 'ticktime', line: 3, message: 'unknown key ticktime, ignored; did you mean tickTime?' },
@@ -133,35 +133,39 @@ znode.container.checkIntervalMs=1000`;
       {
         key: 'admin.portUnification',
         line: 5,
-        message: 'the admin server speaks plain HTTP alone',
+        message: 'ignored: the admin server does not support HTTPS',
       },
     ]);
   });
 
-  test('says nothing about keys that make no difference to an ensemble of one', () => {
+  test('does not warn about ensemble keys on a standalone server', () => {
     expect(parseZooCfg(`${LEAST}initLimit=10\nsyncLimit=5\nreconfigEnabled=true`, 'zoo.cfg').warnings).toEqual([]);
   });
 
   test.each([
-    ['tickTime=fast', 'tickTime=fast: must be a whole number of milliseconds, at least 1'],
-    ['clientPort=99999', 'clientPort=99999: must be a whole number, from 0 to 65535'],
+    ['tickTime=fast', 'tickTime=fast: must be an integer in milliseconds, at least 1'],
+    ['clientPort=99999', 'clientPort=99999: must be an integer, from 0 to 65535'],
     ['forceSync=maybe', 'forceSync=maybe: must be yes or no'],
     ['extendedTypesEnabled=1', 'extendedTypesEnabled=1: must be true or false'],
-  ])('with %s is refused, and told what is allowed', (line, message) => {
+  ])('with %s is rejected with the valid values', (line, message) => {
     expect(refusal(`${LEAST}${line}`)).toContain('zoo.cfg, line 3: ');
     expect(refusal(`${LEAST}${line}`)).toContain(message);
   });
 
-  test('with several mistakes names them all', () => {
+  test('with several errors reports them all', () => {
     expect(refusal('dataDir=/d\nclientPort=x\ntickTime=0').split('\n')).toHaveLength(2);
   });
 
-  test('without a directory or a port is refused', () => {
-    expect(refusal('clientPort=1')).toBe('zoo.cfg: dataDir is missing: must be the directory for snapshots and log');
-    expect(refusal('dataDir=/d')).toBe('zoo.cfg: clientPort is missing: must be a whole number, from 0 to 65535');
+  test('without dataDir or clientPort is rejected', () => {
+    expect(refusal('clientPort=1')).toBe(
+      'zoo.cfg: dataDir is missing: must be the directory for snapshots and the transaction log',
+    );
+    expect(refusal('dataDir=/d')).toBe('zoo.cfg: clientPort is missing: must be an integer, from 0 to 65535');
   });
 
-  test('whose shortest session is longer than its longest is refused', () => {
-    expect(refusal(`${LEAST}minSessionTimeout=50000`)).toContain('maxSessionTimeout=40000: must not be below');
+  test('with minSessionTimeout above maxSessionTimeout is rejected', () => {
+    expect(refusal(`${LEAST}minSessionTimeout=50000`)).toContain(
+      'maxSessionTimeout=40000: must be at least minSessionTimeout',
+    );
   });
 });

@@ -1,6 +1,5 @@
 /** The ZooKeeper client protocol as data: one row per operation, codecs, frames, error numbers, legal paths. */
 export * from './connect.ts';
-export * from './deprecated.ts';
 export {
   isUsualExchange,
   type Md5,

@@ -1,6 +1,5 @@
 /** Agreement on an order of opaque entries: Zab. It decides; it never sees a znode, a socket or a disk. */
 
-export * from './deprecated.ts';
 export type { LinkId, ZabEvent } from './event.ts';
 export type { Entry, Origin, SnapshotSource, ZabHost } from './host.ts';
 export type { EnsembleMember, MemberId, Membership } from './membership.ts';

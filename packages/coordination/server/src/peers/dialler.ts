@@ -4,17 +4,17 @@ import type { MemberId } from '@reeve/zab';
 import { PeerCall } from './peer-call.ts';
 import type { PeerAddress } from './peer-carrier.ts';
 import type { PeerContext } from './peer-context.ts';
-import type { Failure, KnownPeer } from './run-handshake.ts';
+import type { AuthenticatedPeer, Failure } from './run-handshake.ts';
 
-/** A leader is tried often: it has just been elected, and whole elections are shorter than a second. */
+/** Retry quickly: the leader was just elected, and a whole election takes less than a second. */
 const retry: Backoff = { baseMs: 20, factor: 1.2, ceilingMs: 50, jitter: 0.2 };
 
-/** Tries one member, the leader that was elected, until it is reached or another is named. */
+/** Connects to the elected leader, retrying until it succeeds or the leader changes. */
 export class Dialler {
   readonly #context: PeerContext;
-  /** Asked for each try: members may move. */
-  readonly #whereIs: (member: MemberId) => PeerAddress | undefined;
-  readonly #reached: (peer: KnownPeer) => void;
+  /** Called for each attempt, because a member's address can change. */
+  readonly #findAddress: (member: MemberId) => PeerAddress | undefined;
+  readonly #onConnected: (peer: AuthenticatedPeer) => void;
   #leader: MemberId | undefined;
   #call: PeerCall | undefined;
   #retry: NodeJS.Timeout | undefined;
@@ -22,21 +22,21 @@ export class Dialler {
 
   constructor(
     context: PeerContext,
-    whereIs: (member: MemberId) => PeerAddress | undefined,
-    reached: (peer: KnownPeer) => void,
+    findAddress: (member: MemberId) => PeerAddress | undefined,
+    onConnected: (peer: AuthenticatedPeer) => void,
   ) {
     this.#context = context;
-    this.#whereIs = whereIs;
-    this.#reached = reached;
+    this.#findAddress = findAddress;
+    this.#onConnected = onConnected;
   }
 
-  /** From now on tries this member, or nobody. */
+  /** Starts connecting to a leader, or stops if it is undefined. */
   dial(leader: MemberId | undefined): void {
     if (leader !== undefined && leader === this.#leader) return;
     this.stop();
     this.#leader = leader;
     this.#failures = 0;
-    if (leader !== undefined) this.#try(leader);
+    if (leader !== undefined) this.#connect(leader);
   }
 
   stop(): void {
@@ -46,9 +46,9 @@ export class Dialler {
     this.#call = undefined;
   }
 
-  #try(member: MemberId): void {
-    const address = this.#whereIs(member);
-    if (address === undefined) return this.#again(member);
+  #connect(member: MemberId): void {
+    const address = this.#findAddress(member);
+    if (address === undefined) return this.#scheduleRetry(member);
     this.#call = new PeerCall(
       this.#context,
       { member, address, purpose: 'peer', failures: this.#failures },
@@ -56,7 +56,7 @@ export class Dialler {
         known: (peer) => {
           this.#call = undefined;
           this.#leader = undefined;
-          this.#reached(peer);
+          this.#onConnected(peer);
         },
         failed: (failure) => this.#failed(member, failure),
       },
@@ -64,19 +64,19 @@ export class Dialler {
   }
 
   #failed(member: MemberId, { kind, reason }: Failure): void {
-    const facts = { leader: member, ...this.#whereIs(member), reason };
+    const facts = { leader: member, ...this.#findAddress(member), reason };
     if (kind === 'lost') this.#context.logger.debug(facts, 'cannot reach the leader; retrying');
     else
-      this.#context.complaints.warn(
+      this.#context.throttledLog.warn(
         { event: 'leader_handshake_failed', ...facts },
         'cannot connect to the leader; retrying',
       );
-    this.#again(member);
+    this.#scheduleRetry(member);
   }
 
-  #again(member: MemberId): void {
+  #scheduleRetry(member: MemberId): void {
     this.#call = undefined;
     this.#failures += 1;
-    this.#retry = setTimeout(() => this.#try(member), backoffMs(retry, this.#failures, Math.random));
+    this.#retry = setTimeout(() => this.#connect(member), backoffMs(retry, this.#failures, Math.random));
   }
 }

@@ -4,8 +4,8 @@ import { membershipText } from '@reeve/replica';
 import type { Membership } from '@reeve/zab';
 
 /**
- * Replaces the file with the `server.N` lines, in ZooKeeper's form: on disk when this returns; when it throws, the file
- * is the one before or this one. The version is a comment: ZooKeeper refuses such a file with `version` in it.
+ * Atomically and durably replaces the file of `server.N` lines. The version is written as a comment, because ZooKeeper
+ * rejects a dynamic configuration file that has a `version` key.
  */
 export function writeDynamicConfig(file: string, membership: Membership): void {
   const temporary = `${file}.tmp`;
@@ -17,18 +17,18 @@ export function writeDynamicConfig(file: string, membership: Membership): void {
   withDescriptor(dirname(file), 'r', fsyncSync);
 }
 
-/** The version that such a file was written with; 0 when it says none, or says it in a line of its own. */
-export function versionIn(text: string): number {
+/** Parses the version comment of a dynamic configuration file. Returns 0 if there is none. */
+export function parseVersionComment(text: string): number {
   return Number.parseInt(VERSION_LINE.exec(text)?.[1] ?? '0', 16);
 }
 
 const VERSION_MARK = '#version=';
 const VERSION_LINE = new RegExp(`^${VERSION_MARK}([0-9a-f]{1,14})\\s*$`, 'm');
 
-/** Whether both name the same members at the same places, in whatever order. */
+/** Whether two memberships have the same members and addresses, ignoring order. */
 export function sameMembers(one: Membership, other: Membership): boolean {
-  const textOf = ({ members }: Membership) => membershipText({ members: members.toSorted(byId), version: 0 });
-  return textOf(one) === textOf(other);
+  const normalize = ({ members }: Membership) => membershipText({ members: members.toSorted(byId), version: 0 });
+  return normalize(one) === normalize(other);
 }
 
 function byId(one: { readonly id: number }, other: { readonly id: number }): number {

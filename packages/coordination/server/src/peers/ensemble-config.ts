@@ -1,41 +1,41 @@
 import type { MemberId, Membership } from '@reeve/zab';
 import type { TlsConfig } from '../security/security-config.ts';
 
-/** How members prove to each other who they are. */
+/** Authentication between members. */
 export interface PeerSecurityConfig {
-  /** The file with the secret that all members share; members are not asked for one without. */
+  /** The file with the ensemble's shared secret, if any. */
   readonly secretFile: string | undefined;
-  /** Keys and certificates of TLS between members; plain connections without. */
+  /** Undefined for plaintext connections. */
   readonly tls: PeerTlsConfig | undefined;
 }
 
-/** TLS between members: both sides show a certificate. */
+/** Mutual TLS between members. */
 export interface PeerTlsConfig extends TlsConfig {
-  /** Whether the certificate of a member must be for the host in its `server.N` line. */
+  /** Whether a member's certificate must match the host in its `server.N` line. */
   readonly hostNames: 'checked' | 'ignored';
 }
 
-/** What a coordinator is told of its ensemble. */
+/** The ensemble settings of a member. */
 export interface EnsembleConfig {
-  /** This member. */
+  /** This member's id. */
   readonly id: MemberId;
-  /** Who belongs to the ensemble; each place is as `placeOf` reads it. */
+  /** The configured members. */
   readonly membership: Membership;
-  /** Whether members are listened for on this member's own address alone. */
+  /** The interfaces for the peer and election ports (`quorumListenOnAllIPs`). */
   readonly listenOn: 'own_address' | 'every_address';
-  /** How long a leader may take to gather a quorum and a learner to catch up. */
+  /** Time for a leader to gather a quorum and for a learner to synchronize (`initLimit`). */
   readonly initTimeoutMs: number;
-  /** How long leader and learners may not hear of each other. */
+  /** Maximum silence between a leader and a learner (`syncLimit`). */
   readonly syncTimeoutMs: number;
-  /** How long a connection to a member may take until both know each other. */
+  /** Timeout for connecting to a member, including the handshake (`cnxTimeout`). */
   readonly connectTimeoutMs: number;
   readonly security: PeerSecurityConfig;
-  /** Addresses, networks and names that members connect from beside those in their lines; `*` is everywhere. */
+  /** Additional addresses, networks and host names that members may connect from. `*` allows all. */
   readonly peerAddresses: readonly string[];
-  /** Whether clients that ask for it are served while there is no quorum. */
+  /** Whether to serve read-only clients while there is no quorum. */
   readonly readOnlyMode: 'enabled' | 'disabled';
-  /** Whether the leader takes clients too. */
+  /** Whether the leader accepts client connections. */
   readonly leaderServes: 'clients' | 'members_only';
-  /** The file with the `server.N` lines, when they are not in the configuration file itself. */
+  /** The separate file of `server.N` lines, if any. */
   readonly dynamicConfigFile: string | undefined;
 }

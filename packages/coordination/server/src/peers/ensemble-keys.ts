@@ -1,39 +1,39 @@
-import { choice, key, oneOf, type RowValue, text, trueOrFalse, whole } from '../key-row.ts';
+import { choice, integer, type KeyValue, key, oneOf, text, trueOrFalse } from '../key-row.ts';
 import { HANDSHAKE_DEFAULTS, type StoreConfig } from '../security/security-config.ts';
 import { type StoreValues, securityKeys, storeConfig, versionRange } from '../security/security-keys.ts';
 import type { EnsembleConfig, PeerTlsConfig } from './ensemble-config.ts';
 import { isNetwork } from './member-addresses.ts';
 
 const INT_MAX = 0x7fffffff;
-/** A name, and not what was meant to be an address. */
+/** Matches a host name, but not a malformed IP address. */
 const HOST = /^(?=.*[a-z])[\w.-]+$/i;
-const ticks = whole('ticks', 1, INT_MAX);
+const ticks = integer('ticks', 1, INT_MAX);
 
-/** The keys of a zoo.cfg about the ensemble, beside `server.N`. */
+/** The ensemble keys of zoo.cfg, other than `server.N`. */
 export const ensembleKeys = {
   initLimit: ticks,
   syncLimit: ticks,
-  electionAlg: oneOf(['3'], 'must be 3: there is one way to elect a leader here'),
+  electionAlg: oneOf(['3'], 'must be 3, the only supported election algorithm'),
   leaderServes: choice('yes', 'no'),
   peerType: oneOf(['participant', 'observer'], 'must be participant or observer'),
   standaloneEnabled: trueOrFalse,
   quorumListenOnAllIPs: trueOrFalse,
-  cnxTimeout: whole('milliseconds (-1: the default)', -1, INT_MAX),
-  dynamicConfigFile: text('must be the file with the server.N lines'),
+  cnxTimeout: integer('milliseconds (-1: the default)', -1, INT_MAX),
+  dynamicConfigFile: text('must be the path of the file with the server.N lines'),
   'readonlymode.enabled': trueOrFalse,
-  'reeve.ensembleSecretFile': text('must be the file with the secret that all members share'),
+  'reeve.ensembleSecretFile': text('must be the path of the file with the shared secret'),
   'reeve.peerAddresses': key((value) => {
     const places = value.split(',').map((place) => place.trim());
     return places.every((place) => place === '*' || isNetwork(place) || HOST.test(place)) ? places : undefined;
-  }, 'must be addresses, networks such as 10.0.0.0/8, and names, with commas between them, or * for everywhere'),
+  }, 'must be a comma-separated list of addresses, host names and networks such as 10.0.0.0/8, or * for any'),
   sslQuorum: trueOrFalse,
   sslQuorumReloadCertFiles: trueOrFalse,
   portUnification: trueOrFalse,
-  'ssl.quorum.keyStore.location': text('must be the file with the private key and the certificate of this member'),
+  'ssl.quorum.keyStore.location': text("must be the path of this member's private key and certificate"),
   'ssl.quorum.keyStore.password': securityKeys['ssl.keyStore.password'],
   'ssl.quorum.keyStore.passwordPath': securityKeys['ssl.keyStore.passwordPath'],
   'ssl.quorum.keyStore.type': securityKeys['ssl.keyStore.type'],
-  'ssl.quorum.trustStore.location': text('must be the file with the certificates that vouch for members'),
+  'ssl.quorum.trustStore.location': text('must be the path of the CA certificates for verifying members'),
   'ssl.quorum.trustStore.password': securityKeys['ssl.trustStore.password'],
   'ssl.quorum.trustStore.passwordPath': securityKeys['ssl.trustStore.passwordPath'],
   'ssl.quorum.trustStore.type': securityKeys['ssl.trustStore.type'],
@@ -41,21 +41,20 @@ export const ensembleKeys = {
   'ssl.quorum.enabledProtocols': securityKeys['ssl.enabledProtocols'],
   'ssl.quorum.ciphersuites': securityKeys['ssl.ciphersuites'],
   'ssl.quorum.hostnameVerification': trueOrFalse,
-  'ssl.quorum.clientAuth': oneOf(['need'], 'must be need: each member shows its certificate'),
+  'ssl.quorum.clientAuth': oneOf(['need'], 'must be need: members always use mutual TLS'),
   'ssl.quorum.crl': securityKeys['ssl.crl'],
   'ssl.quorum.ocsp': securityKeys['ssl.ocsp'],
   'ssl.quorum.context.supplier.class': securityKeys['ssl.context.supplier.class'],
   'quorum.auth.enableSasl': trueOrFalse,
 } as const;
 
-/** What a zoo.cfg says to these keys. */
 export type EnsembleValues = {
-  readonly [K in keyof typeof ensembleKeys]?: RowValue<(typeof ensembleKeys)[K]>;
+  readonly [K in keyof typeof ensembleKeys]?: KeyValue<(typeof ensembleKeys)[K]>;
 } & StoreValues & { readonly tickTime?: number };
 
 const DEFAULTS = { initTicks: 10, syncTicks: 5, tickMs: 2_000, connectTimeoutMs: 5_000 } as const;
 
-/** What these keys say, whoever belongs to the ensemble. */
+/** Builds the ensemble settings that do not depend on the membership. */
 export function ensembleRules(values: EnsembleValues): Omit<EnsembleConfig, 'id' | 'membership'> {
   const tickMs = values.tickTime ?? DEFAULTS.tickMs;
   const connectTimeoutMs = values.cnxTimeout ?? 0;

@@ -7,14 +7,14 @@ const READABLE_BY_OTHERS = 0o077;
 const SETTING = 'reeve.ensembleSecretFile';
 
 /**
- * Reads what all members share. A line's end behind it does not belong to it.
+ * Reads the ensemble's shared secret, without trailing line breaks.
  *
  * @throws SecurityError
  */
 export async function readEnsembleSecret(file: string, logger: Logger): Promise<Buffer> {
   const secret = await contents(file);
   if (secret.length < BYTES_MIN) {
-    const reason = `must hold at least ${BYTES_MIN} bytes that nobody can guess: make it with "openssl rand -hex 32"`;
+    const reason = `the secret must have at least ${BYTES_MIN} random bytes. Generate it with "openssl rand -hex 32".`;
     throw new SecurityError({ code: 'ensemble_secret_unusable', setting: SETTING, file, reason });
   }
   const { mode } = await stat(file);
@@ -32,7 +32,7 @@ async function contents(file: string): Promise<Buffer> {
     const bytes = await readFile(file);
     return Buffer.from(bytes.toString('latin1').replace(/[\r\n]+$/, ''), 'latin1');
   } catch (error) {
-    const reason = `${messageOf(error)}: all members need the same file; make it with "openssl rand -hex 32", readable for this user`;
+    const reason = `${messageOf(error)}. All members need the same secret, readable by this user. Generate it with "openssl rand -hex 32".`;
     const facts = { code: 'security_file_unreadable', setting: SETTING, file, reason } as const;
     throw new SecurityError(facts, { cause: error });
   }

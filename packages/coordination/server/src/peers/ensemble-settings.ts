@@ -1,10 +1,10 @@
 import type { ConfigProblem } from '../config-error.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
 import { type EnsembleValues, ensembleKeys, ensembleRules } from './ensemble-keys.ts';
-import { type Place, placeOf } from './place.ts';
-import { type ConfigLine, lineProblems, membersOf, ownId, type ReadText, type ServerLine } from './server-lines.ts';
+import { type MemberAddress, parseMemberAddress } from './place.ts';
+import { type ConfigLine, lineProblems, ownId, type ReadText, type ServerLine, toMembers } from './server-lines.ts';
 
-/** What a configuration says that concerns the ensemble. */
+/** The parts of a parsed configuration that concern the ensemble. */
 export interface EnsembleSource {
   readonly values: EnsembleValues & {
     readonly dataDir?: string;
@@ -12,28 +12,27 @@ export interface EnsembleSource {
     readonly clientPortAddress?: string;
   };
   readonly servers: readonly ServerLine[];
-  /** Lines about weights and groups. */
+  /** The `weight.N` and `group.N` lines. */
   readonly weights: readonly ConfigLine[];
-  /** Since when these are the members. */
+  /** The version of the membership. */
   readonly version: number;
 }
 
-/** What comes of it. */
 export interface EnsembleSettings {
-  /** The ensemble; none when this server is alone. */
+  /** Undefined for a standalone server. */
   readonly ensemble: EnsembleConfig | undefined;
-  /** Where clients connect, as far as this server's line says so. */
-  readonly client: Place['client'];
+  /** The client address from this member's `server.N` line, if any. */
+  readonly client: MemberAddress['client'];
   readonly problems: readonly ConfigProblem[];
   readonly warnings: readonly { readonly key: string; readonly line: number; readonly message: string }[];
 }
 
-/** What the keys and lines about the ensemble say together. One server line alone stands for no ensemble, as in ZooKeeper. */
+/** Validates and builds the ensemble settings. As in ZooKeeper, a single `server.N` line means standalone. */
 export function ensembleSettings(source: EnsembleSource, read: ReadText): EnsembleSettings {
   const { values, servers } = source;
   const [first] = servers;
-  const isAlone = servers.length === 1 && values.standaloneEnabled !== 'no';
-  if (first === undefined || isAlone) {
+  const isStandalone = servers.length === 1 && values.standaloneEnabled !== 'no';
+  if (first === undefined || isStandalone) {
     return { ensemble: undefined, client: first?.place.client, problems: [], warnings: [] };
   }
   const id = ownId(values.dataDir ?? '', servers, read);
@@ -44,7 +43,7 @@ export function ensembleSettings(source: EnsembleSource, read: ReadText): Ensemb
     ...(typeof id === 'number' ? [] : [id]),
     ...clientPortProblems(source, own),
     ...storeProblems(values),
-    ...unkeptPromises(values),
+    ...unsupportedSecurityProblems(values),
   ];
   if (problems.length > 0 || own === undefined) {
     return { ensemble: undefined, client: undefined, problems, warnings: [] };
@@ -53,20 +52,20 @@ export function ensembleSettings(source: EnsembleSource, read: ReadText): Ensemb
   return {
     ensemble: {
       ...rules,
-      peerAddresses: [...rules.peerAddresses, ...servers.flatMap(furtherHosts)],
+      peerAddresses: [...rules.peerAddresses, ...servers.flatMap(additionalHosts)],
       id: own.id,
-      membership: { version: source.version, members: membersOf(servers) },
+      membership: { version: source.version, members: toMembers(servers) },
     },
     client: own.place.client,
     problems,
-    warnings: [...warningsOf(servers), ...roleWarnings(values, own)],
+    warnings: [...membershipWarnings(servers), ...roleWarnings(values, own)],
   };
 }
 
-/** A weight of one is what every member has. */
+/** Rejects hierarchical quorums. A weight of 1 is the default and is accepted. */
 function weightProblem(line: ConfigLine): ConfigProblem | undefined {
   if (line.key.startsWith('weight.') && line.value === '1') return undefined;
-  const allowed = 'members have no weights and no groups here, each participant counts once: leave the line out';
+  const allowed = 'weights and groups are not supported; remove this line';
   return { ...line, allowed };
 }
 
@@ -79,7 +78,7 @@ function clientPortProblems({ values }: EnsembleSource, own: ServerLine | undefi
   return [
     {
       ...own,
-      allowed: `its client port is not clientPort, which is ${values.clientPort}: say one of them, or the same`,
+      allowed: `its client port differs from clientPort=${values.clientPort}; make them equal or remove one`,
     },
   ];
 }
@@ -93,40 +92,42 @@ function storeProblems(values: EnsembleValues): ConfigProblem[] {
       key: name,
       value: '',
       line: 0,
-      allowed: `sslQuorum=true needs it: ${ensembleKeys[name].allowed}`,
+      allowed: `required by sslQuorum=true; ${ensembleKeys[name].allowed}`,
     }));
 }
 
-/** Keys that ask for what is not there: members would be less protected than somebody believes. */
-function unkeptPromises(values: EnsembleValues): ConfigProblem[] {
-  const promises = {
-    'quorum.auth.enableSasl': 'members prove who they are by reeve.ensembleSecretFile or sslQuorum here',
-    portUnification: 'the ports for members take TLS alone, or none',
+/**
+ * Rejects unsupported security features, because ignoring them would leave the ensemble less protected than intended.
+ */
+function unsupportedSecurityProblems(values: EnsembleValues): ConfigProblem[] {
+  const unsupported = {
+    'quorum.auth.enableSasl': 'authenticate members with reeve.ensembleSecretFile or sslQuorum instead',
+    portUnification: 'the peer and election ports cannot mix TLS and plaintext',
   } as const;
-  return Object.entries(promises)
-    .filter(([name]) => values[name as keyof typeof promises] === 'yes')
+  return Object.entries(unsupported)
+    .filter(([name]) => values[name as keyof typeof unsupported] === 'yes')
     .map(([name, reason]) => ({ key: name, value: 'true', line: 0, allowed: `must be false: ${reason}` }));
 }
 
-/** The hosts of a line behind its first: its member may connect from there. */
-function furtherHosts({ value }: ServerLine): string[] {
+/** The additional hosts of a multi-address line, which the member may connect from. */
+function additionalHosts({ value }: ServerLine): string[] {
   const [, ...further] = value.replace(/;.*/, '').split('|');
-  return further.flatMap((address) => placeOf(address)?.host ?? []);
+  return further.flatMap((address) => parseMemberAddress(address)?.host ?? []);
 }
 
-function warningsOf(servers: readonly ServerLine[]): EnsembleSettings['warnings'][number][] {
+function membershipWarnings(servers: readonly ServerLine[]): EnsembleSettings['warnings'][number][] {
   const { key, line } = servers.at(-1) ?? { key: '', line: 0 };
   const participants = servers.filter(({ place }) => place.role === 'participant').length;
   const several = servers.filter(({ value }) => value.includes('|'));
   const warnings = several.map((one) => ({
     key: one.key,
     line: one.line,
-    message: `${one.key} has several addresses: the first is used`,
+    message: `${one.key} has several addresses; only the first is used`,
   }));
   if (participants === 2) {
-    warnings.push({ key, line, message: 'two participants bear the failure of none: three bear that of one' });
+    warnings.push({ key, line, message: 'two participants tolerate no failure; use three to tolerate one' });
   } else if (participants % 2 === 0) {
-    const message = `${participants} participants bear the failure of no more than ${participants - 1} do: choose an odd number`;
+    const message = `${participants} participants tolerate no more failures than ${participants - 1}; use an odd number`;
     warnings.push({ key, line, message });
   }
   return warnings;
@@ -139,7 +140,7 @@ function roleWarnings({ peerType }: EnsembleValues, own: ServerLine): EnsembleSe
     {
       key: 'peerType',
       line: own.line,
-      message: `peerType is ${peerType}, and ${own.key} says ${role}: the line counts`,
+      message: `ignoring peerType=${peerType} because ${own.key} specifies ${role}`,
     },
   ];
 }

@@ -2,35 +2,35 @@ import type { Socket } from 'node:net';
 import { Writer } from '@reeve/wire';
 import type { OutgoingSnapshot, SnapshotSource } from '@reeve/zab';
 
-/** How long slices of a snapshot are gathered in one turn of the event loop. */
-const SHARE_MS = 5;
-/** Bytes of slices that share one write to the socket. */
+/** Maximum time spent serializing a snapshot per event loop iteration. */
+const TIME_SLICE_MS = 5;
+/** Snapshot bytes per socket write. */
 const PORTION_BYTES = 256 * 1024;
-/** Unwritten bytes at which a snapshot waits: above what makes a socket tell when it has drained. */
+/** A snapshot pauses at this many unsent bytes. It must exceed the socket's high-water mark, so that `drain` fires. */
 const WINDOW_BYTES = 1024 * 1024;
 
-/** How what agreement says of snapshots is put into frames. */
+/** Encodes the frames of a snapshot transfer. */
 export interface SnapshotFrames {
   writeSlice(writer: Writer, slice: Buffer): void;
   writeSnapshotEnd(writer: Writer, lastZxidSeen: number): void;
 }
 
-/** A snapshot that is being sent. */
-interface Flow {
+/** A snapshot transfer in progress. */
+interface SnapshotTransfer {
   readonly source: SnapshotSource;
   readonly slices: Iterator<Buffer>;
 }
 
 /**
- * What goes out over a link, in order: messages at once, snapshots as fast as the other side reads and in shares of time,
- * and the messages after a snapshot when it is out.
+ * The ordered output of a link. Messages are written immediately. A snapshot is streamed with backpressure in time
+ * slices, and later messages queue behind it.
  */
 export class LinkOutput {
   readonly #socket: Socket;
   readonly #frames: SnapshotFrames;
-  readonly #queue: (Buffer | Flow)[] = [];
+  readonly #queue: (Buffer | SnapshotTransfer)[] = [];
   #queuedBytes = 0;
-  #resting: NodeJS.Immediate | undefined;
+  #resumeTimer: NodeJS.Immediate | undefined;
   readonly #pump = () => this.#send();
 
   constructor(socket: Socket, frames: SnapshotFrames) {
@@ -39,22 +39,22 @@ export class LinkOutput {
     socket.on('drain', this.#pump);
   }
 
-  /** Bytes that the other side has not taken yet; a snapshot that is being sent counts as far as it is in memory. */
+  /** Unsent bytes. Only the serialized part of a snapshot counts. */
   get backlogBytes(): number {
     return this.#queuedBytes + this.#socket.writableLength;
   }
 
-  /** Writes, snapshots among them, that are not with the socket. */
+  /** The number of queued writes and snapshots. */
   get waiting(): number {
     return this.#queue.length;
   }
 
-  /** Whether everything is with the socket. */
+  /** Whether everything has been handed to the socket. */
   get isFlushed(): boolean {
     return this.#queue.length === 0;
   }
 
-  /** Sends what is in the writer, with a snapshot in its midst. The writer may be used again after that. */
+  /** Sends the writer's contents, inserting the snapshot at its offset. The writer can be reused afterwards. */
   send(writer: Writer, snapshot: OutgoingSnapshot | undefined): void {
     if (snapshot === undefined && this.#queue.length === 0) return this.#write(writer);
     const bytes = writer.take();
@@ -68,14 +68,14 @@ export class LinkOutput {
     this.#send();
   }
 
-  /** Lets go of everything that is not with the socket. */
+  /** Discards all queued output. */
   drop(): void {
-    if (this.#resting !== undefined) clearImmediate(this.#resting);
+    if (this.#resumeTimer !== undefined) clearImmediate(this.#resumeTimer);
     for (const waiting of this.#queue.splice(0)) if (!Buffer.isBuffer(waiting)) waiting.slices.return?.();
     this.#queuedBytes = 0;
   }
 
-  /** A socket that could not pass on everything at once keeps the bytes: then they are no longer the writer's. */
+  /** If the socket cannot flush immediately it keeps a reference to the bytes, so detach them from the writer. */
   #write(writer: Writer): void {
     this.#socket.write(writer.view());
     if (this.#socket.writableLength > 0) writer.take();
@@ -92,16 +92,16 @@ export class LinkOutput {
       if (Buffer.isBuffer(next)) {
         this.#queuedBytes -= next.length;
         this.#socket.write(next);
-      } else if (this.#flow(next) === 'not_yet') return;
+      } else if (this.#streamSnapshot(next) === 'not_yet') return;
       this.#queue.shift();
     }
   }
 
-  #flow({ source, slices }: Flow): 'done' | 'not_yet' {
-    const untilMs = performance.now() + SHARE_MS;
+  #streamSnapshot({ source, slices }: SnapshotTransfer): 'done' | 'not_yet' {
+    const untilMs = performance.now() + TIME_SLICE_MS;
     while (this.#socket.writableLength < WINDOW_BYTES) {
       if (performance.now() >= untilMs) {
-        this.#rest();
+        this.#yield();
         return 'not_yet';
       }
       const writer = new Writer(PORTION_BYTES);
@@ -117,10 +117,10 @@ export class LinkOutput {
     return 'not_yet';
   }
 
-  #rest(): void {
-    if (this.#resting !== undefined) return;
-    this.#resting = setImmediate(() => {
-      this.#resting = undefined;
+  #yield(): void {
+    if (this.#resumeTimer !== undefined) return;
+    this.#resumeTimer = setImmediate(() => {
+      this.#resumeTimer = undefined;
       this.#send();
     });
   }

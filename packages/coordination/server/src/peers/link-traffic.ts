@@ -1,10 +1,10 @@
 import type { MemberId } from '@reeve/zab';
 
-/** What went over a link since it was made, or was last asked to count anew. */
+/** A link's counters since it was opened or last reset. */
 export class LinkTraffic {
-  /** Messages that came. */
+  /** Messages received. */
   received = 0;
-  /** Writes, each with all messages of a turn. */
+  /** Socket writes. Each contains all messages of one turn. */
   sent = 0;
 
   reset(): void {
@@ -13,17 +13,17 @@ export class LinkTraffic {
   }
 }
 
-/** A link, for those who list them. */
+/** The state of one link. */
 export interface LinkFacts {
   readonly peer: MemberId;
   readonly origin: 'dialled' | 'accepted';
-  /** Where the other side is. */
+  /** The remote address. */
   readonly address: string;
   readonly port: number;
-  /** When it was made, milliseconds since the epoch. */
+  /** The connect time, in milliseconds since the epoch. */
   readonly sinceMs: number;
   readonly traffic: LinkTraffic;
-  /** Writes, and bytes, that the other side has not taken yet. */
+  /** The number of queued writes, followed by the unsent bytes. */
   readonly waitingWrites: number;
   readonly waitingBytes: number;
 }

@@ -5,26 +5,25 @@ import type { LinkId, MemberId, OutgoingSnapshot } from '@reeve/zab';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
 import { LinkOutput, type SnapshotFrames } from './link-output.ts';
 import { type LinkFacts, LinkTraffic } from './link-traffic.ts';
-import type { KnownPeer } from './run-handshake.ts';
+import type { AuthenticatedPeer } from './run-handshake.ts';
 
-/** How long the other side may take to read the last bytes. */
-const GOODBYE_MS_MAX = 1_000;
+/** How long a closing link waits for its output to flush. */
+const DRAIN_MS_MAX = 1_000;
 
-/** Who works for a link. */
+/** Callbacks and limits of a link. */
 export interface LinkHost {
-  readonly complaints: RateLimitedLog;
+  readonly throttledLog: RateLimitedLog;
   readonly frames: SnapshotFrames;
-  /** The longest frame, bytes. */
   readonly frameBytesMax: number;
-  /** Bytes that may wait for the other side before the link is given up. */
+  /** Above this many unsent bytes, the link is closed. */
   readonly backlogBytesMax: number;
-  /** Takes one frame, `bytes[start, end)`. */
+  /** Processes one frame, `bytes[start, end)`. */
   message(link: Link, bytes: Buffer, range: { readonly start: number; readonly end: number }): void;
-  /** Nothing comes over the link any more. */
+  /** Called once the link is closed. */
   closed(link: Link): void;
 }
 
-/** A stream of frames between a learner and its leader. */
+/** The framed connection between a learner and its leader. */
 export class Link {
   readonly id: LinkId;
   readonly peer: MemberId;
@@ -42,7 +41,7 @@ export class Link {
   #isClosing = false;
 
   constructor(
-    { peer, socket }: KnownPeer,
+    { peer, socket }: AuthenticatedPeer,
     { id, origin }: { readonly id: LinkId; readonly origin: Link['origin'] },
     host: LinkHost,
   ) {
@@ -53,7 +52,7 @@ export class Link {
     this.#host = host;
     this.#output = new LinkOutput(socket, host.frames);
     this.#splitter = new FrameSplitter(host.frameBytesMax);
-    // Whoever ends a link is gone: what could not be sent is of no use to anybody.
+    // A half-closed link is useless, so discard any unsent output.
     socket.on('error', () => {}).on('end', () => this.destroy());
     socket.on('close', () => {
       this.#isClosing = true;
@@ -77,28 +76,28 @@ export class Link {
     };
   }
 
-  /** Begins to read, with what came already. */
+  /** Starts reading, beginning with the bytes that followed the handshake. */
   start(rest: Buffer): void {
     if (rest.length > 0) this.#read(rest);
     this.#socket.resume();
   }
 
-  /** Sends what is in the writer, with a snapshot in its midst. The writer may be used again after that. */
+  /** Sends the writer's contents, inserting the snapshot at its offset. The writer can be reused afterwards. */
   send(writer: Writer, snapshot: OutgoingSnapshot | undefined): void {
     if (this.#isClosing) return;
     this.#traffic.sent += 1;
     this.#output.send(writer, snapshot);
     const { backlogBytes } = this.#output;
-    const { backlogBytesMax, complaints } = this.#host;
+    const { backlogBytesMax, throttledLog } = this.#host;
     if (backlogBytes <= backlogBytesMax) return;
-    complaints.warn(
+    throttledLog.warn(
       { event: 'member_too_slow', member: this.peer, backlogBytes, backlogBytesMax },
-      'a member reads too slowly; disconnected, it may reconnect and catch up',
+      'disconnected a member that reads too slowly; it can reconnect and resynchronize',
     );
     this.destroy();
   }
 
-  /** Reads nothing until `resume`. */
+  /** Stops reading until `resume`. */
   pause(): void {
     this.#socket.pause();
   }
@@ -107,16 +106,16 @@ export class Link {
     if (!this.#isClosing) this.#socket.resume();
   }
 
-  /** Closes after the last bytes; without them when a snapshot is under way. */
+  /** Closes after flushing, or immediately if a snapshot is in progress. */
   end(): void {
     if (!this.#output.isFlushed) return this.destroy();
     this.#isClosing = true;
-    const impatient = setTimeout(() => this.#socket.destroy(), GOODBYE_MS_MAX);
-    this.#socket.once('close', () => clearTimeout(impatient));
+    const timer = setTimeout(() => this.#socket.destroy(), DRAIN_MS_MAX);
+    this.#socket.once('close', () => clearTimeout(timer));
     this.#socket.destroySoon();
   }
 
-  /** Closes at once. */
+  /** Closes immediately. */
   destroy(): void {
     this.#isClosing = true;
     this.#output.drop();
@@ -130,7 +129,7 @@ export class Link {
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       const facts = { member: this.peer, ...error.facts };
-      this.#host.complaints.warn(
+      this.#host.throttledLog.warn(
         { event: 'member_message_invalid', ...facts },
         `invalid message from a member, connection closed: ${error.message}`,
       );

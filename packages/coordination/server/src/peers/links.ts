@@ -3,41 +3,40 @@ import type { RateLimitedLog } from '../rate-limited-log.ts';
 import { Link, type LinkHost } from './link.ts';
 import type { SnapshotFrames } from './link-output.ts';
 import type { LinkFacts } from './link-traffic.ts';
-import type { KnownPeer } from './run-handshake.ts';
+import type { AuthenticatedPeer } from './run-handshake.ts';
 
-/** What links work with. */
-export interface LinksParts {
-  readonly complaints: RateLimitedLog;
+export interface LinksOptions {
+  readonly throttledLog: RateLimitedLog;
   readonly frames: SnapshotFrames;
   readonly backlogBytesMax: number;
   readonly frameBytesMax: number;
-  readonly tell: (event: ZabEvent) => void;
+  readonly emit: (event: ZabEvent) => void;
 }
 
-/** All links of a member, by number. */
+/** All links of a member, by id. */
 export class Links implements LinkHost {
-  readonly complaints: RateLimitedLog;
+  readonly throttledLog: RateLimitedLog;
   readonly frames: SnapshotFrames;
   readonly backlogBytesMax: number;
   readonly frameBytesMax: number;
-  readonly #tell: LinksParts['tell'];
+  readonly #emit: LinksOptions['emit'];
   readonly #links = new Map<LinkId, Link>();
   #lastId = 0;
 
-  constructor({ complaints, frames, backlogBytesMax, frameBytesMax, tell }: LinksParts) {
-    this.complaints = complaints;
+  constructor({ throttledLog, frames, backlogBytesMax, frameBytesMax, emit }: LinksOptions) {
+    this.throttledLog = throttledLog;
     this.frames = frames;
     this.backlogBytesMax = backlogBytesMax;
     this.frameBytesMax = frameBytesMax;
-    this.#tell = tell;
+    this.#emit = emit;
   }
 
   get facts(): LinkFacts[] {
     return [...this.#links.values()].map((link) => link.facts);
   }
 
-  /** Takes a connection. An earlier one of the same member is over: it would not have made another. */
-  add(known: KnownPeer, origin: Link['origin']): void {
+  /** Adds a link. It replaces any earlier link of the same member and direction, which must be dead. */
+  add(known: AuthenticatedPeer, origin: Link['origin']): void {
     for (const link of this.#links.values()) {
       if (link.peer !== known.peer || link.origin !== origin) continue;
       this.closed(link);
@@ -46,21 +45,21 @@ export class Links implements LinkHost {
     this.#lastId += 1;
     const link = new Link(known, { id: this.#lastId, origin }, this);
     this.#links.set(link.id, link);
-    this.#tell({ kind: 'link_opened', link: link.id, peer: link.peer, origin });
+    this.#emit({ kind: 'link_opened', link: link.id, peer: link.peer, origin });
     link.start(known.rest);
   }
 
-  /** Sends messages, and snapshots between them. */
+  /** Sends the outbox's messages and snapshots. */
   send({ messages, snapshots }: Pick<ZabOutbox, 'messages' | 'snapshots'>): void {
     for (const [id, writer] of messages) this.#links.get(id)?.send(writer, snapshots.get(id));
   }
 
-  /** Closes links after their last bytes. */
+  /** Closes links after flushing them. */
   close(links: readonly LinkId[]): void {
     for (const id of links) this.#links.get(id)?.end();
   }
 
-  /** Reads nothing of what leaders send, until `resume`. */
+  /** Stops reading from the leader until `resume`. */
   pause(): void {
     for (const link of this.#dialled()) link.pause();
   }
@@ -76,11 +75,11 @@ export class Links implements LinkHost {
   }
 
   message({ id }: Link, bytes: Buffer, { start, end }: { readonly start: number; readonly end: number }): void {
-    this.#tell({ kind: 'message', link: id, bytes, start, end });
+    this.#emit({ kind: 'message', link: id, bytes, start, end });
   }
 
   closed({ id }: Link): void {
-    if (this.#links.delete(id)) this.#tell({ kind: 'link_closed', link: id });
+    if (this.#links.delete(id)) this.#emit({ kind: 'link_closed', link: id });
   }
 
   #dialled(): Link[] {

@@ -2,14 +2,14 @@ import { lookup } from 'node:dns/promises';
 import { BlockList, isIP } from 'node:net';
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 
-/** For so long names stand for the addresses that they led to. Longer, while members go on to come from these. */
-const FRESH_MS = 60_000;
-/** So long after names were looked up, whoever comes from elsewhere has them looked up again. */
-const AGAIN_MS = 1_000;
+/** How long DNS results are cached. After that, known addresses are still accepted while the lookup runs. */
+const DNS_TTL_MS = 60_000;
+/** Minimum interval between the DNS lookups triggered by unknown addresses. */
+const LOOKUP_INTERVAL_MS = 1_000;
 
-const loopback = networksOf(['127.0.0.0/8', '::1']);
+const loopback = toBlockList(['127.0.0.0/8', '::1']);
 
-/** What finds out about addresses. */
+/** DNS and network interface access, replaceable in tests. */
 export interface AddressSources {
   readonly lookup: (host: string) => Promise<readonly string[]>;
   readonly interfaces: () => readonly Pick<NetworkInterfaceInfo, 'address' | 'internal'>[];
@@ -21,29 +21,29 @@ const system: AddressSources = {
 };
 
 /**
- * The addresses that members connect from: those to which the hosts in their `server.N` lines lead, and further ones that
- * the configuration names. Whoever comes from another one is a stranger.
+ * The allowlist of source addresses for members: the resolved hosts of the `server.N` lines, plus
+ * `reeve.peerAddresses`.
  */
-export class MemberAddresses {
+export class MemberAllowlist {
   readonly #networks: BlockList;
   readonly #further: readonly string[];
   readonly #sources: AddressSources;
-  /** What each name leads to, as far as it is known. */
+  /** The resolved addresses of each host. */
   readonly #found = new Map<string, readonly string[]>();
   #hosts: readonly string[] = [];
   #own: string | undefined;
-  /** Names that are looked up now: one at a time each, however many strangers come. */
+  /** Lookups in flight: at most one per host, however many connections arrive. */
   readonly #lookups = new Map<string, Promise<void>>();
   #lookedUpAtMs = Number.NEGATIVE_INFINITY;
 
-  /** @param further addresses, networks such as `10.0.0.0/8`, and names */
+  /** @param further additional addresses, host names and networks such as `10.0.0.0/8` */
   constructor(further: readonly string[], sources = system) {
-    this.#networks = networksOf(further.filter(isNetwork));
+    this.#networks = toBlockList(further.filter(isNetwork));
     this.#further = further.filter((one) => !isNetwork(one));
     this.#sources = sources;
   }
 
-  /** Members are at these hosts from now on, this one at its own. Waits until it is known where that is. */
+  /** Sets the members' hosts, and waits until this member's own host has been resolved. */
   async follow(hosts: readonly string[], own: string | undefined): Promise<void> {
     this.#hosts = [...new Set([...hosts, ...this.#further])];
     this.#own = own;
@@ -52,34 +52,36 @@ export class MemberAddresses {
     await this.#lookups.get(own ?? '');
   }
 
-  /** Whether a member may come from there. Names are looked up again before anybody is taken for a stranger. */
+  /** Whether an address is allowed. Resolves the hosts again before rejecting it. */
   async include(address: string): Promise<boolean> {
     const ageMs = performance.now() - this.#lookedUpAtMs;
     const isKnown = this.#has(address);
-    if (ageMs > (isKnown ? FRESH_MS : AGAIN_MS)) this.#lookUp();
+    if (ageMs > (isKnown ? DNS_TTL_MS : LOOKUP_INTERVAL_MS)) this.#lookUp();
     if (isKnown) return true;
     return await new Promise((resolve) => {
-      // A name that leads nowhere for seconds does not keep the others waiting.
-      const judge = () => this.#has(address) && resolve(true);
-      void Promise.all([...this.#lookups.values()].map((found) => found.then(judge))).then(() => resolve(false));
+      // Accept as soon as any lookup matches, so that a slow one does not delay the others.
+      const acceptIfKnown = () => this.#has(address) && resolve(true);
+      void Promise.all([...this.#lookups.values()].map((found) => found.then(acceptIfKnown))).then(() =>
+        resolve(false),
+      );
     });
   }
 
   /**
-   * The address of this machine from which the member at a host is to be called: the one by which others know this member.
-   * None when that is not an address of this machine, as behind a router that translates addresses.
+   * The local address to bind when connecting to a host: the one that other members know this member by. Undefined if
+   * that address is not local, as behind NAT.
    */
-  callerFor(host: string): string | undefined {
-    const own = networksOf(this.#found.get(this.#own ?? '') ?? []);
-    const there = this.#found.get(host) ?? [];
-    if (there.some((address) => has(loopback, address))) return undefined;
-    const families = new Set(there.map(isIP));
+  sourceAddressFor(host: string): string | undefined {
+    const own = toBlockList(this.#found.get(this.#own ?? '') ?? []);
+    const remote = this.#found.get(host) ?? [];
+    if (remote.some((address) => has(loopback, address))) return undefined;
+    const families = new Set(remote.map(isIP));
     const callers = this.#sources.interfaces().filter(({ address, internal }) => !internal && has(own, address));
     return callers.find(({ address }) => families.size === 0 || families.has(isIP(address)))?.address;
   }
 
   #has(address: string): boolean {
-    const found = networksOf([...this.#found.values()].flat());
+    const found = toBlockList([...this.#found.values()].flat());
     if (has(this.#networks, address) || has(found, address)) return true;
     return has(loopback, address) && [...this.#found.values()].flat().some((known) => has(loopback, known));
   }
@@ -97,14 +99,14 @@ export class MemberAddresses {
       const found = await this.#sources.lookup(host);
       if (this.#hosts.includes(host)) this.#found.set(host, found);
     } catch {
-      // The name server may be away: what it said before goes on to hold.
+      // DNS may be temporarily unavailable. Keep the previous result.
     } finally {
       this.#lookups.delete(host);
     }
   }
 }
 
-/** Whether a text is an address or a network rather than a name. */
+/** Whether the text is an IP address or CIDR network rather than a host name. */
 export function isNetwork(text: string): boolean {
   const [address = '', bits, ...rest] = text.split('/');
   const bitsMax = { 4: 32, 6: 128 }[isIP(address)];
@@ -112,22 +114,22 @@ export function isNetwork(text: string): boolean {
   return bits === undefined || (/^\d{1,3}$/.test(bits) && Number(bits) <= bitsMax);
 }
 
-function networksOf(texts: readonly string[]): BlockList {
+function toBlockList(texts: readonly string[]): BlockList {
   const networks = new BlockList();
   for (const text of texts) {
     const [address = '', bits] = text.split('/');
-    const family = familyOf(address);
+    const family = addressFamily(address);
     if (bits === undefined) networks.addAddress(address.replace(/%.*$/, ''), family);
     else networks.addSubnet(address, Number(bits), family);
   }
   return networks;
 }
 
-/** An address of IPv4 is the same one when it is written as one of IPv6. */
+/** IPv4 addresses also match in their IPv4-mapped IPv6 form. */
 function has(networks: BlockList, address: string): boolean {
-  return isIP(address) !== 0 && networks.check(address.replace(/%.*$/, ''), familyOf(address));
+  return isIP(address) !== 0 && networks.check(address.replace(/%.*$/, ''), addressFamily(address));
 }
 
-function familyOf(address: string): 'ipv4' | 'ipv6' {
+function addressFamily(address: string): 'ipv4' | 'ipv6' {
   return isIP(address) === 4 ? 'ipv4' : 'ipv6';
 }

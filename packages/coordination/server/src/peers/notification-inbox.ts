@@ -3,25 +3,25 @@ import { FrameSplitter, WireError } from '@reeve/wire';
 import type { MemberId, Notification } from '@reeve/zab';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
 import { NOTIFICATION_BYTES_MAX, readNotification } from './notification-frame.ts';
-import type { KnownPeer } from './run-handshake.ts';
+import type { AuthenticatedPeer } from './run-handshake.ts';
 
 const ECHO_BYTES = 4;
-/** Echoes that the other member may leave unread, bytes. */
+/** Maximum size of the echoes that the sender may leave unread. */
 const UNREAD_BYTES_MAX = 64 * 1024;
 
-/** Hears what others say of their votes: one connection from each. */
+/** Receives election notifications, over one connection per member. */
 export class NotificationInbox {
-  readonly #complaints: RateLimitedLog;
-  readonly #hear: (notification: Notification) => void;
+  readonly #throttledLog: RateLimitedLog;
+  readonly #onNotification: (notification: Notification) => void;
   readonly #sockets = new Map<MemberId, Socket>();
 
-  constructor(complaints: RateLimitedLog, hear: (notification: Notification) => void) {
-    this.#complaints = complaints;
-    this.#hear = hear;
+  constructor(throttledLog: RateLimitedLog, onNotification: (notification: Notification) => void) {
+    this.#throttledLog = throttledLog;
+    this.#onNotification = onNotification;
   }
 
-  /** Takes a connection; one of the same member that was there before is over. */
-  add({ peer, socket, rest }: KnownPeer): void {
+  /** Adds a connection, replacing any earlier one from the same member. */
+  add({ peer, socket, rest }: AuthenticatedPeer): void {
     this.#sockets.get(peer)?.destroy();
     this.#sockets.set(peer, socket);
     const splitter = new FrameSplitter(NOTIFICATION_BYTES_MAX);
@@ -39,17 +39,17 @@ export class NotificationInbox {
     for (const socket of this.#sockets.values()) socket.destroy();
   }
 
-  #take(chunk: Buffer, splitter: FrameSplitter, { peer, socket }: Pick<KnownPeer, 'peer' | 'socket'>): void {
+  #take(chunk: Buffer, splitter: FrameSplitter, { peer, socket }: Pick<AuthenticatedPeer, 'peer' | 'socket'>): void {
     if (socket.destroyed) return;
     let frames = 0;
     try {
       splitter.push(chunk, (bytes, start, end) => {
         frames += 1;
-        if (end > start) this.#hear(readNotification(bytes.subarray(start, end), peer));
+        if (end > start) this.#onNotification(readNotification(bytes.subarray(start, end), peer));
       });
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      this.#complaints.warn(
+      this.#throttledLog.warn(
         { event: 'member_vote_invalid', member: peer, ...error.facts },
         `invalid vote from a member, connection closed: ${error.message}`,
       );

@@ -7,50 +7,49 @@ import { writeNotification } from './notification-frame.ts';
 import { PeerCall } from './peer-call.ts';
 import type { PeerAddress } from './peer-carrier.ts';
 import type { PeerContext } from './peer-context.ts';
-import type { Failure, KnownPeer } from './run-handshake.ts';
+import type { AuthenticatedPeer, Failure } from './run-handshake.ts';
 
-/** How long to wait before the next try to reach a member: it may be about to start. */
+/** Reconnect backoff. It starts short because the member may be about to start. */
 const retry: Backoff = { baseMs: 20, factor: 1.5, ceilingMs: 1_000, jitter: 0.2 };
-/** How often an idle line is tried. One that was not echoed from one time to the next is made anew. */
-const BEAT_MS = 1_000;
-/** Frames that may be on their way before the latest waits. */
+/** The heartbeat interval. A connection with no echo for a whole interval is reopened. */
+const HEARTBEAT_MS = 1_000;
+/** Maximum number of unacknowledged frames. */
 const UNECHOED_MAX = 8;
 const ECHO_BYTES = 4;
-const beat = Buffer.alloc(4);
+const HEARTBEAT_FRAME = Buffer.alloc(4);
 
-/** Where a line leads. */
-export interface LineEnd {
+export interface NotificationTarget {
   readonly member: MemberId;
   readonly address: PeerAddress;
 }
 
 /**
- * Tells one other member of this member's vote, over a connection that is kept. Each frame is echoed, so that a connection
- * that leads nowhere is found out and made anew in seconds, whatever TCP believes of it. Only the latest notification
- * waits; it is told again over the next connection unless it is known to have arrived.
+ * Sends this member's election notifications to one other member. Each frame is acknowledged with an echo, so a dead
+ * connection is detected in seconds regardless of TCP timeouts. Only the latest notification is kept, and it is resent
+ * after a reconnect unless it was acknowledged.
  */
-export class NotificationLine {
-  readonly end: LineEnd;
+export class NotificationSender {
+  readonly end: NotificationTarget;
   readonly #context: PeerContext;
   #call: PeerCall | undefined;
   #retry: NodeJS.Timeout | undefined;
   #failures = 0;
   #socket: Socket | undefined;
-  #beating: NodeJS.Timeout | undefined;
+  #heartbeatTimer: NodeJS.Timeout | undefined;
   #latest: Buffer | undefined;
-  /** Whether the latest must be written yet. */
+  /** Whether the latest notification still has to be written. */
   #isDue = false;
   #unechoed = 0;
   #echoedSinceBeat = 0;
 
-  constructor(context: PeerContext, end: LineEnd) {
+  constructor(context: PeerContext, end: NotificationTarget) {
     this.end = end;
     this.#context = context;
-    this.#try();
+    this.#connect();
   }
 
-  /** Tells this as soon as it can, in place of what waits. */
-  tell(notification: Notification): void {
+  /** Sends a notification as soon as possible, replacing any unsent one. */
+  send(notification: Notification): void {
     const writer = new Writer();
     writeNotification(writer, notification);
     this.#latest = writer.take();
@@ -58,23 +57,23 @@ export class NotificationLine {
     this.#flush();
   }
 
-  /** Tries at once when it was waiting to: the other member is there. */
-  hurry(): void {
+  /** Skips the backoff, because the other member is known to be up. */
+  retryNow(): void {
     if (this.#retry === undefined) return;
     this.#failures = 0;
-    this.#try();
+    this.#connect();
   }
 
   stop(): void {
     clearTimeout(this.#retry);
-    clearInterval(this.#beating);
+    clearInterval(this.#heartbeatTimer);
     this.#call?.cancel();
     const socket = this.#socket;
     this.#socket = undefined;
     socket?.destroy();
   }
 
-  #try(): void {
+  #connect(): void {
     clearTimeout(this.#retry);
     this.#retry = undefined;
     const { member, address } = this.end;
@@ -90,26 +89,26 @@ export class NotificationLine {
     const facts = { member, ...address, reason };
     if (kind === 'lost') this.#context.logger.debug(facts, 'cannot reach a member; retrying');
     else
-      this.#context.complaints.warn(
+      this.#context.throttledLog.warn(
         { event: 'member_handshake_failed', ...facts },
         'cannot connect to a member; retrying',
       );
-    this.#again();
+    this.#scheduleRetry();
   }
 
-  #again(): void {
+  #scheduleRetry(): void {
     this.#call = undefined;
     this.#failures += 1;
-    this.#retry = setTimeout(() => this.#try(), backoffMs(retry, this.#failures, Math.random));
+    this.#retry = setTimeout(() => this.#connect(), backoffMs(retry, this.#failures, Math.random));
   }
 
-  #open({ socket }: KnownPeer): void {
+  #open({ socket }: AuthenticatedPeer): void {
     this.#call = undefined;
     this.#failures = 0;
     this.#socket = socket;
     this.#unechoed = 0;
     this.#isDue = this.#latest !== undefined;
-    this.#beating = setInterval(() => this.#beat(), BEAT_MS);
+    this.#heartbeatTimer = setInterval(() => this.#heartbeat(), HEARTBEAT_MS);
     let bytes = 0;
     socket.on('data', (chunk: Buffer) => {
       bytes += chunk.length;
@@ -124,9 +123,9 @@ export class NotificationLine {
 
   #lost(socket: Socket): void {
     if (this.#socket !== socket) return;
-    clearInterval(this.#beating);
+    clearInterval(this.#heartbeatTimer);
     this.#socket = undefined;
-    this.#again();
+    this.#scheduleRetry();
   }
 
   #flush(): void {
@@ -148,12 +147,12 @@ export class NotificationLine {
     this.#flush();
   }
 
-  #beat(): void {
+  #heartbeat(): void {
     const { member } = this.end;
     if (this.#unechoed > 0 && this.#echoedSinceBeat === 0) {
-      this.#context.logger.debug({ member }, 'a member does not answer; reconnecting');
+      this.#context.logger.debug({ member }, 'a member is not responding; reconnecting');
       this.#socket?.destroy();
-    } else if (this.#unechoed === 0) this.#write(beat);
+    } else if (this.#unechoed === 0) this.#write(HEARTBEAT_FRAME);
     this.#echoedSinceBeat = 0;
   }
 }

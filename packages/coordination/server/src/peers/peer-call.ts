@@ -2,29 +2,29 @@ import type { Socket } from 'node:net';
 import { setTimeout } from '@reeve/base/timers';
 import type { MemberId } from '@reeve/zab';
 import type { PeerAddress } from './peer-carrier.ts';
-import { type PeerContext, termsOf } from './peer-context.ts';
+import { createHandshakeParams, type PeerContext } from './peer-context.ts';
 import { CallerHandshake, type Purpose } from './peer-handshake.ts';
-import { type Failure, type KnownPeer, runHandshake } from './run-handshake.ts';
+import { type AuthenticatedPeer, type Failure, runHandshake } from './run-handshake.ts';
 
-/** How long a connection may take until the other side has accepted it: what is lost on the way is tried again soon. */
+/** The TCP connect timeout. It is short so that a lost SYN is retried quickly. */
 const ACCEPT_MS_MAX = 1_000;
 
-/** Whom to call, and what for. */
+/** The member and port to connect to. */
 export interface Callee {
   readonly member: MemberId;
   readonly address: PeerAddress;
   readonly purpose: Purpose;
-  /** How many calls have failed since the last that did not. */
+  /** The number of consecutive failed attempts. */
   readonly failures: number;
 }
 
-/** Who is told how a call ended, once, unless it is cancelled before. */
+/** Exactly one of these callbacks is called, unless the attempt is cancelled. */
 export interface CallOutcome {
-  known(peer: KnownPeer): void;
+  known(peer: AuthenticatedPeer): void;
   failed(failure: Failure): void;
 }
 
-/** One try to reach a member: connects and shakes hands, in limited time. */
+/** One attempt to connect to a member and complete the handshake, with a timeout. */
 export class PeerCall {
   readonly #socket: Socket;
   readonly #outcome: CallOutcome;
@@ -33,35 +33,35 @@ export class PeerCall {
 
   constructor(context: PeerContext, { member, address, purpose, failures }: Callee, outcome: CallOutcome) {
     this.#outcome = outcome;
-    // Where no way leads from the address that the other knows, the one that the system chooses may do.
-    const from = failures % 2 === 0 ? context.addresses?.callerFor(address.host) : undefined;
-    this.#socket = context.carrier.connect({ ...address, from }, ({ socket, binding }) => {
-      socket.off('error', this.#lose);
-      runHandshake(socket, new CallerHandshake(termsOf(context, purpose, binding), member), {
+    // Alternate with the system's choice of source address, in case the advertised one has no route.
+    const from = failures % 2 === 0 ? context.addresses?.sourceAddressFor(address.host) : undefined;
+    this.#socket = context.transport.connect({ ...address, from }, ({ socket, binding }) => {
+      socket.off('error', this.#onError);
+      runHandshake(socket, new CallerHandshake(createHandshakeParams(context, purpose, binding), member), {
         known: (peer) => this.#end(() => outcome.known(peer)),
         failed: (failure) => this.#end(() => outcome.failed(failure)),
       });
     });
-    this.#socket.on('error', this.#lose).once('connect', () => {
+    this.#socket.on('error', this.#onError).once('connect', () => {
       clearTimeout(this.#timer);
-      this.#timer = setTimeout(this.#giveUp, context.connectTimeoutMs);
+      this.#timer = setTimeout(this.#onTimeout, context.connectTimeoutMs);
     });
-    this.#timer = setTimeout(this.#giveUp, Math.min(ACCEPT_MS_MAX, context.connectTimeoutMs));
+    this.#timer = setTimeout(this.#onTimeout, Math.min(ACCEPT_MS_MAX, context.connectTimeoutMs));
   }
 
-  /** Gives up, and tells nobody. */
+  /** Aborts without calling the callbacks. */
   cancel(): void {
     this.#end(() => this.#destroy());
   }
 
-  readonly #giveUp = (): void => {
+  readonly #onTimeout = (): void => {
     this.#end(() => {
       this.#destroy();
-      this.#outcome.failed({ peer: undefined, kind: 'lost', reason: 'it did not answer in time' });
+      this.#outcome.failed({ peer: undefined, kind: 'lost', reason: 'the connection timed out' });
     });
   };
 
-  readonly #lose = (error: Error): void => {
+  readonly #onError = (error: Error): void => {
     this.#end(() => this.#outcome.failed({ peer: undefined, kind: 'lost', reason: error.message }));
   };
 

@@ -3,11 +3,9 @@ import { Reader, WireError, Writer } from '@reeve/wire';
 import type { MemberId } from '@reeve/zab';
 import { isRefusal, type Refusal } from './peer-refusal.ts';
 
-/** The version of what members say to each other before anything else. */
 const HANDSHAKE_VERSION = 1;
-/** The longest frame of a handshake, bytes: whoever announces more is no member. */
+/** Maximum size of a handshake frame. A peer that announces more is not a member. */
 export const HANDSHAKE_BYTES_MAX = 512;
-/** Bytes of chance that each side brings. */
 export const NONCE_BYTES = 32;
 
 const magic = Buffer.from('reeve-member');
@@ -16,39 +14,39 @@ const PURPOSES = { election: 1, peer: 2 } as const;
 const MEMBERS = { min: 1, max: 255 } as const;
 const noProof = Buffer.alloc(0);
 
-/** Which of a member's ports a connection is for. */
+/** The port that a connection is for. */
 export type Purpose = keyof typeof PURPOSES;
 
-/** What a side of a handshake knows beforehand. */
-export interface HandshakeTerms {
+/** The local parameters of a handshake. */
+export interface HandshakeParams {
   readonly self: MemberId;
   readonly purpose: Purpose;
-  /** What all members share; nothing is proved without. */
+  /** The shared secret. Without it, the handshake does not authenticate. */
   readonly secret: Buffer | undefined;
-  /** What no other connection has: a proof made for one cannot be used on another. */
+  /** The channel binding, which prevents relaying a proof to another connection. */
   readonly binding: Buffer;
-  /** Bytes that nobody could foresee. */
+  /** Fresh random bytes. */
   readonly nonce: Buffer;
 }
 
-/** What came of a frame: `send` is to be written before anything else. */
+/** The result of processing a frame. `send` must be written before anything else. */
 export type HandshakeStep =
-  | { readonly kind: 'goes_on'; readonly send: Buffer }
+  | { readonly kind: 'continue'; readonly send: Buffer }
   | { readonly kind: 'known'; readonly peer: MemberId; readonly send: Buffer | undefined }
-  /** This side does not talk to the other. */
+  /** This side rejects the peer. */
   | { readonly kind: 'refuses'; readonly why: Refusal; readonly send: Buffer; readonly peer: MemberId | undefined }
-  /** The other side does not talk to this one. */
+  /** The peer rejected this side. */
   | { readonly kind: 'refused'; readonly why: Refusal | 'unknown' };
 
-/** One side of a handshake: a machine that frames are put into. */
+/** One side of the handshake, as a state machine without I/O. */
 export interface PeerHandshake {
-  /** What this side says first. */
+  /** The frame that this side sends first, if any. */
   readonly opening: Buffer | undefined;
-  /** Takes the next frame, without its length. */
+  /** Processes the next frame, without its length prefix. */
   take(frame: Buffer): HandshakeStep;
 }
 
-/** What both sides prove to have seen. */
+/** The values that both proofs cover. */
 interface Transcript {
   readonly caller: MemberId;
   readonly host: MemberId;
@@ -57,60 +55,61 @@ interface Transcript {
 }
 
 /**
- * The side that connected. Three frames: a hello with chance of the caller's; an answer with chance of the host's and its
- * proof that it knows the secret; the caller's proof. Each proof is an HMAC over who speaks, both ids, the purpose and
- * both sides' chance, so that none can be used again, elsewhere, or by the other side.
+ * The connecting side. The handshake has three frames: the caller's hello with its nonce, the host's nonce and proof,
+ * and the caller's proof. Each proof is an HMAC of the role, both ids, the purpose and both nonces, which prevents
+ * replay and reflection.
  */
 export class CallerHandshake implements PeerHandshake {
   readonly opening: Buffer;
-  readonly #terms: HandshakeTerms;
+  readonly #params: HandshakeParams;
   readonly #host: MemberId;
 
-  constructor(terms: HandshakeTerms, host: MemberId) {
-    this.#terms = terms;
+  constructor(params: HandshakeParams, host: MemberId) {
+    this.#params = params;
     this.#host = host;
-    this.opening = frameOf(FRAMES.hello, (writer) => {
+    this.opening = buildFrame(FRAMES.hello, (writer) => {
       writer.raw(magic);
       writer.int(HANDSHAKE_VERSION);
-      writer.int(PURPOSES[terms.purpose]);
-      writer.bool(terms.secret !== undefined);
-      writer.int(terms.self);
+      writer.int(PURPOSES[params.purpose]);
+      writer.bool(params.secret !== undefined);
+      writer.int(params.self);
       writer.int(host);
-      writer.raw(terms.nonce);
+      writer.raw(params.nonce);
     });
   }
 
   take(frame: Buffer): HandshakeStep {
-    return reading(frame, (kind, reader) => {
+    return decodeFrame(frame, (kind, reader) => {
       if (kind === FRAMES.refusal) return refusedBy(reader);
       if (kind !== FRAMES.answer) return refuses('no_member', this.#host);
       const hostNonce = reader.raw(NONCE_BYTES);
       const proof = reader.raw(reader.remaining);
-      const { secret, self, nonce } = this.#terms;
+      const { secret, self, nonce } = this.#params;
       const transcript = { caller: self, host: this.#host, callerNonce: nonce, hostNonce };
-      if (!isProved(proof, proofOf('host', this.#terms, transcript))) return refuses('secret_differs', this.#host);
-      const own = proofOf('caller', this.#terms, transcript);
-      const send = frameOf(FRAMES.proof, (writer) => writer.raw(secret === undefined ? noProof : own));
+      if (!proofMatches(proof, computeProof('host', this.#params, transcript)))
+        return refuses('secret_differs', this.#host);
+      const own = computeProof('caller', this.#params, transcript);
+      const send = buildFrame(FRAMES.proof, (writer) => writer.raw(secret === undefined ? noProof : own));
       return { kind: 'known', peer: this.#host, send };
     });
   }
 }
 
-/** The side that was connected to. */
+/** The accepting side. */
 export class HostHandshake implements PeerHandshake {
   readonly opening = undefined;
-  readonly #terms: HandshakeTerms;
+  readonly #params: HandshakeParams;
   readonly #objection: (caller: MemberId) => Refusal | undefined;
   #transcript: Transcript | undefined;
 
-  /** @param objection why the connection cannot be that of this member, if so */
-  constructor(terms: HandshakeTerms, objection: (caller: MemberId) => Refusal | undefined) {
-    this.#terms = terms;
+  /** @param objection returns a reason to reject a caller id on this connection, if any */
+  constructor(params: HandshakeParams, objection: (caller: MemberId) => Refusal | undefined) {
+    this.#params = params;
     this.#objection = objection;
   }
 
   take(frame: Buffer): HandshakeStep {
-    return reading(frame, (kind, reader) => {
+    return decodeFrame(frame, (kind, reader) => {
       if (kind === FRAMES.refusal) return refusedBy(reader);
       if (this.#transcript !== undefined) return this.#proof(kind, reader, this.#transcript);
       return kind === FRAMES.hello ? this.#hello(reader) : refuses('no_member', undefined);
@@ -125,9 +124,9 @@ export class HostHandshake implements PeerHandshake {
     const caller = reader.int();
     const host = reader.int();
     const callerNonce = Buffer.from(reader.raw(NONCE_BYTES));
-    const { self, secret, nonce } = this.#terms;
+    const { self, secret, nonce } = this.#params;
     if (caller < MEMBERS.min || caller > MEMBERS.max) return refuses('no_member', undefined);
-    if (purpose !== PURPOSES[this.#terms.purpose]) return refuses('other_port', caller);
+    if (purpose !== PURPOSES[this.#params.purpose]) return refuses('other_port', caller);
     if (host !== self) return refuses('other_member', caller);
     if (caller === self) return refuses('own_id', caller);
     const objection = this.#objection(caller);
@@ -136,25 +135,25 @@ export class HostHandshake implements PeerHandshake {
     if (secret === undefined && hasSecret) return refuses('secret_not_asked', caller);
     const transcript = { caller, host, callerNonce, hostNonce: nonce };
     this.#transcript = transcript;
-    const send = frameOf(FRAMES.answer, (writer) => {
+    const send = buildFrame(FRAMES.answer, (writer) => {
       writer.raw(nonce);
-      writer.raw(proofOf('host', this.#terms, transcript));
+      writer.raw(computeProof('host', this.#params, transcript));
     });
-    return { kind: 'goes_on', send };
+    return { kind: 'continue', send };
   }
 
   #proof(kind: number, reader: Reader, transcript: Transcript): HandshakeStep {
     const { caller } = transcript;
     if (kind !== FRAMES.proof) return refuses('no_member', caller);
-    const expected = proofOf('caller', this.#terms, transcript);
-    if (!isProved(reader.raw(reader.remaining), expected)) return refuses('secret_differs', caller);
+    const expected = computeProof('caller', this.#params, transcript);
+    if (!proofMatches(reader.raw(reader.remaining), expected)) return refuses('secret_differs', caller);
     return { kind: 'known', peer: caller, send: undefined };
   }
 }
 
-/** Says no, and why: for those who do not even begin as a member does. */
+/** Builds a rejection. */
 export function refuses(why: Refusal, peer: MemberId | undefined): HandshakeStep {
-  return { kind: 'refuses', why, peer, send: frameOf(FRAMES.refusal, (writer) => writer.string(why)) };
+  return { kind: 'refuses', why, peer, send: buildFrame(FRAMES.refusal, (writer) => writer.string(why)) };
 }
 
 function refusedBy(reader: Reader): HandshakeStep {
@@ -162,17 +161,17 @@ function refusedBy(reader: Reader): HandshakeStep {
   return { kind: 'refused', why: isRefusal(why) ? why : 'unknown' };
 }
 
-function reading(frame: Buffer, judge: (kind: number, reader: Reader) => HandshakeStep): HandshakeStep {
+function decodeFrame(frame: Buffer, handle: (kind: number, reader: Reader) => HandshakeStep): HandshakeStep {
   const kind = frame[0] ?? 0;
   try {
-    return judge(kind, new Reader().reset(frame, 1));
+    return handle(kind, new Reader().reset(frame, 1));
   } catch (error) {
     if (error instanceof WireError) return refuses('no_member', undefined);
     throw error;
   }
 }
 
-function frameOf(kind: number, write: (writer: Writer) => void): Buffer {
+function buildFrame(kind: number, write: (writer: Writer) => void): Buffer {
   const writer = new Writer(HANDSHAKE_BYTES_MAX);
   const start = writer.beginFrame();
   writer.raw(Buffer.from([kind]));
@@ -181,8 +180,8 @@ function frameOf(kind: number, write: (writer: Writer) => void): Buffer {
   return writer.take();
 }
 
-function proofOf(side: 'caller' | 'host', terms: HandshakeTerms, transcript: Transcript): Buffer {
-  const { secret, purpose, binding } = terms;
+function computeProof(side: 'caller' | 'host', params: HandshakeParams, transcript: Transcript): Buffer {
+  const { secret, purpose, binding } = params;
   if (secret === undefined) return noProof;
   const writer = new Writer(HANDSHAKE_BYTES_MAX);
   writer.string(`reeve ${side} ${HANDSHAKE_VERSION} ${purpose}`);
@@ -194,6 +193,6 @@ function proofOf(side: 'caller' | 'host', terms: HandshakeTerms, transcript: Tra
   return createHmac('sha256', secret).update(writer.view()).digest();
 }
 
-function isProved(given: Buffer, expected: Buffer): boolean {
+function proofMatches(given: Buffer, expected: Buffer): boolean {
   return given.length === expected.length && timingSafeEqual(given, expected);
 }

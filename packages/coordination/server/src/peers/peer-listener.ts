@@ -1,82 +1,82 @@
 import type { Server, Socket } from 'node:net';
 import { setTimeout } from '@reeve/base/timers';
 import type { MemberId } from '@reeve/zab';
-import { type ListenPlace, ServerError } from '../server-error.ts';
-import type { Arrival } from './peer-carrier.ts';
-import { type PeerContext, termsOf } from './peer-context.ts';
+import { type ListenAddress, ServerError } from '../server-error.ts';
+import type { EstablishedConnection } from './peer-carrier.ts';
+import { createHandshakeParams, type PeerContext } from './peer-context.ts';
 import { HostHandshake, type Purpose } from './peer-handshake.ts';
-import { type Failure, type KnownPeer, runHandshake } from './run-handshake.ts';
+import { type AuthenticatedPeer, type Failure, runHandshake } from './run-handshake.ts';
 
-/** Connections at a time that have not proved whose they are; one more takes the place of the oldest. */
-const STRANGERS_MAX = 64;
+/** Maximum number of unauthenticated connections. A new one evicts the oldest. */
+const UNAUTHENTICATED_MAX = 64;
 
-/** Listens on one of a member's two ports, and lets in those who prove to be members. */
+/** Listens on the peer or election port, and accepts connections that complete the handshake. */
 export class PeerListener {
   readonly #context: PeerContext;
   readonly #purpose: Purpose;
   readonly #server: Server;
-  readonly #accept: (peer: KnownPeer) => void;
-  /** Connections that are not known yet, the oldest first. */
-  readonly #strangers = new Map<Socket, NodeJS.Timeout>();
+  readonly #accept: (peer: AuthenticatedPeer) => void;
+  /** Unauthenticated connections and their timeouts, oldest first. */
+  readonly #unauthenticated = new Map<Socket, NodeJS.Timeout>();
 
-  constructor(context: PeerContext, purpose: Purpose, accept: (peer: KnownPeer) => void) {
+  constructor(context: PeerContext, purpose: Purpose, accept: (peer: AuthenticatedPeer) => void) {
     this.#context = context;
     this.#purpose = purpose;
     this.#accept = accept;
-    this.#server = context.carrier.serve((stranger) => {
-      this.#receive(stranger);
-      return (arrival) => void this.#identify(stranger, arrival);
+    this.#server = context.transport.serve((rawSocket) => {
+      this.#receive(rawSocket);
+      return (arrival) => void this.#identify(rawSocket, arrival);
     });
   }
 
   /** @throws ServerError */
-  listen(place: ListenPlace): Promise<void> {
+  listen(place: ListenAddress): Promise<void> {
     const { host, port } = place;
     const server = this.#server;
     return new Promise((resolve, reject) => {
       server.once('error', (error) => reject(ServerError.ofListen(error, place)));
       server.listen({ port, ...(host === '*' ? {} : { host }) }, () => {
         server.removeAllListeners('error');
-        server.on('error', (error) => this.#complain({ reason: error.message }));
+        server.on('error', (error) => this.#logRejection({ reason: error.message }));
         resolve();
       });
     });
   }
 
-  /** Lets nobody in any more. Those that are known stay. */
+  /** Stops accepting connections. Authenticated ones stay open. */
   close(): void {
     this.#server.close();
-    for (const socket of this.#strangers.keys()) socket.destroy();
+    for (const socket of this.#unauthenticated.keys()) socket.destroy();
   }
 
   #receive(socket: Socket): void {
-    const [oldest] = this.#strangers.keys();
-    if (this.#strangers.size >= STRANGERS_MAX && oldest !== undefined) {
-      this.#complain({ reason: 'too many connections at a time that say nothing', limit: STRANGERS_MAX });
+    const [oldest] = this.#unauthenticated.keys();
+    if (this.#unauthenticated.size >= UNAUTHENTICATED_MAX && oldest !== undefined) {
+      this.#logRejection({ reason: 'too many unauthenticated connections', limit: UNAUTHENTICATED_MAX });
       this.#forget(oldest);
       oldest.destroy();
     }
     socket.on('error', () => {});
-    this.#strangers.set(
+    this.#unauthenticated.set(
       socket,
       setTimeout(() => socket.destroy(), this.#context.connectTimeoutMs),
     );
     socket.once('close', () => this.#forget(socket));
   }
 
-  async #identify(stranger: Socket, { socket, binding, isFor }: Arrival): Promise<void> {
-    const address = stranger.remoteAddress?.replace(/^::ffff:/, '') ?? '';
+  async #identify(rawSocket: Socket, { socket, binding, isFor }: EstablishedConnection): Promise<void> {
+    const address = rawSocket.remoteAddress?.replace(/^::ffff:/, '') ?? '';
     const isFromMember = (await this.#context.addresses?.include(address)) ?? true;
-    if (stranger.destroyed) return;
+    if (rawSocket.destroyed) return;
     const objection = (caller: MemberId) => {
       const host = this.#context.hostOf(caller);
       if (isFromMember && isFor(host ?? address)) return undefined;
       if (host === undefined) return 'not_listed';
       return isFromMember ? 'other_host' : 'other_address';
     };
-    runHandshake(socket, new HostHandshake(termsOf(this.#context, this.#purpose, binding), objection), {
+    runHandshake(socket, new HostHandshake(createHandshakeParams(this.#context, this.#purpose, binding), objection), {
       known: (peer) => {
-        this.#forget(stranger);
+        this.#forget(rawSocket);
         this.#accept(peer);
       },
       failed: (failure) => this.#failed(failure, address),
@@ -84,20 +84,20 @@ export class PeerListener {
   }
 
   #forget(socket: Socket): void {
-    clearTimeout(this.#strangers.get(socket));
-    this.#strangers.delete(socket);
+    clearTimeout(this.#unauthenticated.get(socket));
+    this.#unauthenticated.delete(socket);
   }
 
   #failed({ kind, reason, peer }: Failure, address: string): void {
     const facts = { address, peer, purpose: this.#purpose, reason };
-    if (kind === 'lost') this.#context.logger.debug(facts, 'a member disconnected before it was known');
-    else this.#complain(facts);
+    if (kind === 'lost') this.#context.logger.debug(facts, 'a member disconnected during the handshake');
+    else this.#logRejection(facts);
   }
 
-  #complain(facts: object): void {
-    this.#context.complaints.warn(
+  #logRejection(facts: object): void {
+    this.#context.throttledLog.warn(
       { event: 'member_connection_refused', purpose: this.#purpose, ...facts },
-      'refused a connection to a port for members',
+      'rejected a connection to the peer or election port',
     );
   }
 }

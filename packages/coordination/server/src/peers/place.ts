@@ -1,12 +1,12 @@
-/** Where a member is reached: what a `server.N` line says. */
-export interface Place {
+/** A parsed `server.N` line. */
+export interface MemberAddress {
   readonly host: string;
-  /** Where learners find their leader. */
+  /** The port on which a leader accepts learners. */
   readonly peerPort: number;
-  /** Where votes are told. */
+  /** The port for leader election. */
   readonly electionPort: number;
   readonly role: 'participant' | 'observer';
-  /** Where clients connect, if the line says so. */
+  /** The client address, if the line has one. */
   readonly client: { readonly host: string | undefined; readonly port: number } | undefined;
 }
 
@@ -17,8 +17,8 @@ const placePattern = new RegExp(
 );
 const PORT_MAX = 65_535;
 
-/** The place that a `server.N` line names in ZooKeeper's form; `undefined` when it is in another. */
-export function placeOf(text: string): Place | undefined {
+/** Parses the value of a `server.N` line. Returns `undefined` if it is malformed. */
+export function parseMemberAddress(text: string): MemberAddress | undefined {
   const [, host, peer, election, role, clientHost, clientPort] = placePattern.exec(text.replaceAll(/\s/g, '')) ?? [];
   if (host === undefined) return undefined;
   const ports = [peer, election, clientPort ?? 0].map(Number);
@@ -35,8 +35,8 @@ export function placeOf(text: string): Place | undefined {
   };
 }
 
-/** A place in the form in which `/zookeeper/config` tells of it. */
-export function placeText({ host, peerPort, electionPort, role, client }: Place): string {
+/** Formats an address as it appears in `/zookeeper/config`. */
+export function formatMemberAddress({ host, peerPort, electionPort, role, client }: MemberAddress): string {
   const member = `${withBrackets(host)}:${peerPort}:${electionPort}:${role}`;
   if (client === undefined) return member;
   return `${member};${client.host === undefined ? '' : `${withBrackets(client.host)}:`}${client.port}`;

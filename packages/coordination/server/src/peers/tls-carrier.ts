@@ -2,56 +2,56 @@ import { createServer, isIP, type Server, type Socket } from 'node:net';
 import {
   checkServerIdentity,
   connect,
-  createServer as createGate,
   createSecureContext,
-  type Server as Gate,
+  createServer as createTlsServer,
   type TLSSocket,
   type TlsOptions,
+  type Server as TlsServer,
 } from 'node:tls';
 import { codeOf, type Logger, messageOf } from '@reeve/base';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
 import { credentialFiles, readCredentials } from '../security/credentials.ts';
 import { watchFiles } from '../security/file-watch.ts';
 import type { PeerTlsConfig } from './ensemble-config.ts';
-import type { Arrival, PeerAddress, PeerCarrier } from './peer-carrier.ts';
+import type { EstablishedConnection, PeerAddress, PeerTransport } from './peer-carrier.ts';
 
 const BINDING_BYTES = 32;
 const BINDING_LABEL = 'EXPORTER-reeve-members';
 
-/** What a carrier of TLS is made of. */
-export interface TlsCarrierParts {
+export interface TlsTransportOptions {
   readonly config: PeerTlsConfig;
   readonly logger: Logger;
-  readonly complaints: RateLimitedLog;
+  readonly throttledLog: RateLimitedLog;
 }
 
 /**
- * TLS between members, with what its files say.
+ * Loads the credentials and creates the TLS transport between members.
  *
  * @throws SecurityError
  */
-export async function openTlsCarrier(parts: TlsCarrierParts): Promise<PeerCarrier> {
-  return new TlsCarrier(parts, await readCredentials(parts.config, Date.now()));
+export async function openTlsTransport(options: TlsTransportOptions): Promise<PeerTransport> {
+  return new TlsTransport(options, await readCredentials(options.config, Date.now()));
 }
 
-/** TLS in which both sides show a certificate, and follow their files. */
-class TlsCarrier implements PeerCarrier {
+/** Mutual TLS that reloads its credentials when their files change. */
+class TlsTransport implements PeerTransport {
   readonly #config: PeerTlsConfig;
   readonly #logger: Logger;
-  readonly #complaints: RateLimitedLog;
-  readonly #gates: Gate[] = [];
-  readonly #forget: () => void;
+  readonly #throttledLog: RateLimitedLog;
+  readonly #acceptors: TlsServer[] = [];
+  readonly #unwatch: () => void;
   #credentials: TlsOptions;
 
-  constructor({ config, logger, complaints }: TlsCarrierParts, credentials: TlsOptions) {
+  constructor({ config, logger, throttledLog }: TlsTransportOptions, credentials: TlsOptions) {
     this.#config = config;
     this.#logger = logger;
-    this.#complaints = complaints;
+    this.#throttledLog = throttledLog;
     this.#credentials = credentials;
-    this.#forget = config.reload === 'never' ? () => {} : watchFiles(credentialFiles(config), () => void this.#renew());
+    this.#unwatch =
+      config.reload === 'never' ? () => {} : watchFiles(credentialFiles(config), () => void this.#reload());
   }
 
-  connect({ host, port }: PeerAddress, ready: (arrival: Arrival) => void): Socket {
+  connect({ host, port }: PeerAddress, ready: (arrival: EstablishedConnection) => void): Socket {
     const socket = connect({
       secureContext: createSecureContext(this.#credentials),
       ...(isIP(host) === 0 ? { servername: host } : {}),
@@ -63,22 +63,22 @@ class TlsCarrier implements PeerCarrier {
     return socket.once('secureConnect', () => ready(this.#arrival(socket)));
   }
 
-  serve(accepted: (socket: Socket) => (arrival: Arrival) => void): Server {
-    const waiting = new Map<string, (arrival: Arrival) => void>();
-    const gate = this.#gate((socket) => waiting.get(nameOf(socket))?.(this.#arrival(socket)));
+  serve(accepted: (socket: Socket) => (arrival: EstablishedConnection) => void): Server {
+    const waiting = new Map<string, (arrival: EstablishedConnection) => void>();
+    const acceptor = this.#createAcceptor((socket) => waiting.get(remoteKey(socket))?.(this.#arrival(socket)));
     return createServer({ noDelay: true, keepAlive: true }, (socket) => {
-      const name = nameOf(socket);
+      const name = remoteKey(socket);
       waiting.set(name, accepted(socket));
       socket.once('close', () => waiting.delete(name));
-      gate.emit('connection', socket);
+      acceptor.emit('connection', socket);
     });
   }
 
   stop(): void {
-    this.#forget();
+    this.#unwatch();
   }
 
-  #arrival(socket: TLSSocket): Arrival {
+  #arrival(socket: TLSSocket): EstablishedConnection {
     return {
       socket,
       binding: socket.exportKeyingMaterial(BINDING_BYTES, BINDING_LABEL, Buffer.alloc(0)),
@@ -87,27 +87,27 @@ class TlsCarrier implements PeerCarrier {
     };
   }
 
-  /** Never listens: it is given connections that were accepted already. */
-  #gate(open: (socket: TLSSocket) => void): Gate {
+  /** Creates a TLS server that never listens. It is handed connections that were already accepted. */
+  #createAcceptor(open: (socket: TLSSocket) => void): TlsServer {
     const rules = { requestCert: true, rejectUnauthorized: false, handshakeTimeout: this.#config.handshakeMs };
-    const gate = createGate({ ...this.#credentials, ...rules });
-    gate.on('secureConnection', (socket) => {
+    const acceptor = createTlsServer({ ...this.#credentials, ...rules });
+    acceptor.on('secureConnection', (socket) => {
       if (socket.authorized) return open(socket);
       const { authorizationError: error } = socket;
-      this.#refuse(socket, `its certificate is not good: ${(error && codeOf(error)) ?? String(error)}`);
+      this.#refuse(socket, `invalid certificate: ${(error && codeOf(error)) ?? String(error)}`);
     });
-    gate.on('tlsClientError', (error, socket) => {
+    acceptor.on('tlsClientError', (error, socket) => {
       if (codeOf(error) !== 'ECONNRESET') return this.#refuse(socket, messageOf(error));
       this.#logger.debug({ reason: messageOf(error) }, 'a member disconnected during the TLS handshake');
       socket.destroy();
     });
-    this.#gates.push(gate);
-    return gate;
+    this.#acceptors.push(acceptor);
+    return acceptor;
   }
 
   #refuse(socket: TLSSocket, reason: string): void {
     const facts = { address: socket.remoteAddress, reason };
-    this.#complaints.warn(
+    this.#throttledLog.warn(
       { event: 'member_tls_failed', ...facts },
       'TLS handshake with a member failed; connection closed',
     );
@@ -115,24 +115,24 @@ class TlsCarrier implements PeerCarrier {
     socket.destroy();
   }
 
-  async #renew(): Promise<void> {
+  async #reload(): Promise<void> {
     try {
       this.#credentials = await readCredentials(this.#config, Date.now());
-      for (const gate of this.#gates) gate.setSecureContext(this.#credentials);
+      for (const acceptor of this.#acceptors) acceptor.setSecureContext(this.#credentials);
       const facts = { files: credentialFiles(this.#config) };
       this.#logger.info(
         { event: 'member_credentials_reloaded', ...facts },
-        'reloaded the key and certificates for members',
+        'reloaded the quorum TLS key and certificates',
       );
     } catch (error) {
       this.#logger.error(
         { event: 'member_credentials_unusable', reason: messageOf(error) },
-        'cannot use the changed key or certificates for members; keeping the previous ones',
+        'cannot load the changed quorum TLS key or certificates; keeping the previous ones',
       );
     }
   }
 }
 
-function nameOf({ remoteAddress, remotePort }: Socket): string {
+function remoteKey({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress}:${remotePort}`;
 }

@@ -1,8 +1,8 @@
 import { getCiphers } from 'node:tls';
 
 /**
- * OpenSSL's name of a cipher suite that is called as in Java and the standards; `undefined` when there is none.
- * `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256` is `ECDHE-RSA-AES128-GCM-SHA256`; those of TLS 1.3 have one name.
+ * Converts a Java (IANA) cipher suite name to OpenSSL's, or returns `undefined` if it is unsupported. For example,
+ * `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256` becomes `ECDHE-RSA-AES128-GCM-SHA256`. TLS 1.3 names are the same in both.
  */
 export function cipherName(name: string): string | undefined {
   const known = getCiphers();

@@ -6,9 +6,9 @@ import type { TlsConfig } from './security-config.ts';
 import { SecurityError } from './security-error.ts';
 
 /**
- * Reads key and certificates, and says what TLS needs of them.
+ * Reads the key and certificates and builds the TLS options.
  *
- * Sessions of TLS are not taken up again: whoever connects is judged by the certificates that are trusted now.
+ * Session resumption is disabled, so that every connection is verified against the current trust store.
  *
  * @throws SecurityError
  */
@@ -33,7 +33,7 @@ export async function readCredentials(config: TlsConfig, nowMs: number): Promise
   return options;
 }
 
-/** Node goes on offering TLS 1.3 where only suites of TLS 1.2 are named, and the other way round. */
+/** Restricts the versions to those of the configured cipher suites. Node would otherwise still offer the other one. */
 function versions({ versionMin, versionMax, ciphers }: TlsConfig): Pick<TlsOptions, 'minVersion' | 'maxVersion'> {
   const isNewer = ciphers?.split(':').map((name) => name.startsWith('TLS_')) ?? [true, false];
   return {
@@ -42,7 +42,7 @@ function versions({ versionMin, versionMax, ciphers }: TlsConfig): Pick<TlsOptio
   };
 }
 
-/** The files that credentials come from. */
+/** The files to watch for credential changes. */
 export function credentialFiles({ keyStore, trustStore }: TlsConfig): readonly string[] {
   const stores = trustStore === undefined ? [keyStore] : [keyStore, trustStore];
   const files = stores.flatMap(({ location, keyLocation, passwordPath }) => [location, keyLocation, passwordPath]);

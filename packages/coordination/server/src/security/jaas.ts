@@ -1,25 +1,23 @@
-/** One line of a section: a login module and its options. */
+/** A login module entry and its options. */
 export interface LoginModule {
   readonly name: string;
   readonly options: ReadonlyMap<string, string>;
 }
 
-/** A JAAS file that says something it may not. */
+/** A syntax error in a JAAS file. */
 export interface JaasFault {
   readonly line: number;
   readonly reason: string;
 }
 
-/**
- * Reads a Java login configuration: `Section { Module flag option=value …; … };` with the sections' modules by name.
- */
+/** Parses a JAAS file (`Section { Module flag option=value …; … };`) into the modules of each section. */
 export function parseJaas(text: string): ReadonlyMap<string, readonly LoginModule[]> | JaasFault {
-  const reading = new Reading(tokensOf(text));
+  const reader = new TokenReader(tokenize(text));
   const sections = new Map<string, readonly LoginModule[]>();
-  while (reading.goesOn) {
-    const name = reading.take();
-    const modules = sectionOf(reading);
-    if (reading.fault !== undefined) return reading.fault;
+  while (reader.hasMore) {
+    const name = reader.take();
+    const modules = parseSection(reader);
+    if (reader.fault !== undefined) return reader.fault;
     sections.set(name, modules);
   }
   return sections;
@@ -27,27 +25,27 @@ export function parseJaas(text: string): ReadonlyMap<string, readonly LoginModul
 
 const flags: ReadonlySet<string> = new Set(['required', 'requisite', 'sufficient', 'optional']);
 
-function sectionOf(reading: Reading): readonly LoginModule[] {
+function parseSection(reader: TokenReader): readonly LoginModule[] {
   const modules: LoginModule[] = [];
-  reading.expect('{');
-  while (!reading.takeIf('}')) {
-    const name = reading.take();
-    const flag = reading.take();
-    if (!flags.has(flag.toLowerCase())) reading.complain(`${name} must be followed by one of ${[...flags].join(', ')}`);
-    const options = optionsOf(reading);
-    if (reading.fault !== undefined) return modules;
+  reader.expect('{');
+  while (!reader.takeIf('}')) {
+    const name = reader.take();
+    const flag = reader.take();
+    if (!flags.has(flag.toLowerCase())) reader.fail(`${name} must be followed by one of ${[...flags].join(', ')}`);
+    const options = parseOptions(reader);
+    if (reader.fault !== undefined) return modules;
     modules.push({ name, options });
   }
-  reading.expect(';');
+  reader.expect(';');
   return modules;
 }
 
-function optionsOf(reading: Reading): ReadonlyMap<string, string> {
+function parseOptions(reader: TokenReader): ReadonlyMap<string, string> {
   const options = new Map<string, string>();
-  while (reading.fault === undefined && !reading.takeIf(';')) {
-    const name = reading.take();
-    reading.expect('=');
-    options.set(name, reading.take());
+  while (reader.fault === undefined && !reader.takeIf(';')) {
+    const name = reader.take();
+    reader.expect('=');
+    options.set(name, reader.take());
   }
   return options;
 }
@@ -58,10 +56,10 @@ interface Token {
   readonly kind: 'word' | 'sign';
 }
 
-/** Comments, quoted texts, signs and words; what is none of them is a sign that nobody expects. */
+/** Matches comments, quoted strings, punctuation and words. Any other character becomes an unexpected token. */
 const TOKEN = /\/\/.*|\/\*[\s\S]*?\*\/|"((?:[^"\\]|\\[\s\S])*)"|([{};=])|((?:(?!\/\/|\/\*)[^\s{};="])+)|(\S)/g;
 
-function tokensOf(text: string): readonly Token[] {
+function tokenize(text: string): readonly Token[] {
   const tokens: Token[] = [];
   let line = 1;
   let counted = 0;
@@ -75,8 +73,8 @@ function tokensOf(text: string): readonly Token[] {
   return tokens;
 }
 
-class Reading {
-  /** The first thing that was wrong. */
+class TokenReader {
+  /** The first error. */
   fault: JaasFault | undefined;
   readonly #tokens: readonly Token[];
   #next = 0;
@@ -85,19 +83,19 @@ class Reading {
     this.#tokens = tokens;
   }
 
-  get goesOn(): boolean {
+  get hasMore(): boolean {
     return this.#next < this.#tokens.length && this.fault === undefined;
   }
 
-  /** The next word. */
+  /** Consumes a word. */
   take(): string {
     const token = this.#tokens[this.#next];
-    if (token?.kind !== 'word') this.complain(`a word is missing before ${token?.text ?? 'the end'}`);
+    if (token?.kind !== 'word') this.fail(`expected a name or value before ${token?.text ?? 'the end of the file'}`);
     this.#next += 1;
     return token?.text ?? '';
   }
 
-  /** Whether the next token is this sign, which is taken then. There is nothing to take once something was wrong. */
+  /** Consumes the next token if it is `sign`. Returns `true` after an error, so that loops terminate. */
   takeIf(sign: string): boolean {
     if (this.fault !== undefined) return true;
     const token = this.#tokens[this.#next];
@@ -107,17 +105,17 @@ class Reading {
   }
 
   expect(sign: string): void {
-    if (!this.takeIf(sign)) this.complain(`${sign} is missing before ${this.#nextShown()}`);
+    if (!this.takeIf(sign)) this.fail(`expected ${sign} before ${this.#describeNext()}`);
   }
 
-  /** What comes next, for a message. Words are not repeated there: they may be passwords. */
-  #nextShown(): string {
+  /** Describes the next token for an error message. Never quotes a word, which may be a password. */
+  #describeNext(): string {
     const token = this.#tokens[this.#next];
-    if (token === undefined) return 'the end';
+    if (token === undefined) return 'the end of the file';
     return token.kind === 'sign' ? token.text : 'a word';
   }
 
-  complain(reason: string): void {
+  fail(reason: string): void {
     const token = this.#tokens[Math.min(this.#next, this.#tokens.length - 1)];
     this.fault ??= { line: token?.line ?? 1, reason };
   }

@@ -4,27 +4,27 @@ import { codeOf, decodeText, messageOf } from '@reeve/base';
 import type { StoreConfig } from './security-config.ts';
 import { SecurityError, type SecurityFacts } from './security-error.ts';
 
-/** A key and the certificates that belong to it, as PEM. */
+/** A private key and its certificate chain, in PEM format. */
 export interface KeyPair {
   readonly key: string;
-  /** The certificate of the key first, then those that vouch for it. */
+  /** The leaf certificate, followed by its issuers. */
   readonly cert: string;
 }
 
 /**
- * Reads a private key with its certificates.
+ * Reads a private key and its certificate chain.
  *
  * @throws SecurityError
  */
 export async function readKeyPair(store: StoreConfig, nowMs: number): Promise<KeyPair> {
   const { pems, password } = await contents(store);
-  const certificates = certificatesIn(pems, store);
+  const certificates = parseCertificates(pems, store);
   const pem = PRIVATE_KEY.exec(pems)?.[0];
-  if (pem === undefined) throw unusable(store, 'there is no private key in it');
-  const key = decrypted(pem, { store, password });
+  if (pem === undefined) throw unusable(store, 'the file contains no private key');
+  const key = decryptKey(pem, { store, password });
   const own = certificates.find((certificate) => certificate.checkPrivateKey(key));
-  if (own === undefined) throw unusable(store, 'its private key belongs to none of its certificates');
-  refuseOutOfDate(own, store, nowMs);
+  if (own === undefined) throw unusable(store, 'the private key does not match any certificate in the file');
+  checkValidity(own, store, nowMs);
   const others = certificates.filter((certificate) => certificate !== own);
   return {
     key: key.export({ type: 'pkcs8', format: 'pem' }).toString(),
@@ -33,13 +33,13 @@ export async function readKeyPair(store: StoreConfig, nowMs: number): Promise<Ke
 }
 
 /**
- * Reads certificates that are trusted, as PEM.
+ * Reads the certificates of a trust store, in PEM format.
  *
  * @throws SecurityError
  */
 export async function readTrusted(store: StoreConfig): Promise<readonly string[]> {
   const { pems } = await contents(store);
-  return certificatesIn(pems, store).map(String);
+  return parseCertificates(pems, store).map(String);
 }
 
 const PRIVATE_KEY = /-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----[^-]+-----END (?:[A-Z]+ )*PRIVATE KEY-----/;
@@ -56,19 +56,19 @@ async function contents(store: StoreConfig): Promise<Contents> {
   const password =
     passwordPath === undefined
       ? store.password
-      : textOf(await read(setting.replace('location', 'passwordPath'), passwordPath)).replace(/[\r\n]+$/, '');
-  const ownKey = keyLocation === undefined ? '' : textOf(await read('--tls-key', keyLocation));
-  if (typeOf(store, bytes) === 'PEM') return { pems: `${ownKey}\n${textOf(bytes)}`, password };
+      : decode(await read(setting.replace('location', 'passwordPath'), passwordPath)).replace(/[\r\n]+$/, '');
+  const ownKey = keyLocation === undefined ? '' : decode(await read('--tls-key', keyLocation));
+  if (detectType(store, bytes) === 'PEM') return { pems: `${ownKey}\n${decode(bytes)}`, password };
   try {
-    // Its library is as large as all of this package: only who has such files waits for it.
+    // Loaded lazily, because node-forge is as large as this whole package.
     const { pkcs12Contents } = await import('./pkcs12.ts');
     return { pems: pkcs12Contents(bytes, password), password };
   } catch (error) {
-    throw unusable(store, `is no PKCS12 file that the password opens: ${messageOf(error)}`, error);
+    throw unusable(store, `not a PKCS12 file, or the password is wrong: ${messageOf(error)}`, error);
   }
 }
 
-function textOf(bytes: Buffer): string {
+function decode(bytes: Buffer): string {
   return decodeText(bytes, { source: 'a key store', otherwise: 'Latin-1' });
 }
 
@@ -76,19 +76,19 @@ async function read(setting: string, file: string): Promise<Buffer> {
   try {
     return await readFile(file);
   } catch (error) {
-    const reason = codeOf(error) === 'ENOENT' ? 'there is no such file' : `cannot be read: ${messageOf(error)}`;
+    const reason = codeOf(error) === 'ENOENT' ? 'file not found' : `cannot read the file: ${messageOf(error)}`;
     throw new SecurityError({ code: 'security_file_unreadable', setting, file, reason }, { cause: error });
   }
 }
 
 const JAVA_KEY_STORE = 0xfeedfeed;
-/** What PKCS12 files, as any structure in DER or BER, begin with. */
+/** The first byte of a PKCS12 file: an ASN.1 SEQUENCE tag. */
 const SEQUENCE = 0x30;
 
-function typeOf(store: StoreConfig, bytes: Buffer): 'PEM' | 'PKCS12' {
+function detectType(store: StoreConfig, bytes: Buffer): 'PEM' | 'PKCS12' {
   const { location } = store;
   if (bytes.length >= 4 && bytes.readUInt32BE(0) === JAVA_KEY_STORE) {
-    const reason = `is a Java key store: convert it with "keytool -importkeystore -srckeystore ${location} -destkeystore ${location}.p12 -deststoretype PKCS12"`;
+    const reason = `JKS key stores are not supported; convert it with "keytool -importkeystore -srckeystore ${location} -destkeystore ${location}.p12 -deststoretype PKCS12"`;
     throw failure(store, 'key_store_type_unsupported', reason);
   }
   if (store.type !== undefined) return store.type;
@@ -96,30 +96,30 @@ function typeOf(store: StoreConfig, bytes: Buffer): 'PEM' | 'PKCS12' {
   return bytes[0] === SEQUENCE && !/\.(pem|crt|cer|key)$/i.test(location) ? 'PKCS12' : 'PEM';
 }
 
-function certificatesIn(pems: string, store: StoreConfig): readonly X509Certificate[] {
+function parseCertificates(pems: string, store: StoreConfig): readonly X509Certificate[] {
   const found = pems.match(CERTIFICATES) ?? [];
-  if (found.length === 0) throw unusable(store, 'there is no certificate in it');
+  if (found.length === 0) throw unusable(store, 'the file contains no certificate');
   try {
     return found.map((pem) => new X509Certificate(pem));
   } catch (error) {
-    throw unusable(store, `holds a certificate that cannot be read: ${messageOf(error)}`, error);
+    throw unusable(store, `the file contains an invalid certificate: ${messageOf(error)}`, error);
   }
 }
 
-function decrypted(pem: string, { store, password }: { readonly store: StoreConfig; readonly password: string }) {
+function decryptKey(pem: string, { store, password }: { readonly store: StoreConfig; readonly password: string }) {
   try {
     return createPrivateKey({ key: pem, passphrase: password });
   } catch (error) {
-    const reason = `its private key cannot be read with the password: ${messageOf(error)}`;
+    const reason = `cannot read the private key; check the password: ${messageOf(error)}`;
     throw unusable(store, reason, error);
   }
 }
 
-function refuseOutOfDate(certificate: X509Certificate, store: StoreConfig, nowMs: number): void {
+function checkValidity(certificate: X509Certificate, store: StoreConfig, nowMs: number): void {
   const { subject, validFrom, validTo } = certificate;
   const name = subject.replaceAll('\n', ', ');
   if (Date.parse(validTo) <= nowMs) {
-    throw failure(store, 'certificate_not_valid', `the certificate of ${name} has expired on ${validTo}`);
+    throw failure(store, 'certificate_not_valid', `the certificate of ${name} expired on ${validTo}`);
   }
   if (Date.parse(validFrom) > nowMs) {
     throw failure(store, 'certificate_not_valid', `the certificate of ${name} is not valid before ${validFrom}`);

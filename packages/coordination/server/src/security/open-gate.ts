@@ -2,42 +2,45 @@ import { type Logger, messageOf } from '@reeve/base';
 import { credentialFiles, readCredentials } from './credentials.ts';
 import { watchFiles } from './file-watch.ts';
 import type { TlsConfig } from './security-config.ts';
-import { TlsGate, type TlsGateParts } from './tls-gate.ts';
+import { TlsAcceptor, type TlsAcceptorOptions } from './tls-gate.ts';
 
-interface OpenGateParts extends Pick<TlsGateParts, 'config' | 'complaints'> {
+interface OpenAcceptorOptions extends Pick<TlsAcceptorOptions, 'config' | 'throttledLog'> {
   readonly logger: Logger;
 }
 
-/** A gate that follows its files. */
-export interface OpenGate {
-  readonly gate: TlsGate;
-  /** Follows its files no longer. */
-  forget(): void;
+/** A `TlsAcceptor` that reloads its credentials. */
+export interface ReloadingAcceptor {
+  readonly acceptor: TlsAcceptor;
+  /** Stops watching the credential files. */
+  unwatch(): void;
 }
 
 /**
- * Reads keys and certificates, and makes the gate that uses them; takes them anew when their files change. Files that
- * cannot be used then change nothing but the log.
+ * Loads the credentials, creates a `TlsAcceptor` and reloads it when the files change. If a reload fails, the error is
+ * logged and the previous credentials stay in use.
  *
  * @throws SecurityError
  */
-export async function openGate(
-  { config, logger, complaints }: OpenGateParts,
-  accept: ConstructorParameters<typeof TlsGate>[1],
-): Promise<OpenGate> {
+export async function openTlsAcceptor(
+  { config, logger, throttledLog }: OpenAcceptorOptions,
+  accept: ConstructorParameters<typeof TlsAcceptor>[1],
+): Promise<ReloadingAcceptor> {
   const credentials = await readCredentials(config, Date.now());
-  const gate = new TlsGate({ config, credentials, complaints }, accept);
-  if (config.reload === 'never') return { gate, forget() {} };
-  const forget = watchFiles(credentialFiles(config), () => void renew(gate, config, logger));
-  return { gate, forget };
+  const acceptor = new TlsAcceptor({ config, credentials, throttledLog }, accept);
+  if (config.reload === 'never') return { acceptor, unwatch() {} };
+  const unwatch = watchFiles(credentialFiles(config), () => void renew(acceptor, config, logger));
+  return { acceptor, unwatch };
 }
 
-async function renew(gate: TlsGate, config: TlsConfig, logger: Logger): Promise<void> {
+async function renew(acceptor: TlsAcceptor, config: TlsConfig, logger: Logger): Promise<void> {
   try {
-    gate.renew(await readCredentials(config, Date.now()));
-    logger.info({ event: 'credentials_reloaded', files: credentialFiles(config) }, 'reloaded the key and certificates');
+    acceptor.renew(await readCredentials(config, Date.now()));
+    logger.info(
+      { event: 'credentials_reloaded', files: credentialFiles(config) },
+      'reloaded the TLS key and certificates',
+    );
   } catch (error) {
-    const message = 'cannot use the changed key or certificates; keeping the previous ones';
+    const message = 'cannot load the changed TLS key or certificates; keeping the previous ones';
     logger.error({ event: 'credentials_unusable', reason: messageOf(error) }, message);
   }
 }

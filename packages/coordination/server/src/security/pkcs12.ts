@@ -1,19 +1,19 @@
 import forge from 'node-forge';
 
 /**
- * The keys and certificates of a PKCS12 file as PEM. Node reads such files too, but only with a key in them, and takes
- * every certificate beside it for trusted.
+ * Converts a PKCS12 file to PEM. Node's own PKCS12 support is not enough: it requires a key, and trusts every other
+ * certificate in the file.
  *
- * @throws Error when the password does not open it, or it is none
+ * @throws Error if the file is not PKCS12 or the password is wrong
  */
 export function pkcs12Contents(bytes: Buffer, password: string): string {
   const asn1 = forge.asn1.fromDer(bytes.toString('latin1'));
   const store = forge.pkcs12.pkcs12FromAsn1(asn1, false, password);
   const bags = store.safeContents.flatMap(({ safeBags }) => safeBags);
-  return bags.map(pemOf).join('\n');
+  return bags.map(bagToPem).join('\n');
 }
 
-function pemOf(bag: forge.pkcs12.Bag): string {
+function bagToPem(bag: forge.pkcs12.Bag): string {
   const { certBag, keyBag, pkcs8ShroudedKeyBag } = forge.pki.oids;
   switch (bag.type) {
     case certBag:
@@ -35,7 +35,7 @@ function privateKeyInfo(key: forge.pki.PrivateKey): forge.asn1.Asn1 {
 
 function pem(type: string, asn1: forge.asn1.Asn1): string {
   const base64 = Buffer.from(forge.asn1.toDer(asn1).getBytes(), 'latin1').toString('base64');
-  // No line may be empty: OpenSSL takes what stands before one for a header.
+  // Avoid empty lines: OpenSSL treats the text before one as a header.
   const lines = base64.match(/.{1,64}/g) ?? [];
   return [`-----BEGIN ${type}-----`, ...lines, `-----END ${type}-----`].join('\n');
 }

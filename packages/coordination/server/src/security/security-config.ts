@@ -1,66 +1,65 @@
-/** What begins the keys of a zoo.cfg about a file of keys or certificates. */
+/** The prefix of the zoo.cfg keys of a key store or trust store. */
 export type StoreKey = `ssl.${'' | 'quorum.'}${'key' | 'trust'}Store`;
 
-/** A file of keys or certificates. */
+/** A key store or trust store. */
 export interface StoreConfig {
-  /** What names it, for messages. */
+  /** The name of the setting, for error messages. */
   readonly setting: `${StoreKey}.location` | '--tls-cert' | '--tls-ca';
   readonly location: string;
-  /** Where the private key lies, when it has a file of its own, in PEM. */
+  /** The path of the private key, if it is in a separate PEM file. */
   readonly keyLocation?: string;
-  /** What it is; told by its name or content when left out. */
+  /** Undefined means detect the type from the file's name or contents. */
   readonly type: 'PEM' | 'PKCS12' | undefined;
   readonly password: string;
-  /** The file that holds the password, and goes before it. */
+  /** A file that contains the password. Overrides `password`. */
   readonly passwordPath: string | undefined;
 }
 
-/** TLS for clients. */
+/** TLS settings for client connections. */
 export interface TlsConfig {
   readonly keyStore: StoreConfig;
-  /** The certificates that clients' certificates must go back to; needed where clients are asked for one. */
+  /** CA certificates for verifying clients. Required unless `clientAuth` is `none`. */
   readonly trustStore: StoreConfig | undefined;
-  /** Whether clients must, may or need not have a certificate. */
+  /** Whether a client certificate is required, optional or not requested. */
   readonly clientAuth: 'need' | 'want' | 'none';
   readonly versionMin: 'TLSv1.2' | 'TLSv1.3';
   readonly versionMax: 'TLSv1.2' | 'TLSv1.3';
-  /** OpenSSL's names with colons between them; Node's own choice when left out. */
+  /** Colon-separated OpenSSL cipher names. Default: Node's. */
   readonly ciphers: string | undefined;
-  /** How long a handshake may take, milliseconds. */
+  /** The handshake timeout. */
   readonly handshakeMs: number;
-  /** Handshakes at a time; beyond, connections are closed at once. */
+  /** Maximum concurrent handshakes. Further connections are closed. */
   readonly handshakesMax: number;
-  /** Whether changed files are taken at once, for connections to come. */
+  /** Whether new connections use changed credential files. */
   readonly reload: 'on_change' | 'never';
 }
 
-/** Who clients may prove to be, beside `digest` and `ip`. */
+/** Authentication schemes in addition to `digest` and `ip`. */
 export interface IdentityConfig {
-  /** Whether access lists may name subjects of certificates. */
+  /** Whether ACLs may use the `x509` scheme. */
   readonly x509: 'accepted' | 'refused';
-  /** The subject of the certificate whose owner may do everything. */
+  /** The certificate subject of the superuser. */
   readonly x509SuperUser: string | undefined;
-  /** Whether access lists may name users of SASL. */
+  /** Whether ACLs may use the `sasl` scheme. */
   readonly sasl: 'accepted' | 'refused';
-  /** The users of SASL who may do everything. */
   readonly saslSuperUsers: ReadonlySet<string>;
-  /** The JAAS file with the users of SASL and their passwords; nobody can use SASL without. */
+  /** The source of SASL users and passwords. Undefined disables SASL. */
   readonly jaas: JaasConfig | undefined;
-  /** What becomes of a connection whose proof by SASL failed. */
+  /** Whether to close a connection after SASL authentication fails. */
   readonly saslFailed: 'close' | 'stay';
-  /** Schemes one of which a client must prove before it may ask for anything; none: it may at once. */
+  /** If not empty, clients must authenticate with one of these schemes before any request. */
   readonly requiredSchemes: ReadonlySet<string>;
 }
 
-/** Where users of SASL stand. */
+/** The JAAS file and section that define the SASL users. */
 export interface JaasConfig {
   readonly file: string;
   readonly section: string;
-  /** The password of the user `super`, in place of the one in the file. */
+  /** Overrides the password of the user `super`. */
   readonly superPassword: string | undefined;
 }
 
-/** Nobody is known but by `digest` and `ip`. */
+/** Enables only `digest` and `ip`. */
 export const identityDefaults: IdentityConfig = {
   x509: 'refused',
   x509SuperUser: undefined,
@@ -71,5 +70,5 @@ export const identityDefaults: IdentityConfig = {
   requiredSchemes: new Set(),
 };
 
-/** How long a handshake may take, and how many there may be, unless told otherwise. */
+/** The default TLS handshake timeout and concurrency limit. */
 export const HANDSHAKE_DEFAULTS = { handshakeMs: 5_000, handshakesMax: 250 } as const;

@@ -1,5 +1,5 @@
 import type { ConfigProblem } from '../config-error.ts';
-import { anything, key, list, oneOf, ownAddress, type RowValue, text, trueOrFalse, whole } from '../key-row.ts';
+import { anything, integer, type KeyValue, key, list, oneOf, ownAddress, text, trueOrFalse } from '../key-row.ts';
 import { cipherName } from './cipher-names.ts';
 import {
   HANDSHAKE_DEFAULTS,
@@ -9,13 +9,13 @@ import {
   type TlsConfig,
 } from './security-config.ts';
 
-const port = whole('', 0, 65_535);
+const port = integer('', 0, 65_535);
 const PROTOCOLS = ['TLSv1.2', 'TLSv1.3'] as const;
 const storeTypes = oneOf(
   ['PEM', 'PKCS12'],
-  'must be PEM or PKCS12: convert a Java key store with "keytool -importkeystore -deststoretype PKCS12"',
+  'must be PEM or PKCS12; convert a JKS key store with "keytool -importkeystore -deststoretype PKCS12"',
 );
-const off = (what: string) => oneOf(['false'], `must be false: ${what} is not looked at here`);
+const unsupported = (what: string) => oneOf(['false'], `must be false: ${what} is not supported`);
 const words = list('').read;
 
 function ciphers(text: string): string | undefined {
@@ -29,41 +29,41 @@ function versions(text: string): readonly (typeof PROTOCOLS)[number][] | undefin
   return known.length === new Set(named).size ? known : undefined;
 }
 
-/** The keys of a zoo.cfg about TLS and about who clients are. */
+/** The zoo.cfg keys for TLS and client authentication. */
 export const securityKeys = {
   secureClientPort: port,
   secureClientPortAddress: ownAddress,
   'client.portUnification': trueOrFalse,
   'client.certReload': trueOrFalse,
-  'ssl.keyStore.location': text('must be the file with the private key and the certificate of this server'),
-  'ssl.keyStore.password': anything('must be the password of the key store'),
-  'ssl.keyStore.passwordPath': text('must be the file with the password of the key store'),
+  'ssl.keyStore.location': text("must be the path of this server's private key and certificate"),
+  'ssl.keyStore.password': anything('must be the key store password'),
+  'ssl.keyStore.passwordPath': text('must be the path of a file with the key store password'),
   'ssl.keyStore.type': storeTypes,
-  'ssl.trustStore.location': text('must be the file with the certificates that vouch for clients'),
-  'ssl.trustStore.password': anything('must be the password of the trust store'),
-  'ssl.trustStore.passwordPath': text('must be the file with the password of the trust store'),
+  'ssl.trustStore.location': text('must be the path of the CA certificates for verifying clients'),
+  'ssl.trustStore.password': anything('must be the trust store password'),
+  'ssl.trustStore.passwordPath': text('must be the path of a file with the trust store password'),
   'ssl.trustStore.type': storeTypes,
   'ssl.clientAuth': oneOf(['need', 'want', 'none'], 'must be need, want or none'),
   'ssl.protocol': oneOf(['TLS', ...PROTOCOLS], `must be TLS or one of ${PROTOCOLS.join(', ')}`),
-  'ssl.enabledProtocols': key(versions, `must be of ${PROTOCOLS.join(', ')}`),
-  'ssl.ciphersuites': key(ciphers, 'must be names of cipher suites that this OpenSSL has, with commas between them'),
-  'ssl.handshakeDetectionTimeoutMillis': whole('milliseconds', 1, 0x7fffffff),
-  'ssl.authProvider': oneOf(['x509'], 'must be x509: there is no other way to know a certificate here'),
-  'ssl.crl': off('a list of revoked certificates'),
-  'ssl.ocsp': off('whether a certificate is revoked'),
-  'ssl.context.supplier.class': key(() => undefined, 'is a class of Java, and nothing here'),
-  'netty.server.outstandingHandshake.limit': whole('handshakes (-1: as it is unless told)', -1),
+  'ssl.enabledProtocols': key(versions, `must be one or more of ${PROTOCOLS.join(', ')}`),
+  'ssl.ciphersuites': key(ciphers, 'must be a comma-separated list of cipher suites that OpenSSL supports'),
+  'ssl.handshakeDetectionTimeoutMillis': integer('milliseconds', 1, 0x7fffffff),
+  'ssl.authProvider': oneOf(['x509'], 'must be x509, the only supported provider'),
+  'ssl.crl': unsupported('CRL checking'),
+  'ssl.ocsp': unsupported('OCSP checking'),
+  'ssl.context.supplier.class': key(() => undefined, 'Java classes are not supported; remove this line'),
+  'netty.server.outstandingHandshake.limit': integer('handshakes (-1: the default)', -1),
   'X509AuthenticationProvider.superUser': text('must be the subject of a certificate, such as CN=admin'),
   'SASLAuthenticationProvider.superPassword': text('must be a password'),
-  'java.security.auth.login.config': text('must be a JAAS file'),
-  'sasl.serverconfig': text('must be the name of a section of the JAAS file'),
+  'java.security.auth.login.config': text('must be the path of a JAAS file'),
+  'sasl.serverconfig': text('must be a section name in the JAAS file'),
   allowSaslFailedClients: trueOrFalse,
   sessionRequireClientSASLAuth: trueOrFalse,
   'enforce.auth.enabled': trueOrFalse,
-  'enforce.auth.schemes': list('must be schemes with commas between them'),
+  'enforce.auth.schemes': list('must be a comma-separated list of authentication schemes'),
 } as const;
 
-/** Keys about security that are right in a zoo.cfg and make no difference here. */
+/** Valid security keys that have no effect in Reeve. */
 export const SECURITY_KEYS_WITHOUT_EFFECT: readonly string[] = [
   'ssl.hostnameVerification',
   'ssl.clientHostnameVerification',
@@ -75,7 +75,7 @@ export const SECURITY_KEYS_WITHOUT_EFFECT: readonly string[] = [
   'kerberos.removeRealmFromPrincipal',
 ];
 
-/** Keys about security whose last part is anything: `authProvider.1`, `superUser.x`, those of a quorum's own. */
+/** Security keys with an arbitrary suffix, such as `authProvider.1` and `superUser.x`. */
 const OPEN_SECURITY_KEYS: readonly OpenKey[] = [
   { pattern: /^authProvider\./, takes: 'provider' },
   { pattern: /^superUser(\.|$)/, takes: 'super_user' },
@@ -87,14 +87,16 @@ interface OpenKey {
   readonly takes: 'provider' | 'super_user' | 'nothing';
 }
 
-type SecurityValues = { readonly [K in keyof typeof securityKeys]?: RowValue<(typeof securityKeys)[K]> };
+type SecurityValues = { readonly [K in keyof typeof securityKeys]?: KeyValue<(typeof securityKeys)[K]> };
 
-/** What the keys with an open end said. */
-export class OpenKeys {
+/** Collects the values of the keys with an arbitrary suffix. */
+export class PrefixedKeys {
   readonly providers = new Set<string>();
   readonly superUsers = new Set<string>();
 
-  /** Takes a line, and says what would be right when it is not; `none_of_these` when it is none of these keys. */
+  /**
+   * Records a setting. Returns a description of the valid values if it is invalid, or `none_of_these` for other keys.
+   */
   take(name: string, value: string): 'taken' | 'none_of_these' | { readonly allowed: string } {
     const known = OPEN_SECURITY_KEYS.find(({ pattern }) => pattern.test(name));
     if (known === undefined) return 'none_of_these';
@@ -109,9 +111,8 @@ export class OpenKeys {
 
 const PROVIDER = /^org\.apache\.zookeeper\.server\.auth\.(SASL|X509|Digest|IP)AuthenticationProvider$/;
 const PROVIDER_ALLOWED =
-  'must be one of SASL, X509, Digest and IPAuthenticationProvider of org.apache.zookeeper.server.auth: there are no others here';
+  'must be SASLAuthenticationProvider, X509AuthenticationProvider, DigestAuthenticationProvider or IPAuthenticationProvider in org.apache.zookeeper.server.auth';
 
-/** What a configuration says of security, or what is wrong with it as a whole. */
 export interface SecuritySettings {
   readonly securePort: number | undefined;
   readonly secureHost: string | undefined;
@@ -120,8 +121,8 @@ export interface SecuritySettings {
   readonly identity: IdentityConfig;
 }
 
-/** What the keys about security say together. */
-export function securitySettings(values: SecurityValues, open: OpenKeys): SecuritySettings {
+/** Builds the security settings. */
+export function securitySettings(values: SecurityValues, open: PrefixedKeys): SecuritySettings {
   const unified = values['client.portUnification'] === 'yes';
   const isSecure = values.secureClientPort !== undefined || unified;
   return {
@@ -133,35 +134,35 @@ export function securitySettings(values: SecurityValues, open: OpenKeys): Securi
   };
 }
 
-/** What is wrong with the keys about security, each legal by itself. */
-export function securityProblems(values: SecurityValues, open: OpenKeys): readonly ConfigProblem[] {
+/** Checks a set of individually valid security keys for missing or conflicting settings. */
+export function securityProblems(values: SecurityValues, open: PrefixedKeys): readonly ConfigProblem[] {
   const isSecure = values.secureClientPort !== undefined || values['client.portUnification'] === 'yes';
   const asksForCertificates = isSecure && values['ssl.clientAuth'] !== 'none';
-  const lacking: (readonly [key: keyof typeof securityKeys, when: boolean, allowed: string])[] = [
-    ['secureClientPort', values.secureClientPortAddress !== undefined, 'secureClientPortAddress is set without it'],
+  const requirements: (readonly [key: keyof typeof securityKeys, when: boolean, allowed: string])[] = [
+    ['secureClientPort', values.secureClientPortAddress !== undefined, 'required by secureClientPortAddress'],
     ['ssl.keyStore.location', isSecure, securityKeys['ssl.keyStore.location'].allowed],
     [
       'ssl.trustStore.location',
       asksForCertificates,
-      'clients are asked for certificates: name those to trust, or set ssl.clientAuth=none',
+      'required to verify client certificates; set it, or set ssl.clientAuth=none',
     ],
-    ['enforce.auth.schemes', values['enforce.auth.enabled'] === 'yes', 'enforce.auth.enabled=true needs them'],
+    ['enforce.auth.schemes', values['enforce.auth.enabled'] === 'yes', 'required by enforce.auth.enabled=true'],
   ];
-  const missing = lacking.filter(([name, when]) => when && values[name] === undefined);
+  const missing = requirements.filter(([name, when]) => when && values[name] === undefined);
   return [
     ...missing.map(([name, , allowed]) => ({ key: name, value: '', line: 0, allowed })),
     ...schemeProblems(values, identityConfig(values, { isSecure, open })),
   ];
 }
 
-/** What is odd about the identities that clients must prove. */
+/** Warns if the required schemes would lock out every client. */
 export function identityWarning(
   { requiredSchemes, jaas }: IdentityConfig,
   superDigest: string | undefined,
 ): string | undefined {
   const isByDigest = requiredSchemes.size === 1 && requiredSchemes.has('digest');
   if (!isByDigest || jaas !== undefined || superDigest !== undefined) return undefined;
-  return 'no client will be served: clients must prove a digest, and neither a super user nor a JAAS file says whose are right';
+  return 'all clients will be rejected: digest authentication is required, but no superDigest or JAAS file defines valid credentials';
 }
 
 function schemeProblems(
@@ -175,7 +176,7 @@ function schemeProblems(
     key: bySasl ? 'sessionRequireClientSASLAuth' : 'enforce.auth.schemes',
     value: bySasl ? 'true' : scheme,
     line: 0,
-    allowed: `clients cannot prove ${scheme} here: add the authProvider.N of ${scheme}, or require one of ${offered.join(', ')}`,
+    allowed: `the ${scheme} scheme is not enabled; add its authProvider.N, or require one of ${offered.join(', ')}`,
   }));
 }
 
@@ -195,7 +196,7 @@ function tlsConfig(values: SecurityValues): TlsConfig {
 
 type Version = (typeof PROTOCOLS)[number];
 
-/** The versions that are enabled; those that one protocol stands for where none are named: as in Java, it and those before. */
+/** The enabled TLS versions. Without an explicit list, `protocol` is the highest version, as in Java. */
 export function versionRange(
   enabled: readonly Version[] | undefined,
   protocol: Version | 'TLS' | undefined,
@@ -207,12 +208,11 @@ export function versionRange(
   };
 }
 
-/** What is said of files of keys and certificates. */
 export type StoreValues = {
   readonly [K in `${StoreKey}.${'location' | 'password' | 'passwordPath'}`]?: string;
 } & { readonly [K in `${StoreKey}.type`]?: 'PEM' | 'PKCS12' };
 
-/** A file of keys or certificates, where one is named. */
+/** Builds the settings of a key store or trust store, if its location is set. */
 export function storeConfig(store: StoreKey, values: StoreValues): StoreConfig | undefined {
   const location = values[`${store}.location`];
   if (location === undefined) return undefined;
@@ -223,7 +223,7 @@ export function storeConfig(store: StoreKey, values: StoreValues): StoreConfig |
 
 function identityConfig(
   values: SecurityValues,
-  { isSecure, open }: { readonly isSecure: boolean; readonly open: OpenKeys },
+  { isSecure, open }: { readonly isSecure: boolean; readonly open: PrefixedKeys },
 ): IdentityConfig {
   const { providers, superUsers } = open;
   const file = values['java.security.auth.login.config'];

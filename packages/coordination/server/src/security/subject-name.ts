@@ -1,20 +1,20 @@
 /**
- * The subject of a certificate as Java's `X500Principal.getName()` writes it (RFC 2253): that is what ZooKeeper's access
- * lists of scheme `x509` hold. Node's own rendering leaves out what cannot be told apart afterwards.
+ * Formats a certificate's subject like Java's `X500Principal.getName()` (RFC 2253), the form used in `x509` ACLs.
+ * Node's own rendering is lossy.
  *
- * @param certificate in DER, verified by TLS
+ * @param certificate a DER certificate that TLS has verified
  */
 export function subjectName(certificate: Buffer): string {
-  const [body] = parts(whole(certificate));
-  const fields = parts(body as Der);
-  // serialNumber, signature, issuer, validity, subject; before them the version, where it is not the first.
+  const [body] = children(parseDer(certificate));
+  const fields = children(body as Der);
+  // The fields are: version (omitted in v1), serialNumber, signature, issuer, validity, subject.
   const subject = fields[fields[0]?.tag === tags.version ? 5 : 4] as Der;
-  return parts(subject).map(relativeName).reverse().join(',');
+  return children(subject).map(relativeName).reverse().join(',');
 }
 
 interface Der {
   readonly tag: number;
-  /** Tag and length included. */
+  /** The whole element, including its tag and length. */
   readonly all: Buffer;
   readonly content: Buffer;
 }
@@ -39,7 +39,7 @@ const texts: ReadonlySet<number> = new Set([
   tags.universal,
 ]);
 
-/** The attributes that RFC 2253 gives a keyword. */
+/** The attributes that have a keyword in RFC 2253. */
 const KEYWORDS: Readonly<Record<string, string>> = {
   '2.5.4.3': 'CN',
   '2.5.4.6': 'C',
@@ -53,11 +53,11 @@ const KEYWORDS: Readonly<Record<string, string>> = {
 };
 
 function relativeName(set: Der): string {
-  return parts(set).map(attribute).join('+');
+  return children(set).map(attribute).join('+');
 }
 
 function attribute(sequence: Der): string {
-  const [type, value] = parts(sequence) as [Der, Der];
+  const [type, value] = children(sequence) as [Der, Der];
   const oid = objectIdentifier(type.content);
   const keyword = KEYWORDS[oid];
   if (keyword === undefined || !texts.has(value.tag)) return `${keyword ?? oid}=#${value.all.toString('hex')}`;
@@ -83,11 +83,11 @@ function objectIdentifier(bytes: Buffer): string {
   return [top, first - top * 40n, ...rest].join('.');
 }
 
-function whole(bytes: Buffer): Der {
+function parseDer(bytes: Buffer): Der {
   return read(bytes, 0).value;
 }
 
-function parts({ content }: Der): readonly Der[] {
+function children({ content }: Der): readonly Der[] {
   const found: Der[] = [];
   for (let at = 0; at < content.length; ) {
     const { value, end } = read(content, at);

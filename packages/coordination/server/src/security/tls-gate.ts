@@ -5,62 +5,61 @@ import type { RateLimitedLog } from '../rate-limited-log.ts';
 import type { TlsConfig } from './security-config.ts';
 import { subjectName } from './subject-name.ts';
 
-/** What a gate works with. */
-export interface TlsGateParts {
+export interface TlsAcceptorOptions {
   readonly config: TlsConfig;
   readonly credentials: TlsOptions;
-  readonly complaints: RateLimitedLog;
+  readonly throttledLog: RateLimitedLog;
 }
 
-/** Shakes hands with clients, so many at a time, and lets in those whose certificates are good. */
-export class TlsGate {
+/** Performs TLS handshakes with bounded concurrency, and verifies client certificates. */
+export class TlsAcceptor {
   readonly #config: TlsConfig;
-  readonly #complaints: RateLimitedLog;
+  readonly #throttledLog: RateLimitedLog;
   readonly #accept: (socket: Socket, subject: string | undefined) => void;
-  /** Never listens: it is given connections that were accepted already. */
+  /** Never listens. It is handed connections that were already accepted. */
   readonly #server: Server;
-  /** Connections whose handshake has not ended, by their far end. */
-  readonly #shaking = new Map<string, Socket>();
+  /** Handshakes in progress, by remote address. */
+  readonly #handshakes = new Map<string, Socket>();
 
   constructor(
-    { config, credentials, complaints }: TlsGateParts,
+    { config, credentials, throttledLog }: TlsAcceptorOptions,
     accept: (socket: Socket, subject: string | undefined) => void,
   ) {
     this.#config = config;
-    this.#complaints = complaints;
+    this.#throttledLog = throttledLog;
     this.#accept = accept;
     const { clientAuth, handshakeMs } = config;
     const rules = { requestCert: clientAuth !== 'none', rejectUnauthorized: false, handshakeTimeout: handshakeMs };
     this.#server = createServer({ ...credentials, ...rules });
-    this.#server.on('secureConnection', (socket) => this.#shaken(socket));
+    this.#server.on('secureConnection', (socket) => this.#onHandshake(socket));
     this.#server.on('tlsClientError', (error, socket) => this.#failed(socket, messageOf(error)));
   }
 
-  /** Begins a handshake, when there are not too many already. */
+  /** Starts a handshake, or closes the socket if too many are in progress. */
   take(socket: Socket): void {
-    const client = nameOf(socket);
-    if (this.#shaking.size >= this.#config.handshakesMax) {
-      this.#complain(client, 'too many handshakes at a time (netty.server.outstandingHandshake.limit)');
+    const client = remoteKey(socket);
+    if (this.#handshakes.size >= this.#config.handshakesMax) {
+      this.#logFailure(client, 'too many concurrent handshakes (netty.server.outstandingHandshake.limit)');
       socket.on('error', () => {});
       return void socket.destroy();
     }
-    this.#shaking.set(client, socket);
-    socket.once('close', () => this.#shaking.delete(client));
+    this.#handshakes.set(client, socket);
+    socket.once('close', () => this.#handshakes.delete(client));
     this.#server.emit('connection', socket);
   }
 
-  /** Other keys and certificates, for connections to come. */
+  /** Replaces the credentials for new connections. */
   renew(credentials: TlsOptions): void {
     this.#server.setSecureContext(credentials);
   }
 
-  /** Ends the handshakes that are under way. */
+  /** Aborts the handshakes in progress. */
   stop(): void {
-    for (const socket of this.#shaking.values()) socket.destroy();
+    for (const socket of this.#handshakes.values()) socket.destroy();
   }
 
-  #shaken(socket: TLSSocket): void {
-    this.#shaking.delete(nameOf(socket));
+  #onHandshake(socket: TLSSocket): void {
+    this.#handshakes.delete(remoteKey(socket));
     const certificate = socket.getPeerX509Certificate();
     const { clientAuth } = this.#config;
     if (clientAuth === 'none' || (clientAuth === 'want' && certificate === undefined)) {
@@ -72,24 +71,24 @@ export class TlsGate {
       authorizationError instanceof Error ? (codeOf(authorizationError) ?? '') : String(authorizationError);
     this.#failed(
       socket,
-      certificate === undefined ? 'it has no certificate' : `its certificate is not good: ${reason}`,
+      certificate === undefined ? 'the client sent no certificate' : `invalid certificate: ${reason}`,
     );
   }
 
   #failed(socket: TLSSocket, reason: string): void {
-    this.#complain(nameOf(socket), reason);
+    this.#logFailure(remoteKey(socket), reason);
     socket.on('error', () => {});
     socket.destroy();
   }
 
-  #complain(client: string, reason: string): void {
-    this.#complaints.warn(
+  #logFailure(client: string, reason: string): void {
+    this.#throttledLog.warn(
       { event: 'client_tls_failed', client, reason },
       'TLS handshake with a client failed; connection closed',
     );
   }
 }
 
-function nameOf({ remoteAddress, remotePort }: Socket): string {
+function remoteKey({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress}:${remotePort}`;
 }

@@ -1,4 +1,6 @@
 /** The coordinator process: configuration, logging, startup and shutdown. */
+
+export type { TlsFiles } from './client-endpoint.ts';
 export { CoordinatorError, type CoordinatorFacts } from './coordinator-error.ts';
 export {
   configOfFile,
@@ -8,4 +10,3 @@ export {
   runCoordinator,
   type StandaloneOptions,
 } from './run-coordinator.ts';
-export type { TlsFiles } from './secure-place.ts';

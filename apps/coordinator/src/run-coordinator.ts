@@ -10,9 +10,9 @@ import {
 } from '@reeve/server';
 import type { Logger } from 'pino';
 import { type AuditLog, openAuditLog } from './audit-log.ts';
+import { endpointConfig, type TlsFiles } from './client-endpoint.ts';
 import { CoordinatorError } from './coordinator-error.ts';
 import { type OperatorServices, serveOperators } from './operator-services.ts';
-import { endpointConfig, type TlsFiles } from './secure-place.ts';
 
 /** Runs a coordinator from a ZooKeeper configuration file. */
 export interface FileOptions {

@@ -1,6 +1,6 @@
 import type { CoordinatorReport, MonitorValue } from '@reeve/server';
 import { Counter, collectDefaultMetrics, Gauge, Registry, Summary } from 'prom-client';
-import { exportJavaNames } from './java-names.ts';
+import { exportJavaNames } from './jvm-metrics.ts';
 
 type Metric<K extends MonitorValue['kind']> = Extract<MonitorValue, { kind: K }>;
 

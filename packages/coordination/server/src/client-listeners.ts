@@ -5,7 +5,7 @@ import type { CoordinatorConfig } from './config.ts';
 import { type Accepted, Listener } from './listener.ts';
 import type { Member } from './member.ts';
 import { RateLimitedLog } from './rate-limited-log.ts';
-import { openTlsAcceptor, type ReloadingAcceptor } from './security/open-gate.ts';
+import { openTlsAcceptor, type ReloadingAcceptor } from './security/reloading-acceptor.ts';
 
 /** The open client ports. */
 export interface ClientListeners {

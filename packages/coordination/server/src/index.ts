@@ -1,5 +1,5 @@
 /** The coordinator server: a replica with sockets and a journal. Start it with `createServer(config)`. */
-export type { MemberInfo, ObserverReport, QuorumReport } from './agreement-report.ts';
+
 export type { AuditRecord } from './audit-record.ts';
 export {
   ADMIN_DEFAULTS,
@@ -14,7 +14,8 @@ export { type Coordinator, type CoordinatorOptions, createServer } from './coord
 export { type MonitorValue, monitorLines } from './monitor-value.ts';
 export type { EnsembleConfig, PeerSecurityConfig, PeerTlsConfig } from './peers/ensemble-config.ts';
 export type { LinkFacts } from './peers/link-traffic.ts';
-export type { MemberAddress } from './peers/place.ts';
+export type { MemberAddress } from './peers/member-address.ts';
+export type { MemberInfo, ObserverReport, QuorumReport } from './quorum-report.ts';
 export {
   type ConfigurationReport,
   type ConnectionReport,

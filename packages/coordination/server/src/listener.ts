@@ -3,7 +3,7 @@ import { setTimeout } from '@reeve/base/timers';
 import type { Admission } from './admission.ts';
 import type { CoordinatorConfig } from './config.ts';
 import type { RateLimitedLog } from './rate-limited-log.ts';
-import type { TlsAcceptor } from './security/tls-gate.ts';
+import type { TlsAcceptor } from './security/tls-acceptor.ts';
 import { type ListenAddress, ServerError } from './server-error.ts';
 
 /** The first byte of a TLS handshake. No client protocol frame starts with it. */

@@ -7,7 +7,7 @@ import type { ClientConnection, ConnectionHost, HeldFrame } from './client-conne
 import type { CoordinatorConfig } from './config.ts';
 import { ConnectThrottle, classifyHandshake } from './connect-throttle.ts';
 import type { TraceMask } from './coordinator-facts.ts';
-import { EnsembleIo } from './ensemble-duties.ts';
+import { EnsembleIo } from './ensemble-io.ts';
 import { answer, type WordRequest } from './four-letter-words.ts';
 import type { Ports } from './listener.ts';
 import { RateLimitedLog } from './rate-limited-log.ts';

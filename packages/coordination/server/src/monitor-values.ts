@@ -1,6 +1,6 @@
 import type { CoordinatorFacts } from './coordinator-facts.ts';
 import type { Distribution } from './distribution.ts';
-import { ensembleMetrics } from './ensemble-values.ts';
+import { ensembleMetrics } from './ensemble-metrics.ts';
 import { counter, gauge, type MonitorValue, text } from './monitor-value.ts';
 import { descriptors } from './process-facts.ts';
 import { VERSION } from './version.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { JOURNAL_DEFAULTS } from '@reeve/journal';
 import { ADMIN_DEFAULTS, type CoordinatorConfig } from './config.ts';
-import { integer, type KeyValue, key, oneOf, ownAddress, text, trueOrFalse } from './key-row.ts';
+import { integer, type KeyValue, key, oneOf, ownAddress, text, trueOrFalse } from './key-spec.ts';
 import { withoutSecrets } from './properties.ts';
 
 const PROVIDERS = {

@@ -1,14 +1,14 @@
 import type { ReplicaStatus } from '@reeve/replica';
 import { NO_SESSION, type SessionId } from '@reeve/wire';
 import type { EnsembleMember, ZabStatus } from '@reeve/zab';
-import { buildQuorumReport, type QuorumReport } from './agreement-report.ts';
 import type { CoordinatorConfig } from './config.ts';
 import type { ConnectionFacts, CoordinatorFacts } from './coordinator-facts.ts';
 import type { MonitorValue } from './monitor-value.ts';
 import { monitorValues } from './monitor-values.ts';
 import { shortName } from './operation-names.ts';
-import { parseMemberAddress } from './peers/place.ts';
+import { parseMemberAddress } from './peers/member-address.ts';
 import { directoryBytes, environment, newestSnapshot } from './process-facts.ts';
+import { buildQuorumReport, type QuorumReport } from './quorum-report.ts';
 import { VERSION } from './version.ts';
 
 /** Latency of the sampled requests, in milliseconds. */

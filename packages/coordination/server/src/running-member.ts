@@ -16,7 +16,7 @@ import { openClientListeners } from './client-listeners.ts';
 import type { CoordinatorConfig } from './config.ts';
 import type { Ports } from './listener.ts';
 import { Member } from './member.ts';
-import { formatMemberAddress, parseMemberAddress } from './peers/place.ts';
+import { formatMemberAddress, parseMemberAddress } from './peers/member-address.ts';
 import { userName } from './process-facts.ts';
 import type { CoordinatorReport } from './report.ts';
 import { saslServer } from './security/sasl-users.ts';

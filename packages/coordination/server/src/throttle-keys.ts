@@ -1,6 +1,6 @@
 import type { CoordinatorConfig } from './config.ts';
 import type { ConnectThrottleSettings } from './connect-throttle.ts';
-import { fraction, integer, type KeyValue, trueOrFalse } from './key-row.ts';
+import { fraction, integer, type KeyValue, trueOrFalse } from './key-spec.ts';
 
 const INT_MAX = 0x7fffffff;
 const requests = integer('requests (0: no limit)', 0, INT_MAX);

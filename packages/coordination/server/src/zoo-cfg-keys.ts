@@ -1,5 +1,16 @@
-import { ignoredKeys } from './idle-keys.ts';
-import { anything, choice, integer, type KeySpec, key, list, oneOf, ownAddress, text, trueOrFalse } from './key-row.ts';
+import { ignoredKeys } from './ignored-keys.ts';
+import {
+  anything,
+  choice,
+  integer,
+  type KeySpec,
+  key,
+  list,
+  oneOf,
+  ownAddress,
+  text,
+  trueOrFalse,
+} from './key-spec.ts';
 import { OPERATOR_KEYS_WITHOUT_EFFECT, operatorKeys } from './operator-keys.ts';
 import { ensembleKeys } from './peers/ensemble-keys.ts';
 import { SECURITY_KEYS_WITHOUT_EFFECT, securityKeys } from './security/security-keys.ts';

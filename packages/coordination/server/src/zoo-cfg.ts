@@ -1,7 +1,7 @@
 import { messageOf, nearest } from '@reeve/base';
 import { type CoordinatorConfig, coordinatorConfig } from './config.ts';
 import { ConfigError, type ConfigProblem } from './config-error.ts';
-import type { KeySpec, KeyValue } from './key-row.ts';
+import type { KeySpec, KeyValue } from './key-spec.ts';
 import { operatorConfig } from './operator-keys.ts';
 import { parseVersionComment } from './peers/dynamic-config.ts';
 import { type EnsembleSettings, ensembleSettings } from './peers/ensemble-settings.ts';

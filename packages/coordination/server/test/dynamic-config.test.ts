@@ -9,7 +9,7 @@ import { type Coordinator, createServer } from '../src/coordinator.ts';
 import { sameMembers, writeDynamicConfig } from '../src/peers/dynamic-config.ts';
 import type { EnsembleConfig } from '../src/peers/ensemble-config.ts';
 import { parseZooCfg } from '../src/zoo-cfg.ts';
-import { membershipOf, wholeConfig } from './party.ts';
+import { membershipOf, wholeConfig } from './test-peer.ts';
 
 const running: Coordinator[] = [];
 

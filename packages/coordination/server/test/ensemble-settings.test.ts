@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { messageOf } from '@reeve/base';
 import type { EnsembleConfig } from '../src/peers/ensemble-config.ts';
-import { formatMemberAddress, parseMemberAddress } from '../src/peers/place.ts';
+import { formatMemberAddress, parseMemberAddress } from '../src/peers/member-address.ts';
 import { parseZooCfg, type ZooCfg } from '../src/zoo-cfg.ts';
 
 const THREE = 'server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888:observer';

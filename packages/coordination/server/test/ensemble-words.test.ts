@@ -4,9 +4,9 @@ import { eventually, fourLetterWord, temporaryDirectory } from '@reeve/testkit';
 import type { ZabStatus } from '@reeve/zab';
 import { coordinatorConfig } from '../src/config.ts';
 import { type Coordinator, createServer } from '../src/coordinator.ts';
-import { ensembleMetrics } from '../src/ensemble-values.ts';
+import { ensembleMetrics } from '../src/ensemble-metrics.ts';
 import { monitorLines } from '../src/monitor-value.ts';
-import { membershipOf, wholeConfig } from './party.ts';
+import { membershipOf, wholeConfig } from './test-peer.ts';
 
 const running: Coordinator[] = [];
 

@@ -5,7 +5,7 @@ import { CertificateAuthority, eventually, temporaryDirectory } from '@reeve/tes
 import type { MemberId, Membership } from '@reeve/zab';
 import type { EnsembleConfig, PeerTlsConfig } from '../src/peers/ensemble-config.ts';
 import { HANDSHAKE_DEFAULTS } from '../src/security/security-config.ts';
-import { membershipOf, TestPeer } from './party.ts';
+import { membershipOf, TestPeer } from './test-peer.ts';
 
 let authority: CertificateAuthority;
 

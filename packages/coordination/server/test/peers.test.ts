@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { describe, expect, test } from '@jest/globals';
 import { eventually, startFaultProxy } from '@reeve/testkit';
 import type { Membership } from '@reeve/zab';
-import { membershipOf, outbox, TestPeer, type TestPeerOptions } from './party.ts';
+import { membershipOf, outbox, TestPeer, type TestPeerOptions } from './test-peer.ts';
 
 describe('election notifications', () => {
   test('reach all members, regardless of start order', async () => {

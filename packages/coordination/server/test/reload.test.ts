@@ -8,7 +8,7 @@ import type { Membership } from '@reeve/zab';
 import { coordinatorConfig } from '../src/config.ts';
 import { type Coordinator, type CoordinatorOptions, createServer } from '../src/coordinator.ts';
 import { HeldDisk } from './held-disk.ts';
-import { membershipOf, wholeConfig } from './party.ts';
+import { membershipOf, wholeConfig } from './test-peer.ts';
 
 interface Seat {
   readonly id: number;

@@ -2,8 +2,8 @@ import { type Backoff, backoffMs } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { MemberId } from '@reeve/zab';
 import { PeerCall } from './peer-call.ts';
-import type { PeerAddress } from './peer-carrier.ts';
 import type { PeerContext } from './peer-context.ts';
+import type { PeerAddress } from './peer-transport.ts';
 import type { AuthenticatedPeer, Failure } from './run-handshake.ts';
 
 /** Retry quickly: the leader was just elected, and a whole election takes less than a second. */

@@ -1,8 +1,8 @@
-import { choice, integer, type KeyValue, key, oneOf, text, trueOrFalse } from '../key-row.ts';
+import { choice, integer, type KeyValue, key, oneOf, text, trueOrFalse } from '../key-spec.ts';
 import { HANDSHAKE_DEFAULTS, type StoreConfig } from '../security/security-config.ts';
 import { type StoreValues, securityKeys, storeConfig, versionRange } from '../security/security-keys.ts';
 import type { EnsembleConfig, PeerTlsConfig } from './ensemble-config.ts';
-import { isNetwork } from './member-addresses.ts';
+import { isNetwork } from './member-allowlist.ts';
 
 const INT_MAX = 0x7fffffff;
 /** Matches a host name, but not a malformed IP address. */

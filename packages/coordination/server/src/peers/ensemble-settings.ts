@@ -1,7 +1,7 @@
 import type { ConfigProblem } from '../config-error.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
 import { type EnsembleValues, ensembleKeys, ensembleRules } from './ensemble-keys.ts';
-import { type MemberAddress, parseMemberAddress } from './place.ts';
+import { type MemberAddress, parseMemberAddress } from './member-address.ts';
 import { type ConfigLine, lineProblems, ownId, type ReadText, type ServerLine, toMembers } from './server-lines.ts';
 
 /** The parts of a parsed configuration that concern the ensemble. */

@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
 import { setTimeout } from '@reeve/base/timers';
 import type { MemberId } from '@reeve/zab';
-import type { PeerAddress } from './peer-carrier.ts';
 import { createHandshakeParams, type PeerContext } from './peer-context.ts';
 import { CallerHandshake, type Purpose } from './peer-handshake.ts';
+import type { PeerAddress } from './peer-transport.ts';
 import { type AuthenticatedPeer, type Failure, runHandshake } from './run-handshake.ts';
 
 /** The TCP connect timeout. It is short so that a lost SYN is retried quickly. */

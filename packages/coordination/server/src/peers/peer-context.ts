@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 import type { Logger } from '@reeve/base';
 import type { MemberId } from '@reeve/zab';
 import type { RateLimitedLog } from '../rate-limited-log.ts';
-import type { MemberAllowlist } from './member-addresses.ts';
-import type { PeerTransport } from './peer-carrier.ts';
+import type { MemberAllowlist } from './member-allowlist.ts';
 import { type HandshakeParams, NONCE_BYTES, type Purpose } from './peer-handshake.ts';
+import type { PeerTransport } from './peer-transport.ts';
 
 /** State shared by all connections to other members. */
 export interface PeerContext {

@@ -2,9 +2,9 @@ import type { Server, Socket } from 'node:net';
 import { setTimeout } from '@reeve/base/timers';
 import type { MemberId } from '@reeve/zab';
 import { type ListenAddress, ServerError } from '../server-error.ts';
-import type { EstablishedConnection } from './peer-carrier.ts';
 import { createHandshakeParams, type PeerContext } from './peer-context.ts';
 import { HostHandshake, type Purpose } from './peer-handshake.ts';
+import type { EstablishedConnection } from './peer-transport.ts';
 import { type AuthenticatedPeer, type Failure, runHandshake } from './run-handshake.ts';
 
 /** Maximum number of unauthenticated connections. A new one evicts the oldest. */

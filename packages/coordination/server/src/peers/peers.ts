@@ -7,15 +7,15 @@ import { readEnsembleSecret } from './ensemble-secret.ts';
 import type { SnapshotFrames } from './link-output.ts';
 import type { LinkFacts } from './link-traffic.ts';
 import { Links } from './links.ts';
-import { MemberAllowlist } from './member-addresses.ts';
+import { type MemberAddress, parseMemberAddress } from './member-address.ts';
+import { MemberAllowlist } from './member-allowlist.ts';
 import { NotificationInbox } from './notification-inbox.ts';
-import { NotificationSender } from './notification-line.ts';
-import { type PeerAddress, plainTransport } from './peer-carrier.ts';
+import { NotificationSender } from './notification-sender.ts';
 import type { PeerContext } from './peer-context.ts';
 import { PeerListener } from './peer-listener.ts';
-import { type MemberAddress, parseMemberAddress } from './place.ts';
+import { type PeerAddress, plainTransport } from './peer-transport.ts';
 import type { AuthenticatedPeer } from './run-handshake.ts';
-import { openTlsTransport } from './tls-carrier.ts';
+import { openTlsTransport } from './tls-transport.ts';
 
 /** Maximum frame size between members. A whole multi, or a session close with all its ephemeral znodes, must fit. */
 const FRAME_BYTES_MAX = 256 * 1024 * 1024;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { decodeText, messageOf } from '@reeve/base';
 import type { EnsembleMember } from '@reeve/zab';
 import type { ConfigProblem } from '../config-error.ts';
-import { formatMemberAddress, type MemberAddress, parseMemberAddress } from './place.ts';
+import { formatMemberAddress, type MemberAddress, parseMemberAddress } from './member-address.ts';
 
 export interface ConfigLine {
   readonly key: string;

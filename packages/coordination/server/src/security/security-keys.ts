@@ -1,5 +1,5 @@
 import type { ConfigProblem } from '../config-error.ts';
-import { anything, integer, type KeyValue, key, list, oneOf, ownAddress, text, trueOrFalse } from '../key-row.ts';
+import { anything, integer, type KeyValue, key, list, oneOf, ownAddress, text, trueOrFalse } from '../key-spec.ts';
 import { cipherName } from './cipher-names.ts';
 import {
   HANDSHAKE_DEFAULTS,

@@ -1,8 +1,8 @@
 import { counterOf, type EnsembleMember, epochOf, type MemberId, type Membership } from '@reeve/zab';
 import type { CoordinatorFacts } from './coordinator-facts.ts';
-import { zabState } from './ensemble-values.ts';
+import { zabState } from './ensemble-metrics.ts';
 import type { LinkFacts } from './peers/link-traffic.ts';
-import { type MemberAddress, parseMemberAddress } from './peers/place.ts';
+import { type MemberAddress, parseMemberAddress } from './peers/member-address.ts';
 
 /** A member and its parsed address, which is undefined if it is malformed. */
 export interface MemberInfo {

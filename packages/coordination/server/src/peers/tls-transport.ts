@@ -13,7 +13,7 @@ import type { RateLimitedLog } from '../rate-limited-log.ts';
 import { credentialFiles, readCredentials } from '../security/credentials.ts';
 import { watchFiles } from '../security/file-watch.ts';
 import type { PeerTlsConfig } from './ensemble-config.ts';
-import type { EstablishedConnection, PeerAddress, PeerTransport } from './peer-carrier.ts';
+import type { EstablishedConnection, PeerAddress, PeerTransport } from './peer-transport.ts';
 
 const BINDING_BYTES = 32;
 const BINDING_LABEL = 'EXPORTER-reeve-members';

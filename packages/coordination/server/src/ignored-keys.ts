@@ -1,4 +1,4 @@
-import { integer, type KeySpec, oneOf, text, trueOrFalse } from './key-row.ts';
+import { integer, type KeySpec, oneOf, text, trueOrFalse } from './key-spec.ts';
 
 const INT_MIN = -0x80000000;
 const INT_MAX = 0x7fffffff;

@@ -3,8 +3,8 @@ import { atTestEnd, eventually, freePort } from '@reeve/testkit';
 import { Writer } from '@reeve/wire';
 import type { LinkId, MemberId, Membership, Notification, SnapshotSource, ZabEvent, ZabOutbox } from '@reeve/zab';
 import type { EnsembleConfig } from '../src/peers/ensemble-config.ts';
+import { parseMemberAddress } from '../src/peers/member-address.ts';
 import { Peers, type PeersOptions } from '../src/peers/peers.ts';
-import { parseMemberAddress } from '../src/peers/place.ts';
 
 /** Per-member overrides. */
 export interface TestPeerOptions {

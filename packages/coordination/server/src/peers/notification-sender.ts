@@ -5,8 +5,8 @@ import { Writer } from '@reeve/wire';
 import type { MemberId, Notification } from '@reeve/zab';
 import { writeNotification } from './notification-frame.ts';
 import { PeerCall } from './peer-call.ts';
-import type { PeerAddress } from './peer-carrier.ts';
 import type { PeerContext } from './peer-context.ts';
+import type { PeerAddress } from './peer-transport.ts';
 import type { AuthenticatedPeer, Failure } from './run-handshake.ts';
 
 /** Reconnect backoff. It starts short because the member may be about to start. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { type AddressSources, MemberAllowlist } from '../src/peers/member-addresses.ts';
+import { type AddressSources, MemberAllowlist } from '../src/peers/member-allowlist.ts';
 
 const names: Record<string, readonly string[]> = {
   db1: ['10.0.0.1', 'fd00::1'],

@@ -2,7 +2,7 @@ import { type Logger, messageOf } from '@reeve/base';
 import { credentialFiles, readCredentials } from './credentials.ts';
 import { watchFiles } from './file-watch.ts';
 import type { TlsConfig } from './security-config.ts';
-import { TlsAcceptor, type TlsAcceptorOptions } from './tls-gate.ts';
+import { TlsAcceptor, type TlsAcceptorOptions } from './tls-acceptor.ts';
 
 interface OpenAcceptorOptions extends Pick<TlsAcceptorOptions, 'config' | 'throttledLog'> {
   readonly logger: Logger;

@@ -113,7 +113,7 @@ describe('an ensemble configuration is rejected', () => {
       'with TLS and no key',
       `${members}\nsslQuorum=true`,
       undefined,
-      'ssl.quorum.keyStore.location is missing: sslQuorum=true',
+      'ssl.quorum.keyStore.location is missing: required by sslQuorum=true',
     ],
     ...['10.0.0.0/33', '10.0.0', 'a b', 'a,'].map((places): [string, string, undefined, string] => [
       `with members that come from "${places}"`,

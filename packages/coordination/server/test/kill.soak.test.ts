@@ -10,14 +10,14 @@ const WRITERS = 4;
 const killRounds = rounds('REEVE_KILL_ROUNDS', 12);
 const LOAD_MS_MAX = 400;
 
-/** Uses tiny snapshots and log segments, so that crashes hit every phase of creating and purging them. */
+/** Snapshots and log files so small that crashes meet all of their making and removing. */
 function config(dataDirectory: string): ServingConfig {
   return { dataDirectory, snapshotEntries: 150, segmentBytesMax: 64 * 1024 };
 }
 
 describe('a coordinator that is killed', () => {
   test(
-    'at any point keeps every acknowledged write, and no partial one',
+    'at any moment has every write that it acknowledged, and none by half',
     async () => {
       const seed = Number(process.env.REEVE_SEED ?? Math.floor(Math.random() * 2 ** 32));
       const random = seededRandom(seed);
@@ -43,7 +43,7 @@ describe('a coordinator that is killed', () => {
   );
 });
 
-/** Also checks that sessions and their ephemeral znodes survived. */
+/** Sessions are there, too: with them their ephemerals, none of which can have expired. */
 async function expectKept({ port, recovered }: Serving, all: readonly CrashWriter[]): Promise<void> {
   for (const writer of all) {
     expect(recovered.lastZxid).toBeGreaterThanOrEqual(writer.acknowledgedZxid);
@@ -65,7 +65,7 @@ describe('a coordinator whose log', () => {
     return { directory, file: join(directory, log as string), zxid };
   }
 
-  test('ends in a torn write truncates it, reports that and starts', async () => {
+  test('ends in half a write cuts it off, says so, and goes on', async () => {
     const { directory, file, zxid } = await writtenLog();
     const bytes = readFileSync(file);
     appendFileSync(file, bytes.subarray(32, 100));
@@ -82,7 +82,7 @@ describe('a coordinator whose log', () => {
     expect((await serving(config(directory))).recovered.lastZxid).toBeGreaterThan(zxid);
   });
 
-  test('has a corrupt byte in the middle refuses to start and reports the offset', async () => {
+  test('has a changed byte in the middle refuses to start, and says where', async () => {
     const { directory, file } = await writtenLog();
     const bytes = readFileSync(file);
     const middle = Math.floor(bytes.length / 2);

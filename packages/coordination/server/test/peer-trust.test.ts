@@ -98,7 +98,7 @@ describe('a shared secret', () => {
     const start = (file: string) =>
       TestPeer.start(1, membership, { config: { security: { secretFile: file, tls: undefined } } });
     await expect(start(secretFile('too short\n'))).rejects.toMatchObject({
-      message: expect.stringMatching(/^reeve.ensembleSecretFile=.*at least 16 bytes .* "openssl rand -hex 32"$/),
+      message: expect.stringMatching(/^reeve.ensembleSecretFile=.*at least 16 random bytes.* "openssl rand -hex 32"/),
     });
     await expect(start('/no/secret')).rejects.toMatchObject({ code: 'security_file_unreadable' });
   });

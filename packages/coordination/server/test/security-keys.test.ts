@@ -82,7 +82,10 @@ describe('TLS in a zoo.cfg', () => {
     [[...base, 'secureClientPort=1', 'ssl.keyStore.location=k'], /^ssl.trustStore.location: .*ssl.clientAuth=none/],
     [[...base, 'clientPort=1', 'secureClientPortAddress=1.2.3.4'], /^secureClientPort: /],
     [[...secure, 'ssl.keyStore.type=JKS'], /keytool -importkeystore/],
-    [[...secure, 'ssl.enabledProtocols=TLSv1.1,TLSv1.2'], /^ssl.enabledProtocols: must be of TLSv1.2, TLSv1.3/],
+    [
+      [...secure, 'ssl.enabledProtocols=TLSv1.1,TLSv1.2'],
+      /^ssl.enabledProtocols: must be one or more of TLSv1.2, TLSv1.3/,
+    ],
     [[...secure, 'ssl.ciphersuites=TLS_NULL'], /^ssl.ciphersuites/],
     [[...secure, 'ssl.crl=true'], /^ssl.crl: must be false/],
     [[...secure, 'ssl.clientAuth=maybe'], /^ssl.clientAuth: must be need, want or none/],

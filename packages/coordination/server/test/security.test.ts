@@ -196,7 +196,7 @@ describe('a JAAS file', () => {
     ['Server { M maybe a=1; };', 1, /M must be followed by one of required/],
     ['Server { M required user_a "pw"; };', 1, /^expected = before a word$/],
     ['Server { M required a=1; M "pw"; };', 1, /^M must be followed by one of required[a-z, ]+$/],
-    ['Server { M required a="1; };', 1, /is missing/],
+    ['Server { M required a="1; };', 1, /expected a name or value/],
     ['Server { M required; }', 1, /expected ; before the end/],
     ['= {', 1, /expected a name or value before =/],
   ])('%j is rejected', (text, line, reason) => {
@@ -223,7 +223,7 @@ describe('SASL users', () => {
   test.each([
     ['Client { x.DigestLoginModule required; };', /no section named Server/],
     [`Server { ${module} required username="bob"; };`, /defines no users/],
-    ['Server { com.sun.security.auth.module.Krb5LoginModule required; };', /Krb5LoginModule is not offered/],
+    ['Server { com.sun.security.auth.module.Krb5LoginModule required; };', /Krb5LoginModule is not supported/],
     ['Server {', /line 1: /],
   ])('%s is rejected', async (text, reason) => {
     await expect(users(text)).rejects.toMatchObject({ code: 'jaas_unusable' });

@@ -59,12 +59,10 @@ function findOffendingKey(changed: readonly string[], path: string, issues: read
 }
 
 async function compile(key: string, schema: JsonSchema): Promise<ValidateFunction> {
-  const options = { allErrors: true, strict: false, validateFormats: false } as const;
-  const isOld = isObject(schema) && typeof schema.$schema === 'string' && schema.$schema.includes('draft-07');
   // Loaded lazily, because followers never need Ajv.
-  const [{ Ajv }, { Ajv2020 }] = await Promise.all([import('ajv'), import('ajv/dist/2020.js')]);
+  const { compileSchema } = await import('./compile-schema.ts');
   try {
-    return (isOld ? new Ajv(options) : new Ajv2020(options)).compile(schema);
+    return compileSchema(schema);
   } catch (error) {
     throw configError({ code: 'schema_invalid', key, reason: messageOf(error) });
   }

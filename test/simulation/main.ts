@@ -6,6 +6,7 @@ import { messageOf } from '@reeve/base';
 import { formatPlan, isKeyOf, type Plan, parsePlan } from './plan.ts';
 import { generatePlan, PROFILES, profileOfSeed } from './profiles.ts';
 import { type RunResult, runPlan } from './run.ts';
+import { outsideProcess } from './runtime/process.ts';
 import { shrink } from './shrink.ts';
 import { SimulationError } from './simulation-error.ts';
 
@@ -47,7 +48,7 @@ interface Job {
   readonly args: string;
 }
 
-const print = (line: string) => void process.stdout.write(`${line}\n`);
+const print = (line: string) => outsideProcess(() => process.stdout.write(`${line}\n`));
 
 function parseCount(option: string, text: string | undefined, fallback: number): number {
   if (text === undefined) return fallback;

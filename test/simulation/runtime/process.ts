@@ -18,6 +18,14 @@ export function leaveProcess(): void {
   current = undefined;
 }
 
+/** Runs code of the simulator itself, which may do real I/O, in the middle of a process's event. */
+export function outsideProcess(callback: () => void): void {
+  const interrupted = current;
+  current = undefined;
+  callback();
+  current = interrupted;
+}
+
 export interface ProcessOptions {
   readonly world: World;
   readonly name: string;

@@ -2,6 +2,12 @@ const project = {
   testEnvironment: '<rootDir>/test/jest/environment.js',
   extensionsToTreatAsEsm: ['.ts'],
   moduleFileExtensions: ['ts', 'js', 'mjs', 'cjs', 'json', 'node'],
+  moduleNameMapper: {
+    '^fast-check$': '<rootDir>/test/jest/seeded-fast-check.js',
+    // Source code that runs inside a test takes its pages and child processes from the bundle.
+    '^#test-server$': '<rootDir>/dist/test-server.js',
+    '^#console-pages/(.*)$': '<rootDir>/dist/pages/$1',
+  },
   transform: {
     '^.+\\.ts$': [
       '@swc/jest',
@@ -10,32 +16,45 @@ const project = {
   },
 };
 
-// Tests of one package that go on for as long as they are told to.
-const soak = '\\.soak\\.test\\.ts$';
+const SOAK = '\\.soak\\.test\\.ts$';
+
+/** The end-to-end pass of `npm test`: the CLI submits tasks, real workers run them, and the cluster survives `kill -9`. */
+const SMOKE = ['test/e2e/cli/cli.test.ts', 'test/e2e/tasks/crash.test.ts'];
+
+/** Reverts past fixes one at a time, and checks that the simulator finds each bug. */
+const REVERTS = 'test/simulation/reverts.test.ts';
+
+function defineProject(displayName, patterns, excluded = [SOAK]) {
+  const testMatch = patterns.map((pattern) => `<rootDir>/${pattern}`);
+  return { ...project, displayName, testMatch, testPathIgnorePatterns: ['/node_modules/', ...excluded] };
+}
 
 export default {
-  // A busy disk may stall an fsync; a test that hangs should still end.
-  testTimeout: 20_000,
+  // Only detects hangs. A loaded machine can slow a test down many times over.
+  testTimeout: 60_000,
+  // Tests with real processes spend much of their time waiting.
+  maxWorkers: '150%',
+  // Node does not free the ES modules of finished test files.
+  workerIdleMemoryLimit: '1GB',
+  globalSetup: '<rootDir>/test/jest/print-seed.js',
+  testSequencer: '<rootDir>/test/jest/sequencer.js',
   projects: [
-    {
-      ...project,
-      displayName: 'unit',
-      testMatch: [
-        '<rootDir>/packages/*/*/test/**/*.test.ts',
-        '<rootDir>/apps/*/test/**/*.test.ts',
-        '<rootDir>/tools/test/**/*.test.ts',
-        '<rootDir>/test/upgrade/**/*.test.ts',
-      ],
-      testPathIgnorePatterns: ['/node_modules/', soak],
-    },
-    {
-      ...project,
-      displayName: 'e2e',
-      runner: '<rootDir>/test/whole-processes-runner.js',
-      testMatch: ['<rootDir>/test/e2e/**/*.test.ts', '<rootDir>/packages/*/*/test/**/*.soak.test.ts'],
-    },
-    { ...project, displayName: 'promises', testMatch: ['<rootDir>/test/promises/**/*.test.ts'] },
-    { ...project, displayName: 'interop', testMatch: ['<rootDir>/test/interop/**/*.test.ts'] },
-    { ...project, displayName: 'package', testMatch: ['<rootDir>/test/package/**/*.test.ts'] },
+    // npm test
+    defineProject('unit', [
+      'packages/*/*/test/**/*.test.ts',
+      'apps/*/test/**/*.test.ts',
+      'tools/test/**/*.test.ts',
+      'test/upgrade/**/*.test.ts',
+    ]),
+    defineProject('simulation', ['test/simulation/**/*.test.ts'], [SOAK, REVERTS]),
+    defineProject('smoke', SMOKE),
+    // .ci/run adds
+    defineProject('e2e', ['test/e2e/**/*.test.ts'], [SOAK, ...SMOKE]),
+    defineProject('promises', ['test/promises/**/*.test.ts']),
+    defineProject('reverts', [REVERTS]),
+    defineProject('interop', ['test/interop/**/*.test.ts']),
+    defineProject('package', ['test/package/**/*.test.ts']),
+    // npm run release adds
+    defineProject('soak', ['{apps,packages,test}/**/*.soak.test.ts'], []),
   ],
 };

@@ -27,6 +27,9 @@ importers:
       '@jest/globals':
         specifier: 30.5.2
         version: 30.5.2
+      '@jest/test-sequencer':
+        specifier: 30.5.2
+        version: 30.5.2
       '@opentelemetry/api':
         specifier: 1.10.0
         version: 1.10.0
@@ -73,9 +76,6 @@ importers:
         specifier: 30.5.2
         version: 30.5.2(@types/node@20.19.43)
       jest-mock:
-        specifier: 30.5.2
-        version: 30.5.2
-      jest-runner:
         specifier: 30.5.2
         version: 30.5.2
       jest-util:

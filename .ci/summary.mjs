@@ -1,48 +1,50 @@
-// Adds up what the steps of .ci/run left behind. A step that failed without a failed test counts as one failure.
-import { existsSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+// Summarises the steps of .ci/run. A step that failed without a failed test counts as one failure.
+import { relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { hasFailed, readSteps } from './results.mjs';
 
-const out = process.argv[2] ?? '.ci/out';
-const steps = readFileSync(join(out, 'steps'), 'utf8').trim().split('\n');
-/** The first words of each failure: what is said above them may be long, or cut off. */
-const failures = [];
-/** These run jest, and a run without results is no success. */
-const suites = ['test', 'package', 'interop'];
+/** These steps run Jest, so a missing report is a failure. */
+const JEST_STEPS = ['test', 'integration', 'package'];
+const SLOWEST_SHOWN = 10;
+
+const steps = readSteps(process.argv[2] ?? '.ci/out');
+const reruns = new Map(steps.find(({ name }) => name === 'rerun')?.files?.map((file) => [file.name, file]));
+const notes = [];
 let passed = 0;
 let failed = 0;
 
-for (const step of steps) {
-  const [name = '', code] = step.split(' ');
-  const file = join(out, `${name}.json`);
-  let broken = 0;
-  let detail = '';
-  if (existsSync(file)) {
-    const result = JSON.parse(readFileSync(file, 'utf8'));
-    passed += result.numPassedTests;
-    broken = result.numFailedTests + result.numRuntimeErrorTestSuites;
-    failures.push(...result.testResults.flatMap(failuresIn));
-    detail = `, ${result.numPassedTests} passed, ${broken} failed, ${result.numPendingTests} skipped`;
-  }
-  if (broken === 0 && (code !== '0' || (suites.includes(name) && detail === ''))) broken = 1;
-  failed += broken;
-  console.log(`${name}: ${code === '0' ? 'ok' : `exit code ${code}`}${detail}`);
+for (const { name, code, seconds, files } of steps.filter((step) => step.name !== 'rerun')) {
+  const finalResults = (files ?? []).map((file) => reruns.get(file.name) ?? file);
+  const failures = finalResults.filter(hasFailed).flatMap(describeFailures);
+  const flaky = (files ?? []).filter((file, i) => hasFailed(file) && !hasFailed(finalResults[i]));
+  notes.push(...flaky.flatMap(describeFailures).map((text) => `flaky (passed when run alone): ${text}`));
+  notes.push(...failures.map((text) => `failed: ${text}`));
+  const hasOtherFailure = code === 0 ? JEST_STEPS.includes(name) && files === undefined : !files?.some(hasFailed);
+  const count = (status) =>
+    finalResults.flatMap((file) => file.assertionResults).filter((t) => t.status === status).length;
+  passed += count('passed');
+  failed += failures.length + Number(hasOtherFailure);
+  const counts = files ? `, ${count('passed')} passed, ${failures.length} failed, ${count('pending')} skipped` : '';
+  console.log(`${name}: ${code === 0 ? 'ok' : `exit code ${code}`}, ${seconds} s${counts}`);
 }
 
-for (const failure of failures) console.log(`failed: ${failure}`);
+const durations = steps.flatMap(({ files = [] }) => files.map((file) => [file.name, file.endTime - file.startTime]));
+for (const [name, ms] of durations.sort((a, b) => b[1] - a[1]).slice(0, SLOWEST_SHOWN)) {
+  console.log(`slow: ${relative('.', name)}, ${Math.round(ms / 1_000)} s`);
+}
+for (const note of notes) console.log(note);
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;
 
-function failuresIn({ name, message, assertionResults }) {
+/** Returns one line per failed test, or one for the file if it failed outside any test. */
+function describeFailures({ name, message, assertionResults }) {
   const file = relative('.', name);
-  const failed = assertionResults.filter(({ status }) => status === 'failed');
-  if (failed.length === 0) return message === '' ? [] : [`${file}: ${firstWords(message)}`];
-  return failed.map(
-    ({ fullName, failureMessages }) => `${file}: ${fullName}: ${firstWords(failureMessages.join('\n'))}`,
-  );
+  const tests = assertionResults.filter(hasFailed);
+  if (tests.length === 0) return [`${file}: ${excerpt(message)}`];
+  return tests.map(({ fullName, failureMessages }) => `${file}: ${fullName}: ${excerpt(failureMessages.join('\n'))}`);
 }
 
-/** Without colours, on one line. */
-function firstWords(message) {
+/** Returns the start of a message on one line, without colours. */
+function excerpt(message) {
   return stripVTControlCharacters(message).replaceAll(/\s+/g, ' ').slice(0, 400);
 }

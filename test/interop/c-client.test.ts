@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import {
-  engineKinds,
+  enginesForForeignClients,
+  IS_THOROUGH,
   startApacheEnsemble,
   startProcess,
   startReeveCoordinator,
@@ -36,8 +37,8 @@ interface Subject {
 }
 
 const subjects: readonly Subject[] = [
-  ...engineKinds.map(({ name, start }) => ({ name, names: ofOneServer, start })),
-  { name: 'an ensemble of Apache ZooKeepers', names: all, start: startApacheEnsemble },
+  ...enginesForForeignClients.map(({ name, start }) => ({ name, names: ofOneServer, start })),
+  ...(IS_THOROUGH ? [{ name: 'an Apache ZooKeeper ensemble', names: all, start: startApacheEnsemble }] : []),
   { name: 'an ensemble of Reeve', names: all, start: startReeveEnsemble },
 ];
 

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { engineKinds, eventually, temporaryDirectory } from '@reeve/testkit';
+import { enginesForForeignClients, eventually, temporaryDirectory } from '@reeve/testkit';
 import { type Company, gathered, START_MS_MAX } from './company/gathered.ts';
 import { type Death, deaths, LINES, type Line, type Seat } from './company/lines.ts';
 import type { Tool } from './company/member.ts';
@@ -8,7 +8,7 @@ import { openRoom, roomFacts } from './company/reeve/room.ts';
 const ROUNDS = 15;
 const TURN_MS_MAX = 30_000;
 
-describe.each(engineKinds)('one line of several libraries on $name', ({ start }) => {
+describe.each(enginesForForeignClients)('one line of several libraries on $name', ({ start }) => {
   const here = gathered(start);
 
   const pathFor = ({ seats }: Line) =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { childrenIn, engineKinds, eventually, temporaryDirectory } from '@reeve/testkit';
+import { childrenIn, enginesForForeignClients, eventually, temporaryDirectory } from '@reeve/testkit';
 import { gathered } from './company/gathered.ts';
 import type { Library, Tool } from './company/member.ts';
 import { openRoom, roomFacts } from './company/reeve/room.ts';
@@ -10,7 +10,7 @@ const TURN_MS_MAX = 30_000;
 /** Which of the others take part beside us. */
 type Others = readonly Exclude<Library, 'reeve'>[];
 
-describe.each(engineKinds)('znodes shared by several libraries on $name', ({ start }) => {
+describe.each(enginesForForeignClients)('znodes shared by several libraries on $name', ({ start }) => {
   const here = gathered(start);
 
   /** A tool of each, at one path. */

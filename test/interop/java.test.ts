@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { engineKinds, startApacheEnsemble, startReeveEnsemble } from '@reeve/testkit';
+import { enginesForForeignClients, IS_THOROUGH, startApacheEnsemble, startReeveEnsemble } from '@reeve/testkit';
 import { CASE_DEADLINE_MS, type ForeignCases } from './foreign-cases.ts';
 import { type Chapter, casesOf, compileCases, requireJava, startChapter } from './java.ts';
 import type { Served } from './server-under-test.ts';
@@ -16,14 +16,19 @@ interface Subject {
 /** Where servers are restarted: a session may outlast that, however slow the machine is. */
 const lasting = ['maxSessionTimeout=60000'];
 
-const servers = engineKinds.flatMap(({ name, start }): readonly Subject[] => [
+const servers = enginesForForeignClients.flatMap(({ name, start }): readonly Subject[] => [
   { name, chapters: ['calm'], start },
   { name, chapters: ['faults'], start: () => start({ config: lasting }) },
 ]);
 
 const config = ['reconfigEnabled=true', ...lasting];
+const apacheEnsemble: Subject = {
+  name: 'an Apache ZooKeeper ensemble',
+  chapters: ['ensemble'],
+  start: () => startApacheEnsemble({ config }),
+};
 const ensembles: readonly Subject[] = [
-  { name: 'an ensemble of Apache ZooKeepers', chapters: ['ensemble'], start: () => startApacheEnsemble({ config }) },
+  ...(IS_THOROUGH ? [apacheEnsemble] : []),
   { name: 'an ensemble of Reeve', chapters: ['ensemble'], start: () => startReeveEnsemble({ config }) },
   {
     name: 'an ensemble of Reeve',

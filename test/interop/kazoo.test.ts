@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { startReeveCoordinator, startReeveEnsemble } from '@reeve/testkit';
+import { IS_THOROUGH, startReeveCoordinator, startReeveEnsemble } from '@reeve/testkit';
 import { CASE_DEADLINE_MS, type ForeignCases } from './foreign-cases.ts';
 import { requireKazoo, startKazoo } from './kazoo.ts';
 import type { Served } from './server-under-test.ts';
@@ -18,7 +18,8 @@ const cases = readFileSync(new URL('./kazoo/cases.txt', import.meta.url), 'utf8'
 
 /** What stops servers in the middle of the others' tests. */
 const stopping = cases.filter((name) => name.includes('::test_request_queuing_'));
-const calm = cases.filter((name) => !stopping.includes(name));
+/** Single-server tests that are repeated against an ensemble. */
+const calm = IS_THOROUGH ? cases.filter((name) => !stopping.includes(name)) : [];
 const reconfigurations = ['no_super_auth', 'add_remove_observer', 'bad_input'].map(
   (name) => `test_client.py::TestReconfig::test_${name}`,
 );
@@ -37,7 +38,8 @@ async function run(running: Running, engine: Promise<Served>, names: readonly st
 
 /** Every so many'th of the names: one share for each process. */
 function shares(names: readonly string[]): readonly (readonly string[])[] {
-  return Array.from({ length: PROCESSES }, (_, n) => names.filter((_, i) => i % PROCESSES === n));
+  const length = Math.min(PROCESSES, names.length);
+  return Array.from({ length }, (_, n) => names.filter((_, i) => i % PROCESSES === n));
 }
 
 /** One server for each process, because some tests stop it. */
@@ -56,7 +58,7 @@ async function onEnsembles(running: Running): Promise<void> {
 
 describe.each([
   ['a coordinator', cases, onCoordinators],
-  ['an ensemble', [...severalServers, ...reconfigurations, ...cases], onEnsembles],
+  ['an ensemble', [...severalServers, ...reconfigurations, ...stopping, ...calm], onEnsembles],
 ] as const)("kazoo's own tests pass with %s of Reeve as the server:", (_, names, start) => {
   const running: Running = new Map();
 

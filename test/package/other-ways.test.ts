@@ -1,6 +1,6 @@
 import { pathToFileURL } from 'node:url';
 import { describe, expect, jest, test } from '@jest/globals';
-import { temporaryDirectory } from '@reeve/testkit';
+import { IS_THOROUGH, temporaryDirectory } from '@reeve/testkit';
 import { pack } from '../../tools/package/pack.ts';
 import { INSTALL_MS_MAX, Installation, ROOT } from './installation.ts';
 
@@ -33,7 +33,8 @@ describe('from a git URL', () => {
     expect(await sayHello(user)).toContain('hello');
   });
 
-  test('pnpm installs it when it is allowed to build it', async () => {
+  // This builds the whole project a second time.
+  (IS_THOROUGH ? test : test.skip)('pnpm installs it when its build script is allowed', async () => {
     const user = new Installation();
     const url = await repository();
     const refused = await user.run(...pnpm, url);

@@ -5,7 +5,6 @@ import {
   historyFaults,
   type RegisterHistory,
   recordHistory,
-  seed,
   summary,
 } from './ensemble-history.ts';
 
@@ -37,7 +36,7 @@ const falsified: readonly (readonly [what: string, falsify: (history: RegisterHi
   ],
 ];
 
-describe(`clients of an ensemble that is tormented with seed ${seed} (HISTORY_SEED=${seed})`, () => {
+describe('clients of an ensemble under random faults', () => {
   test(
     'see one znode at a time and never an older one in the same session, and any other story is refused',
     async () => {

@@ -14,6 +14,7 @@ import {
   sequenceCounter,
   sessionOrderFaults,
   type TakeNumber,
+  TEST_SEED,
   versionedRegister,
 } from '@reeve/testkit';
 import { tormentEnsemble } from './ensemble-chaos.ts';
@@ -26,8 +27,6 @@ const SESSION_TIMEOUT_MS = 4_000;
 const FAULT_MS_MAX = 5_000;
 /** How long a whole run may take, milliseconds. */
 export const HISTORY_DEADLINE_MS = DURATION_MS + 180_000;
-/** What everything is drawn from; HISTORY_SEED repeats its choices. */
-export const seed = Number(process.env.HISTORY_SEED ?? Date.now() % 1_000_000);
 
 /** What clients did to znodes, in the order of their calls. */
 export type RegisterHistory = readonly Operation<RegisterAction, RegisterAnswer>[];
@@ -46,14 +45,14 @@ export async function recordHistory(ensemble: Ensemble): Promise<RecordedHistory
   await prepare(ensemble);
   const clients = Array.from({ length: CLIENTS }, (_, n) => {
     const name = `client-${n + 1}`;
-    const random = seededRandom(seed + 1 + n);
+    const random = seededRandom(TEST_SEED + 1 + n);
     const pens = { registers: registers.client(name), counters: counters.client(name) };
     const facts = { name, random, servers: ensemble.connect, sessionTimeoutMs: SESSION_TIMEOUT_MS };
     return new HistoryClient({ ...facts, ...pens });
   });
   let stopped = false;
   const running = Promise.all(clients.map((client) => client.run(() => stopped)));
-  const random = seededRandom(seed);
+  const random = seededRandom(TEST_SEED);
   const deeds = await tormentEnsemble({ ensemble, random, durationMs: DURATION_MS, faultMsMax: FAULT_MS_MAX });
   stopped = true;
   await running;
@@ -112,5 +111,5 @@ export function summary({ registers, numbers, deeds }: RecordedHistory): string 
   const local = count(({ action }) => action.op === 'read' && action.freshness === 'local');
   const sessions = new Set(registers.map(({ client }) => client)).size;
   const counts = `${registers.length} operations (${local} local reads), ${unknown} of unknown outcome`;
-  return [`seed ${seed}: ${counts}, ${numbers.length} numbers, ${sessions} sessions`, ...deeds].join('\n  ');
+  return [`seed ${TEST_SEED}: ${counts}, ${numbers.length} numbers, ${sessions} sessions`, ...deeds].join('\n  ');
 }

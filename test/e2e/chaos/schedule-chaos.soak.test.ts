@@ -8,6 +8,7 @@ import {
   eventually,
   seededRandom,
   startReeveCoordinator,
+  TEST_SEED,
   temporaryDirectory,
 } from '@reeve/testkit';
 import { Member } from '../fleet.ts';
@@ -21,7 +22,6 @@ const SESSION_TIMEOUT_MS = 2_000;
 /** Until all schedules are written, and their first ticks are due. */
 const PREPARATION_MS = 10_000;
 const DEADLINE_MS = 240_000;
-const seed = Number(process.env.CHAOS_SEED ?? 7);
 const handlers = fileURLToPath(new URL('../fixtures/schedule-handlers.mjs', import.meta.url));
 
 function fleetOf(address: string): readonly Member[] {
@@ -56,7 +56,7 @@ async function miscounted(reeve: Reeve, plan: readonly Planned[]): Promise<reado
   );
 }
 
-describe(`schedules under chaos with seed ${seed} (SCHEDULE_CHAOS_SECONDS, CHAOS_SEED)`, () => {
+describe('schedules under random faults', () => {
   test(
     'each tick makes one task at most and is counted once; tasks of one schedule never run together unless they may',
     async () => {
@@ -72,12 +72,12 @@ describe(`schedules under chaos with seed ${seed} (SCHEDULE_CHAOS_SECONDS, CHAOS
       atTestEnd(() => reeve.close());
       const from = Math.ceil((Date.now() + PREPARATION_MS) / 1_000) * 1_000;
       const until = from + CHAOS_MS;
-      const plan = planSchedules(SCHEDULES, { directory, from, until }, seededRandom(seed));
+      const plan = planSchedules(SCHEDULES, { directory, from, until }, seededRandom(TEST_SEED));
       await reeve.schedules.apply(Object.fromEntries(plan.map(({ name, request }) => [name, request])));
       expect(Date.now()).toBeLessThan(from);
       await sleep(from - Date.now());
-      const meddling = meddle(reeve, { plan, random: seededRandom(seed + 1), untilMs: until });
-      const havoc = { ground: groundOn(engine), members, random: seededRandom(seed + 2), durationMs: CHAOS_MS };
+      const meddling = meddle(reeve, { plan, random: seededRandom(TEST_SEED + 1), untilMs: until });
+      const havoc = { ground: groundOn(engine), members, random: seededRandom(TEST_SEED + 2), durationMs: CHAOS_MS };
       const done = await wreakHavoc({ ...havoc, sessionTimeoutMs: SESSION_TIMEOUT_MS });
       const meddled = await meddling;
       let faults: readonly string[] = [];

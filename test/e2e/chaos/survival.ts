@@ -3,7 +3,7 @@ import { expect } from '@jest/globals';
 import { connect as openSession } from '@reeve/client';
 import { connect, type Reeve, type TaskHandle, type TaskRequest, type TaskStatus } from '@reeve/sdk';
 import { Layout } from '@reeve/tasks';
-import { eventually, seededRandom, temporaryDirectory } from '@reeve/testkit';
+import { eventually, seededRandom, TEST_SEED, temporaryDirectory } from '@reeve/testkit';
 import { faultsOf } from '../faults-of.ts';
 import { Member } from '../fleet.ts';
 import { ledgerCommand, readLedgers, witnessedOf } from '../ledger.ts';
@@ -18,8 +18,6 @@ export const SESSION_TIMEOUT_MS = 2_000;
 const DEADLINE_MS = 120_000;
 /** How long a whole run may take, milliseconds. */
 export const SURVIVAL_DEADLINE_MS = CHAOS_MS + DEADLINE_MS + 60_000;
-/** What the chaos draws from; CHAOS_SEED repeats its choices. */
-export const seed = Number(process.env.CHAOS_SEED ?? Date.now() % 1_000_000);
 const handlers = fileURLToPath(new URL('../fixtures/ledger-handlers.mjs', import.meta.url));
 
 interface Submitted {
@@ -29,13 +27,13 @@ interface Submitted {
 
 /** Runs a fleet under chaos, and holds what the tasks witnessed against what Reeve recorded. */
 export async function survive(ground: Ground): Promise<void> {
-  const random = seededRandom(seed);
+  const random = seededRandom(TEST_SEED);
   const directory = temporaryDirectory();
   const members = fleetOf(ground);
   for (const member of members) member.start();
   await Promise.all(members.map((member) => member.ready()));
   const reeve = await connect({ connect: ground.address, timeoutMs: DEADLINE_MS });
-  const submitting = submitDuring(reeve, { directory, random: seededRandom(seed + 1) });
+  const submitting = submitDuring(reeve, { directory, random: seededRandom(TEST_SEED + 1) });
   const deeds = await wreakHavoc({
     ground: { ...ground, deeds: [...ground.deeds, ...helperDeeds] },
     members,
@@ -55,7 +53,7 @@ export async function survive(ground: Ground): Promise<void> {
   const kills = deeds.filter((deed) => deed.includes(' killed ')).length;
   const charged = `${chargedForExits(statuses)} attempts charged for ${killedRunners(deeds)} killed processes of handlers`;
   console.info(
-    [`seed ${seed}, ${deeds.length} deeds, ${kills} kills`, tally(statuses), charged, ...deeds].join('\n  '),
+    [`seed ${TEST_SEED}, ${deeds.length} deeds, ${kills} kills`, tally(statuses), charged, ...deeds].join('\n  '),
   );
 }
 

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import type { ServiceKind } from '@reeve/testkit';
+import { type ServiceKind, TEST_SEED } from '@reeve/testkit';
 import { barrierDrills } from './barrier-drills.ts';
 import type { Drill } from './drill.ts';
 import { examine, type Outcome } from './examination.ts';
@@ -10,9 +10,8 @@ import { TICK_MS } from './party.ts';
 import { queueDrills } from './queue-drills.ts';
 import { sharedDrills } from './shared-drills.ts';
 
-/** REEVE_SEED repeats the choices of a run, REEVE_STORM_SECONDS makes it longer, REEVE_DRILLS picks drills by a word. */
-const { REEVE_SEED, REEVE_STORM_SECONDS = '8', REEVE_DRILLS = '' } = process.env;
-const seed = Number(REEVE_SEED ?? Date.now() % 1_000_000);
+/** REEVE_STORM_SECONDS sets the duration. REEVE_DRILLS selects the checks whose title contains the given text. */
+const { REEVE_STORM_SECONDS = '8', REEVE_DRILLS = '' } = process.env;
 const stormMs = Number(REEVE_STORM_SECONDS) * 1_000;
 const PARTIES = 5;
 /** What an examination takes besides its storm, milliseconds, at the very most. */
@@ -22,12 +21,12 @@ const OTHERWISE_MS_MAX = 120_000;
 export function examineRecipesOn(kind: ServiceKind): void {
   const drills = allDrills().filter(({ claim }) => claim.includes(REEVE_DRILLS));
 
-  describe(`on ${kind.name}, through a storm with seed ${seed} (REEVE_SEED=${seed} repeats it)`, () => {
+  describe(`on ${kind.name}, under random faults`, () => {
     let outcome: Outcome;
 
     beforeAll(async () => {
       const service = await kind.start({ tickMs: TICK_MS });
-      outcome = await examine({ service, drills, seed, stormMs, parties: PARTIES });
+      outcome = await examine({ service, drills, seed: TEST_SEED, stormMs, parties: PARTIES });
       console.info(report(outcome, drills));
     }, stormMs + OTHERWISE_MS_MAX);
 

@@ -11,7 +11,7 @@ import {
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
 import { JournalError } from '@reeve/journal';
-import { RawClient, seededRandom, temporaryDirectory } from '@reeve/testkit';
+import { RawClient, seededRandom, TEST_SEED, temporaryDirectory } from '@reeve/testkit';
 import { coordinatorConfig } from '../src/config.ts';
 import { createServer } from '../src/coordinator.ts';
 import { CrashWriter, look } from './crash-writer.ts';
@@ -159,8 +159,7 @@ describe.each(Object.entries(damages))('%s', (what, damage) => {
   test.each(['stopped', 'killed'] as const)(
     'after the server was %s is noticed, or makes no difference, or costs what a crash may cost',
     async (ending) => {
-      const seed = Number(process.env.REEVE_SEED ?? Math.floor(Math.random() * 2 ** 32));
-      const random = seededRandom(seed);
+      const random = seededRandom(TEST_SEED);
       const counts = { recovered: 0, shortened: 0, refused: 0 };
       for (let round = 0; round < damageRounds; ) {
         const before = await past(ending, random);
@@ -171,7 +170,7 @@ describe.each(Object.entries(damages))('%s', (what, damage) => {
           rmSync(directory, { recursive: true });
         }
       }
-      console.info(`${what}, ${ending}: seed ${seed}, ${damageRounds} rounds, ${JSON.stringify(counts)}`);
+      console.info(`${what}, ${ending}: seed ${TEST_SEED}, ${damageRounds} rounds, ${JSON.stringify(counts)}`);
       expect(counts.recovered + counts.shortened + counts.refused).toBe(damageRounds);
     },
     30_000 + damageRounds * 2_000,

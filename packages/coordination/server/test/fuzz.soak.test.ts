@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { eventually, fourLetterWord, RawClient, seededRandom, temporaryDirectory } from '@reeve/testkit';
+import { eventually, fourLetterWord, RawClient, seededRandom, TEST_SEED, temporaryDirectory } from '@reeve/testkit';
 import { ops, Reader, type WatchEvent } from '@reeve/wire';
 import { CrashWriter } from './crash-writer.ts';
 import { FuzzClient, type FuzzCounts } from './fuzz-client.ts';
@@ -80,11 +80,14 @@ interface Witnesses {
 }
 
 /** Attacks for a while; meanwhile others find, again and again, what they wrote and nothing else. */
-async function attack({ port }: Serving, random: () => number, witnesses: Witnesses): Promise<FuzzCounts> {
+async function attack({ port }: Serving, witnesses: Witnesses): Promise<FuzzCounts> {
   const counts: FuzzCounts = { connections: 0, frames: 0 };
   const until = Date.now() + seconds * 1_000;
   const over = () => Date.now() > until;
-  const fuzzing = Array.from({ length: ATTACKERS }, () => new FuzzClient(port, random, counts).runUntil(over));
+  // Each client has its own generator, so that its frames do not depend on how the clients interleave.
+  const fuzzing = Array.from({ length: ATTACKERS }, (_, i) =>
+    new FuzzClient(port, seededRandom(TEST_SEED * ATTACKERS + i), counts).runUntil(over),
+  );
   while (!over()) {
     await witnesses.writer.write(200);
     const world = await witnesses.writer.verify();
@@ -97,8 +100,7 @@ async function attack({ port }: Serving, random: () => number, witnesses: Witnes
 test(
   'a coordinator at which frames of all kinds are thrown serves others rightly, and neither dies nor leaks',
   async () => {
-    const seed = Number(process.env.REEVE_SEED ?? Math.floor(Math.random() * 2 ** 32));
-    const random = seededRandom(seed);
+    const random = seededRandom(TEST_SEED);
     const config = {
       dataDirectory: temporaryDirectory(),
       snapshotEntries: 5_000,
@@ -115,11 +117,13 @@ test(
     const watcher = await RawClient.open(server.port);
     const follower = new Follower(watcher, '/model');
     await follower.start();
-    const counts = await attack(server, random, { writer, follower });
+    const counts = await attack(server, { writer, follower });
     expect(server.child.running).toBe(true);
     expect(residentBytes(server)).toBeLessThan(RESIDENT_BYTES_MAX);
     expect(server.child.stderr.length).toBeLessThan(LOG_CHARACTERS_MAX);
-    console.info(`seed ${seed}, ${seconds} s: ${JSON.stringify(counts)}, ${residentBytes(server) >> 20} MiB resident`);
+    console.info(
+      `seed ${TEST_SEED}, ${seconds} s: ${JSON.stringify(counts)}, ${residentBytes(server) >> 20} MiB resident`,
+    );
     await Promise.all([writer.destroy(), watcher.destroy()]);
     await settled(server.port);
     await eventually(() => openDescriptors(server) <= descriptors, { what: 'every connection is let go' });

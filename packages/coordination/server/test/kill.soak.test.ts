@@ -2,7 +2,7 @@ import { appendFileSync, readdirSync, readFileSync, statSync, writeFileSync } fr
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { describe, expect, test } from '@jest/globals';
-import { eventually, RawClient, seededRandom, temporaryDirectory } from '@reeve/testkit';
+import { eventually, RawClient, seededRandom, TEST_SEED, temporaryDirectory } from '@reeve/testkit';
 import { CrashWriter } from './crash-writer.ts';
 import { killed, launched, rounds, type Serving, type ServingConfig, serving } from './serving.ts';
 
@@ -19,8 +19,7 @@ describe('a coordinator that is killed', () => {
   test(
     'at any moment has every write that it acknowledged, and none by half',
     async () => {
-      const seed = Number(process.env.REEVE_SEED ?? Math.floor(Math.random() * 2 ** 32));
-      const random = seededRandom(seed);
+      const random = seededRandom(TEST_SEED);
       const dataDirectory = temporaryDirectory();
       const all = Array.from({ length: WRITERS }, (_, i) => new CrashWriter(`/c${i}`, random));
       let written = 0;
@@ -36,7 +35,7 @@ describe('a coordinator that is killed', () => {
       const server = await serving(config(dataDirectory));
       await expectKept(server, all);
       await killed(server);
-      console.info(`seed ${seed}: ${killRounds} kills, ${written} writes acknowledged`);
+      console.info(`seed ${TEST_SEED}: ${killRounds} kills, ${written} writes acknowledged`);
       expect(written).toBeGreaterThan(0);
     },
     20_000 + killRounds * 10_000,

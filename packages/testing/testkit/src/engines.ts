@@ -2,6 +2,7 @@ import { startApacheZooKeeper } from './apache-zookeeper.ts';
 import type { Engine } from './engine.ts';
 import type { EngineOptions } from './engine-process.ts';
 import { startReeveCoordinator } from './reeve-coordinator.ts';
+import { IS_THOROUGH } from './test-settings.ts';
 
 /** One kind of coordination service that the same tests run against. */
 export interface EngineKind {
@@ -15,3 +16,11 @@ export const engineKinds: readonly EngineKind[] = [
   { name: 'Apache ZooKeeper', start: startApacheZooKeeper },
   { name: 'Reeve', start: startReeveCoordinator },
 ];
+
+/**
+ * The servers that third-party clients are tested against. A run against Apache ZooKeeper only validates the test itself,
+ * so it is left to thorough runs.
+ */
+export const enginesForForeignClients: readonly EngineKind[] = engineKinds.filter(
+  ({ start }) => IS_THOROUGH || start === startReeveCoordinator,
+);

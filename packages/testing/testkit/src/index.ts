@@ -31,6 +31,7 @@ export * from './session-order.ts';
 export * from './temporary-directory.ts';
 export * from './test-end.ts';
 export * from './test-process.ts';
+export * from './test-settings.ts';
 export * from './testkit-error.ts';
 export * from './traces.ts';
 export * from './versioned-register.ts';

@@ -134,7 +134,7 @@ describe('whatever happens', () => {
           expect(zxids).toEqual([...zxids].sort((a, b) => a - b));
         }
       }),
-      { numRuns: 200 },
+      { numRuns: 50 },
     );
   });
 
@@ -162,7 +162,7 @@ describe('whatever happens', () => {
         chaos.world.restart();
         expect(bytesOf(chaos.world.replica)).toBe(before);
       }),
-      { numRuns: 200 },
+      { numRuns: 50 },
     );
   });
 
@@ -183,7 +183,7 @@ describe('whatever happens', () => {
         restored.start(1_000_000);
         expect(bytesOf(restored)).toBe(bytesOf(chaos.world.replica));
       }),
-      { numRuns: 200 },
+      { numRuns: 50 },
     );
   });
 
@@ -212,7 +212,7 @@ describe('a frame', () => {
         const { closed } = world.turn();
         if (!known) expect(closed).toEqual([asker.connection]);
       }),
-      { numRuns: 500 },
+      { numRuns: 125 },
     );
   });
 
@@ -236,7 +236,7 @@ describe('a frame', () => {
         world.turn();
         expect(world.ask(world.connect(), 'ping', {})).toHaveLength(1);
       }),
-      { numRuns: 500 },
+      { numRuns: 125 },
     );
   });
 

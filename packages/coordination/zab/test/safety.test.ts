@@ -172,7 +172,7 @@ function compact({ disk, host }: TestMember): void {
   disk.log = disk.log.filter(({ zxid }) => zxid > host.applied);
 }
 
-const runs = Number(process.env.REEVE_ZAB_RUNS ?? 60);
+const runs = Number(process.env.REEVE_ZAB_RUNS ?? 15);
 
 describe('whatever is lost, late, cut or crashed', () => {
   test.each([

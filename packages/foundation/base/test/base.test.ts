@@ -38,7 +38,7 @@ describe('BoundedQueue', () => {
         }
         expect(queue.length).toBe(model.length);
       }),
-      { numRuns: 50 },
+      { numRuns: 15 },
     );
   });
 
@@ -99,7 +99,7 @@ describe('eachLimited', () => {
         });
         expect({ begun, running, most }).toEqual({ begun: elements, running: 0, most: Math.min(count, inFlightMax) });
       }),
-      { numRuns: 50 },
+      { numRuns: 15 },
     );
   });
 

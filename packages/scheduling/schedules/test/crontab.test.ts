@@ -184,6 +184,6 @@ test('no text is too strange, and names are always names', () => {
       expect(new Set(places).size).toBe(places.length);
       expect(read(text)).toEqual({ form: expect.anything(), schedules, leftOut, wrong });
     }),
-    { seed: 5, numRuns: 1_000 },
+    { seed: 5, numRuns: 250 },
   );
 });

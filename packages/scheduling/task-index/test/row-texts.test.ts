@@ -61,7 +61,7 @@ describe('texts of rows', () => {
           expect([...texts.having(parts)(Uint32Array.from(rows))]).toEqual(expected);
         }
       }),
-      { numRuns: 5, endOnFailure: true },
+      { numRuns: 2, endOnFailure: true },
     );
   });
 

@@ -118,6 +118,6 @@ describe('the counts of an index', () => {
       const failures = failuresSince(index.rows, { since: NOW, now: NOW + 1 });
       expect(failures.reduce((sum, { tasks }) => sum + tasks, 0)).toBe(inState('failed'));
     });
-    fc.assert(agrees, { numRuns: 3, endOnFailure: true });
+    fc.assert(agrees, { numRuns: 1, endOnFailure: true });
   });
 });

@@ -179,6 +179,13 @@ describe.each(EXECUTORS)('AttemptPool with the $name executor', ({ name, createP
     return;
   }
 
+  if (name !== 'command') {
+    test('keeps the code and the cause of a thrown error', async () => {
+      const error = { code: 'handler_failed', errorCode: 'E_TEST', cause: { message: 'root cause' } };
+      expect(await add('fail').finished.promise).toMatchObject({ error });
+    });
+  }
+
   test('queues attempts beyond the slots, and starts them in order', async () => {
     const held = await hold();
     const order: number[] = [];

@@ -1,4 +1,4 @@
-import { type AttemptResult, clipped } from '@reeve/execution';
+import { type AttemptResult, clipTaskError } from '@reeve/execution';
 import { returnedAt } from '@reeve/execution/remote';
 import type { SaidFinished } from './turn-schemas.ts';
 
@@ -9,8 +9,7 @@ const OURS: ReadonlySet<string> = new Set(['worker_lost', 'cancelled', 'timed_ou
 export function endOf({ result, error, again, tryAfterMs, returned }: SaidFinished, startedAt: number): AttemptResult {
   if (returned === true) return returnedAt(startedAt);
   if (error === undefined) return { kind: 'succeeded', result, startedAt };
-  const { code = 'handler_failed', message, stack } = error;
-  const ownCode = OURS.has(code) ? 'handler_failed' : code;
-  const told = clipped({ code: ownCode, message, ...(stack !== undefined && { stack }) });
+  const { code = 'handler_failed' } = error;
+  const told = clipTaskError({ ...error, code: OURS.has(code) ? 'handler_failed' : code });
   return { kind: 'failed', error: told, retry: again === 'never' ? 'never' : 'policy', startedAt, tryAfterMs };
 }

@@ -50,12 +50,22 @@ const running = z.strictObject({
   save,
 });
 
+const nestedError = z
+  .looseObject({ name: z.string().optional(), code: z.string().optional(), message: z.string() })
+  .meta({ description: 'May have its own `cause` and `errors`' });
+
 const finished = z.strictObject({
   taskId,
   fence,
   result: z.unknown().optional(),
   error: z
-    .strictObject({ code: z.string().optional(), message: z.string(), stack: z.string().optional() })
+    .strictObject({
+      code: z.string().optional(),
+      message: z.string(),
+      stack: z.string().optional(),
+      cause: nestedError.optional().meta({ description: 'The underlying error' }),
+      errors: z.array(nestedError).optional().meta({ description: 'The members of an error group' }),
+    })
     .optional()
     .meta({ description: 'it has failed' }),
   again: z.literal('never').optional().meta({ description: 'no other attempt can help' }),

@@ -1,4 +1,4 @@
-import { messageOf } from '@reeve/base';
+import { toTaskError } from '@reeve/execution/runtime';
 import { checkTask, newTaskId, ReeveError, type TaskId, type TaskReport, type TaskStatus } from '@reeve/sdk';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import { buildSpec } from '@reeve/sdk/requests';
@@ -74,8 +74,7 @@ async function statusOf(run: () => Promise<unknown>): Promise<TaskStatus> {
     const returned = result === undefined ? {} : { result: JSON.parse(result) as unknown };
     return { outcome: 'succeeded', ...returned, attempts: 1, finishedAt: Date.now() };
   } catch (error) {
-    const told = { code: 'handler_failed', message: messageOf(error) };
-    return { outcome: 'failed', error: told, attempts: 1, finishedAt: Date.now() };
+    return { outcome: 'failed', error: toTaskError(error), attempts: 1, finishedAt: Date.now() };
   }
 }
 

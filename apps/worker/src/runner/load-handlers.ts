@@ -1,5 +1,6 @@
 import { pathToFileURL } from 'node:url';
-import { CodedError, messageOf } from '@reeve/base';
+import { CodedError } from '@reeve/base';
+import { describeThrown } from '@reeve/execution/runtime';
 import { type Handler, handlersOf, isHandler } from '@reeve/sdk/handlers';
 
 /** What is wrong with a handler module. */
@@ -48,7 +49,7 @@ async function load(module: string): Promise<Record<string, unknown>> {
 
 /** What a module failed with, and where: on one line, as it stands in messages. */
 function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return oneLine(messageOf(error));
+  if (!(error instanceof Error)) return oneLine(describeThrown(error));
   const place = FRAME.exec(error.stack ?? '')?.[1];
   const reason = oneLine(`${error.name}: ${error.message}`);
   return place === undefined ? reason : `${reason} (${place})`;

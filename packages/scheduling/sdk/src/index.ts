@@ -4,6 +4,7 @@ export type { BoundsChange, TaskDescription } from '@reeve/task-store';
 export type {
   Assignment,
   Cancellation,
+  ErrorDetail,
   NamespaceBounds,
   Outcome,
   PastAttempt,

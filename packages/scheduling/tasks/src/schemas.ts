@@ -6,6 +6,7 @@ import {
   type BatchRecord,
   type CancellationRequest,
   type CheckpointRecord,
+  type ErrorDetail,
   type Fullness,
   MEMORY_MB_MAX,
   type NamespaceRecord,
@@ -94,10 +95,29 @@ const spec = z.object({
   submittedAt: z.number(),
 });
 
+const errorDetail: z.ZodType<ErrorDetail> = z.lazy(() =>
+  z.object({
+    name: z.string().exactOptional(),
+    code: z.string().exactOptional(),
+    message: z.string(),
+    ...nestedErrors,
+  }),
+);
+
+const nestedErrors = {
+  cause: errorDetail.exactOptional(),
+  errors: z.array(errorDetail).exactOptional(),
+  errorsOmitted: count.exactOptional(),
+};
+
 const error = z.object({
   code: z.string(),
   message: z.string(),
   stack: z.string().exactOptional(),
+  errorCode: z.string().exactOptional(),
+  ...nestedErrors,
+  stdoutTruncated: z.literal(true).exactOptional(),
+  stderrTruncated: z.literal(true).exactOptional(),
   exitCode: z.int().exactOptional(),
   signal: z.string().exactOptional(),
   stdout: z.string().exactOptional(),

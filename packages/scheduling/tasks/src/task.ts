@@ -112,7 +112,18 @@ export interface TaskError {
    */
   readonly code: string;
   readonly message: string;
+  /** The stack trace, followed by those of the causes. */
   readonly stack?: string;
+  /** The `code` property of the thrown error, such as `ECONNREFUSED`. */
+  readonly errorCode?: string;
+  readonly cause?: ErrorDetail;
+  /** The members of an `AggregateError`. */
+  readonly errors?: readonly ErrorDetail[];
+  /** Number of members that did not fit into `errors`. */
+  readonly errorsOmitted?: number;
+  /** Set if the command wrote more than `stdout` holds. */
+  readonly stdoutTruncated?: true;
+  readonly stderrTruncated?: true;
   /** For a command: what it exited with. */
   readonly exitCode?: number;
   readonly signal?: string;
@@ -121,6 +132,17 @@ export interface TaskError {
   readonly stderr?: string;
   /** For a workflow: how each step finished (`succeeded`, `failed`, or the reason why it was skipped). */
   readonly steps?: Readonly<Record<string, { readonly state: string; readonly message?: string }>>;
+}
+
+/** A cause or member of a thrown error. One `TaskError` holds at most 16 of these. */
+export interface ErrorDetail {
+  readonly name?: string;
+  readonly code?: string;
+  /** Cut after 500 characters. */
+  readonly message: string;
+  readonly cause?: ErrorDetail;
+  readonly errors?: readonly ErrorDetail[];
+  readonly errorsOmitted?: number;
 }
 
 /** How a task can end. */

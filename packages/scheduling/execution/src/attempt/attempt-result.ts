@@ -1,6 +1,7 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
 import type { AttemptResult, RetryDecision, TaskError, Work } from '@reeve/tasks';
 import type { AbortReason } from './messages.ts';
+import { isPermanent, toTaskError } from './task-error.ts';
 
 export type { AttemptResult, RetryDecision };
 
@@ -35,6 +36,10 @@ function tooDeep(what: string): Failure {
 
 export function toFailure(error: TaskError, retry: RetryDecision = 'policy'): Failure {
   return { kind: 'failed', error, retry };
+}
+
+export function toHandlerFailure(thrown: unknown, messagePrefix?: string): Failure {
+  return toFailure(toTaskError(thrown, messagePrefix), isPermanent(thrown) ? 'never' : 'policy');
 }
 
 export function unknownHandlerFailure(work: Work, known: readonly string[]): Failure {

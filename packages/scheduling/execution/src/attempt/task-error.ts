@@ -1,47 +1,154 @@
 import { fileURLToPath } from 'node:url';
-import { codeOf, messageOf } from '@reeve/base';
-import type { TaskError } from '@reeve/tasks';
+import { inspect, types } from 'node:util';
+import type { ErrorDetail, TaskError } from '@reeve/tasks';
 
-const CODE_CHARACTERS_MAX = 100;
-const MESSAGE_CHARACTERS_MAX = 4_096;
-const STACK_CHARACTERS_MAX = 8_192;
+// An error must fit into a znode, or the task could never finish. All lengths are in characters.
+const NAME_MAX = 100;
+const MESSAGE_MAX = 4_096;
+const STACK_MAX = 8_192;
+const NESTED_MESSAGE_MAX = 500;
+const NESTED_STACK_MAX = 1_000;
+const NESTED_STACKS_MAX = 4_096;
+/** Causes and members of one error, at all depths together. */
+const NESTED_ERRORS_MAX = 16;
+const MEMBERS_MAX = 10;
 
-/** What a handler threw, as it is recorded. */
-export function taskErrorOf(thrown: unknown, context = ''): TaskError {
-  const message = context + safeMessageOf(thrown);
-  const stack = thrown instanceof Error && typeof thrown.stack === 'string' ? ownFrames(thrown.stack) : undefined;
-  return clipped({ code: 'handler_failed', message, ...(stack !== undefined && { stack }) });
-}
-
-/** An error as short as records need it: one that is too long for a znode could never be written. */
-export function clipped({ code, message, stack }: TaskError): TaskError {
+/** Converts any thrown value into a bounded record. Never throws. */
+export function toTaskError(thrown: unknown, messagePrefix = ''): TaskError {
+  const walk: Walk = { seen: new Set([thrown]), stacks: [] };
+  const nested = describeNested(thrown, walk);
+  const errorCode = isPermanent(thrown) ? undefined : readCode(thrown);
+  const stack = [clip(readStack(thrown) ?? '', STACK_MAX), clip(walk.stacks.join('\n'), NESTED_STACKS_MAX)];
   return {
-    code: clip(code, CODE_CHARACTERS_MAX),
-    message: clip(message, MESSAGE_CHARACTERS_MAX),
-    ...(stack !== undefined && { stack: clip(stack, STACK_CHARACTERS_MAX) }),
+    code: 'handler_failed',
+    message: clip(messagePrefix + describeThrown(thrown), MESSAGE_MAX),
+    ...(stack.some(Boolean) && { stack: stack.filter(Boolean).join('\n') }),
+    ...(errorCode !== undefined && { errorCode }),
+    ...nested,
   };
 }
 
-/** Whether what was thrown says that trying again cannot help. */
-export function isPointlessToRetry(thrown: unknown): boolean {
-  return codeOf(thrown) === 'do_not_retry';
+/** An error as a worker in another language reports it. Its `code` is the code of the task error. */
+export interface ReportedError {
+  readonly code: string;
+  readonly message: string;
+  readonly stack?: string | undefined;
+  readonly cause?: unknown;
+  readonly errors?: readonly unknown[] | undefined;
 }
 
-// A thrown value may have a toString that throws in its turn.
-function safeMessageOf(thrown: unknown): string {
+/** Applies the size limits of a record. */
+export function clipTaskError(error: ReportedError): TaskError {
+  return {
+    code: clip(error.code, NAME_MAX),
+    message: clip(error.message, MESSAGE_MAX),
+    ...(error.stack !== undefined && { stack: clip(error.stack, STACK_MAX) }),
+    ...describeNested(error, { seen: new Set([error]), stacks: [] }),
+  };
+}
+
+/** Whether the thrown value rules out a retry, as `DoNotRetry` does. */
+export function isPermanent(thrown: unknown): boolean {
+  return read(thrown, 'code') === 'do_not_retry';
+}
+
+/** A readable message for any thrown value. */
+export function describeThrown(thrown: unknown): string {
+  const message = read(thrown, 'message');
+  if (typeof message === 'string' && message !== '') return message;
   try {
-    return messageOf(thrown);
+    if (!isError(thrown)) return describeValue(thrown);
+    if (message !== '' && message !== undefined) return describeValue(message);
+    // A failed connection to a host with several addresses is an AggregateError without a message.
+    const members = readMembers(thrown).slice(0, MEMBERS_MAX);
+    const messages = members.map((member) => read(member, 'message')).filter((text) => typeof text === 'string');
+    return messages.join('; ') || String(thrown.name);
   } catch {
-    return 'it threw something that has no text form';
+    return 'The thrown value cannot be displayed';
   }
 }
 
-// Bundled, all of this package is in one directory. Unbundled, the frames that matter are in `handler/`.
+interface Walk {
+  /** Breaks cycles, and counts the errors that were recorded. */
+  readonly seen: Set<unknown>;
+  readonly stacks: string[];
+}
+
+type Nested = Pick<ErrorDetail, 'cause' | 'errors' | 'errorsOmitted'>;
+
+function describeNested(error: unknown, walk: Walk): Nested {
+  const given = read(error, 'cause');
+  const cause = given === undefined || given === null ? undefined : describeDetail(given, 'Caused by', walk);
+  const members = readMembers(error);
+  const errors = members.slice(0, MEMBERS_MAX).flatMap((member, at) => {
+    return describeDetail(member, `Error ${at + 1} of ${members.length}`, walk) ?? [];
+  });
+  return {
+    ...(cause !== undefined && { cause }),
+    ...(errors.length > 0 && { errors }),
+    ...(members.length > errors.length && { errorsOmitted: members.length - errors.length }),
+  };
+}
+
+function describeDetail(error: unknown, label: string, walk: Walk): ErrorDetail | undefined {
+  if (walk.seen.has(error) || walk.seen.size > NESTED_ERRORS_MAX) return undefined;
+  // Equal primitives are separate errors, not a cycle.
+  walk.seen.add(typeof error === 'object' && error !== null ? error : Symbol());
+  const [name, code] = [read(error, 'name'), readCode(error)];
+  const message = clip(describeThrown(error), NESTED_MESSAGE_MAX);
+  walk.stacks.push(`${label}: ${clip(isError(error) ? (readStack(error) ?? message) : message, NESTED_STACK_MAX)}`);
+  return {
+    ...(typeof name === 'string' && { name: clip(name, NAME_MAX) }),
+    ...(code !== undefined && { code }),
+    message,
+    ...describeNested(error, walk),
+  };
+}
+
+function describeValue(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return String(value);
+  const hasOwnText = typeof value.toString === 'function' && !Array.isArray(value);
+  const text = hasOwnText ? String(value) : '[object ';
+  if (!text.startsWith('[object ')) return text;
+  return inspect(value, { depth: 2, breakLength: Number.POSITIVE_INFINITY, maxArrayLength: 20, maxStringLength: 500 });
+}
+
+/** Also true for errors from another realm, such as a `vm` context. */
+function isError(value: unknown): value is Error {
+  return types.isNativeError(value) || (!types.isProxy(value) && value instanceof Error);
+}
+
+/** A getter or proxy of a thrown value may throw in turn. */
+function read(value: unknown, key: string): unknown {
+  try {
+    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>)[key] : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** gRPC and MongoDB use numeric codes. */
+function readCode(error: unknown): string | undefined {
+  const code = read(error, 'code');
+  return typeof code === 'string' || typeof code === 'number' ? clip(String(code), NAME_MAX) : undefined;
+}
+
+function readMembers(error: unknown): readonly unknown[] {
+  const errors = read(error, 'errors');
+  return !types.isProxy(errors) && Array.isArray(errors) ? errors : [];
+}
+
+function readStack(error: unknown): string | undefined {
+  const stack = read(error, 'stack');
+  return typeof stack === 'string' ? withoutCallerFrames(stack) : undefined;
+}
+
+// The bundle puts this file into the same directory as the code that calls handlers. The workspace build does not.
 const INTERNAL = new URL(import.meta.url.endsWith('/attempt/task-error.js') ? '..' : '.', import.meta.url);
 const INTERNAL_PATHS = [INTERNAL.href, fileURLToPath(INTERNAL)];
 
 /** Removes the frames of the code that called the handler. */
-function ownFrames(stack: string): string {
+function withoutCallerFrames(stack: string): string {
   const isInternal = (line: string) => INTERNAL_PATHS.some((path) => line.includes(path));
   const all = stack.split('\n');
   const entry = all.findIndex((line) => isInternal(line) && line.includes('runHandler'));
@@ -51,6 +158,6 @@ function ownFrames(stack: string): string {
   return last > 0 && lines.slice(last).some(isInternal) ? lines.slice(0, last + 1).join('\n') : stack;
 }
 
-function clip(text: string, charactersMax: number): string {
-  return text.length <= charactersMax ? text : `${text.slice(0, charactersMax)}…`;
+function clip(text: string, max: number): string {
+  return text.length <= max ? text : `${text.slice(0, max)}…`;
 }

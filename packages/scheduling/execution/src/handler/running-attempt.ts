@@ -3,7 +3,13 @@ import { setTimeout } from '@reeve/base/timers';
 import type { AttemptContext } from '@reeve/sdk/handlers';
 import type { ScheduleTick, TaskError, TaskId } from '@reeve/tasks';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
-import { type AttemptResult, abortError, timeoutError, toFailure } from '../attempt/attempt-result.ts';
+import {
+  type AttemptResult,
+  abortError,
+  timeoutError,
+  toFailure,
+  toHandlerFailure,
+} from '../attempt/attempt-result.ts';
 import type { AbortReason, HandlerMessage, HandlerReply, RunMessage } from '../attempt/messages.ts';
 import { ChildSubmitter } from './child-submitter.ts';
 import { ProgressReporter } from './progress-reporter.ts';
@@ -38,6 +44,7 @@ export class RunningAttempt implements AttemptContext {
   #abortError: TaskError | undefined;
   #resolve: ((result: AttemptResult) => void) | undefined;
   #result: AttemptResult | undefined;
+  #continuation: WeakRef<object> | undefined;
 
   constructor(message: RunMessage, send: (message: HandlerMessage) => void) {
     this.message = message;
@@ -104,6 +111,18 @@ export class RunningAttempt implements AttemptContext {
   startTimeout(): void {
     const { timeoutMs } = this.message;
     if (timeoutMs > 0) this.#timeoutTimer = setTimeout(() => this.#abort(timeoutError(timeoutMs)), timeoutMs);
+  }
+
+  /** Ends the attempt when the handler's promise settles. */
+  endWith<T>(promise: PromiseLike<T>, toResult: (value: T) => AttemptResult): void {
+    const continuation = (value: T) => this.end(toResult(value));
+    this.#continuation = new WeakRef(continuation);
+    promise.then(continuation, (thrown) => this.end(toHandlerFailure(thrown)));
+  }
+
+  /** True once garbage collection has shown that the handler's promise can never resolve. */
+  get isUnreachable(): boolean {
+    return this.#continuation !== undefined && this.#continuation.deref() === undefined;
   }
 
   receive(reply: HandlerReply): void {

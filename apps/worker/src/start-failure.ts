@@ -5,6 +5,9 @@ import { codeOf, messageOf, programName } from '@reeve/base';
 /** Linux reads no more of a first line to find an interpreter, bytes. */
 const FIRST_LINE_BYTES_MAX = 256;
 
+const TOO_LARGE =
+  'its arguments or environment variables are too large. Linux allows 128 KiB for each; pass larger data in a file';
+
 /** What was to be started. */
 export interface Start {
   /** The program: a path, or a name to look for in PATH. */
@@ -20,6 +23,7 @@ export interface Start {
  */
 export function startFailure(error: unknown, { file, cwd, env }: Start): string {
   const code = codeOf(error);
+  if (code === 'E2BIG') return `${TOO_LARGE} (${code})`;
   const why = missingDirectory(cwd) ?? (code === 'ENOENT' ? whatIsMissing(file, { cwd, env }) : undefined);
   return why === undefined ? withoutArguments(messageOf(error), file) : `${why} (${code})`;
 }

@@ -42,16 +42,32 @@ describe('a command that ends', () => {
     expect(await harness.result(shell)).toMatchObject({ stdout: 'zero one\n' });
   });
 
-  test('only the end of much output is kept', async () => {
-    const result = await harness.result(harness.shell('yes 0123456789 | head -n 100000; echo the end'));
-    const { stdout } = result as { stdout: string };
-    expect(stdout.length).toBeLessThanOrEqual(8 * 1024 + 1);
-    expect(stdout).toMatch(/^….*the end\n$/s);
+  test('the result holds the last 8 KiB of long output, and records the truncation', async () => {
+    const result = await harness.result(harness.shell('yes 012345678 | head -n 100000; echo 1'));
+    expect(result).toEqual({
+      exitCode: 0,
+      stdout: `${'012345678\n'.repeat(819)}1\n`,
+      stderr: '',
+      stdoutTruncated: true,
+    });
+  });
+
+  test('REEVE_KEEP_STDOUT keeps all of stdout, and is hidden from the command', async () => {
+    const roomy = new PoolHarness({ modules: [], resultBytesMax: 256 * 1024 });
+    const shell = 'echo "<$REEVE_KEEP_STDOUT>"; yes | head -n 50000';
+    const spec = roomy.add({ kind: 'command', argv: [], shell, env: { REEVE_KEEP_STDOUT: '1' } });
+    expect(await roomy.result(spec)).toEqual({ exitCode: 0, stdout: `<>\n${'y\n'.repeat(50_000)}`, stderr: '' });
+  });
+
+  test('an environment that is too large for the operating system fails without a retry', async () => {
+    const spec = harness.add({ kind: 'command', argv: ['true'], env: { LARGE: 'x'.repeat(3_000_000) } });
+    const error = { code: 'command_failed', message: expect.stringContaining('too large') };
+    expect(await harness.end(spec)).toMatchObject({ retry: 'never', error });
   });
 
   test.each([
     ['exit 4', { exitCode: 4, message: '"/bin/sh" exited with code 4', stdout: 'out\n' }],
-    ['kill -SEGV $$', { signal: 'SIGSEGV', message: '"/bin/sh" was ended by SIGSEGV', stdout: 'out\n' }],
+    ['kill -SEGV $$', { signal: 'SIGSEGV', message: '"/bin/sh" was killed by SIGSEGV', stdout: 'out\n' }],
   ])('%s fails', async (line, error) => {
     const end = await harness.end(harness.shell(`echo out; ${line}`));
     expect(end).toMatchObject({ kind: 'failed', retry: 'policy', error: { code: 'command_failed', ...error } });

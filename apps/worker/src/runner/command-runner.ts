@@ -1,100 +1,74 @@
-import { unreachable } from '@reeve/base';
-import { setTimeout } from '@reeve/base/timers';
-import { AttemptOutput, type AttemptResult, abortError, type RunMessage, timeoutError } from '@reeve/execution/runtime';
+import { AttemptOutput, type AttemptResult, abortError, failed, type RunMessage } from '@reeve/execution/runtime';
 import type { RunnerSettings, ToRunner } from '../protocol/messages.ts';
 import { startFailure } from '../start-failure.ts';
-import { Command, launchOf } from './command.ts';
+import { buildLaunch, Command } from './command.ts';
 import type { Reporter } from './reporter.ts';
 import { StopSignals } from './stop-signals.ts';
 
-/** Runs commands, any number at a time; the worker sees to it that there are not more than its slots. */
+export interface CommandRunnerOptions {
+  readonly reporter: Reporter;
+  readonly settings: RunnerSettings;
+  readonly exit: () => void;
+}
+
+/** Runs every command that it is sent at once. The worker enforces the slot limit. */
 export class CommandRunner {
-  readonly #reporter: Reporter;
-  readonly #settings: RunnerSettings;
-  readonly #leave: () => void;
+  readonly #options: CommandRunnerOptions;
   readonly #running = new Map<number, Command>();
   readonly #signals = new StopSignals();
-  #orphaned = false;
+  #isDisconnected = false;
 
-  constructor(parts: { reporter: Reporter; settings: RunnerSettings; leave: () => void }) {
-    this.#reporter = parts.reporter;
-    this.#settings = parts.settings;
-    this.#leave = parts.leave;
+  constructor(options: CommandRunnerOptions) {
+    this.#options = options;
   }
 
   receive(message: ToRunner): void {
-    switch (message.kind) {
-      case 'run':
-        return this.#run(message);
-      case 'abort':
-        return this.#running.get(message.n)?.stop(abortError(message.reason));
-      case 'saved':
-      case 'answer':
-        return;
-      default:
-        unreachable(message);
-    }
+    if (message.kind === 'run') this.#run(message);
+    else if (message.kind === 'abort') this.#running.get(message.n)?.stop(abortError(message.reason));
   }
 
-  /** The worker is gone: nobody will take a result. */
+  /** The worker has closed the pipe or died. */
   onDisconnect(): void {
-    this.#orphaned = true;
+    this.#isDisconnected = true;
     for (const command of this.#running.values()) command.stop(abortError('session_lost'));
-    this.#leaveWhenDone();
+    this.#exitIfDrained();
   }
 
-  /** Kills every command, and leaves. */
-  end(): void {
+  killAllAndExit(): void {
     for (const command of this.#running.values()) command.kill();
-    this.#leave();
+    this.#options.exit();
   }
 
-  #run(order: RunMessage): void {
-    const at = Date.now();
-    const startedMs = performance.now();
-    const onEnd = async (outcome: AttemptResult) => {
-      const ms = Math.round(performance.now() - startedMs);
-      const judged = await this.#signals.adjustCommandResult(outcome);
-      this.#running.delete(order.n);
-      if (!this.#orphaned) this.#reporter.report({ n: order.n, at, ms, ...judged });
-      this.#leaveWhenDone();
-    };
-    const { work } = order;
+  #run(message: RunMessage): void {
+    const { reporter, settings } = this.#options;
+    const { n, work } = message;
     if (work.kind !== 'command') return;
+    const [at, startedMs] = [Date.now(), performance.now()];
+    const output = new AttemptOutput(n, (pieces) => reporter.sendNow(pieces));
+    const finish = async (result: AttemptResult) => {
+      const ms = Math.round(performance.now() - startedMs);
+      output.flush();
+      const adjusted = await this.#signals.adjustCommandResult(result);
+      this.#running.delete(n);
+      if (!this.#isDisconnected) reporter.report({ n, at, ms, ...adjusted });
+      this.#exitIfDrained();
+    };
     try {
-      const command = this.#start(order, work, onEnd);
-      this.#running.set(order.n, command);
-      const pid = command.pid === undefined ? {} : { pid: command.pid };
-      this.#reporter.report({ kind: 'started', n: order.n, at, ...pid });
+      const command = new Command(message, work, {
+        ...settings,
+        onOutput: (stream, text) => output.write(stream, text),
+        onEnd: (result) => void finish(result),
+      });
+      this.#running.set(n, command);
+      reporter.report({ kind: 'started', n, at, ...(command.pid !== undefined && { pid: command.pid }) });
     } catch (error) {
-      // What `spawn` refuses outright, such as a null byte in an argument.
-      const message = `the command could not be started: ${startFailure(error, launchOf(order, work))}`;
-      void onEnd({ kind: 'failed', error: { code: 'command_failed', message }, retry: 'never' });
+      // `spawn` throws for arguments that can never work, such as one with a null byte.
+      const reason = startFailure(error, buildLaunch(message, work));
+      void finish(failed('command_failed', `The command could not be started: ${reason}`, 'never'));
     }
   }
 
-  #start(
-    order: RunMessage,
-    work: Extract<RunMessage['work'], { kind: 'command' }>,
-    onEnd: (outcome: AttemptResult) => Promise<void>,
-  ): Command {
-    let timer: NodeJS.Timeout | undefined;
-    const output = new AttemptOutput(order.n, (message) => this.#reporter.sendNow(message));
-    const command = new Command(order, work, {
-      graceMs: this.#settings.graceMs,
-      onOutput: (stream, text) => output.write(stream, text),
-      onEnd: (outcome) => {
-        clearTimeout(timer);
-        output.flush();
-        void onEnd(outcome);
-      },
-    });
-    const { timeoutMs } = order;
-    if (timeoutMs > 0) timer = setTimeout(() => command.stop(timeoutError(timeoutMs)), timeoutMs);
-    return command;
-  }
-
-  #leaveWhenDone(): void {
-    if (this.#orphaned && this.#running.size === 0) this.#leave();
+  #exitIfDrained(): void {
+    if (this.#isDisconnected && this.#running.size === 0) this.#options.exit();
   }
 }

@@ -1,130 +1,121 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import type { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { programName } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import { type AttemptResult, OutputTail, type RunMessage } from '@reeve/execution/runtime';
+import { type AttemptResult, type RunMessage, timeoutError, toFailure } from '@reeve/execution/runtime';
 import type { TaskError, Work } from '@reeve/tasks';
+import type { RunnerSettings } from '../protocol/messages.ts';
 import { signalGroup } from '../protocol/process-group.ts';
 import { type Start, startFailure } from '../start-failure.ts';
+import { CommandOutput, KEEP_VARIABLES, type Stream } from './command-output.ts';
 
-const TAIL_BYTES_MAX = 8 * 1024;
-
-/** What is left of the output is read that long after the command has ended, milliseconds. */
+/** How long output is still read after the command has exited. */
 const OUTPUT_WAIT_MS = 500;
 
 type CommandWork = Extract<Work, { kind: 'command' }>;
 
-/** How a command ended. */
-export interface CommandExit {
+interface CommandExit {
   readonly code: number | null;
   readonly signal: string | null;
-  /** Why it could not even be started. */
+  /** Set if the command could not be started. */
   readonly startError?: string;
 }
 
-/** What a command is run with. */
-export interface CommandOptions {
-  readonly graceMs: number;
-  /** Hears what it writes. */
-  readonly onOutput: (stream: 'stdout' | 'stderr', text: string) => void;
-  readonly onEnd: (outcome: AttemptResult) => void;
+export interface CommandOptions extends Pick<RunnerSettings, 'graceMs' | 'resultBytesMax'> {
+  readonly onOutput: (stream: Stream, text: string) => void;
+  readonly onEnd: (result: AttemptResult) => void;
 }
 
-/** A command that runs, with everything that it starts, in a process group of its own. */
+/** A running command. It and its descendants form a process group. Enforces the command's timeout. */
 export class Command {
   readonly pid: number | undefined;
-  readonly #stdout = new OutputTail(TAIL_BYTES_MAX);
-  readonly #stderr = new OutputTail(TAIL_BYTES_MAX);
+  readonly #output: CommandOutput;
   readonly #graceMs: number;
-  #killTimer: NodeJS.Timeout | undefined;
-  #stopped: TaskError | undefined;
-  #ended = false;
+  /** The timeout, and after `stop` the grace period. */
+  #timer: NodeJS.Timeout | undefined;
+  #stopError: TaskError | undefined;
+  #hasEnded = false;
 
-  constructor(order: RunMessage, work: CommandWork, options: CommandOptions) {
+  constructor(message: RunMessage, work: CommandWork, options: CommandOptions) {
     this.#graceMs = options.graceMs;
-    const launch = launchOf(order, work);
-    const { file, rest, cwd, env } = launch;
-    const child = spawn(file, rest, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#output = new CommandOutput(work.env, options.resultBytesMax);
+    const launch = buildLaunch(message, work);
+    const { file, args, cwd, env } = launch;
+    const child = spawn(file, args, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
     this.pid = child.pid;
-    const hear = (stream: 'stdout' | 'stderr', tail: OutputTail, from: Readable | null) => {
+    for (const stream of ['stdout', 'stderr'] as const) {
       const decoder = new StringDecoder('utf8');
-      from?.on('data', (chunk: Buffer) => {
-        tail.push(chunk);
+      child[stream]?.on('data', (chunk: Buffer) => {
+        this.#output.push(stream, chunk);
         options.onOutput(stream, decoder.write(chunk));
       });
-    };
-    hear('stdout', this.#stdout, child.stdout);
-    hear('stderr', this.#stderr, child.stderr);
-    observe(child, launch, (exit) => {
-      this.#ended = true;
-      clearTimeout(this.#killTimer);
-      options.onEnd(this.#outcome(work, exit));
+    }
+    const { timeoutMs } = message;
+    if (timeoutMs > 0) this.#timer = setTimeout(() => this.stop(timeoutError(timeoutMs)), timeoutMs);
+    onExit(child, launch, (exit) => {
+      this.#hasEnded = true;
+      clearTimeout(this.#timer);
+      options.onEnd(this.#toResult(work, exit));
     });
   }
 
-  /** Asks the group to end, and makes it after the grace. The first reason is the one that is told. */
-  stop(reason: TaskError): void {
-    if (this.#ended || this.#stopped !== undefined) return;
-    this.#stopped = reason;
+  /** Sends SIGTERM to the group, and SIGKILL after the grace period. The first error is the one that is recorded. */
+  stop(error: TaskError): void {
+    if (this.#hasEnded || this.#stopError !== undefined) return;
+    this.#stopError = error;
     signalGroup(this.pid, 'SIGTERM');
-    this.#killTimer = setTimeout(() => this.kill(), this.#graceMs);
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.kill(), this.#graceMs);
   }
 
-  /** Ends the group at once. */
   kill(): void {
     signalGroup(this.pid, 'SIGKILL');
   }
 
-  #outcome(work: CommandWork, exit: CommandExit): AttemptResult {
-    const tails = { stdout: this.#stdout.text(), stderr: this.#stderr.text() };
-    if (this.#stopped === undefined && exit.code === 0) {
-      return { kind: 'succeeded', result: { exitCode: 0, ...tails } };
-    }
-    const reason = this.#stopped ?? { code: 'command_failed', message: describeExit(work, exit) };
-    const how = {
-      ...(exit.code === null ? {} : { exitCode: exit.code }),
-      ...(exit.signal === null ? {} : { signal: exit.signal }),
-    };
-    return { kind: 'failed', error: { ...reason, ...how, ...tails }, retry: 'policy' };
+  #toResult(work: CommandWork, exit: CommandExit): AttemptResult {
+    if (this.#stopError === undefined && exit.code === 0) return { kind: 'succeeded', result: this.#output.toResult() };
+    return toFailure({
+      ...(this.#stopError ?? { code: 'command_failed', message: describeExit(work, exit) }),
+      ...(exit.code !== null && { exitCode: exit.code }),
+      ...(exit.signal !== null && { signal: exit.signal }),
+      ...this.#output.tails(),
+    });
   }
 }
 
-/** What starts a command, and where. */
 interface Launch extends Start {
-  readonly rest: readonly string[];
+  readonly args: readonly string[];
 }
 
-/** How the command of an order is started. */
-export function launchOf(order: RunMessage, work: CommandWork): Launch {
-  const argv = work.shell === undefined ? work.argv : ['/bin/sh', '-c', work.shell, ...work.argv];
-  const [file = '', ...rest] = argv;
+export function buildLaunch(message: RunMessage, work: CommandWork): Launch {
+  const [file = '', ...args] = work.shell === undefined ? work.argv : ['/bin/sh', '-c', work.shell, ...work.argv];
+  const { [KEEP_VARIABLES.stdout]: _stdout, [KEEP_VARIABLES.stderr]: _stderr, ...own } = work.env ?? {};
   const env = {
     ...process.env,
-    ...work.env,
-    REEVE_TASK_ID: order.taskId,
-    REEVE_ATTEMPT: String(order.attempt),
-    REEVE_FENCE: String(order.fence),
-    ...scheduleOf(order),
-    ...traceOf(order),
+    ...own,
+    REEVE_TASK_ID: message.taskId,
+    REEVE_ATTEMPT: String(message.attempt),
+    REEVE_FENCE: String(message.fence),
+    ...scheduleVariables(message),
+    ...traceVariables(message),
   };
-  return { file, rest, cwd: work.cwd, env };
+  return { file, args, cwd: work.cwd, env };
 }
 
-function observe(child: ChildProcess, launch: Launch, onEnd: (exit: CommandExit) => void): void {
+function onExit(child: ChildProcess, launch: Launch, listener: (exit: CommandExit) => void): void {
   let timer: NodeJS.Timeout | undefined;
-  let ended = false;
+  let hasEnded = false;
   const end = (exit: CommandExit) => {
-    if (ended) return;
-    ended = true;
+    if (hasEnded) return;
+    hasEnded = true;
     clearTimeout(timer);
     child.stdout?.destroy();
     child.stderr?.destroy();
-    onEnd(exit);
+    listener(exit);
   };
   child.once('error', (error) => end({ code: null, signal: null, startError: startFailure(error, launch) }));
   child.once('exit', (code, signal) => {
-    // What it left running in its group ends with it; what left the group may hold the pipes, but not the task.
+    // Background processes die with the command. One that left the group may keep the pipes open, but not the task.
     signalGroup(child.pid, 'SIGKILL');
     timer = setTimeout(() => end({ code, signal }), OUTPUT_WAIT_MS);
   });
@@ -132,22 +123,22 @@ function observe(child: ChildProcess, launch: Launch, onEnd: (exit: CommandExit)
 }
 
 function describeExit(work: CommandWork, exit: CommandExit): string {
-  // It goes to logs, where no argument belongs: they may be secrets.
-  const name = work.shell === undefined ? JSON.stringify(programName(work.argv[0] ?? '')) : 'the shell line';
+  // The message is logged, so it omits the arguments: they may contain secrets.
+  const name = work.shell === undefined ? JSON.stringify(programName(work.argv[0] ?? '')) : 'The shell command';
   if (exit.startError !== undefined) return `${name} could not be started: ${exit.startError}`;
-  if (exit.signal !== null) return `${name} was ended by ${exit.signal}`;
+  if (exit.signal !== null) return `${name} was killed by ${exit.signal}`;
   return `${name} exited with code ${exit.code}`;
 }
 
-/** What makes the spans of a command belong to those of who has submitted it, as OpenTelemetry names these variables. */
-function traceOf({ trace }: RunMessage): Readonly<Record<string, string>> {
+/** OpenTelemetry's variables for passing a trace context to a child process. */
+function traceVariables({ trace }: RunMessage): Readonly<Record<string, string>> {
   if (trace === undefined) return {};
   const { traceparent, tracestate } = trace;
   return { TRACEPARENT: traceparent, ...(tracestate !== undefined && { TRACESTATE: tracestate }) };
 }
 
-/** The moments that a scheduled task is about, as `date -d` reads them. */
-function scheduleOf({ schedule }: RunMessage): Readonly<Record<string, string>> {
+/** The times of a scheduled task, in a format that `date -d` reads. */
+function scheduleVariables({ schedule }: RunMessage): Readonly<Record<string, string>> {
   if (schedule === undefined) return {};
   const { name, at, previousAt } = schedule;
   const previous = previousAt === undefined ? {} : { REEVE_SCHEDULE_PREVIOUS_AT: new Date(previousAt).toISOString() };

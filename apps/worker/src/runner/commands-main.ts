@@ -6,9 +6,9 @@ import { RunnerLease } from './runner-lease.ts';
 
 const settings = JSON.parse(process.argv[2] ?? '{}') as RunnerSettings;
 const reporter = new Reporter(DESCRIPTORS.reports);
-const runner = new CommandRunner({ reporter, settings, leave: () => process.exit(0) });
+const runner = new CommandRunner({ reporter, settings, exit: () => process.exit(0) });
 
-new RunnerLease(DESCRIPTORS.lease, { onOver: () => runner.end() });
+new RunnerLease(DESCRIPTORS.lease, { onOver: () => runner.killAllAndExit() });
 
 reporter.report({ kind: 'ready', handlers: [] });
 readMessages(

@@ -1,21 +1,25 @@
 import { expect, test } from '@jest/globals';
 import { OutputTail } from '../src/attempt/output-tail.ts';
 
-function tailOf(chunks: readonly string[], bytesMax: number): string {
+function tailOf(chunks: readonly string[], bytesMax: number): OutputTail {
   const tail = new OutputTail(bytesMax);
   for (const chunk of chunks) tail.push(Buffer.from(chunk));
-  return tail.text();
+  return tail;
 }
 
-test('short output is kept whole', () => {
-  expect(tailOf(['ab', 'cd'], 4)).toBe('abcd');
+test('OutputTail keeps short output whole', () => {
+  expect(tailOf(['ab', 'cd'], 4).read()).toEqual({ text: 'abcd', isTruncated: false });
 });
 
-test('of long output the end is kept, and that something was dropped', () => {
-  const chunks = Array.from({ length: 100 }, (_, i) => `${i} `);
-  expect(tailOf(chunks, 9)).toBe('…97 98 99 ');
+test('OutputTail keeps the end of long output, and reports the truncation', () => {
+  const tail = tailOf(
+    Array.from({ length: 100 }, (_, i) => `${i} `),
+    9,
+  );
+  expect(tail.read()).toEqual({ text: '97 98 99 ', isTruncated: true });
+  expect(tail.toLog(6)).toBe('…98 99 ');
 });
 
-test('a character that the cut went through is left out', () => {
-  expect(tailOf(['ää€€'], 4)).toBe('…€');
+test('OutputTail drops a character that the cut has split', () => {
+  expect(tailOf(['ää€€'], 4).read().text).toBe('€');
 });

@@ -3,7 +3,7 @@ export class OutputTail {
   readonly #bytesMax: number;
   #chunks: Buffer[] = [];
   #bytes = 0;
-  #dropped = false;
+  #isTruncated = false;
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -12,24 +12,31 @@ export class OutputTail {
   push(chunk: Buffer): void {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
-    // Joined seldom, so that a stream of small chunks costs no copy each.
-    if (this.#bytes > this.#bytesMax * 4) this.#trim();
+    // Trims rarely, so that small chunks do not cost a copy each.
+    if (this.#bytes > this.#bytesMax * 4) this.#trim(this.#bytesMax);
   }
 
-  /** What is kept, as text, or the last `bytesMax` of it; it begins with `…` where something was dropped before it. */
-  text(bytesMax = this.#bytesMax): string {
+  /** The last `bytesMax` bytes as text. Anything before them is dropped for good. */
+  read(bytesMax = this.#bytesMax): { readonly text: string; readonly isTruncated: boolean } {
     this.#trim(bytesMax);
     const text = Buffer.concat(this.#chunks).toString('utf8');
-    // A cut may have left the end of a character.
-    return this.#dropped ? `…${text.replace(/^\uFFFD+/, '')}` : text;
+    const isTruncated = this.#isTruncated;
+    // The cut may have split a character.
+    return { text: isTruncated ? text.replace(/^\uFFFD{1,3}/, '') : text, isTruncated };
   }
 
-  #trim(bytesMax = this.#bytesMax): void {
+  /** The stored form of a handler's log, in which a leading `…` marks truncation. */
+  toLog(bytesMax: number): string {
+    const { text, isTruncated } = this.read(bytesMax);
+    return isTruncated ? `…${text}` : text;
+  }
+
+  #trim(bytesMax: number): void {
     if (this.#bytes <= bytesMax) return;
-    // A copy: the slice of a pooled chunk would keep all of it alive.
+    // Copies, because a slice would keep the whole buffer alive.
     const kept = Buffer.from(Buffer.concat(this.#chunks).subarray(-bytesMax));
     this.#chunks = [kept];
     this.#bytes = kept.length;
-    this.#dropped = true;
+    this.#isTruncated = true;
   }
 }

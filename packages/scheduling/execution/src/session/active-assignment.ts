@@ -114,7 +114,7 @@ export function attemptOf(
   result: AttemptResult,
   { workerId, place, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly place: WorkerOrigin },
 ): Attempt {
-  const log = output?.text(result.kind === 'succeeded' ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
+  const log = output?.toLog(result.kind === 'succeeded' ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
   const { host, release } = place;
   return { taskId, workerId, assignment, host, release, history, parent, log, startedAt, batch };
 }

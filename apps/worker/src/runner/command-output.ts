@@ -1,0 +1,60 @@
+import { OutputTail } from '@reeve/execution/runtime';
+
+const TAIL_BYTES = 8 * 1024;
+
+export type Stream = 'stdout' | 'stderr';
+
+/** A variable in a command's `env` that keeps a whole stream in its result. Workflows set it for output that they read. */
+export const KEEP_VARIABLES = { stdout: 'REEVE_KEEP_STDOUT', stderr: 'REEVE_KEEP_STDERR' } as const;
+
+export interface RecordedOutput {
+  readonly stdout: string;
+  readonly stderr: string;
+  readonly stdoutTruncated?: true;
+  readonly stderrTruncated?: true;
+}
+
+/** The output of a command that goes into its result or error. */
+export class CommandOutput {
+  readonly #streams: Readonly<Record<Stream, OutputTail>>;
+  readonly #resultBytesMax: number;
+
+  constructor(env: Readonly<Record<string, string>> | undefined, resultBytesMax: number) {
+    const tail = (stream: Stream) =>
+      new OutputTail(env?.[KEEP_VARIABLES[stream]] === '1' ? Math.max(resultBytesMax, TAIL_BYTES) : TAIL_BYTES);
+    this.#streams = { stdout: tail('stdout'), stderr: tail('stderr') };
+    this.#resultBytesMax = resultBytesMax;
+  }
+
+  push(stream: Stream, chunk: Buffer): void {
+    this.#streams[stream].push(chunk);
+  }
+
+  /** The result of a successful command. To fit the result limit, the larger stream is cut to its tail first. */
+  toResult(): RecordedOutput & { readonly exitCode: 0 } {
+    const result = { exitCode: 0, ...this.#record() } as const;
+    if (this.#fits(result)) return result;
+    this.#streams[result.stdout.length > result.stderr.length ? 'stdout' : 'stderr'].read(TAIL_BYTES);
+    const shorter = { exitCode: 0, ...this.#record() } as const;
+    return this.#fits(shorter) ? shorter : { exitCode: 0, ...this.tails() };
+  }
+
+  /** The last 8 KiB of each stream. */
+  tails(): RecordedOutput {
+    return this.#record(TAIL_BYTES);
+  }
+
+  #record(bytesMax?: number): RecordedOutput {
+    const [stdout, stderr] = [this.#streams.stdout.read(bytesMax), this.#streams.stderr.read(bytesMax)];
+    return {
+      stdout: stdout.text,
+      stderr: stderr.text,
+      ...(stdout.isTruncated && { stdoutTruncated: true }),
+      ...(stderr.isTruncated && { stderrTruncated: true }),
+    };
+  }
+
+  #fits(result: RecordedOutput): boolean {
+    return Buffer.byteLength(JSON.stringify(result)) <= this.#resultBytesMax;
+  }
+}

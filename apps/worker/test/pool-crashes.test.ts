@@ -25,7 +25,7 @@ describe('a handler that ends its process', () => {
 
   test('one that eats all memory is told apart, with the limit', async () => {
     const error = await harness.error(harness.handle('eatMemory'));
-    expect(error).toMatchObject({ code: 'handler_exited', message: 'the handler ran out of memory (limit 48 MB)' });
+    expect(error).toMatchObject({ code: 'handler_exited', message: 'The handler ran out of memory (limit 48 MB)' });
   });
 
   test.each(['exit', 'kill', 'abort'])(

@@ -14,6 +14,8 @@ export interface HarnessOptions {
   readonly slots?: number;
   readonly modules?: readonly string[];
   readonly memoryMaxMb?: number;
+  readonly recycleTasks?: number;
+  readonly resultBytesMax?: number;
   readonly graceMs?: number;
   /** Where the programs of the runners are; the build unless given. */
   readonly runners?: URL;
@@ -44,6 +46,8 @@ export class PoolHarness {
     slots = 1,
     modules = ['handlers.mjs'],
     memoryMaxMb,
+    recycleTasks,
+    resultBytesMax = 1_000,
     graceMs = 200,
     runners = build,
     announceStart = IGNORED_EVENTS.announceStart,
@@ -53,7 +57,7 @@ export class PoolHarness {
   }: HarnessOptions = {}) {
     const log = (facts: object, message: string) => this.logged.push({ facts, message });
     const logger: Logger = { debug: log, info: log, warn: log, error: log };
-    const settings = { modules: modules.map(fixture), resultBytesMax: 1_000, graceMs, memoryMaxMb };
+    const settings = { modules: modules.map(fixture), resultBytesMax, graceMs, memoryMaxMb, recycleTasks };
     this.pool = createProcessPool(
       { slots, settings, logger, runners, processes, watch },
       { ...IGNORED_EVENTS, announceStart, requests, onEnd: (spec, result) => this.#ends.get(spec)?.push(result) },
@@ -125,6 +129,11 @@ export class PoolHarness {
     });
     await eventually(() => this.lines(`${name}-blocks`), { what: `${name} blocks` });
     return execution;
+  }
+
+  /** The facts of each log line with this event. */
+  events(event: string): readonly object[] {
+    return this.logged.map(({ facts }) => facts).filter((facts) => 'event' in facts && facts.event === event);
   }
 
   file(name: string): string {

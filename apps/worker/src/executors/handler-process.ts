@@ -2,7 +2,7 @@ import { unreachable } from '@reeve/base';
 import { type AttemptSpec, timeoutError } from '@reeve/execution';
 import type { TaskError } from '@reeve/tasks';
 import type { Ledger } from '../protocol/ledger.ts';
-import type { FromRunner } from '../protocol/messages.ts';
+import type { FromRunner, RecycleReason } from '../protocol/messages.ts';
 import type { RunnerExit, RunnerProcess } from './runner-process.ts';
 import type { RunnerSupervisor, SupervisedRunner } from './runner-supervisor.ts';
 
@@ -41,6 +41,8 @@ export abstract class HandlerProcess implements SupervisedRunner {
   abstract kill(): void;
   protected abstract findRunning(n: number): AttemptSpec | undefined;
   protected abstract onAttemptEvent(report: AttemptEvent): void;
+  /** Kills the process, because its attempts may be waiting for a callback that threw `error`. */
+  protected abstract onStuck(error: TaskError): void;
   /** Finishes or returns the attempts that were left when the process exited. */
   protected abstract settleAfterExit(exit: RunnerExit): void;
 
@@ -93,8 +95,9 @@ export abstract class HandlerProcess implements SupervisedRunner {
       case 'unloadable':
         return this.supervisor.onUnloadable(report.module, report.message);
       case 'retiring':
-        this.state = 'retired';
-        return;
+        return this.#onRetiring(report.reason);
+      case 'stuck':
+        return this.onStuck(report.error);
       case 'event_loop_blocked': {
         const advice = 'declare CPU-bound handlers with handler({ isolate: true })';
         return options.logger.warn(
@@ -105,11 +108,19 @@ export abstract class HandlerProcess implements SupervisedRunner {
       case 'uncaught':
         return options.logger.warn(
           { event: 'handler_error_uncaught', runner: this.process.pid, taskId: report.taskId, reason: report.message },
-          'handler code failed outside of a running task; replacing its process',
+          'uncaught error in handler code that belongs to no running task; replacing the process',
         );
       default:
         return unreachable(report);
     }
+  }
+
+  #onRetiring(reason: RecycleReason | undefined): void {
+    if (this.state === 'retired') return;
+    this.state = 'retired';
+    if (reason === undefined) return;
+    const facts = { runner: this.process.pid, reason };
+    this.supervisor.options.logger.info({ event: 'runner_recycled', ...facts }, 'replacing a runner process');
   }
 
   #onExit(exit: RunnerExit): void {

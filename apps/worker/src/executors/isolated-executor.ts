@@ -13,6 +13,7 @@ export class IsolatedExecutor implements Executor, DefaultExecutor {
   readonly #supervisor: RunnerSupervisor;
   readonly #processes = new Set<IsolatedProcess>();
   readonly #durations = new DurationAverages();
+  readonly #needsFreshProcess = new WeakSet<AttemptSpec>();
 
   constructor(supervisor: RunnerSupervisor) {
     this.#supervisor = supervisor;
@@ -39,6 +40,7 @@ export class IsolatedExecutor implements Executor, DefaultExecutor {
   }
 
   tryStart(spec: AttemptSpec, freeSlots: number): boolean {
+    if (this.#needsFreshProcess.has(spec)) return freeSlots > 0 && this.#tryStartFresh(spec);
     // An at-most-once attempt never shares an inbox.
     const expectedMs = spec.repeat === 'repeatable' ? this.#durations.expectedMs(spec.work) : Number.POSITIVE_INFINITY;
     const chosen = this.#choose(expectedMs, freeSlots);
@@ -58,9 +60,22 @@ export class IsolatedExecutor implements Executor, DefaultExecutor {
   startProcess(): void {
     const process: IsolatedProcess = new IsolatedProcess(this.#supervisor, {
       onDuration: (spec, ms) => this.#durations.record(spec.work, ms),
+      requestFreshProcess: (spec) => {
+        const isFirstRequest = !this.#needsFreshProcess.has(spec);
+        this.#needsFreshProcess.add(spec);
+        return isFirstRequest;
+      },
       onExit: () => this.#processes.delete(process),
     });
     this.#processes.add(process);
+  }
+
+  #tryStartFresh(spec: AttemptSpec): boolean {
+    const unused = [...this.#processes].find((process) => process.isUnused && process.state !== 'retired');
+    if (unused === undefined) this.#supervisor.scaleUp(this);
+    if (unused?.state !== 'ready') return false;
+    unused.push(spec, Number.POSITIVE_INFINITY);
+    return true;
   }
 
   /** Prefers a busy process that is almost done, then an idle one, then the one with the shortest backlog. */

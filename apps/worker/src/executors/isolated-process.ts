@@ -2,7 +2,7 @@ import { type AbortReason, type AttemptSpec, abortError, toFailure, toRunMessage
 import type { TaskError } from '@reeve/tasks';
 import { Ledger } from '../protocol/ledger.ts';
 import { toAttemptResult } from '../protocol/messages.ts';
-import { exitError } from './exit-error.ts';
+import { exitError, isOutOfMemory } from './exit-error.ts';
 import { type AttemptEvent, type AttemptTimes, HandlerProcess } from './handler-process.ts';
 import type { RunnerExit } from './runner-process.ts';
 import type { RunnerSupervisor } from './runner-supervisor.ts';
@@ -15,6 +15,8 @@ const STALL_MS = 50;
 
 export interface IsolatedProcessEvents {
   onDuration(spec: AttemptSpec, ms: number): void;
+  /** Reserves an unused process for the attempt. Returns false if it has had one already. */
+  requestFreshProcess(spec: AttemptSpec): boolean;
   onExit(): void;
 }
 
@@ -42,6 +44,7 @@ export class IsolatedProcess extends HandlerProcess {
   #headAborted: AttemptTimes['aborted'];
   /** Why the worker killed the process. */
   #killError: TaskError | undefined;
+  #isStuck = false;
 
   constructor(supervisor: RunnerSupervisor, events: IsolatedProcessEvents) {
     const ledger = new Ledger();
@@ -61,6 +64,10 @@ export class IsolatedProcess extends HandlerProcess {
 
   get isFull(): boolean {
     return this.#inbox.length >= INBOX_MAX;
+  }
+
+  get isUnused(): boolean {
+    return this.#sent === 0;
   }
 
   has(spec: AttemptSpec): boolean {
@@ -147,18 +154,35 @@ export class IsolatedProcess extends HandlerProcess {
     else host.finished(head.spec, toFailure(abortedWith));
   }
 
+  protected onStuck(error: TaskError): void {
+    if (this.#killError !== undefined) return;
+    this.#isStuck = true;
+    this.kill(this.#headAborted?.error ?? error);
+  }
+
   protected settleAfterExit(exit: RunnerExit): void {
     const { host, options } = this.supervisor;
     this.#readLedger();
     this.#ledger.close();
     this.#events.onExit();
     const startedAt = this.#inbox[0]?.startedAt;
-    const running = startedAt === undefined ? undefined : this.#inbox.shift()?.spec;
+    const running = startedAt === undefined ? undefined : this.#inbox.shift();
     host.returned(this.#inbox.splice(0).map(({ spec }) => spec));
     if (running === undefined || startedAt === undefined) return;
-    this.#events.onDuration(running, performance.now() - this.#headMs);
+    const { spec } = running;
     const error = this.#killError ?? exitError(exit, options.settings.memoryMaxMb);
-    host.finished(running, { ...toFailure(error), startedAt });
+    this.#events.onDuration(spec, performance.now() - this.#headMs);
+    // An earlier attempt in this process may have leaked the memory, or opened the connection whose callback threw.
+    const mayBeInnocent = this.#isStuck || (running.n > 1 && isOutOfMemory(exit));
+    const canRestart = spec.repeat === 'repeatable' && running.abortReason === undefined;
+    if (!(mayBeInnocent && canRestart && this.#events.requestFreshProcess(spec))) {
+      return host.finished(spec, { ...toFailure(error), startedAt });
+    }
+    options.logger.warn(
+      { event: 'attempt_restarted', taskId: spec.taskId, reason: error.message },
+      'an earlier task may have broken the runner process; restarting the attempt in a new one',
+    );
+    host.returned([spec]);
   }
 
   #onNewHead(): void {

@@ -85,7 +85,7 @@ export class RunnerProcess {
 
   flush(): void {
     if (this.#outgoing === '') return;
-    this.#pipe(DESCRIPTORS.orders)?.write(this.#outgoing);
+    this.#pipe(DESCRIPTORS.messages)?.write(this.#outgoing);
     this.#outgoing = '';
   }
 
@@ -114,7 +114,7 @@ export class RunnerProcess {
   /** Lets it end by itself, when what it runs has ended. */
   release(): void {
     this.flush();
-    this.#pipe(DESCRIPTORS.orders)?.end();
+    this.#pipe(DESCRIPTORS.messages)?.end();
   }
 
   /** Asks it to end, now: its lease is over. It pays no heed to signals, which are meant for the worker. */

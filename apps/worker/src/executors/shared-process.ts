@@ -88,6 +88,11 @@ export class SharedProcess extends HandlerProcess {
     this.supervisor.host.finished(spec, toAttemptResult(report));
   }
 
+  /** Counts as a crash, so that the attempts run again in smaller groups. */
+  protected onStuck(): void {
+    this.process.kill();
+  }
+
   /** Aborted and timed-out attempts fail with their own error. The rest are requeued without using up a retry. */
   protected settleAfterExit(exit: RunnerExit): void {
     const { host } = this.supervisor;

@@ -5,82 +5,88 @@ import type {
   HandlerReply,
   RunMessage,
   RunOptionsByHandler,
+  WaitState,
 } from '@reeve/execution/runtime';
-import type { TaskId } from '@reeve/tasks';
+import type { TaskError, TaskId } from '@reeve/tasks';
 
-/** What a worker says to a runner: one line of JSON each. */
+/** The messages from a worker to a runner, one line of JSON each. */
 export type ToRunner =
   | RunMessage
   | { readonly kind: 'abort'; readonly n: number; readonly reason: AbortReason }
   | HandlerReply;
 
-/** What a runner says to its worker: one line of JSON each. `at` is when the attempt started, `ms` how long it ran. */
+/** `tasks` and `memory`: the limit of that option was reached. `heap`: retained memory approaches the heap limit. */
+export type RecycleReason = 'tasks' | 'memory' | 'heap';
+
+/** The messages from a runner to its worker, one line of JSON each. */
 export type FromRunner =
   | { readonly kind: 'ready'; readonly handlers: readonly string[]; readonly runOptions?: RunOptionsByHandler }
-  /** It has run something that may have left it in a doubtful state: it is to be replaced, when it has time. */
-  | { readonly kind: 'retiring' }
-  /** An attempt waits for another task, or goes on. */
-  | { readonly kind: 'blocked' | 'resumed'; readonly n: number }
-  /** One of these handlers has kept all others from going on, for so long. */
-  | { readonly kind: 'event_loop_blocked'; readonly ms: number; readonly handlers: readonly string[] }
   | { readonly kind: 'unloadable'; readonly module: string; readonly message: string }
-  /** `pid` is the process group of a command; handlers run in the runner itself. */
+  /** The runner exits when its running attempts have finished. Without a reason, the cause is an uncaught error. */
+  | { readonly kind: 'retiring'; readonly reason?: RecycleReason | undefined }
+  /** `pid` is the process group of a command. */
   | { readonly kind: 'started'; readonly n: number; readonly at: number; readonly pid?: number }
-  | ResultReport
-  | HandlerMessage
-  /** It was revoked before it started, or came to a runner that is about to leave. */
+  /** The attempt was revoked before it started. */
   | { readonly kind: 'declined'; readonly n: number }
-  /** Something for the log that belongs to no result, such as an exception after the attempt had ended. */
-  | { readonly kind: 'uncaught'; readonly taskId?: TaskId; readonly message: string };
+  | { readonly kind: WaitState; readonly n: number }
+  | HandlerMessage
+  | ResultReport
+  /** One of these handlers blocked a shared process for `ms`. */
+  | { readonly kind: 'event_loop_blocked'; readonly ms: number; readonly handlers: readonly string[] }
+  /** An uncaught error that failed no attempt. `taskId` is the task in whose async context it occurred. */
+  | { readonly kind: 'uncaught'; readonly taskId?: TaskId; readonly message: string }
+  /** The running attempts may be waiting for a callback that threw this error. */
+  | { readonly kind: 'stuck'; readonly error: TaskError };
 
-const kinds: ReadonlySet<unknown> = new Set<FromRunner['kind']>([
-  'ready',
-  'retiring',
-  'blocked',
-  'resumed',
-  'event_loop_blocked',
-  'unloadable',
-  'started',
-  'succeeded',
-  'failed',
-  'save',
-  'ask',
-  'progress',
-  'output',
-  'declined',
-  'uncaught',
-]);
+/** `at` is the start of the attempt in epoch milliseconds, and `ms` its duration. */
+export type ResultReport = AttemptResult & { readonly n: number; readonly at: number; readonly ms: number };
 
-/** Reads one line of what a runner says; undefined when it is none of ours. */
+const REPORT_KINDS: Readonly<Record<FromRunner['kind'], true>> = {
+  ready: true,
+  unloadable: true,
+  retiring: true,
+  started: true,
+  declined: true,
+  blocked: true,
+  resumed: true,
+  save: true,
+  ask: true,
+  progress: true,
+  output: true,
+  succeeded: true,
+  failed: true,
+  event_loop_blocked: true,
+  uncaught: true,
+  stuck: true,
+};
+
+/** Returns undefined if the line is not a report. */
 export function parseReport(line: string): FromRunner | undefined {
   try {
-    const report = JSON.parse(line) as Partial<FromRunner> | null;
-    return kinds.has(report?.kind) ? (report as FromRunner) : undefined;
+    const report = JSON.parse(line) as FromRunner;
+    return REPORT_KINDS[report.kind] === true ? report : undefined;
   } catch {
     return undefined;
   }
 }
-
-/** `at` is the start of the attempt in epoch milliseconds, and `ms` its duration. */
-export type ResultReport = AttemptResult & { readonly n: number; readonly at: number; readonly ms: number };
 
 export function toAttemptResult(report: ResultReport): AttemptResult {
   if (report.kind === 'succeeded') return { kind: 'succeeded', result: report.result, startedAt: report.at };
   return { kind: 'failed', error: report.error, retry: report.retry, startedAt: report.at };
 }
 
-/** What a runner is started with: its one argument, as JSON. */
+/** A runner's only command-line argument, as JSON. `WorkerOptions` describes the limits. */
 export interface RunnerSettings {
-  /** Absolute paths of handler modules; none for the runner of commands. */
+  /** Absolute paths of the handler modules. */
   readonly modules: readonly string[];
-  /** Runs all attempts at the same time, rather than one after the other. */
+  /** Whether attempts run concurrently. */
   readonly isShared?: boolean;
   readonly resultBytesMax: number;
-  /** Milliseconds between asking an attempt to stop and making it. */
   readonly graceMs: number;
-  /** The heap limit of a handler process, in MiB. */
   readonly memoryMaxMb?: number | undefined;
+  readonly recycleTasks?: number | undefined;
+  readonly recycleMemoryMb?: number | undefined;
 }
 
-/** The file descriptors that a runner finds open. */
-export const DESCRIPTORS = { orders: 3, reports: 4, lease: 5, ledger: 6 } as const;
+/** The file descriptors that a runner inherits. */
+export const DESCRIPTORS = { messages: 3, reports: 4, lease: 5, ledger: 6 } as const;

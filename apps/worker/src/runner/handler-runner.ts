@@ -11,9 +11,11 @@ import {
   trackCurrentAttempt,
 } from '@reeve/execution/runtime';
 import type { Handler } from '@reeve/sdk/handlers';
-import type { RunnerSettings, ToRunner } from '../protocol/messages.ts';
+import type { RecycleReason, RunnerSettings, ToRunner } from '../protocol/messages.ts';
+import { RecyclePolicy } from './recycle-policy.ts';
 import type { Reporter } from './reporter.ts';
 import type { StopSignals } from './stop-signals.ts';
+import { UncaughtErrors } from './uncaught-errors.ts';
 
 export interface HandlerRunnerOptions {
   readonly handlers: ReadonlyMap<string, Handler>;
@@ -30,11 +32,19 @@ export abstract class HandlerRunner {
   /** The attempt whose handler started the code that is running now. That attempt may have finished. */
   protected readonly context = new AsyncLocalStorage<RunningAttempt>();
   protected readonly running = new Map<number, RunningAttempt>();
+  readonly #recycling: RecyclePolicy;
+  readonly #uncaught: UncaughtErrors;
   /** The process exits as soon as no attempt is running. */
   #isRetiring = false;
 
   constructor(options: HandlerRunnerOptions) {
     this.options = options;
+    this.#recycling = new RecyclePolicy(options.settings);
+    this.#uncaught = new UncaughtErrors({
+      running: () => this.running.values(),
+      onUnattributed: (context, { stack, message }) => this.logUncaught(context, stack ?? message),
+      onStuck: (error) => options.reporter.report({ kind: 'stuck', error }),
+    });
     trackCurrentAttempt(this.context, (kind, { message: { n } }) => options.reporter.report({ kind, n }));
   }
 
@@ -62,13 +72,8 @@ export abstract class HandlerRunner {
 
   /** Fails the attempt that caused an uncaught error, and retires the process, whose state is unknown from here on. */
   onUncaught(thrown: unknown, origin: NodeJS.UncaughtExceptionOrigin): void {
-    const owner = this.context.getStore();
-    const failure = toHandlerFailure(
-      thrown,
-      origin === 'uncaughtException' ? 'Uncaught exception: ' : 'Unhandled rejection: ',
-    );
-    if (owner !== undefined && !owner.ended) owner.end(failure);
-    else this.logUncaught(owner, failure.error.stack ?? failure.error.message);
+    const prefix = origin === 'uncaughtException' ? 'Uncaught exception: ' : 'Unhandled rejection: ';
+    this.#uncaught.handle(this.context.getStore(), toHandlerFailure(thrown, prefix));
     this.retire();
     this.#exitIfDrained();
   }
@@ -94,11 +99,13 @@ export abstract class HandlerRunner {
     if (encoded.kind === 'json') reporter.succeeded(head, encoded.json);
     else reporter.report({ ...head, ...encoded });
     this.running.delete(head.n);
+    const reason = this.#isRetiring ? undefined : this.#recycling.afterAttempt();
+    if (reason !== undefined) this.retire(reason);
     this.#exitIfDrained();
   }
 
-  protected retire(): void {
-    if (!this.#isRetiring) this.options.reporter.report({ kind: 'retiring' });
+  protected retire(reason?: RecycleReason): void {
+    if (!this.#isRetiring) this.options.reporter.report({ kind: 'retiring', reason });
     this.#isRetiring = true;
   }
 

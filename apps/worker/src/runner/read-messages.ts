@@ -5,7 +5,7 @@ import { DESCRIPTORS, type ToRunner } from '../protocol/messages.ts';
 /** Reads what the worker says until it closes its end, or dies. */
 export function readMessages(receive: (message: ToRunner) => void, onGone: () => void): void {
   const lines = new LineSplitter((line) => receive(JSON.parse(line) as ToRunner));
-  const socket = new Socket({ fd: DESCRIPTORS.orders, readable: true, writable: false });
+  const socket = new Socket({ fd: DESCRIPTORS.messages, readable: true, writable: false });
   socket.setEncoding('utf8').on('data', (text: string) => lines.push(text));
   socket.on('error', () => {});
   socket.on('close', onGone);

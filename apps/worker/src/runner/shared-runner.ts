@@ -1,5 +1,6 @@
 import { type AttemptResult, handlerNames, type RunMessage, StallWatch } from '@reeve/execution/runtime';
 import { HandlerRunner, InterceptedExit, processExitFailure } from './handler-runner.ts';
+import { isInIoCallback } from './uncaught-errors.ts';
 
 /** Starts each attempt on arrival, so that I/O-bound handlers overlap. */
 export class SharedRunner extends HandlerRunner {
@@ -11,7 +12,8 @@ export class SharedRunner extends HandlerRunner {
   onProcessExit(exitCode: number): never {
     const caller = this.currentAttempt;
     if (caller === undefined) return this.exit(exitCode);
-    caller.end(processExitFailure(exitCode));
+    // In the callback of a shared connection the context names the wrong attempt, so the throw below decides.
+    if (this.running.size === 1 || !isInIoCallback()) caller.end(processExitFailure(exitCode));
     throw new InterceptedExit(`process.exit(${exitCode}) was called`);
   }
 

@@ -90,6 +90,13 @@ export interface WorkerOptions {
    * tasks that ask for memory.
    */
   readonly memoryMaxMb?: number;
+  /** Number of attempts after which a handler process is replaced. Default: 1,000,000. */
+  readonly recycleTasks?: number;
+  /**
+   * Resident memory in MiB above which a handler process is replaced after its current attempts. Regardless of this option, a
+   * process is replaced once it has leaked about half of its free heap.
+   */
+  readonly recycleMemoryMb?: number;
   /** The user as whom tasks run; that of the worker unless given. Only root can choose another one. */
   readonly runAs?: RunnerUser;
   /** Milliseconds between asking an attempt to stop (time-out, cancel) and ending its process. 2 s. */
@@ -115,11 +122,11 @@ export interface WorkerOptions {
   readonly setLogLevel?: (level: WorkerLiveSettings['logLevel']) => void;
 }
 
-/** The options of a worker, complete and checked. */
-export type WorkerSettings = Required<
-  Omit<WorkerOptions, 'memoryMaxMb' | 'tls' | 'runAs' | 'concurrency' | 'onOutput' | 'watch' | 'taskLogs' | 'check'>
-> &
-  Pick<WorkerOptions, 'tls' | 'runAs' | 'onOutput' | 'watch' | 'taskLogs' | 'check'> & {
+type WithoutDefault = 'tls' | 'runAs' | 'onOutput' | 'watch' | 'taskLogs' | 'check' | 'recycleMemoryMb';
+
+/** Validated worker options with the defaults filled in. */
+export type WorkerSettings = Required<Omit<WorkerOptions, WithoutDefault | 'memoryMaxMb' | 'concurrency'>> &
+  Pick<WorkerOptions, WithoutDefault> & {
     readonly memoryMaxMb: number | undefined;
     /** Whether attempts of handlers share processes. */
     readonly processes: 'own' | 'shared';
@@ -169,6 +176,7 @@ export function completeSettings({
     graceMs: 2_000,
     drainMs: 30_000,
     once: 'stopped' as const,
+    recycleTasks: 1_000_000,
     resultBytesMax: 256 * 1024,
     logger: silent,
     onRegistered: () => {},
@@ -184,7 +192,16 @@ export function completeSettings({
 }
 
 function check(settings: WorkerSettings): void {
-  const wholes = ['slots', 'sessionTimeoutMs', 'graceMs', 'drainMs', 'resultBytesMax', 'memoryMaxMb'] as const;
+  const wholes = [
+    'slots',
+    'sessionTimeoutMs',
+    'graceMs',
+    'drainMs',
+    'resultBytesMax',
+    'memoryMaxMb',
+    'recycleTasks',
+    'recycleMemoryMb',
+  ] as const;
   for (const option of wholes) {
     const value = settings[option];
     if (value === undefined || (Number.isSafeInteger(value) && value > 0)) continue;

@@ -1,0 +1,86 @@
+import { executionAsyncResource } from 'node:async_hooks';
+import { setTimeout } from '@reeve/base/timers';
+import type { Failure, RunningAttempt } from '@reeve/execution/runtime';
+import type { TaskError } from '@reeve/tasks';
+import { collectGarbage } from './collect-garbage.ts';
+
+/*
+ * Finds the attempt that an uncaught error belongs to. The async context of the error is not enough: the callbacks of a
+ * connection run in the context of the attempt that opened it, even when they belong to a later attempt that reuses it.
+ * In order:
+ *
+ * 1. If no other attempt is running, the context is right.
+ * 2. The throw usually destroys the only callback that could settle the victim's promise. A garbage collection proves
+ *    that, and the victim fails.
+ * 3. Otherwise an error from a timer or a promise belongs to its context.
+ * 4. An error from an I/O callback may belong to any attempt. Attempts that do not finish soon are reported as stuck, and
+ *    the worker runs them again in processes of their own.
+ */
+
+const STUCK_AFTER_MS = 5_000;
+/** The async resources of timers, promises and `process.nextTick`. */
+const NON_IO_RESOURCES: ReadonlySet<string | undefined> = new Set(['Timeout', 'Immediate', 'Promise', 'Object']);
+
+export interface UncaughtErrorsOptions {
+  readonly running: () => Iterable<RunningAttempt>;
+  /** Called for an error that fails no attempt. */
+  readonly onUnattributed: (context: RunningAttempt | undefined, error: TaskError) => void;
+  readonly onStuck: (error: TaskError) => void;
+}
+
+interface Incident {
+  readonly context: RunningAttempt | undefined;
+  readonly failure: Failure;
+  readonly isFromIo: boolean;
+}
+
+export class UncaughtErrors {
+  readonly #options: UncaughtErrorsOptions;
+  readonly #incidents: Incident[] = [];
+  #stuckTimer: NodeJS.Timeout | undefined;
+
+  constructor(options: UncaughtErrorsOptions) {
+    this.#options = options;
+  }
+
+  /** Must be called from the `uncaughtException` listener itself, where the async resource of the error is current. */
+  handle(context: RunningAttempt | undefined, failure: Failure): void {
+    const incident = { context, failure, isFromIo: isInIoCallback() };
+    if (this.#unfinished().every((attempt) => attempt === context)) return this.#blameContext(incident);
+    // Deferred, because the thrown value keeps the callback reachable until the listener has returned.
+    if (this.#incidents.push(incident) === 1) setImmediate(() => this.#investigate(this.#incidents.splice(0)));
+  }
+
+  #investigate(incidents: readonly Incident[]): void {
+    collectGarbage();
+    const victims = this.#unfinished().filter((attempt) => attempt.isUnreachable);
+    // With more victims than errors, some are bystanders, and it is unknown which.
+    const isAmbiguous = victims.length > incidents.length;
+    for (const incident of incidents) {
+      const candidates = isAmbiguous ? [] : victims.filter((attempt) => !attempt.ended);
+      const victim = candidates.find((attempt) => attempt === incident.context) ?? candidates[0];
+      if (victim !== undefined) victim.end(incident.failure);
+      else if (incident.isFromIo || isAmbiguous) this.#suspectAll(incident);
+      else this.#blameContext(incident);
+    }
+  }
+
+  #blameContext({ context, failure }: Incident): void {
+    if (context !== undefined && !context.ended) context.end(failure);
+    else this.#options.onUnattributed(context, failure.error);
+  }
+
+  #suspectAll({ context, failure }: Incident): void {
+    this.#options.onUnattributed(context, failure.error);
+    this.#stuckTimer ??= setTimeout(() => this.#options.onStuck(failure.error), STUCK_AFTER_MS);
+  }
+
+  #unfinished(): readonly RunningAttempt[] {
+    return [...this.#options.running()].filter((attempt) => !attempt.ended);
+  }
+}
+
+/** Whether the running code was called by a socket, pipe or other handle that several attempts may share. */
+export function isInIoCallback(): boolean {
+  return !NON_IO_RESOURCES.has(executionAsyncResource().constructor?.name);
+}

@@ -171,6 +171,17 @@ describe('a task', () => {
     ]);
   });
 
+  test('shows the code and the causes of a thrown error', () => {
+    const cause = { name: 'Error', code: 'ECONNREFUSED', message: 'refused', cause: { message: 'no route' } };
+    const error = { code: 'handler_failed', message: 'sync failed', errorCode: 'E_SYNC', cause };
+    const status = { ...report.status, error } as NonNullable<TaskReport['status']>;
+    expect(
+      formatReport({ ...report, status }, output, now)
+        .split('\n')
+        .slice(-3),
+    ).toEqual(['error code  E_SYNC', 'caused by   Error: refused (ECONNREFUSED)', '              no route']);
+  });
+
   test('says on which machine and with which release it ran, also when these are gone', () => {
     const place = { workerId: 'images-2', host: 'h7', release: '4f2a' };
     const past = { attempt: 1, workerId: 'h8-1', host: 'h8', endedAt: now - 60_000, code: 'worker_lost' };

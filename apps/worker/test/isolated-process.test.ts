@@ -34,7 +34,7 @@ async function startSlot() {
   const settings = { modules: [fixture('handlers.mjs')], resultBytesMax: 1_000, graceMs: 200 };
   const executor = { hasProcess: true, startProcess() {} };
   const supervisor = new RunnerSupervisor({ settings, logger: silent, runners: build }, host, () => executor);
-  const slot = new IsolatedProcess(supervisor, { onDuration() {}, onExit() {} });
+  const slot = new IsolatedProcess(supervisor, { onDuration() {}, onExit() {}, requestFreshProcess: () => false });
   atTestEnd(() => supervisor.stop());
   await ready.promise;
   return { slot, ends, returned };

@@ -95,7 +95,7 @@ describe('reeve up', () => {
 
   test('says so when a command wrote more than is kept', async () => {
     const { stdout, stderr } = await ask('submit', '--wait', '--', 'seq', '5000');
-    expect(stdout).toMatch(/^…[\s\S]*\n5000\n$/);
+    expect(stdout).toMatch(/^[\d\n]{8000,}\n5000\n$/);
     expect(stderr).toMatch(/^Only the last 8 KiB of standard output are stored/);
   });
 

@@ -22,6 +22,9 @@ export function keptLog({ status, retry }: Pick<TaskReport, 'status' | 'retry'>)
 /** A command's output is stored in its result or its error. */
 function outputOf(left: unknown): string | undefined {
   if (typeof left !== 'object' || left === null || !('stdout' in left || 'stderr' in left)) return undefined;
-  const { stdout, stderr } = left as { readonly stdout?: unknown; readonly stderr?: unknown };
-  return [stdout, stderr].filter((text) => typeof text === 'string' && text !== '').join('');
+  const { stdout, stderr, stdoutTruncated, stderrTruncated } = left as Readonly<Record<string, unknown>>;
+  // In a log, an ellipsis shows the reader where output is missing.
+  const show = (text: unknown, isTruncated: unknown) =>
+    typeof text === 'string' ? `${isTruncated === true ? '…' : ''}${text}` : '';
+  return show(stdout, stdoutTruncated) + show(stderr, stderrTruncated);
 }

@@ -38,6 +38,8 @@ interface RawWorker extends RawMetrics, RawTaskLogs {
   readonly label?: Pairs;
   readonly sessionTimeout?: number;
   readonly memory?: number;
+  readonly recycleTasks?: number;
+  readonly recycleMemory?: number;
   readonly runAs?: RunnerUser;
   readonly nice?: number;
   readonly grace?: number;
@@ -96,6 +98,16 @@ export function addWorker(program: Command, act: Act): void {
       '--memory <amount>',
       'Memory per task, such as 2G; sets the heap limit of each handler process',
       memoryWithin({ min: 16, max: MEMORY_MB_MAX }),
+    )
+    .option(
+      '--recycle-tasks <number>',
+      'Replace a handler process after this many tasks (default: 1000000)',
+      wholeNumber({ min: 1, max: Number.MAX_SAFE_INTEGER }),
+    )
+    .option(
+      '--recycle-memory <amount>',
+      'Replace a handler process whose resident memory exceeds this, such as 500M (default: only when it has leaked half of its heap)',
+      memoryWithin({ min: 64, max: MEMORY_MB_MAX }),
     )
     .option('--run-as <user>', 'User that tasks run as; requires root', runnerUser)
     .option(
@@ -214,6 +226,8 @@ async function toWorkerOptions(
     ...(raw.sessionTimeout === undefined ? {} : { sessionTimeoutMs: raw.sessionTimeout }),
     ...(raw.memory === undefined ? {} : { memoryMaxMb: raw.memory }),
     ...(raw.runAs === undefined ? {} : { runAs: raw.runAs }),
+    ...(raw.recycleTasks === undefined ? {} : { recycleTasks: raw.recycleTasks }),
+    ...(raw.recycleMemory === undefined ? {} : { recycleMemoryMb: raw.recycleMemory }),
     ...(raw.grace === undefined ? {} : { graceMs: Math.max(1, raw.grace) }),
     drainMs: Math.max(1, raw.drain ?? DRAIN_MS),
     once: raw.finishOnce === true ? 'finished' : 'stopped',

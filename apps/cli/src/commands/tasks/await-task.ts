@@ -7,7 +7,7 @@ import { barStream, showTaskProgress } from '../../output/progress.ts';
 import { explainEarlyExit } from './early-exit.ts';
 import { explainWaiting } from './explain-waiting.ts';
 
-/** A worker keeps so much of what a command writes, and puts `…` before it where there was more. */
+/** The size of the tail that a worker stores of a command's output. */
 const KEPT_BYTES = 8 * 1024;
 
 /** A task and the options for waiting on it. */
@@ -52,22 +52,28 @@ async function printResult(output: Output, { result, error }: TaskStatus): Promi
     if (result !== undefined && result !== null) await output.line(JSON.stringify(result, undefined, 2));
     return;
   }
-  const { stdout = '', stderr = '' } = error ?? (result as CommandOutput);
+  const { stdout = '', stderr = '', stdoutTruncated, stderrTruncated } = error ?? (result as CommandOutput);
   await output.bytes(Buffer.from(stdout));
   output.errorBytes(Buffer.from(stderr));
-  const cut = [isCut(stdout) ? 'output' : [], isCut(stderr) ? 'error' : []].flat();
+  const cut = [
+    (stdoutTruncated ?? isMarkedAsCut(stdout)) ? 'output' : [],
+    (stderrTruncated ?? isMarkedAsCut(stderr)) ? 'error' : [],
+  ].flat();
   if (cut.length === 0) return;
   const what = cut.map((stream) => `standard ${stream}`).join(' and ');
   output.note(`Only the last ${KEPT_BYTES / 1024} KiB of ${what} are stored. Write larger output to a file.`);
 }
 
-function isCut(text: string): boolean {
+/** Workers of version 1.0 mark truncation only with a leading ellipsis. */
+function isMarkedAsCut(text: string): boolean {
   return text.startsWith('…') && Buffer.byteLength(text) >= KEPT_BYTES;
 }
 
 interface CommandOutput {
   readonly stdout?: string;
   readonly stderr?: string;
+  readonly stdoutTruncated?: true;
+  readonly stderrTruncated?: true;
 }
 
 function isCommandOutput(result: unknown): result is CommandOutput {

@@ -1,5 +1,6 @@
 import type { TaskReport } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
+import { describeCauses } from '@reeve/tasks/task-error';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
@@ -19,6 +20,7 @@ export async function getTask(context: Context, id: string): Promise<ExitCode | 
 /** Formats the details of a task. */
 export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, now: number): string {
   const { spec, state, status } = task;
+  const error = status === undefined ? task.retry?.lastError : status.error;
   const note = describeState(task);
   const painted = paintState(state, output.colors)(state);
   const details: readonly Detail[] = [
@@ -43,8 +45,10 @@ export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, n
     ['finished', status === undefined ? undefined : formatTime(status.finishedAt, now)],
     ['worker', status?.workerId === undefined ? undefined : formatWorker(status)],
     ['result', status?.result === undefined ? undefined : JSON.stringify(status.result, undefined, 2)],
-    ['stdout', status?.error?.stdout || undefined],
-    ['stderr', status?.error?.stderr || undefined],
+    ['error code', error?.errorCode],
+    ['caused by', (error && describeCauses(error).join('\n')) || undefined],
+    [status?.error?.stdoutTruncated ? 'stdout (tail)' : 'stdout', status?.error?.stdout || undefined],
+    [status?.error?.stderrTruncated ? 'stderr (tail)' : 'stderr', status?.error?.stderr || undefined],
     ['stack', status?.error?.stack],
   ];
   return renderDetails(details, output);

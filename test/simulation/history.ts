@@ -15,8 +15,6 @@ export interface Moment {
 
 export interface Commit extends Moment {
   readonly zxid: number;
-  /** When the leader timestamped the transaction, which is before it commits. */
-  readonly stampedMs: number;
   readonly session: string;
   readonly changes: readonly Change[];
   /** True when the transaction ends its session, which deletes the session's ephemeral znodes. */

@@ -52,7 +52,7 @@ export const PROFILES = {
   'slow-primary': {
     durationMs: 2_500,
     streams: [
-      { everyMs: 80, weights: { ...RERUNS, move: 3, 'start-early': 1 } },
+      { everyMs: 40, weights: { ...RERUNS, cancel: 4, move: 3, 'start-early': 1 } },
       { everyMs: 250, weights: { slow: 4, 'lose-reply': 1, reset: 1 }, on: /^primary/ },
       { everyMs: 1_500, weights: { stop: 1, kill: 1 }, on: /^w/ },
     ],

@@ -3,7 +3,6 @@ import type { CommittedTxn } from '@reeve/simulator';
 import type { Span } from '@reeve/wire';
 import { Ledger } from './checkers/ledger.ts';
 import type { Change, History, Moment, Violation } from './history.ts';
-import { EPOCH_MS } from './runtime/process.ts';
 
 /** The folders of one run: 1,800 creates that no checker reads. */
 const BUCKET_FOLDER = /^\/reeve\/\w+\/[0-9a-f]{2}$/;
@@ -41,7 +40,7 @@ export class Recorder {
     this.violations.push(violation);
   }
 
-  commit({ zxid, payload, logged: { txn, session, timeMs } }: CommittedTxn): void {
+  commit({ zxid, payload, logged: { txn, session } }: CommittedTxn): void {
     this.#hash.update(payload);
     const changes: Change[] = [];
     for (const part of txn.kind === 'multi' ? txn.parts : [txn]) {
@@ -51,7 +50,6 @@ export class Recorder {
     const commit = {
       ...this.now(),
       zxid,
-      stampedMs: timeMs - EPOCH_MS,
       session,
       changes,
       closesSession: txn.kind === 'close_session',

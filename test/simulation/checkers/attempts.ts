@@ -3,6 +3,8 @@ import type { Run, Task } from './ledger.ts';
 
 /** After this many lost workers a repeatable task may end as `lost`. */
 const WORKERS_LOST_MAX = 5;
+/** A delay counts from the submitter's clock if the submission reaches the coordinators within this time. */
+const DELAY_TOLERANCE_MS = 1_000;
 
 /** The run that was open when the attempt with this fence was assigned. */
 export function findRun({ runs }: Task, fence: number): Run | undefined {
@@ -57,9 +59,8 @@ function* checkRun({ spec }: Task, run: Run, attempts: readonly Attempt[]): Gene
   }
   const delayMs = (spec.notBefore ?? 0) - (spec.submittedAt ?? 0);
   const [first] = attempts;
-  // Clocks have a resolution of 1 ms, and the coordinator takes its timestamp before the commit.
-  if (!run.isRetry && first !== undefined && first.start.atMs < run.start.stampedMs + delayMs - 2) {
-    yield ['delay', `started ${Math.round(first.start.atMs - run.start.stampedMs)} ms into a delay of ${delayMs} ms`];
+  if (!run.isRetry && first !== undefined && first.start.atMs < run.start.atMs + delayMs - DELAY_TOLERANCE_MS) {
+    yield ['delay', `started ${Math.round(first.start.atMs - run.start.atMs)} ms into a delay of ${delayMs} ms`];
   }
   yield* checkCheckpoints(attempts);
 }

@@ -210,7 +210,7 @@ const SCENARIOS: readonly [rule: string, mistake: string, Scenario][] = [
     'delay',
     'a start before the delay is over',
     (h, { bug }) => {
-      h.submit('a', { submittedAt: 100, notBefore: bug ? 600 : 101 });
+      h.submit('a', { submittedAt: 100, notBefore: bug ? 2_100 : 101 });
       h.succeed('a');
     },
   ],

@@ -28,7 +28,7 @@ export class HistoryBuilder {
   /** Returns the zxid. Each entry of the history takes a millisecond. */
   commit(session: string, ...changes: Change[]): number {
     const now = this.#now();
-    this.#ledger.apply({ ...now, zxid: now.position, stampedMs: now.atMs, session, changes, closesSession: false });
+    this.#ledger.apply({ ...now, zxid: now.position, session, changes, closesSession: false });
     return now.position;
   }
 

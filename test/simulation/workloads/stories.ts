@@ -17,7 +17,7 @@ const randomName = () => newTaskId().slice(-8);
 
 /** What clients do. A story reacts at once to what it sees, because the races lie in the first milliseconds after a change. */
 export const STORIES = {
-  plain: story({ ms: [...TASK_MS, 3_000], once: FLAG, delayMs: [0, 0, 500] }, async (client, { ms, once, delayMs }) =>
+  plain: story({ ms: [...TASK_MS, 3_000], once: FLAG, delayMs: [0, 0, 2_000] }, async (client, { ms, once, delayMs }) =>
     client.finished(await client.submit({ ms }, { ...repeat(once), delayMs })),
   ),
 
@@ -46,8 +46,13 @@ export const STORIES = {
     },
   ),
 
+  /** A task that hangs until its timeout, twice. */
+  timeout: story({ timeoutMs: [50, 400] }, async (client, { timeoutMs }) =>
+    client.finished(await client.submit({ hangs: true }, { timeoutMs, retries: 1, backoffMs: 1 })),
+  ),
+
   'retry-on-finish': story(
-    { ms: TASK_MS, once: FLAG, failures: FLAG, saves: FLAG, waitMs: [0, 0, 1, 3] },
+    { ms: TASK_MS, once: FLAG, failures: FLAG, saves: FLAG, waitMs: [0, 0, 3, 30, 150] },
     async (client, { ms, once, failures, saves, waitMs }) => {
       const task = await client.submit({ ms, failures, saves: saves === 1 }, repeat(once));
       for (let round = 0; round < 2; round += 1) {

@@ -81,7 +81,7 @@ describe('names of the running Reeve', () => {
 
 /** The line of the manual that installs the completion for a shell. */
 function installing(shell: string): string {
-  const manual = readFileSync(new URL('../../../docs/reference/cli.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../../docs/reference/configuration.md', import.meta.url), 'utf8');
   return new RegExp(`^(echo .*) # ${shell}$`, 'm').exec(manual)?.[1] ?? '';
 }
 

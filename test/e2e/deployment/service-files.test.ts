@@ -9,7 +9,7 @@ const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const directory = join(repository, 'deploy/systemd');
 const units = readdirSync(directory).filter((name) => name.endsWith('.service'));
 
-/** Where docs/operations/upgrading.md has the command installed. */
+/** Where docs/operations/deployment.md has the command installed. */
 const COMMAND = '/opt/reeve/current/node_modules/.bin/reeve';
 
 const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;

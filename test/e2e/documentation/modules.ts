@@ -1,14 +1,15 @@
-import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const REPOSITORY = fileURLToPath(new URL('../../..', import.meta.url));
-const OF_TESTS = join(REPOSITORY, 'test/node_modules');
+const TEST_MODULES = join(REPOSITORY, 'test/node_modules');
 
-/** Gives a directory what the examples import: the package `reeve` as it was built last, and the workspace's own. */
+/** Makes a directory an ES module project with the built `reeve` package and the tests' dependencies installed. */
 export function linkModules(directory: string): void {
   const modules = join(directory, 'node_modules');
+  writeFileSync(join(directory, 'package.json'), '{"type":"module"}');
   mkdirSync(modules);
-  for (const name of readdirSync(OF_TESTS)) symlinkSync(join(OF_TESTS, name), join(modules, name));
+  for (const name of readdirSync(TEST_MODULES)) symlinkSync(join(TEST_MODULES, name), join(modules, name));
   symlinkSync(REPOSITORY, join(modules, 'reeve'));
 }

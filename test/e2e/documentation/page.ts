@@ -1,16 +1,16 @@
-/** Something in a page that is to be run, and what it must print. */
+/** A code block of a page, with its documented output. */
 export interface Example {
-  /** Page, heading and, where one heading has several, its number. */
+  /** The page and heading, numbered if the heading has several examples. */
   readonly title: string;
   readonly language: RunLanguage;
   readonly source: string;
-  /** What the reader is told that it prints: `…` stands for any text in a line. Undefined where nothing is told. */
+  /** The `text` block that follows, if any. `…` matches any text within a line. */
   readonly output: string | undefined;
-  /** The files that the page has shown until then, by their names: fences such as `yaml schedules.yaml`. */
+  /** The files that the page has defined so far, with fences such as `yaml schedules.yaml`. */
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** `ts`: a module that ends by itself; `sh`: a script for bash. */
+/** A TypeScript module, or a bash script. */
 type RunLanguage = 'ts' | 'sh';
 
 interface Fence {
@@ -20,27 +20,33 @@ interface Fence {
   readonly content: string;
 }
 
-/** The examples of a page in Markdown: each fence `ts` or `sh`, with the fence `text` that comes next. */
+/** Extracts each `ts` and `sh` block that does not define a file. */
 export function examplesIn(page: string, markdown: string): readonly Example[] {
   const fences = fencesIn(markdown);
   const examples: Example[] = [];
   const files: Record<string, string> = {};
   for (const [at, { heading, language, file, content: source }] of fences.entries()) {
     if (file !== undefined) files[file] = source;
-    if (language !== 'ts' && language !== 'sh') continue;
+    if (file !== undefined || (language !== 'ts' && language !== 'sh')) continue;
     const next = fences[at + 1];
     const output = next?.language === 'text' ? next.content : undefined;
-    examples.push({ title: titleOf(examples, `${page}: ${heading}`), language, source, output, files: { ...files } });
+    examples.push({
+      title: uniqueTitle(examples, `${page}: ${heading}`),
+      language,
+      source,
+      output,
+      files: { ...files },
+    });
   }
   return examples;
 }
 
-function titleOf(earlier: readonly Example[], wanted: string): string {
+function uniqueTitle(earlier: readonly Example[], wanted: string): string {
   const same = earlier.filter(({ title }) => title === wanted || title.startsWith(`${wanted} (`)).length;
   return same === 0 ? wanted : `${wanted} (${same + 1})`;
 }
 
-/** CommonMark's fences, as far as our pages use them: of backticks, indented or not. */
+/** Parses the subset of CommonMark fences that the manual uses: backticks, optionally indented. */
 function fencesIn(markdown: string): readonly Fence[] {
   const fences: Fence[] = [];
   let heading = 'the beginning';

@@ -5,28 +5,29 @@ import { transform } from '@swc/core';
 import { linkModules } from './modules.ts';
 import type { Example } from './page.ts';
 
-/** How long an example may take, milliseconds, on a machine with much to do. */
+/** Deadline for one example, generous enough for a loaded machine. */
 const EXAMPLE_MS_MAX = 60_000;
 
-/** How an example ended, and what a reader sees of it: both outputs, as on a terminal. */
-export interface Ran {
+/** An example's exit code, and its standard output and error interleaved. */
+export interface ExampleResult {
   readonly code: number | null;
   readonly printed: string;
 }
 
 /**
- * Runs an example to its end in a directory with its files alone, against the coordinator at `address`.
+ * Runs an example in a fresh project with its page's files, against the coordinator at `address`.
  *
- * @param variables what the reader has set before, in the same terminal
+ * @param variables environment variables that earlier steps of the page set
  */
 export async function runExample(
   example: Example,
   address: string,
   variables: Readonly<Record<string, string>> = {},
-): Promise<Ran> {
+): Promise<ExampleResult> {
   const cwd = temporaryDirectory();
+  linkModules(cwd);
   for (const [name, content] of Object.entries(example.files)) writeFileSync(join(cwd, name), content);
-  const { signal, printed, code } = await run(await argvOf(example), cwd, {
+  const { signal, printed, code } = await run(await prepare(example, cwd), cwd, {
     ...variables,
     REEVE_CONNECT: address,
     TZ: 'UTC',
@@ -34,18 +35,16 @@ export async function runExample(
     NO_COLOR: '1',
     PATH: pathWithReeve(),
   });
-  const late = signal === 'SIGKILL' ? `(killed after ${EXAMPLE_MS_MAX} ms: an example ends by itself)\n` : '';
+  const late = signal === 'SIGKILL' ? `(killed after ${EXAMPLE_MS_MAX} ms)\n` : '';
   return { code, printed: printed + late };
 }
 
-async function argvOf({ language, source }: Example): Promise<readonly string[]> {
-  const directory = temporaryDirectory();
+async function prepare({ language, source }: Example, directory: string): Promise<readonly string[]> {
   if (language === 'sh') {
     writeFileSync(join(directory, 'example.sh'), source);
     return ['bash', join(directory, 'example.sh')];
   }
-  linkModules(directory);
-  const { code } = await transform(source, {
+  const { code } = await transform(withConnection(source), {
     filename: 'example.ts',
     jsc: { target: 'es2023', parser: { syntax: 'typescript' } },
     module: { type: 'es6' },
@@ -54,15 +53,21 @@ async function argvOf({ language, source }: Example): Promise<readonly string[]>
   return [process.execPath, join(directory, 'example.mjs')];
 }
 
+/** Snippets without imports use the `reeve` connection that the manual's introduction defines. */
+function withConnection(source: string): string {
+  if (source.startsWith('import ')) return source;
+  return `import { connect } from 'reeve';\nconst reeve = await connect();\n${source}await reeve.close();\n`;
+}
+
 async function run(argv: readonly string[], cwd: string, env: Readonly<Record<string, string>>) {
   const child = new TestProcess(['bash', '-c', 'exec "$@" 2>&1', 'bash', ...argv], { cwd, env });
   const late = setTimeout(() => child.kill('SIGKILL'), EXAMPLE_MS_MAX);
   const { code, signal } = await child.exited;
   clearTimeout(late);
-  return { code, signal, printed: asOnPaper(child.stdout) };
+  return { code, signal, printed: normalise(child.stdout) };
 }
 
-/** Blanks at the end of a line cannot be seen, and every line of a page has an end. */
-function asOnPaper(printed: string): string {
+/** Strips trailing spaces and adds a final newline, as in a code block. */
+function normalise(printed: string): string {
   return printed.replace(/[ \t]+$/gm, '').replace(/[^\n]$/, '$&\n');
 }

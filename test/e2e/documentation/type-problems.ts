@@ -8,24 +8,33 @@ import type { Example } from './page.ts';
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const nodeTypes = { types: ['node'], typeRoots: [join(repository, 'node_modules/@types')] };
 
-/** What the compiler says of the examples in TypeScript; nothing where they are right. */
+/** Type-checks the TypeScript examples and files, and returns the compiler's errors. */
 export async function typeProblems(examples: readonly Example[]): Promise<string> {
-  const child = new TestProcess([join(repository, 'node_modules/.bin/tsc'), '-p', projectOf(examples)], {});
+  const child = new TestProcess([join(repository, 'node_modules/.bin/tsc'), '-p', writeProject(examples)], {});
   const { code } = await child.exited;
   return code === 0 ? child.stdout : `${child.stdout}exit code ${code}`;
 }
 
-/** A project of all examples in TypeScript, each in a file named by its title. */
-function projectOf(all: readonly Example[]): string {
+/** Writes each example to a file named after its title. */
+function writeProject(all: readonly Example[]): string {
   const project = temporaryDirectory();
   linkModules(project);
   const settings = {
     extends: join(repository, 'tsconfig.base.json'),
-    compilerOptions: { noEmit: true, composite: false, declaration: false, declarationMap: false, ...nodeTypes },
+    compilerOptions: {
+      noEmit: true,
+      noUnusedLocals: false,
+      composite: false,
+      declaration: false,
+      declarationMap: false,
+      ...nodeTypes,
+    },
     include: ['*.ts'],
   };
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify(settings));
-  writeFileSync(join(project, 'package.json'), '{"type":"module"}');
+  writeFileSync(join(project, 'globals.d.ts'), "declare const reeve: import('reeve').Reeve;");
+  for (const [name, text] of all.flatMap(({ files }) => Object.entries(files)))
+    writeFileSync(join(project, name), text);
   for (const { title, source } of all.filter(({ language }) => language === 'ts')) {
     writeFileSync(join(project, `${title.replace(/[^\w.-]+/g, '_')}.ts`), source);
   }

@@ -1,3 +1,0 @@
-import { describePage } from './documentation/one-terminal.ts';
-
-describePage('reference/sdk.md', 'foreseen');

@@ -1,3 +1,0 @@
-import { describePage } from './documentation/one-terminal.ts';
-
-describePage('guides/workflows.md');

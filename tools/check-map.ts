@@ -1,27 +1,40 @@
-// Fails when ARCHITECTURE.md names a path in backticks that does not exist, or a page links to a file that does not.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+// Fails on dead links and anchors in the documentation, on dead source paths in it, and on source that cites a missing page.
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { type DeadPath, deadLinks, deadPaths } from './map-paths.ts';
+import { anchorsIn, type DeadPath, deadLinks, deadPaths } from './map-paths.ts';
+import { listPackages, listPages, listSources, read, root } from './source-files.ts';
 
-const root = fileURLToPath(new URL('../../', import.meta.url));
-const pages = [
-  ...readdirSync(root),
-  ...readdirSync(join(root, 'docs'), { encoding: 'utf8', recursive: true }).map((name) => join('docs', name)),
-].filter((name) => name.endsWith('.md'));
+const exists = (path: string) => existsSync(join(root, path));
 
 let count = 0;
-function report(page: string, dead: readonly DeadPath[]): void {
-  for (const { path, line } of dead) process.stdout.write(`${page}:${line}  no such path: ${path}\n`);
+function report(file: string, dead: readonly DeadPath[]): void {
+  for (const { path, line } of dead) process.stdout.write(`${file}:${line}  no such path: ${path}\n`);
   count += dead.length;
 }
-report(
-  'ARCHITECTURE.md',
-  deadPaths(readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8'), (path) => existsSync(join(root, path))),
-);
-for (const page of pages) {
-  const exists = (path: string) => existsSync(join(root, dirname(page), path));
-  report(page, deadLinks(readFileSync(join(root, page), 'utf8'), exists));
+
+function resolves(page: string, link: string): boolean {
+  const [file = '', anchor] = link.split('#');
+  const target = file === '' ? page : join(dirname(page), file);
+  return exists(target) && (anchor === undefined || anchorsIn(read(target) ?? '').has(anchor));
+}
+
+for (const page of listPages()) {
+  const text = read(page) ?? '';
+  report(
+    page,
+    deadLinks(text, (link) => resolves(page, link)),
+  );
+  // User guides name the reader's own files, which are not in the repository.
+  if (/^(?:ARCHITECTURE|CONTRIBUTING|docs\/internals\/)/.test(page)) report(page, deadPaths(text, exists));
+}
+for (const { path, text } of listPackages().flatMap(listSources)) {
+  for (const [index, line] of text.split('\n').entries()) {
+    const missing = (line.match(/\bdocs\/[\w/.-]+\.md(?:#[\w-]+)?/g) ?? []).filter((link) => !resolves('.', link));
+    report(
+      path,
+      missing.map((link) => ({ path: link, line: index + 1 })),
+    );
+  }
 }
 process.stdout.write(`map: ${count} dead paths\n`);
 process.exitCode = count === 0 ? 0 : 1;

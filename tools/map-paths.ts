@@ -9,9 +9,23 @@ export function deadPaths(markdown: string, exists: (path: string) => boolean): 
   return dead(markdown, /`([^`]+)`/g, (word) => PATH_LIKE.test(word) && !exists(word));
 }
 
-/** Finds the links to files, relative to the document, that `exists` does not know. */
-export function deadLinks(markdown: string, exists: (path: string) => boolean): DeadPath[] {
-  return dead(markdown, /\]\(([^)#\s]+)/g, (target) => !/^[a-z]+:/.test(target) && !exists(target));
+/** Finds the relative links, with their anchors, that `exists` rejects. */
+export function deadLinks(markdown: string, exists: (link: string) => boolean): DeadPath[] {
+  return dead(markdown, /\]\(([^)\s]+)/g, (target) => !/^[a-z]+:/.test(target) && !exists(target));
+}
+
+/** The anchor that GitHub gives a heading. */
+export function anchorFor(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N} _-]/gu, '')
+    .replaceAll(' ', '-');
+}
+
+/** The anchors of all headings outside fenced blocks. */
+export function anchorsIn(markdown: string): Set<string> {
+  const headings = markdown.replace(/^```.*?^```/gms, '').matchAll(/^#{1,6} +(.+)$/gm);
+  return new Set([...headings].map(([, heading = '']) => anchorFor(heading)));
 }
 
 /** What `pattern` finds outside of fenced blocks and is dead. */

@@ -49,3 +49,9 @@ export function listSources(workspace: Workspace): SourceFile[] {
 export function read(path: string): string | undefined {
   return existsSync(join(root, path)) ? readFileSync(join(root, path), 'utf8') : undefined;
 }
+
+/** The paths of all Markdown pages: those at the root, and the manual. */
+export function listPages(): string[] {
+  const manual = readdirSync(join(root, 'docs'), { encoding: 'utf8', recursive: true }).map((name) => `docs/${name}`);
+  return [...readdirSync(root), ...manual].filter((path) => path.endsWith('.md')).sort();
+}

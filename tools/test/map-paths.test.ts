@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { deadLinks, deadPaths } from '../map-paths.ts';
+import { anchorsIn, deadLinks, deadPaths } from '../map-paths.ts';
 
 test('a path in backticks must exist', () => {
   const known = new Set(['packages/a', 'STYLE.md']);
@@ -16,13 +16,21 @@ test('code, znodes and fenced blocks are no paths', () => {
   expect(deadPaths(text, () => false)).toEqual([]);
 });
 
-test('a link to a file must lead there', () => {
-  const known = new Set(['sdk.md', '../packages/a.ts']);
-  const text = 'See [the SDK](sdk.md#handlers), [a](../packages/a.ts)\nand [b](../packages/b.ts).';
-  expect(deadLinks(text, (path) => known.has(path))).toEqual([{ path: '../packages/b.ts', line: 2 }]);
+test('deadLinks() reports missing files and anchors', () => {
+  const known = new Set(['sdk.md#handlers', '../packages/a.ts']);
+  const text = 'See [the SDK](sdk.md#handlers), [a](../packages/a.ts)\nand [b](../packages/b.ts), [above](#gone).';
+  expect(deadLinks(text, (link) => known.has(link))).toEqual([
+    { path: '../packages/b.ts', line: 2 },
+    { path: '#gone', line: 2 },
+  ]);
 });
 
-test('links to the web, to headings and in fenced blocks are no paths', () => {
-  const text = 'See [kazoo](https://kazoo.readthedocs.io) and [above](#limits).\n```\n[gone](gone.md)\n```\n';
+test('deadLinks() ignores web links and fenced blocks', () => {
+  const text = 'See [kazoo](https://kazoo.readthedocs.io).\n```\n[gone](gone.md)\n```\n';
   expect(deadLinks(text, () => false)).toEqual([]);
+});
+
+test('anchorsIn() derives anchors as GitHub does, and ignores comments in fenced blocks', () => {
+  const text = '# Failed tasks (dead letters)\n```sh\n# a comment\n```\n## GET /tasks/{id}\n## At-most-once `tasks`\n';
+  expect([...anchorsIn(text)]).toEqual(['failed-tasks-dead-letters', 'get-tasksid', 'at-most-once-tasks']);
 });

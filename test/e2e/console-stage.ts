@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { type IncomingHttpHeaders, request } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { expect } from '@jest/globals';
 import { type ConsoleOptions, type RunningConsole, runConsole } from '@reeve/console';
 import { RIGHTS, type Right } from '@reeve/console/rights';
 import { atTestEnd } from '@reeve/testkit';
+import { findViolations } from './console/openapi-check.ts';
 
 /** What a console has answered. */
 interface Answered {
@@ -16,7 +18,7 @@ interface Answered {
 export interface Asking {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string;
+  readonly body?: string | Buffer;
 }
 
 /** A console of a test, with keys of programs. Its links have them too: they let in as many browsers as a test needs. */
@@ -25,7 +27,7 @@ export interface TestConsole extends RunningConsole {
   readonly readOnlyKey: string;
   /** The links as people get them: each works once. */
   readonly onceLinks: readonly [operate: string, read: string];
-  /** Sends what it is told and nothing else; not even a key. */
+  /** Sends a request without adding credentials, and checks the response against the OpenAPI document. */
   readonly send: (path: string, asking?: Asking) => Promise<Answered>;
   /** Asks the API as a page does that was let in by the link. */
   readonly ask: <T = Record<string, unknown>>(path: string, body?: unknown, method?: string) => Promise<T>;
@@ -39,7 +41,11 @@ export async function startConsole(connect: string, more: Partial<ConsoleOptions
   const place = { connect, root: '/reeve', namespace: 'default', host: '127.0.0.1', port: 0 };
   const running = await runConsole({ ...place, secret, logger: silent, ...more });
   atTestEnd(() => running.stop());
-  const send = (path: string, asking?: Asking) => sendTo(running.port, path, asking);
+  const send = async (path: string, asking?: Asking) => {
+    const answer = await sendTo(running.port, path, asking);
+    expect(findViolations({ method: asking?.method ?? 'GET', path }, answer)).toEqual([]);
+    return answer;
+  };
   const cookie = await enter(send, running.link);
   const ask = async <T>(path: string, body?: unknown, method = body === undefined ? 'GET' : 'POST') => {
     const headers = {

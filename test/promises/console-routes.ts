@@ -1,6 +1,7 @@
 import { openApi } from '@reeve/console/openapi';
 
 interface Schema {
+  readonly $ref?: string;
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly items?: Schema;
   readonly anyOf?: readonly Schema[];
@@ -13,12 +14,16 @@ interface Operation {
 }
 
 interface Content {
-  readonly content: Readonly<Record<string, { readonly schema: Schema }>>;
+  readonly content?: Readonly<Record<string, { readonly schema: Schema }>>;
 }
 
-/** The HTTP API: of each call what it takes (`?name` in the address, `name=` in the body) and what it gives. */
+const { paths, components } = openApi() as {
+  readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
+  readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
+};
+
+/** Lists each HTTP operation with its parameters (`?name`), request fields (`name=`) and response fields. */
 export function consoleRoutes(): ReadonlyMap<string, readonly string[]> {
-  const { paths } = openApi() as { readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>> };
   const calls = Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(
       ([method, operation]) => [`${method.toUpperCase()} ${path}`, namesIn(operation)] as const,
@@ -37,18 +42,25 @@ function namesIn({ parameters = [], requestBody, responses }: Operation): readon
   return [...new Set(names)].sort();
 }
 
-function fieldsIn({ content }: Content): readonly string[] {
+function fieldsIn({ content = {} }: Content): readonly string[] {
   return Object.values(content).flatMap(({ schema }) => namesOf(schema, ''));
 }
 
-function namesOf({ properties = {}, items, anyOf = [] }: Schema, prefix: string): readonly string[] {
-  const own = Object.entries(properties).flatMap(([name, schema]) => [
+/** `visited` holds the references being expanded, which stops recursive schemas. */
+function namesOf(schema: Schema, prefix: string, visited: readonly string[] = []): readonly string[] {
+  const { $ref, properties = {}, items, anyOf = [] } = schema;
+  if ($ref !== undefined) {
+    const target = components.schemas[$ref.split('/').at(-1) ?? ''] ?? {};
+    return visited.includes($ref) ? [] : namesOf(target, prefix, [...visited, $ref]);
+  }
+  const own = Object.entries(properties).flatMap(([name, property]) => [
     `${prefix}${name}`,
-    ...namesOf(schema, `${prefix}${name}.`),
+    ...namesOf(property, `${prefix}${name}.`, visited),
   ]);
   return [
     ...own,
-    ...(items === undefined ? [] : namesOf(items, prefix)),
-    ...anyOf.flatMap((one) => namesOf(one, prefix)),
+    ...[items ?? {}, ...anyOf]
+      .filter((one) => Object.keys(one).length > 0)
+      .flatMap((one) => namesOf(one, prefix, visited)),
   ];
 }

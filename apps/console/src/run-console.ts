@@ -1,3 +1,4 @@
+import type { Reeve } from '@reeve/sdk';
 import { HttpError } from '@reeve/admin';
 import type { Logger } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
@@ -9,6 +10,8 @@ import { getSession } from '@reeve/sdk/following';
 import { type OpenTasks, surveyOf, TaskIndex } from '@reeve/task-index';
 import type { FastifyInstance } from 'fastify';
 import { Registry } from 'prom-client';
+import { IdempotencyStore } from './api/idempotency-store.ts';
+import { ReplayCache } from './api/replay-cache.ts';
 import { Audit } from './audit/audit.ts';
 import { type ConsoleState, readingOf, searchOf } from './following/console-state.ts';
 import { KeptValue } from './following/kept-value.ts';
@@ -96,15 +99,25 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   const follower = new TaskFollower({ reeve, index, logger, onChange, onRewritten: (taskId) => shared.forget(taskId) });
   const tokens = new TokenHolders(reeve, logger);
   const audit = new Audit(reeve, logger);
-  const { connect: servers } = resolveTarget(connection);
-  const { auth, tls } = connection;
   const registry = new Registry();
   const { namespace = 'default' } = connection;
   const overview = createOverviewCache({ reeve, index, looks, follower }, namespace);
-  const attempts = new AttemptMetrics(registry, { labels: new BoundedLabels(logger), namespace });
-  const onAttempt: WorkerSettings['onAttempt'] = (attempt) => attempts.count(attempt);
-  const turnWorkers = new TurnWorkers({ servers, auth, tls, layout: getSession(reeve).layout, onAttempt, logger });
-  const state: ConsoleState = { reeve, index, follower, looks, shared, tokens, audit, turnWorkers, overview };
+  const turnWorkers = createRemoteWorkers(reeve, registry, options);
+  const idempotency = new IdempotencyStore(reeve, logger);
+  const state: ConsoleState = {
+    reeve,
+    index,
+    follower,
+    looks,
+    shared,
+    tokens,
+    audit,
+    idempotency,
+    registrations: new ReplayCache(),
+    secret,
+    turnWorkers,
+    overview,
+  };
   const live = new Live(state, logger);
   const links = new ConsoleLinks(reeve, logger);
   const cookies = new Cookies(secret, publicUrl?.protocol === 'https:' ? 'tls' : 'plain');
@@ -135,6 +148,14 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     await stop();
     throw error;
   }
+}
+
+function createRemoteWorkers(reeve: Reeve, registry: Registry, options: ConsoleOptions): TurnWorkers {
+  const { auth, tls, namespace = 'default', logger } = options;
+  const attempts = new AttemptMetrics(registry, { labels: new BoundedLabels(logger), namespace });
+  const onAttempt: WorkerSettings['onAttempt'] = (attempt) => attempts.count(attempt);
+  const servers = resolveTarget(options).connect;
+  return new TurnWorkers({ servers, auth, tls, layout: getSession(reeve).layout, onAttempt, logger });
 }
 
 /** Returns the bound port. @throws HttpError */

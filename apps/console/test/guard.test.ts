@@ -3,7 +3,7 @@ import { Cookies } from '../src/http/cookies.ts';
 import { Guard, type Request } from '../src/http/guard.ts';
 
 const cookies = new Cookies(Buffer.alloc(32, 1), 'plain');
-/** One link of each kind, which may be opened as often as one likes. */
+/** One reusable link of each kind. */
 const links = {
   open: async (key: string) => ({ is: 'open', kind: key === 'link_read' ? 'read' : 'operate' }) as const,
 };
@@ -19,16 +19,29 @@ test.each<[string, URL | undefined, string, 'ours' | 'refused']>([
   ['*', undefined, 'evil.example:7338', 'refused'],
   ['*', PUBLIC, 'reeve.example.com', 'ours'],
   ['*', PUBLIC, '10.0.0.5:7338', 'refused'],
-])('a console on %s, public at %s: the name %s is %s', (host, publicUrl, name, whose) => {
+])('checkHost() on %s with public URL %s treats Host %s as %s', (host, publicUrl, name, whose) => {
   const check = () => new Guard({ cookies, host, publicUrl }).checkHost({ method: 'GET', headers: { host: name } });
   if (whose === 'ours') expect(check).not.toThrow();
-  else expect(check).toThrow('is no name of this console');
+  else expect(check).toThrow(expect.objectContaining({ code: 'host_refused' }));
+});
+
+test.each([
+  ['*', '10.0.0.5:7338', true],
+  ['*', '[fd00::5]:7338', true],
+  ['console.internal', '10.0.0.5:7338', true],
+  ['*', 'evil.example:7338', false],
+  ['127.0.0.1', '10.0.0.5:7338', false],
+])('checkHost() on %s with a public URL, for an API key and Host %s, accepts: %s', (host, name, isAccepted) => {
+  const headers = { host: name, authorization: 'Bearer reeve_key' };
+  const check = () => new Guard({ cookies, host, publicUrl: PUBLIC }).checkHost({ method: 'GET', headers });
+  if (isAccepted) expect(check).not.toThrow();
+  else expect(check).toThrow(expect.objectContaining({ code: 'host_refused' }));
 });
 
 test.each([
   ['plain', /^reeve-\w{8}=[\w.-]+; Path=\/api\/v1; HttpOnly; SameSite=Strict; Max-Age=2592000$/],
   ['tls', /^__Host-reeve-\w{8}=[\w.-]+; Path=\/; Secure; HttpOnly; SameSite=Strict; Max-Age=2592000$/],
-] as const)('a browser that comes by %s gets a cookie for that, and is known by it', async (way, wanted) => {
+] as const)('a %s session cookie has the right attributes and authenticates later requests', async (way, wanted) => {
   const guard = new Guard({ cookies: new Cookies(Buffer.alloc(32, 1), way), links, host: '127.0.0.1' });
   const { cookie } = await guard.enter({ method: 'POST', headers: {} }, 'link_read', 0);
   expect(cookie).toMatch(wanted);
@@ -37,7 +50,7 @@ test.each([
   expect(guard.noCookie).toMatch(/=; .*; Max-Age=0$/);
 });
 
-/** Who somebody is to a console that takes names from a proxy at 10.0.0.5, or why nobody. */
+/** Returns the caller's name or the error code, for a console that trusts a proxy at 10.0.0.5. */
 async function whoIs(request: Partial<Request>, may: 'read' | 'operate' = 'read'): Promise<string> {
   const proxy = { addresses: ['10.0.0.5', '10.1.0.0/16'], header: 'X-Forwarded-Email' };
   const guard = new Guard({ cookies, host: '127.0.0.1', proxy, allowOrigins: ['https://app.example.com'] });
@@ -60,26 +73,26 @@ test.each<[string, Partial<Request>, string]>([
   ['from the proxy', { headers: ADA }, 'ada@example.com'],
   ['from its network', { headers: ADA, ip: '::ffff:10.1.2.3' }, 'ada@example.com'],
   ['in UTF-8', { headers: { 'x-forwarded-email': Buffer.from('jürgen').toString('latin1') } }, 'jürgen'],
-  ['beside a login of the proxy', { headers: { ...ADA, authorization: 'Basic eDp5' } }, 'ada@example.com'],
+  ['with the proxy credentials', { headers: { ...ADA, authorization: 'Basic eDp5' } }, 'ada@example.com'],
   ['from another address', { headers: ADA, ip: '10.0.0.6' }, 'no_key'],
   ['from this machine', { headers: ADA, ip: '127.0.0.1' }, 'no_key'],
-  ['twice', { headers: { 'x-forwarded-email': 'eve@example.com, ada@example.com' } }, 'no_key'],
-  ['as nothing', { headers: { 'x-forwarded-email': ' ' } }, 'no_key'],
+  ['sent twice', { headers: { 'x-forwarded-email': 'eve@example.com, ada@example.com' } }, 'no_key'],
+  ['that is blank', { headers: { 'x-forwarded-email': ' ' } }, 'no_key'],
   ['in another header', { headers: { 'x-forwarded-user': 'ada' } }, 'no_key'],
   ['with a wrong key', { headers: { ...ADA, authorization: 'Bearer reeve_wrong' } }, 'no_key'],
-  ['by a page elsewhere', { headers: { ...ADA, 'sec-fetch-site': 'cross-site' } }, 'other_origin'],
-  ['by a page elsewhere that may use a key', { headers: { ...ADA, origin: 'https://app.example.com' } }, 'no_key'],
-])('a name that is said %s makes it known who asks, or not: %j is %s', async (_, request, who) => {
+  ['from another site', { headers: { ...ADA, 'sec-fetch-site': 'cross-site' } }, 'other_origin'],
+  ['from an allowed origin', { headers: { ...ADA, origin: 'https://app.example.com' } }, 'no_key'],
+])('a proxy user header %s: %j yields %s', async (_, request, who) => {
   expect(await whoIs(request)).toBe(who);
 });
 
-test('whoever the proxy has let in may look, and change things with the link, by their own name', async () => {
+test('a proxy user can read, and can write under their own name with a link session', async () => {
   const change = { method: 'POST', headers: { ...ADA, ...OWN } };
   expect(await whoIs(change, 'operate')).toBe('not_allowed');
   const withLink = { ...ADA, cookie: await cookieOf('link_operate') };
   expect(await whoIs({ method: 'POST', headers: { ...withLink, ...OWN } }, 'operate')).toBe('ada@example.com');
-  // Nothing says that our own page has sent it.
+  // Without Sec-Fetch-Site or Origin, the CSRF check fails.
   expect(await whoIs({ method: 'POST', headers: withLink }, 'operate')).toBe('other_origin');
-  // A name from elsewhere is none, and the key is one.
+  // From another address the header is ignored, but the cookie still counts.
   expect(await whoIs({ ip: '10.0.0.6', headers: withLink })).toBe('the console');
 });

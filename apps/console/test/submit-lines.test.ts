@@ -7,7 +7,7 @@ import { type LineAnswer, submitLines } from '../src/api/submit-lines.ts';
 const TAKEN = '01989d2e-6f00-7abc-8def-0123456789ab';
 const FREE = '01989d2e-6f00-7abc-8def-0123456789ac';
 
-/** Submits as Reeve does: what is refused for one task is told after all of its batch are on disk. */
+/** Like the SDK, reports a conflict only after the rest of the batch is stored. */
 class Tasks {
   readonly submitted: TaskRequest[] = [];
 
@@ -27,7 +27,8 @@ function submit(tasks: Tasks) {
       reeve: tasks,
       signal: new AbortController().signal,
       caller: { name: 'test', may: RIGHTS },
-      check: async () => {},
+      prepare: async (request) => request,
+      checkDuplicate: async () => {},
     },
     input,
   );
@@ -43,8 +44,8 @@ async function all(answers: AsyncIterable<LineAnswer>): Promise<readonly object[
 
 const line = (more: object = {}) => `${JSON.stringify({ argv: ['true'], ...more })}\n`;
 
-describe('lines of tasks', () => {
-  test('whose id is taken are refused alone, and no other is submitted twice', async () => {
+describe('submitLines()', () => {
+  test('rejects only the line whose id is taken, and submits no other line twice', async () => {
     const tasks = new Tasks();
     const { input, answers } = submit(tasks);
     input.end([line(), line({ id: FREE }), line({ id: TAKEN }), line()].join(''));
@@ -57,7 +58,20 @@ describe('lines of tasks', () => {
     expect(tasks.submitted).toHaveLength(3);
   });
 
-  test('are answered before more of them come', async () => {
+  test('rejects only the line that is not UTF-8, and joins a character split across chunks', async () => {
+    const tasks = new Tasks();
+    const { input, answers } = submit(tasks);
+    const text = line({ tags: { name: 'Müller' } });
+    const bytes = Buffer.concat([Buffer.from(text, 'latin1'), Buffer.from(text)]);
+    const middle = bytes.indexOf('ü') + 1;
+    input.write(bytes.subarray(0, middle));
+    expect((await answers.next()).value).toMatchObject({ line: 1, problem: { code: 'invalid_argument' } });
+    input.end(bytes.subarray(middle));
+    expect(await all(answers)).toEqual([{ line: 2, taskId: 'made' }]);
+    expect(tasks.submitted).toMatchObject([{ tags: { name: 'Müller' } }]);
+  });
+
+  test('answers each line before the next arrives', async () => {
     const { input, answers } = submit(new Tasks());
     input.write(line());
     expect(await answers.next()).toEqual({ done: false, value: { line: 1, taskId: 'made' } });
@@ -65,7 +79,7 @@ describe('lines of tasks', () => {
     expect(await all(answers)).toEqual([{ line: 2, taskId: 'made' }]);
   });
 
-  test('end with what went wrong where one is too long, and the connection stays for that answer', async () => {
+  test('reports an oversized line without closing the connection', async () => {
     const { input, answers } = submit(new Tasks());
     input.write(`\uFEFF${line()}`);
     input.write('x'.repeat(2 ** 21 + 1));

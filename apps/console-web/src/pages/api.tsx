@@ -22,7 +22,7 @@ export function ApiPage() {
       </p>
       <ul class="calls">
         {calls.map(({ path, method, operation }) => (
-          <Call key={`${method} ${path}`} path={path} method={method} operation={operation} />
+          <Call key={`${method} ${path}`} path={path} method={method} operation={operation} api={data} />
         ))}
       </ul>
     </>
@@ -33,10 +33,11 @@ interface CallProps {
   readonly path: string;
   readonly method: string;
   readonly operation: Operation;
+  readonly api: ApiDocument;
 }
 
-function Call({ path, method, operation }: CallProps) {
-  const { summary, parameters = [], 'x-right': right } = operation;
+function Call({ path, method, operation, api }: CallProps) {
+  const { summary, description, parameters = [], 'x-right': right } = operation;
   const inQuery = parameters.filter((parameter) => parameter.in === 'query').map(({ name }) => name);
   return (
     <li>
@@ -46,11 +47,11 @@ function Call({ path, method, operation }: CallProps) {
         </code>
       </h2>
       <p>
-        {summary}
+        {summary}. {description}
         {right && <span class="detail"> Requires the "{right}" right.</span>}
       </p>
       {inQuery.length > 0 && <p class="detail">Query parameters: {inQuery.join(', ')}</p>}
-      <Copyable text={buildCurlCommand(location.origin, [path, method], operation)} />
+      <Copyable text={buildCurlCommand(location.origin, [path, method], api)} />
     </li>
   );
 }

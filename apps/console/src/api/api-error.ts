@@ -14,6 +14,11 @@ interface ApiErrorFacts {
 /** An error raised by the HTTP layer rather than by the SDK. */
 export class ApiError extends CodedError<ApiErrorFacts> {}
 
+/** Fastify's own messages for these errors do not name the fix. */
+const FASTIFY_DETAILS: Readonly<Record<string, string>> = {
+  unsupported_media_type: 'Unsupported Content-Type. Send "Content-Type: application/json".',
+};
+
 /** Converts an error to RFC 9457 problem details, keeping the SDK's code and advice. */
 export function problemOf(error: unknown): ProblemDetails {
   const isCoded = error instanceof ReeveError || error instanceof ApiError || error instanceof TokenError;
@@ -25,7 +30,10 @@ export function problemOf(error: unknown): ProblemDetails {
     title: TITLES[status] ?? 'Internal server error',
     status,
     // An unexpected error may contain sensitive data, so only the log has its message.
-    detail: status === 500 ? 'Unexpected error. See the log of the console for details.' : messageOf(error),
+    detail:
+      status === 500
+        ? 'Unexpected error. See the log of the console for details.'
+        : ((isCoded ? undefined : FASTIFY_DETAILS[code]) ?? messageOf(error)),
     code,
     ...(advice !== undefined && { advice }),
     ...(error instanceof ReeveError && error.facts.taskId !== undefined && { taskId: error.facts.taskId }),

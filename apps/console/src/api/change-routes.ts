@@ -7,29 +7,32 @@ import * as answers from './answers.ts';
 import { ApiError } from './api-error.ts';
 import { authorOf, type Caller, requireOpenQueue, requireQueue, within } from './caller.ts';
 import { filter } from './filter.ts';
+import { KEY_HEADER, readFirstUse } from './idempotency-key.ts';
 import { type ApiRoute, route } from './route.ts';
 
 const RATE_MAX = 10_000;
 
-const order = z.strictObject({
-  do: z.enum(['retry', 'cancel', 'move', 'delete']).describe('Action to apply.'),
-  to: z
-    .string()
-    .refine(isQueueName, `must be ${QUEUE_NAME_RULE}`)
-    .optional()
-    .meta({ description: 'Target queue. Required for "move".' }),
-  filter,
-  upTo: z
-    .int()
-    .min(0)
-    .optional()
-    .meta({ description: 'The "upTo" of a dry run. Tasks submitted or finished after this time are not changed.' }),
-  once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
-  perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
-  limit: z.int().min(1).optional().meta({ description: 'Change only this many tasks, newest first.' }),
-  reason: z.string().max(500).optional().describe('Cancellation reason.'),
-  dryRun: z.boolean().optional().meta({ description: 'Count the matching tasks without changing them.' }),
-});
+const order = z
+  .strictObject({
+    do: z.enum(['retry', 'cancel', 'move', 'delete']).describe('Action to apply.'),
+    to: z
+      .string()
+      .refine(isQueueName, `must be ${QUEUE_NAME_RULE}`)
+      .optional()
+      .meta({ description: 'Target queue. Required for "move".' }),
+    filter,
+    upTo: z
+      .int()
+      .min(0)
+      .optional()
+      .meta({ description: 'The "upTo" of a dry run. Tasks submitted or finished after this time are not changed.' }),
+    once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
+    perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
+    limit: z.int().min(1).optional().meta({ description: 'Change only this many tasks, newest first.' }),
+    reason: z.string().max(500).optional().describe('Cancellation reason.'),
+    dryRun: z.boolean().optional().meta({ description: 'Count the matching tasks without changing them.' }),
+  })
+  .meta({ id: 'ChangeRequest' });
 
 export const CHANGE_ROUTES: readonly ApiRoute[] = [
   route({
@@ -42,13 +45,18 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
     description:
       'With `dryRun`, returns a preview as JSON. Otherwise streams progress as JSON lines; closing the connection stops the change.',
     body: order,
-    answer: z.union([answers.changePreview, answers.changeProgress]),
+    headers: KEY_HEADER,
+    answer: answers.changePreview,
+    lineAnswer: answers.changeLine,
     about: ({ body: { dryRun, upTo: _, ...rest } }) => (dryRun === true ? undefined : rest),
-    run: async ({ state, caller, body, signal }) => {
+    run: async (context) => {
+      const { state, caller, body, signal } = context;
       if (body.do === 'move') checkTarget(caller, body.to);
       const { dryRun, limit, filter: asked, ...order } = body;
       const filter = within(caller, asked);
-      const choice = { ...order, filter, upTo: body.upTo ?? Date.now() };
+      // A repeated request keeps its first cut-off, so a task that has failed again since then is not retried twice.
+      const upTo = body.upTo ?? (dryRun === true ? Date.now() : await readFirstUse(context));
+      const choice = { ...order, filter, upTo };
       const { index } = state;
       if (dryRun === true) {
         const { counts } = new ChangeCount(choice).add(index.rows);

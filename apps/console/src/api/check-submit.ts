@@ -15,7 +15,7 @@ const DEPTH_MAX = 8;
 /** @throws ApiError `not_allowed` if the caller may not submit this task */
 export async function checkSubmit(asked: SubmitContext, request: TaskRequest, depth = 0): Promise<void> {
   const { caller } = asked;
-  if ('argv' in request) requireRight(caller, 'commands');
+  if ('argv' in request || 'shell' in request) requireRight(caller, 'commands');
   const { queue = SPEC_DEFAULTS.queue } = request;
   requireOpenQueue(queue);
   requireQueue(caller, queue);

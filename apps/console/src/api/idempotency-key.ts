@@ -1,52 +1,125 @@
+import { createHash, createHmac } from 'node:crypto';
 import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { buildSpec, isSame } from '@reeve/sdk/requests';
 import { TaskStore } from '@reeve/task-store';
-import { isTaskId } from '@reeve/tasks';
+import { isTaskId, newTaskId } from '@reeve/tasks';
 import { ApiError } from './api-error.ts';
+import { excerpt } from './excerpt.ts';
+import { IDEMPOTENCY_MS } from './idempotency-store.ts';
 import type { Asked } from './route.ts';
 
-/** So long after the submission the same key makes no second task, milliseconds. */
-const KEPT_MS = 24 * 3_600_000;
+type Context = Asked<unknown, unknown>;
+
 const KEY = /^[ -~]{1,255}$/;
 
+/** OpenAPI description of the header. */
+export const KEY_HEADER = {
+  'Idempotency-Key':
+    'Makes the request safe to retry: for 24 hours, repeating it with the same key has no further effect. 1 to 255 ASCII characters, scoped to the caller.',
+};
+
+/** Returns the request's key without the quotes of a structured header. @throws ApiError `invalid_argument` */
+export function readKey({ idempotencyKey }: Pick<Context, 'idempotencyKey'>): string | undefined {
+  const key = idempotencyKey?.trim().replace(/^"(.*)"$/, '$1');
+  if (key === undefined || KEY.test(key)) return key;
+  const advice = 'Use a random UUID, such as 8e03978e-40d5-43e8-bc93-6894a57f9324.';
+  const message = `Invalid Idempotency-Key "${excerpt(key)}": expected 1 to 255 ASCII characters.`;
+  throw new ApiError({ code: 'invalid_argument', advice }, message);
+}
+
 /**
- * A task as the header `Idempotency-Key` has it: a UUID of version 7 becomes its id, any other text a unique key, of which each
- * caller has its own.
+ * Applies the key to a single task. A UUIDv7 becomes the task id, and any other key a deduplication key.
  *
  * @throws ApiError `invalid_argument`
  */
-export function withKey(
-  { idempotencyKey, caller }: Pick<Asked<unknown, unknown>, 'idempotencyKey' | 'caller'>,
-  request: TaskRequest,
-): TaskRequest {
-  if (idempotencyKey === undefined) return request;
-  const key = idempotencyKey.trim().replace(/^"(.*)"$/, '$1');
+export function withKey(context: Context, request: TaskRequest): TaskRequest {
+  const key = readKey(context);
+  if (key === undefined) return request;
   const id = key.toLowerCase();
   if (isTaskId(id)) return { id, ...request };
-  if (!KEY.test(key)) {
-    const advice = 'A UUID will do.';
-    throw new ApiError({ code: 'invalid_argument', advice }, 'an Idempotency-Key is 1 to 255 characters of ASCII');
-  }
   if (request.unique !== undefined) {
-    const advice = 'Make the Idempotency-Key a UUID of version 7: it becomes the id of the task.';
-    throw new ApiError({ code: 'invalid_argument', advice }, 'a task with "unique" takes no second key of that kind');
+    const advice = 'Use a UUIDv7 as the Idempotency-Key. It becomes the task id.';
+    throw new ApiError(
+      { code: 'invalid_argument', advice },
+      'A task with "unique" requires a UUIDv7 as its Idempotency-Key.',
+    );
   }
-  return { ...request, unique: { key: `Idempotency-Key of ${caller.name}: ${key}`, scope: 'all', forMs: KEPT_MS } };
+  return withDeduplicationKey(request, `Idempotency-Key of ${context.caller.name}: ${key}`);
 }
 
-/** @throws ReeveError `task_exists` where the task that has the key asks for something else */
-export async function requireSame(
-  { state, signal }: Pick<Asked<unknown, unknown>, 'state' | 'signal'>,
-  request: TaskRequest,
-  taskId: TaskId,
-): Promise<void> {
+/** Returns the function that applies the key to each line of a batch. @throws ApiError `invalid_argument` */
+export function keyLines(context: Context): (request: TaskRequest, line: number) => Promise<TaskRequest> {
+  const key = readKey(context);
+  let firstUse: Promise<number> | undefined;
+  return async (request, line) => {
+    if (key === undefined || request.id !== undefined) return request;
+    const lineKey = `Idempotency-Key line ${line} of ${context.caller.name}: ${key}`;
+    if (request.unique === undefined) return withDeduplicationKey(request, lineKey);
+    // A task has only one deduplication key, so this line gets a reproducible id instead.
+    firstUse ??= readFirstUse({ ...context, body: undefined });
+    return { ...request, id: deriveTaskId(await firstUse, lineKey) };
+  };
+}
+
+/** @throws ReeveError `task_exists` if the task that holds the key differs from the request */
+export async function requireSame({ state, signal }: Context, request: TaskRequest, taskId: TaskId): Promise<void> {
   const { link, layout } = getSession(state.reeve);
-  const [there] = await link.run((client, options) => new TaskStore(client, layout).readSpecs([taskId], options), {
+  const [stored] = await link.run((client, options) => new TaskStore(client, layout).readSpecs([taskId], options), {
     signal,
   });
-  if (there?.kind !== 'found' || isSame(there.value, buildSpec(request, 0))) return;
-  const advice = 'Give each task an Idempotency-Key of its own.';
-  const message = `task ${taskId} has this Idempotency-Key, and asks for something else`;
+  if (stored?.kind !== 'found' || isSame(stored.value, buildSpec(request, 0))) return;
+  const advice = 'Use a new Idempotency-Key for each distinct request.';
+  const message = `This Idempotency-Key was already used for a different task: ${taskId}.`;
   throw new ReeveError({ code: 'task_exists', taskId, advice }, message);
+}
+
+/**
+ * Runs an operation once per key, and replays its response afterwards. The operation receives a task id that is the
+ * same on every try, which covers concurrent duplicates and a crash before the response is stored.
+ */
+export async function runOnce(
+  context: Context,
+  operation: (taskId?: TaskId) => Promise<Readonly<Record<string, unknown>>>,
+): Promise<object> {
+  const key = scopedKey(context);
+  if (key === undefined) return operation();
+  const { idempotency } = context.state;
+  const claimed = await idempotency.claim(key, JSON.stringify(context.body), Date.now());
+  if (claimed.response !== undefined) return claimed.response;
+  const response = await operation(deriveTaskId(claimed.at, key));
+  await idempotency.complete(key, { ...claimed, response });
+  return response;
+}
+
+/** Returns when the request's key was first used, or the current time if it has none. */
+export async function readFirstUse(context: Context): Promise<number> {
+  const key = scopedKey(context);
+  if (key === undefined) return Date.now();
+  return (await context.state.idempotency.claim(key, JSON.stringify(context.body ?? null), Date.now())).at;
+}
+
+/**
+ * Derives the secret of a new API key, so that a retry can return it although only its hash is stored. The creation time
+ * is an input, so a revoked key never comes back. Returns `undefined` for a request without a key.
+ */
+export function deriveApiKey(context: Context, createdAt: number): string | undefined {
+  const key = scopedKey(context);
+  if (key === undefined) return undefined;
+  const input = JSON.stringify(['api key', key, context.body, createdAt]);
+  return `reeve_${createHmac('sha256', context.state.secret).update(input).digest('base64url')}`;
+}
+
+/** Identifies a key together with its caller and its target. */
+export function scopedKey(context: Context): string | undefined {
+  const key = readKey(context);
+  return key && JSON.stringify([context.caller.name, context.operationId, context.params, key]);
+}
+
+function withDeduplicationKey(request: TaskRequest, key: string): TaskRequest {
+  return { ...request, unique: { key, scope: 'all', forMs: IDEMPOTENCY_MS } };
+}
+
+function deriveTaskId(time: number, key: string): TaskId {
+  return newTaskId(time, createHash('sha256').update(key).digest());
 }

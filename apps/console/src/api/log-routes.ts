@@ -1,4 +1,4 @@
-import { newToken } from '@reeve/agent/token-server';
+import { randomBytes } from 'node:crypto';
 import { sleep } from '@reeve/base/timers';
 import { FleetStore } from '@reeve/fleets';
 import type { TaskReport } from '@reeve/sdk';
@@ -10,6 +10,8 @@ import { ApiError } from './api-error.ts';
 import { describe, idIn } from './asked-task.ts';
 import { readFor, SHARED_HEADER } from './freshness.ts';
 import { type ApiRoute, type Asked, route, TextAnswer } from './route.ts';
+
+const LOG_TOKEN_BYTES = 32;
 
 const byte = z.coerce.number().int();
 
@@ -71,7 +73,10 @@ function buildSources(asked: LogRequest): LogSources {
   const { link, layout } = getSession(state.reeve);
   const token = () =>
     readFor(asked, 'token for logs', (options) =>
-      link.run((client) => new FleetStore(client, layout.root).ensureToken(newToken()), options),
+      link.run(
+        (client) => new FleetStore(client, layout.root).ensureToken(randomBytes(LOG_TOKEN_BYTES).toString('hex')),
+        options,
+      ),
     );
   const workers = () => readFor(asked, 'workers', (options) => state.reeve.workers(options));
   const taskId = idIn(params.id);

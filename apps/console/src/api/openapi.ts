@@ -6,95 +6,196 @@ import { ROUTES } from './routes.ts';
 const JSON_TYPE = 'application/json';
 const LINES_TYPE = 'application/x-ndjson';
 
-/** The API in the words of OpenAPI 3.1, made of the schemas that check it. */
+const PATH_PARAMETERS: Readonly<Record<string, string>> = {
+  '/tasks': 'Task id.',
+  '/workflows': 'Task id of the workflow run.',
+  '/workers': 'Worker id from the registration.',
+  '/schedules': 'Schedule name.',
+  '/queues': 'Queue name.',
+  '/handlers': 'Handler name.',
+  '/hosts': 'Host name.',
+  '/keys': 'Concurrency key such as customer:42, or family such as customer.',
+  '/tokens': 'Name of the API key.',
+};
+
+interface JsonSchema {
+  readonly description?: string;
+  readonly properties?: Readonly<Record<string, JsonSchema>>;
+  readonly required?: readonly string[];
+  readonly additionalProperties?: JsonSchema;
+  readonly $defs?: Readonly<Record<string, JsonSchema & { readonly id?: string }>>;
+}
+
+/** Converts Zod schemas to JSON Schema, and collects those with an `id` as named components. */
+class Components {
+  readonly schemas: Record<string, JsonSchema> = {};
+
+  convert(schema: z.ZodType, io: 'input' | 'output'): JsonSchema {
+    // The wrapper makes a named schema a reference even at the top level.
+    const converted = z.toJSONSchema(z.object({ schema }), {
+      io,
+      unrepresentable: 'any',
+      // Without a format, many client generators choose 32 bits, which a timestamp overflows.
+      override: ({ jsonSchema }) => {
+        if (jsonSchema.type === 'integer') jsonSchema.format = 'int64';
+      },
+    });
+    const text = JSON.stringify(converted).replaceAll('"#/$defs/', '"#/components/schemas/');
+    const { properties, $defs = {} } = JSON.parse(text) as JsonSchema;
+    for (const [name, { id: _, ...definition }] of Object.entries($defs)) this.schemas[name] = definition;
+    return properties?.schema ?? {};
+  }
+}
+
+/** Generates the OpenAPI 3.1 document from the route table. */
 export function openApi(): object {
+  const components = new Components();
   const paths: Record<string, Record<string, object>> = {};
   for (const route of ROUTES) {
     const path = `/api/v1${route.path}`;
-    paths[path] = { ...paths[path], [route.method.toLowerCase()]: operationOf(route) };
+    paths[path] = { ...paths[path], [route.method.toLowerCase()]: buildOperation(route, components) };
   }
-  const events = {
-    summary: 'Changes as they happen, as server-sent events',
-    parameters: [
-      { name: 'about', in: 'query', schema: { type: 'string', default: 'overview', examples: ['overview,workers'] } },
-      { name: 'task', in: 'query', schema: { type: 'array', items: { type: 'string' }, maxItems: 100 } },
-    ],
-    responses: { 200: { description: 'events', content: { 'text/event-stream': { schema: { type: 'string' } } } } },
-  };
+  const allPaths = { ...paths, ...buildUnlistedPaths(components) };
   return {
     openapi: '3.1.0',
-    info: { title: 'Reeve', version: '1', description: 'Times are milliseconds since the epoch; durations end in Ms.' },
+    info: {
+      title: 'Reeve',
+      version: '1',
+      description:
+        'Timestamps are milliseconds since the epoch. Durations are milliseconds, in fields that end in "Ms".',
+    },
     security: [{ key: [] }],
     components: {
-      securitySchemes: { key: { type: 'http', scheme: 'bearer' } },
-      schemas: { Problem: schemaOf(problemDetails, 'output') },
+      securitySchemes: {
+        key: { type: 'http', scheme: 'bearer', description: 'An API key from "reeve token create".' },
+      },
+      schemas: components.schemas,
     },
-    paths: {
-      ...paths,
-      '/api/v1/events': { get: events },
-      '/api/v1/session': { get: { summary: 'What this key allows', responses: answered(session, 200) } },
-    },
+    paths: allPaths,
   };
 }
 
-function operationOf(route: ApiRoute): object {
-  const { summary, path, query, headers = {}, body, may, lines } = route;
-  const inPath = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => ({
+function buildOperation(route: ApiRoute, components: Components): object {
+  const { operationId, summary, description, path, body, may, lines } = route;
+  const content = body && {
+    [JSON_TYPE]: { schema: components.convert(body, 'input') },
+    ...(lines && { [LINES_TYPE]: { schema: { type: 'string', description: 'One such JSON object per line.' } } }),
+  };
+  return {
+    operationId,
+    summary,
+    ...(description !== undefined && { description }),
+    tags: [path.split('/')[1]],
+    'x-right': may,
+    parameters: buildParameters(route, components),
+    ...(body && { requestBody: { required: !body.safeParse({}).success, content } }),
+    responses: buildResponses(route, components),
+  };
+}
+
+function buildParameters({ path, query, headers = {} }: ApiRoute, components: Components): readonly object[] {
+  const inPath = [...path.matchAll(/(\/\w+)\/\{(\w+)\}/g)].map(([, resource = '', name]) => ({
     name,
     in: 'path',
     required: true,
+    description: PATH_PARAMETERS[resource],
     schema: { type: 'string' },
   }));
-  const { properties = {}, required = [] } = schemaOf(query, 'input') as {
-    readonly properties?: Record<string, object>;
-    readonly required?: readonly string[];
-  };
-  const inQuery = Object.entries(properties).map(([name, schema]) => ({
-    // One for each tag: tag.customer=42.
+  const { properties = {}, required = [] } = components.convert(query, 'input');
+  const inQuery = Object.entries(properties).map(([name, { description, ...schema }]) => ({
+    // Each tag is its own parameter: tag.customer=42.
     name: name === 'tag' ? 'tag.NAME' : name,
     in: 'query',
     required: required.includes(name),
-    schema: name === 'tag' && 'additionalProperties' in schema ? schema.additionalProperties : schema,
+    description,
+    schema: name === 'tag' ? schema.additionalProperties : schema,
   }));
-  const inHead = Object.entries(headers).map(([name, description]) => ({
+  const inHeader = Object.entries(headers).map(([name, description]) => ({
     name,
     in: 'header',
-    schema: { type: 'string', description },
+    description,
+    schema: { type: 'string' },
   }));
-  const content = body && {
-    [JSON_TYPE]: { schema: schemaOf(body, 'input') },
-    ...(lines && { [LINES_TYPE]: { schema: { type: 'string', description: 'one such object a line' } } }),
-  };
+  return [...inPath, ...inQuery, ...inHeader];
+}
+
+function buildResponses(route: ApiRoute, components: Components): object {
+  const { answer, lineAnswer, status = 200, statusIfFound, contentType = JSON_TYPE } = route;
+  const content = { [contentType]: { schema: components.convert(answer, 'output') } };
+  // A stream starts before its outcome is known, so its status is always 200.
+  const lines = lineAnswer && { [LINES_TYPE]: { schema: components.convert(lineAnswer, 'output') } };
   return {
-    summary,
-    'x-right': may,
-    parameters: [...inPath, ...inQuery, ...inHead],
-    ...(content && { requestBody: { required: true, content } }),
-    responses: responsesOf(route),
+    ...(lines && { 200: { description: 'One JSON value per line', content: lines } }),
+    [status]:
+      status === 200
+        ? { description: 'Success', content: { ...content, ...lines } }
+        : { description: 'Created', content },
+    ...(statusIfFound !== undefined && { [statusIfFound]: { description: 'Already exists', content } }),
+    default: buildErrorResponse(components),
   };
 }
 
-function responsesOf({ answer, status = 200, statusIfFound, contentType }: ApiRoute): object {
-  const made = answered(answer, status, contentType);
-  if (statusIfFound === undefined) return made;
-  return { ...made, [statusIfFound]: { description: 'it was there already', content: contentOf(answer) } };
+function buildErrorResponse(components: Components): object {
+  return {
+    description: 'Error',
+    content: { 'application/problem+json': { schema: components.convert(problemDetails, 'output') } },
+  };
 }
 
-function answered(answer: z.ZodType, status: number, contentType?: string): object {
+/** Describes the operations that the server implements outside the route table. */
+function buildUnlistedPaths(components: Components): object {
+  const failure = buildErrorResponse(components);
+  const responses = (type: string, schema: z.ZodType) => ({
+    200: { description: 'Success', content: { [type]: { schema: components.convert(schema, 'output') } } },
+    default: failure,
+  });
+  const events = {
+    operationId: 'streamEvents',
+    summary: 'Stream changes as server-sent events',
+    tags: ['events'],
+    'x-right': 'read',
+    parameters: [
+      {
+        name: 'about',
+        in: 'query',
+        description: 'Comma-separated topics: overview, workers.',
+        schema: { type: 'string', default: 'overview', examples: ['overview,workers'] },
+      },
+      {
+        name: 'task',
+        in: 'query',
+        description: 'Ids of tasks whose changes are streamed.',
+        schema: { type: 'array', items: { type: 'string' }, maxItems: 100 },
+      },
+    ],
+    responses: responses('text/event-stream', z.string()),
+  };
+  const signIn = z.object({ key: z.string().describe('An API key, or the key of a sign-in link.') });
   return {
-    [status]: { description: 'done', content: contentOf(answer, contentType) },
-    default: {
-      description: 'refused or failed',
-      content: { 'application/problem+json': { schema: { $ref: '#/components/schemas/Problem' } } },
+    '/api/v1/events': { get: events },
+    '/api/v1/session': {
+      get: {
+        operationId: 'getSession',
+        summary: 'Get the name and rights of the caller',
+        tags: ['session'],
+        'x-right': 'read',
+        responses: responses(JSON_TYPE, session),
+      },
+      post: {
+        operationId: 'createSession',
+        summary: 'Sign a browser in by exchanging a key for a session cookie',
+        tags: ['session'],
+        security: [],
+        requestBody: { required: true, content: { [JSON_TYPE]: { schema: components.convert(signIn, 'input') } } },
+        responses: responses(JSON_TYPE, session),
+      },
+      delete: {
+        operationId: 'deleteSession',
+        summary: 'Sign a browser out',
+        tags: ['session'],
+        'x-right': 'read',
+        responses: { 204: { description: 'Signed out' }, default: failure },
+      },
     },
   };
-}
-
-function contentOf(answer: z.ZodType, contentType: string = JSON_TYPE): object {
-  return { [contentType]: { schema: schemaOf(answer, 'output') } };
-}
-
-function schemaOf(schema: z.ZodType, io: 'input' | 'output'): object {
-  const { $schema: _, ...rest } = z.toJSONSchema(schema, { io, unrepresentable: 'any' });
-  return rest;
 }

@@ -8,6 +8,7 @@ import type { Right } from './rights.ts';
 export interface Asked<Query, Body> {
   readonly state: ConsoleState;
   readonly caller: Caller;
+  readonly operationId: string;
   readonly params: Readonly<Record<string, string>>;
   readonly query: Query;
   readonly body: Body;

@@ -4,6 +4,7 @@ import * as answers from './answers.ts';
 import { requireRight } from './caller.ts';
 import { checkSubmit } from './check-submit.ts';
 import { scheduleFor } from './hidden.ts';
+import { KEY_HEADER, runOnce } from './idempotency-key.ts';
 import { type ApiRoute, route } from './route.ts';
 import { taskRequest } from './task-request.ts';
 import { workOf } from './work-of.ts';
@@ -40,23 +41,28 @@ const fields = {
 
 const isSchedulable = ({ task: { id, delayMs, retryOf, trace } }: { readonly task: z.infer<typeof taskRequest> }) =>
   (id ?? delayMs ?? retryOf ?? trace) === undefined;
-const schedule = z.strictObject(fields).refine(isSchedulable, {
-  path: ['task'],
-  error: 'a scheduled task cannot set "id", "delayMs", "retryOf" or "trace"',
-});
+const schedule = z
+  .strictObject(fields)
+  .refine(isSchedulable, {
+    path: ['task'],
+    error: 'a scheduled task cannot set "id", "delayMs", "retryOf" or "trace"',
+  })
+  .meta({ id: 'ScheduleRequest' });
 
-const backfillRequest = z.strictObject({
-  from: moment.meta({
-    description: 'Start of the range. A time without an offset is in the time zone of the schedule.',
-    examples: ['2026-01-01'],
-  }),
-  until: moment.meta({ description: 'End of the range, exclusive.', examples: ['2026-01-08'] }),
-  parallel: z.int().exactOptional().meta({
-    description:
-      'Maximum number of concurrent backfill tasks, up to 100. Default: 1, or unlimited with overlap "allow".',
-  }),
-  dryRun: z.boolean().exactOptional().meta({ description: 'Count the runs without submitting them.' }),
-});
+const backfillRequest = z
+  .strictObject({
+    from: moment.meta({
+      description: 'Start of the range. A time without an offset is in the time zone of the schedule.',
+      examples: ['2026-01-01'],
+    }),
+    until: moment.meta({ description: 'End of the range, exclusive.', examples: ['2026-01-08'] }),
+    parallel: z.int().exactOptional().meta({
+      description:
+        'Maximum number of concurrent backfill tasks, up to 100. Default: 1, or unlimited with overlap "allow".',
+    }),
+    dryRun: z.boolean().exactOptional().meta({ description: 'Count the runs without submitting them.' }),
+  })
+  .meta({ id: 'BackfillRequest' });
 
 export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
   route({
@@ -77,7 +83,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     may: 'read',
     operationId: 'getSchedule',
     summary: 'Get a schedule',
-    answer: answers.schedules.shape.schedules.element,
+    answer: answers.schedule,
     run: async ({ state, caller, params, signal }) =>
       scheduleFor(caller, await state.reeve.schedules.get(scheduleName(params), { signal })),
   }),
@@ -105,7 +111,11 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     summary: 'Run a schedule now',
     body: z.strictObject({}),
     answer: answers.submitted,
-    run: ({ state, params, signal }) => state.reeve.schedules.run(scheduleName(params), { signal }),
+    headers: KEY_HEADER,
+    run: (asked) => {
+      const { state, params, signal } = asked;
+      return runOnce(asked, (id) => state.reeve.schedules.run(scheduleName(params), { signal, ...(id && { id }) }));
+    },
   }),
   route({
     method: 'POST',
@@ -136,7 +146,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     operationId: 'pauseSchedule',
     summary: 'Pause a schedule',
     body: z.strictObject({ reason: z.string().optional().describe('Reason shown to other operators.') }),
-    answer: answers.schedules.shape.schedules.element,
+    answer: answers.schedule,
     run: async ({ state, caller, params, body: { reason }, signal }) => {
       const report = await state.reeve.schedules.pause(scheduleName(params), { signal, ...(reason && { reason }) });
       state.looks.schedules.expire();
@@ -152,7 +162,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     body: z.strictObject({
       missed: z.literal('submit').optional().describe('Submit the runs missed during the pause.'),
     }),
-    answer: answers.schedules.shape.schedules.element,
+    answer: answers.schedule,
     run: async ({ state, caller, params, body: { missed }, signal }) => {
       const report = await state.reeve.schedules.resume(scheduleName(params), { signal, missed });
       state.looks.schedules.expire();
@@ -167,7 +177,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     summary: 'Create or replace a schedule',
     description: 'Also requires the rights needed to submit the task.',
     body: schedule,
-    answer: answers.schedules.shape.schedules.element,
+    answer: answers.schedule,
     about: ({ params: { name }, body: { task } }) => ({ schedule: name, ...workOf(task) }),
     run: async (asked) => {
       const { state, caller, params, body, signal } = asked;

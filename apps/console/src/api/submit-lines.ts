@@ -1,19 +1,19 @@
 import type { Readable } from 'node:stream';
-import { codeOf, eachLimited, readJson } from '@reeve/base';
-import { checkTask, newTaskId, type Reeve, type TaskRequest } from '@reeve/sdk';
+import { codeOf, eachLimited } from '@reeve/base';
+import { checkTask, newTaskId, type Reeve, type TaskHandle, type TaskId, type TaskRequest } from '@reeve/sdk';
 import type { ProblemDetails } from './answers.ts';
 import { ApiError, problemOf } from './api-error.ts';
 import { authorOf, type Caller } from './caller.ts';
 import { checked } from './checked.ts';
+import { decodeUtf8, parseJson } from './request-text.ts';
 import { schemaOfTask } from './task-request.ts';
 
 /** Maximum line size. A task has at most 256 KiB, and every character may be escaped. */
-const LINE_MAX = 2 * 1024 * 1024;
+const LINE_BYTES_MAX = 2 * 1024 * 1024;
 const IN_FLIGHT = 16;
 /** Errors that concern a single task rather than its whole batch. */
 const CONFLICT_CODES: ReadonlySet<string | undefined> = new Set(['task_exists', 'task_duplicate']);
-/** Some editors begin a text with it. */
-const BYTE_ORDER_MARK = /^\uFEFF/;
+const NEWLINE = 0x0a;
 
 /** The response to one line. */
 export type LineAnswer =
@@ -23,14 +23,18 @@ export type LineAnswer =
 interface ParsedLine {
   readonly line: number;
   readonly request: TaskRequest;
+  /** Whether its deduplication key comes from the `Idempotency-Key`. */
+  readonly isKeyed: boolean;
 }
 
 interface BatchOptions {
   readonly reeve: Pick<Reeve, 'submitAll'>;
   readonly signal: AbortSignal;
   readonly caller: Caller;
-  /** Rejects if the caller may not submit the task. */
-  readonly check: (request: TaskRequest) => Promise<void>;
+  /** Authorizes a task and applies the `Idempotency-Key` to it. */
+  readonly prepare: (request: TaskRequest, line: number) => Promise<TaskRequest>;
+  /** Rejects if the task that already holds a line's `Idempotency-Key` differs from it. */
+  readonly checkDuplicate: (request: TaskRequest, taskId: TaskId) => Promise<void>;
 }
 
 /**
@@ -54,19 +58,21 @@ export async function* submitLines(options: BatchOptions, input: Readable): Asyn
 
 async function submitChunk(
   options: BatchOptions,
-  texts: readonly string[],
+  texts: readonly Buffer[],
   first: number,
 ): Promise<readonly LineAnswer[]> {
   const rejected: LineAnswer[] = [];
   const [plain, named]: [ParsedLine[], ParsedLine[]] = [[], []];
-  for (const [at, text] of texts.entries()) {
+  for (const [at, bytes] of texts.entries()) {
     const line = first + at;
-    if (text.trim() === '') continue;
     try {
-      const request = parseTask(text);
-      await options.check(request);
-      if (request.id === undefined && request.unique === undefined) plain.push({ line, request });
-      else named.push({ line, request: { ...request, id: request.id ?? newTaskId() } });
+      const text = decodeUtf8(bytes, 'The line');
+      if (text.trim() === '') continue;
+      const given = parseTask(text);
+      const request = await options.prepare(given, line);
+      const isKeyed = request.unique !== given.unique;
+      if (request.id === undefined && request.unique === undefined) plain.push({ line, request, isKeyed });
+      else named.push({ line, request: { ...request, id: request.id ?? newTaskId() }, isKeyed });
     } catch (error) {
       rejected.push({ line, problem: problemOf(error) });
     }
@@ -76,15 +82,23 @@ async function submitChunk(
 }
 
 async function submitTogether(
-  { reeve, caller, signal }: BatchOptions,
+  { reeve, caller, signal, checkDuplicate }: BatchOptions,
   lines: readonly ParsedLine[],
 ): Promise<readonly LineAnswer[]> {
   const requests = lines.map(({ request }) => request);
   const handles = await reeve.submitAll(requests, { signal, by: authorOf(caller) });
-  return lines.map(({ line }, at) => {
-    const { taskId = '', joined } = handles[at] ?? {};
-    return { line, taskId, ...(joined && { joined }) };
+  const answers: LineAnswer[] = [];
+  await eachLimited([...lines.entries()], IN_FLIGHT, async ([at, { line, request, isKeyed }]) => {
+    const { taskId, joined } = handles[at] as TaskHandle;
+    try {
+      if (joined && isKeyed) await checkDuplicate(request, taskId);
+      answers.push({ line, taskId, ...(joined && { joined }) });
+    } catch (error) {
+      if (!CONFLICT_CODES.has(codeOf(error))) throw error;
+      answers.push({ line, problem: problemOf(error) });
+    }
   });
+  return answers;
 }
 
 /** Submits tasks whose id or deduplication key may conflict. Each has an id, so resubmitting one is safe. */
@@ -108,23 +122,26 @@ async function submitNamed(options: BatchOptions, lines: readonly ParsedLine[]):
 
 /** @throws ApiError or ReeveError for an invalid line */
 function parseTask(text: string): TaskRequest {
-  const json = readJson(text.replace(BYTE_ORDER_MARK, ''));
-  if ('problem' in json) throw new ApiError({ code: 'invalid_argument' }, `it ${json.problem}`);
-  const schema = schemaOfTask(json.value);
-  const request = checked<unknown>(schema, json.value, Object.keys(schema.shape)) as TaskRequest;
+  const value = parseJson(text, 'The line');
+  const schema = schemaOfTask(value);
+  const request = checked<unknown>(schema, value, Object.keys(schema.shape)) as TaskRequest;
   checkTask(request);
   return request;
 }
 
-/** The lines as they come, several at a time. */
-async function* linesOf(input: Readable): AsyncGenerator<readonly string[]> {
-  let rest = '';
-  // To destroy a request is to close the connection, with the answer that is under way.
-  for await (const chunk of input.setEncoding('utf8').iterator({ destroyOnReturn: false })) {
-    const lines = (rest + (chunk as string)).split('\n');
-    rest = lines.pop() ?? '';
+/** Yields the complete lines of each chunk, undecoded, so that an encoding error affects only its own line. */
+async function* linesOf(input: Readable): AsyncGenerator<readonly Buffer[]> {
+  let rest = Buffer.alloc(0);
+  // Destroying the request would close the connection and lose the response in flight.
+  for await (const chunk of input.iterator({ destroyOnReturn: false })) {
+    rest = Buffer.concat([rest, chunk as Buffer]);
+    const lines: Buffer[] = [];
+    for (let end = rest.indexOf(NEWLINE); end >= 0; end = rest.indexOf(NEWLINE)) {
+      lines.push(rest.subarray(0, end));
+      rest = rest.subarray(end + 1);
+    }
     if (lines.length > 0) yield lines;
-    if (rest.length > LINE_MAX) throw new ApiError({ code: 'too_large' }, 'a line is longer than 2 MiB');
+    if (rest.length > LINE_BYTES_MAX) throw new ApiError({ code: 'too_large' }, 'A line is longer than 2 MiB.');
   }
   yield [rest];
 }

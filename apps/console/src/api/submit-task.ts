@@ -4,10 +4,7 @@ import { checkSubmit } from './check-submit.ts';
 import { requireSame, withKey } from './idempotency-key.ts';
 import type { Asked } from './route.ts';
 
-/** What a call says of the header that `submitByKey` takes. */
-export const KEY_HEADER = { 'Idempotency-Key': 'any text: for a day, the same one makes no second task' };
-
-/** Submits a task, if the caller may. */
+/** Submits a task after checking the caller's rights. */
 export async function submit(asked: Asked<unknown, unknown>, request: TaskRequest): Promise<TaskHandle> {
   const { state, caller, signal } = asked;
   await checkSubmit(asked, request);
@@ -15,7 +12,7 @@ export async function submit(asked: Asked<unknown, unknown>, request: TaskReques
   return task as TaskHandle;
 }
 
-/** The same, once for each `Idempotency-Key`. */
+/** Submits a task, at most once per `Idempotency-Key`. */
 export async function submitByKey(asked: Asked<unknown, unknown>, given: TaskRequest) {
   const request = withKey(asked, given);
   const answer = submittedAnswer(await submit(asked, request));

@@ -39,22 +39,33 @@ export const taskOptions = {
   }),
 } satisfies Readonly<Record<keyof SubmitOptions, z.ZodType>>;
 
-const handlerTask = z.strictObject({ handler: z.string().min(1), payload: z.unknown().optional(), ...taskOptions });
-const commandTask = z.strictObject({
-  argv: z.array(z.string()),
-  shell: z.string().exactOptional(),
-  cwd: z.string().exactOptional(),
-  env: z.record(z.string(), z.string()).exactOptional(),
-  ...taskOptions,
-});
+const handlerTask = z
+  .strictObject({
+    handler: z.string().min(1).describe('Name of the handler to run.'),
+    payload: z.unknown().optional().describe('Any JSON value, passed to the handler.'),
+    ...taskOptions,
+  })
+  .meta({ id: 'HandlerTaskRequest' });
 
-/** A task to submit, in the words of the SDK. The SDK checks what they say. */
-export const taskRequest = z.union(
-  [handlerTask, commandTask],
-  'is no task: say it as for POST /tasks, with a "handler" or an "argv"',
-);
+const commandTask = z
+  .strictObject({
+    argv: z
+      .array(z.string())
+      .default([])
+      .describe('Program and arguments. With "shell", the values of $0, $1 and so on.'),
+    shell: z.string().exactOptional().describe('Command line to run with sh -c.'),
+    cwd: z.string().exactOptional().describe('Working directory.'),
+    env: z.record(z.string(), z.string()).exactOptional().describe('Additional environment variables.'),
+    ...taskOptions,
+  })
+  .meta({ id: 'CommandTaskRequest', description: 'Requires "argv" or "shell", and the "commands" right.' });
 
-/** The schema that a value is to fit, so that what is wrong with it can be named. */
+/** Mirrors the SDK's `TaskRequest`. The SDK validates the values. */
+export const taskRequest = z
+  .union([handlerTask, commandTask], 'must be a task with "handler", "argv" or "shell", such as {"handler": "resize"}')
+  .meta({ id: 'TaskRequest' });
+
+/** Picks the alternative that the client means, so that an error can name the offending field. */
 export function schemaOfTask(value: unknown): typeof handlerTask | typeof commandTask {
   const isCommand = typeof value === 'object' && value !== null && ('argv' in value || 'shell' in value);
   return isCommand ? commandTask : handlerTask;

@@ -1,4 +1,4 @@
-import { ReeveError, type TaskRequest } from '@reeve/sdk';
+import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
 import { SubmittedTask } from '@reeve/sdk/following';
 import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks } from '@reeve/task-index';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
@@ -12,10 +12,11 @@ import { checkSubmit } from './check-submit.ts';
 import { filterFields } from './filter.ts';
 import { SHARED_HEADER } from './freshness.ts';
 import { reportFor } from './hidden.ts';
+import { KEY_HEADER, keyLines, requireSame, runOnce } from './idempotency-key.ts';
 import { spanIn } from './moment.ts';
 import { type ApiRoute, type Asked, FoundAnswer, route } from './route.ts';
 import { submitLines } from './submit-lines.ts';
-import { KEY_HEADER, submit, submitByKey, submittedAnswer } from './submit-task.ts';
+import { submit, submitByKey, submittedAnswer } from './submit-task.ts';
 import { taskRequest } from './task-request.ts';
 import { OMITTED, summaryOf } from './task-summary.ts';
 import { workOf } from './work-of.ts';
@@ -158,14 +159,20 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
       'To submit a batch, send one task per line as `application/x-ndjson`. The response then has status 200 and one line per task.',
     body: taskRequest,
     answer: answers.submitted,
+    lineAnswer: answers.batchLine,
     status: 201,
     about: ({ body }) => workOf(body),
     headers: KEY_HEADER,
     run: (asked) => submitByKey(asked, asked.body as TaskRequest),
     lines: (input, asked) => {
       const { state, caller, signal } = asked;
-      const check = (request: TaskRequest) => checkSubmit(asked, request);
-      return submitLines({ reeve: state.reeve, signal, caller, check }, input);
+      const withKey = keyLines(asked);
+      const prepare = async (request: TaskRequest, line: number) => {
+        await checkSubmit(asked, request);
+        return withKey(request, line);
+      };
+      const checkDuplicate = (request: TaskRequest, taskId: TaskId) => requireSame(asked, request, taskId);
+      return submitLines({ reeve: state.reeve, signal, caller, prepare, checkDuplicate }, input);
     },
   }),
   route({
@@ -227,11 +234,14 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     operationId: 'retryTask',
     summary: 'Retry a finished task from its first attempt',
     body: z.strictObject({ by: authorField }),
+    headers: KEY_HEADER,
     answer: answers.changed,
     run: async (asked) => {
       const task = await taskToChange(asked);
-      await task.retry({ signal: asked.signal, by: authorOf(asked.caller, asked.body.by) });
-      return { taskId: task.taskId, done: 'retried' };
+      return runOnce(asked, async () => {
+        await task.retry({ signal: asked.signal, by: authorOf(asked.caller, asked.body.by) });
+        return { taskId: task.taskId, done: 'retried' };
+      });
     },
   }),
 ];

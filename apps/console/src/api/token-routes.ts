@@ -1,29 +1,34 @@
+import { codeOf } from '@reeve/base';
 import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
-import { isTokenName, newKey, TOKEN_NAME_RULE, type Token } from '../tokens/token-store.ts';
+import { hashOf, isTokenName, newKey, TOKEN_NAME_RULE, type Token } from '../tokens/token-store.ts';
 import * as answers from './answers.ts';
 import { authorOf, requireRight } from './caller.ts';
 import { readFor, SHARED_HEADER } from './freshness.ts';
+import { deriveApiKey, KEY_HEADER } from './idempotency-key.ts';
+import { IDEMPOTENCY_MS } from './idempotency-store.ts';
 import { RIGHTS } from './rights.ts';
 import { type ApiRoute, route } from './route.ts';
 
 const YEARS_MAX_MS = 10 * 365 * 24 * 3_600_000;
 const QUEUES_MAX = 100;
 
-const newToken = z.strictObject({
-  name: z
-    .string()
-    .refine(isTokenName, `must be ${TOKEN_NAME_RULE}`)
-    .describe('Unique name, recorded in the audit log.'),
-  may: z.array(z.enum(RIGHTS)).min(1).describe('Rights to grant. The caller must hold each of them.'),
-  queues: z
-    .array(z.string().refine(isQueueName, `must be ${QUEUE_NAME_RULE}`))
-    .min(1)
-    .max(QUEUES_MAX)
-    .optional()
-    .describe('Restrict the key to these queues.'),
-  expiresInMs: z.int().min(1).max(YEARS_MAX_MS).optional().describe('Lifetime of the key. Default: unlimited.'),
-});
+const newToken = z
+  .strictObject({
+    name: z
+      .string()
+      .refine(isTokenName, `must be ${TOKEN_NAME_RULE}`)
+      .describe('Unique name, recorded in the audit log.'),
+    may: z.array(z.enum(RIGHTS)).min(1).describe('Rights to grant. The caller must hold each of them.'),
+    queues: z
+      .array(z.string().refine(isQueueName, `must be ${QUEUE_NAME_RULE}`))
+      .min(1)
+      .max(QUEUES_MAX)
+      .optional()
+      .describe('Restrict the key to these queues.'),
+    expiresInMs: z.int().min(1).max(YEARS_MAX_MS).optional().describe('Lifetime of the key. Default: unlimited.'),
+  })
+  .meta({ id: 'TokenRequest' });
 
 export const TOKEN_ROUTES: readonly ApiRoute[] = [
   route({
@@ -56,14 +61,26 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     answer: answers.newToken,
     status: 201,
     about: ({ body }) => body,
-    run: async ({ state, caller, body: { expiresInMs, queues, ...rest } }) => {
+    headers: KEY_HEADER,
+    run: async (asked) => {
+      const { state, caller } = asked;
+      const { expiresInMs, queues, ...rest } = asked.body;
       // Prevent privilege escalation.
       for (const right of rest.may) requireRight(caller, right);
-      const key = newKey();
-      const limits = { ...(queues && { queues }), ...(expiresInMs && { expiresAt: Date.now() + expiresInMs }) };
-      const wanted = { ...rest, ...limits, key, createdBy: authorOf(caller) };
-      const token = await state.tokens.change((store) => store.create(wanted));
-      return { ...withoutHash(token), key };
+      const createdAt = Date.now();
+      const key = deriveApiKey(asked, createdAt) ?? newKey();
+      const limits = { ...(queues && { queues }), ...(expiresInMs && { expiresAt: createdAt + expiresInMs }) };
+      const wanted = { ...rest, ...limits, key, createdAt, createdBy: authorOf(caller) };
+      try {
+        return { ...withoutHash(await state.tokens.change((store) => store.create(wanted))), key };
+      } catch (error) {
+        if (codeOf(error) !== 'token_exists') throw error;
+        const known = (await state.tokens.change((store) => store.list())).find(({ name }) => name === rest.name);
+        const knownKey =
+          known && createdAt - known.createdAt <= IDEMPOTENCY_MS ? deriveApiKey(asked, known.createdAt) : undefined;
+        if (knownKey === undefined || known?.hash !== hashOf(knownKey)) throw error;
+        return { ...withoutHash(known), key: knownKey };
+      }
     },
   }),
   route({

@@ -5,5 +5,7 @@ import type { taskRequest } from './task-request.ts';
 export function workOf(body: z.infer<typeof taskRequest> | undefined): Record<string, unknown> {
   if (body === undefined) return { tasks: 'batch' };
   const { queue = 'default' } = body;
-  return 'handler' in body ? { handler: body.handler, queue } : { command: body.argv[0], queue };
+  return 'handler' in body
+    ? { handler: body.handler, queue }
+    : { command: body.shell === undefined ? body.argv[0] : 'sh', queue };
 }

@@ -12,8 +12,9 @@ import { authorField } from './author-field.ts';
 import { authorOf, within } from './caller.ts';
 import { SHARED_HEADER } from './freshness.ts';
 import { reportFor } from './hidden.ts';
+import { KEY_HEADER, runOnce } from './idempotency-key.ts';
 import { type ApiRoute, route } from './route.ts';
-import { KEY_HEADER, submitByKey } from './submit-task.ts';
+import { submitByKey } from './submit-task.ts';
 import { taskOptions } from './task-request.ts';
 import { summaryOf } from './task-summary.ts';
 
@@ -25,14 +26,16 @@ const EXAMPLE = {
 };
 
 /** The SDK validates the workflow definition. */
-const request = z.strictObject({
-  name: z.string().meta({ description: 'Name under which the runs are listed.', examples: ['nightly'] }),
-  workflow: z
-    .record(z.string(), z.unknown(), 'must be an object with "steps"')
-    .meta({ description: 'Workflow definition, with its "steps".', examples: [EXAMPLE] }),
-  input: z.unknown().optional().meta({ description: 'Input that the steps can reference.' }),
-  ...options,
-});
+const request = z
+  .strictObject({
+    name: z.string().meta({ description: 'Name under which the runs are listed.', examples: ['nightly'] }),
+    workflow: z
+      .record(z.string(), z.unknown(), 'must be an object with "steps"')
+      .meta({ description: 'Workflow definition, with its "steps".', examples: [EXAMPLE] }),
+    input: z.unknown().optional().meta({ description: 'Input that the steps can reference.' }),
+    ...options,
+  })
+  .meta({ id: 'WorkflowRequest' });
 
 /** Each workflow run is a task, so the task routes wait for it, cancel it and find it. */
 export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
@@ -100,12 +103,15 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
       by: authorField,
     }),
     answer: answers.changed,
+    headers: KEY_HEADER,
     about: ({ params, body: { from } }) => ({ ...params, ...(from !== undefined && { from }) }),
     run: async (asked) => {
       const { state, caller, body, signal } = asked;
       const { taskId } = await taskToChange(asked);
-      await state.reeve.workflows.retry(taskId, { from: body.from, signal, by: authorOf(caller, body.by) });
-      return { taskId, done: 'retried' };
+      return runOnce(asked, async () => {
+        await state.reeve.workflows.retry(taskId, { from: body.from, signal, by: authorOf(caller, body.by) });
+        return { taskId, done: 'retried' };
+      });
     },
   }),
 ];

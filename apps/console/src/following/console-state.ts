@@ -1,6 +1,8 @@
 import type { Reeve } from '@reeve/sdk';
 import { type IndexFilter, searchedSince, type TaskIndex } from '@reeve/task-index';
 import type { Overview } from '../api/answers.ts';
+import type { IdempotencyStore } from '../api/idempotency-store.ts';
+import type { ReplayCache } from '../api/replay-cache.ts';
 import type { Audit } from '../audit/audit.ts';
 import type { TurnWorkers } from '../remote-workers/turn-workers.ts';
 import type { TokenHolders } from '../tokens/token-holders.ts';
@@ -19,6 +21,11 @@ export interface ConsoleState {
   readonly shared: SharedReads;
   readonly tokens: TokenHolders;
   readonly audit: Audit;
+  readonly idempotency: IdempotencyStore;
+  /** Recent worker registrations, by idempotency key. */
+  readonly registrations: ReplayCache;
+  /** The console's signing secret. */
+  readonly secret: Buffer;
   /** Workers that connect over HTTP. */
   readonly turnWorkers: TurnWorkers;
   readonly overview: KeptValue<Overview>;

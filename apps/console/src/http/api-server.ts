@@ -1,19 +1,22 @@
 import { setMaxListeners } from 'node:events';
 import type { Readable } from 'node:stream';
-import { type Logger, messageOf, readJson } from '@reeve/base';
+import { type Logger, messageOf } from '@reeve/base';
 import { PAUSABLE_BYTES_MAX } from '@reeve/tasks';
 import fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
 import { ApiError, problemOf } from '../api/api-error.ts';
 import { type Caller, requireAllQueues } from '../api/caller.ts';
 import { checked } from '../api/checked.ts';
+import { excerpt } from '../api/excerpt.ts';
 import { withTags } from '../api/filter.ts';
 import { freshnessOf } from '../api/freshness.ts';
 import { noteChange } from '../api/note-change.ts';
 import { openApi } from '../api/openapi.ts';
+import { decodeUtf8, parseJson } from '../api/request-text.ts';
 import { type ApiRoute, type Asked, FoundAnswer, TextAnswer } from '../api/route.ts';
 import { ROUTES } from '../api/routes.ts';
 import { schemaOfTask, taskRequest } from '../api/task-request.ts';
-import { limitArrival } from './arrival.ts';
+import { withAllowedMethods } from './allowed-methods.ts';
+import { hasJsonLines, limitArrival } from './arrival.ts';
 import { Busy, BusyByName, RequestPlace } from './busy.ts';
 import { endWithKey } from './end-with-key.ts';
 import { sendLines, sendText } from './json-lines.ts';
@@ -26,23 +29,23 @@ import { addSession } from './session-routes.ts';
 
 const BODY_BYTES_MAX = 1024 * 1024;
 const HEAD_MS_MAX = 5_000;
-/** How often that is looked at. */
+/** Interval at which Node.js checks the header timeout. */
 const CHECK_MS = 1_000;
 const IDLE_MS_MAX = 75_000;
 const CONNECTIONS_MAX = 1_000;
-/** Of one key. */
+/** Per API key. */
 const REQUESTS_AT_ONCE = 64;
-/** Those that wait for something cost a connection each, and nothing else. */
+/** Long polls have their own, higher limit, because each costs only a connection. */
 const WAITING_AT_ONCE = 800;
 
-/** The console's server, which does not listen yet. */
+/** Creates the HTTP server. The caller starts it listening. */
 export function createServer(parts: ServerParts): FastifyInstance {
   const app = fastify({
     bodyLimit: BODY_BYTES_MAX,
-    // The longest names in addresses are those of handlers.
+    // Handler names are the longest path parameters.
     routerOptions: { maxParamLength: PAUSABLE_BYTES_MAX },
     frameworkErrors: (error, _request, reply) => void refuse(reply, withoutAddress(error), parts.logger),
-    // It would cut off streams of lines: "limitArrival" knows them.
+    // This timeout would cut off long streams of JSON lines. `limitArrival` replaces it.
     requestTimeout: 0,
     keepAliveTimeout: IDLE_MS_MAX,
     http: { headersTimeout: HEAD_MS_MAX, connectionsCheckingInterval: CHECK_MS },
@@ -58,8 +61,13 @@ export function createServer(parts: ServerParts): FastifyInstance {
     reply.header('cache-control', 'no-store').header('x-content-type-options', 'nosniff');
     if (request.url !== '/healthz') parts.guard.checkHost(request);
   });
-  const working = new BusyByName('requests of one key', REQUESTS_AT_ONCE);
-  const waiting = new Busy('waiting requests', WAITING_AT_ONCE);
+  withAllowedMethods(app, () => addRoutes(app, parts));
+  return app;
+}
+
+function addRoutes(app: FastifyInstance, parts: ServerParts): void {
+  const working = new BusyByName('requests for one API key', REQUESTS_AT_ONCE);
+  const waiting = new Busy('long polls', WAITING_AT_ONCE);
   for (const route of ROUTES) addRoute(app, route, { ...parts, working, waiting });
   app.get(
     '/api/v1/openapi.json',
@@ -77,24 +85,28 @@ export function createServer(parts: ServerParts): FastifyInstance {
   addSession(app, parts);
   addLive(app, parts);
   addPages(app);
-  return app;
 }
 
-/** What does not reach a route is refused with the address in its words: that may be long. */
+/** Replaces Fastify's routing errors, which quote the whole URL. */
 function withoutAddress({ code }: FastifyError): ApiError {
   const isLong = code === 'FST_ERR_MAX_PARAM_LENGTH';
-  const message = isLong ? `a name here has at most ${PAUSABLE_BYTES_MAX} characters` : 'this is no address';
+  const message = isLong
+    ? `A path segment is longer than ${PAUSABLE_BYTES_MAX} characters.`
+    : 'Invalid URL. Percent-encode special characters as UTF-8.';
   return new ApiError({ code: 'invalid_argument' }, message);
 }
 
-/** Only JSON, read so that no number changes, and lines of it: what a page elsewhere can send without asking is neither. */
+/** Accepts only JSON and JSON lines. A browser cannot send either across origins without a preflight, which prevents CSRF. */
 function takeBodies(app: FastifyInstance): void {
   app.removeAllContentTypeParsers();
-  app.addContentTypeParser('application/json', { parseAs: 'string' }, (_request, text, done) => {
-    const json = readJson(text === '' ? '{}' : String(text));
-    if ('value' in json) done(null, json.value);
-    else done(new ApiError({ code: 'invalid_argument' }, `the body ${json.problem}`));
+  app.addHook('preParsing', async ({ headers: { 'content-encoding': encoding = 'identity' } }) => {
+    if (encoding.toLowerCase() === 'identity') return;
+    const message = `Content-Encoding "${excerpt(encoding)}" is not supported.`;
+    throw new ApiError({ code: 'unsupported_media_type', advice: 'Send the body uncompressed.' }, message);
   });
+  app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_request: FastifyRequest, bytes: Buffer) =>
+    parseJson(decodeUtf8(bytes, 'The request body') || '{}', 'The request body'),
+  );
   app.addContentTypeParser('application/x-ndjson', (_request, payload, done) => done(null, payload));
 }
 
@@ -103,7 +115,6 @@ interface RouteParts extends ServerParts {
   readonly waiting: Busy;
 }
 
-/** Who asks, and the place of the request among all. */
 interface Admitted {
   readonly caller: Caller;
   readonly place: RequestPlace;
@@ -121,17 +132,17 @@ function addRoute(app: FastifyInstance, route: ApiRoute, { state, guard, working
       const place = new RequestPlace(working.of(caller.name), waiting);
       admitted.set(request, { caller, place });
       endWithKey(reply, () => guard.admit(request, route.may, Date.now()));
-      // Whoever has gone meanwhile takes no place.
+      // The client may have disconnected during authentication.
       if (reply.raw.closed) place.end();
       else reply.raw.once('close', () => place.end());
     },
     handler: async (request, reply) => {
-      const isLines = request.headers['content-type']?.startsWith('application/x-ndjson') === true;
+      const isLines = hasJsonLines(request);
       const { caller, place } = admitted.get(request) as Admitted;
       const whileWaiting: Asked<unknown, unknown>['whileWaiting'] = (wait) => place.whileWaiting(wait);
-      const asked = { ...askedOf({ request, reply }), state, caller, whileWaiting };
+      const asked = { ...askedOf({ request, reply }), state, caller, operationId: route.operationId, whileWaiting };
       if (isLines && route.lines === undefined)
-        throw new ApiError({ code: 'unsupported_media_type' }, 'only one JSON object is taken here');
+        throw new ApiError({ code: 'unsupported_media_type' }, 'This route accepts only application/json.');
       if (isLines && route.lines !== undefined) {
         const lines = { ...asked, query: {}, body: undefined };
         await noteChange(route, lines);
@@ -155,7 +166,7 @@ function addRoute(app: FastifyInstance, route: ApiRoute, { state, guard, working
 
 function askedOf({ request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply }) {
   const gone = new AbortController();
-  // A change has many tasks in hand at a time, and each listens.
+  // A bulk change adds a listener for each task in flight.
   setMaxListeners(0, gone.signal);
   reply.raw.once('close', () => gone.abort());
   const idempotencyKey = request.headers['idempotency-key'];
@@ -169,7 +180,7 @@ function askedOf({ request, reply }: { readonly request: FastifyRequest; readonl
 
 function bodyOf({ body }: ApiRoute, given: unknown = {}): unknown {
   if (body === undefined) return undefined;
-  // One of two schemas: that which the caller means names what is wrong.
+  // Validate against one alternative of the union, so that the error names a field.
   const schema = body === taskRequest ? schemaOfTask(given) : body;
   const names = 'shape' in schema ? Object.keys(schema.shape as object) : [];
   return checked<unknown>(schema, given, names);
@@ -180,10 +191,11 @@ function refuse(reply: FastifyReply, error: unknown, logger: Logger): FastifyRep
   if (problem.status === 500) {
     logger.error(
       { event: 'console_request_failed', url: reply.request.url.split('?')[0], reason: messageOf(error) },
-      'cannot answer a request; replied with status 500',
+      'request failed with status 500',
     );
   }
   if (error instanceof ApiError && error.facts.retryAfter !== undefined)
     reply.header('retry-after', error.facts.retryAfter);
+  if (problem.status === 401) reply.header('www-authenticate', 'Bearer realm="reeve"');
   return reply.code(problem.status).type('application/problem+json').send(JSON.stringify(problem));
 }

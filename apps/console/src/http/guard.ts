@@ -12,6 +12,7 @@ import { ProxyLogin, type ProxyOptions } from './proxy-login.ts';
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
 /** Wildcard listen addresses. */
 export const EVERYWHERE: ReadonlySet<string> = new Set(['*', '::', '0.0.0.0']);
+const BEARER = /^Bearer +(\S+)$/i;
 const WRONG_KEYS_MAX = 10;
 const MINUTE_MS = 60_000;
 
@@ -59,19 +60,22 @@ export class Guard {
   }
 
   /** Guards against DNS rebinding. @throws ApiError `host_refused` for an unknown `Host` header */
-  checkHost({ headers: { host = '' } }: Request): void {
+  checkHost({ headers }: Request): void {
+    const { host = '' } = headers;
     const name = host.replace(/:\d+$/, '').toLowerCase();
-    if (LOOPBACK.test(name) || this.#isKnownHost(name)) return;
+    if (LOOPBACK.test(name) || this.#isKnownHost(name, headers)) return;
     const advice = 'If this address is correct, start the console with --public-url set to it.';
     throw new ApiError({ code: 'host_refused', advice }, `Unknown host name "${excerpt(host)}".`);
   }
 
-  #isKnownHost(name: string): boolean {
+  #isKnownHost(name: string, { authorization = '' }: IncomingHttpHeaders): boolean {
     const { host, publicUrl } = this.#options;
     const address = name.replace(/^\[(.*)\]$/, '$1');
     if (name === publicUrl?.hostname || address === host.toLowerCase()) return true;
     // DNS rebinding needs a name, so an IP address is safe.
-    return publicUrl === undefined && EVERYWHERE.has(host) && isIP(address) !== 0;
+    if (isIP(address) === 0 || LOOPBACK.test(host) || host === '::1') return false;
+    // Browsers must use the public URL. A client with an API key, such as Prometheus, may address an instance directly.
+    return BEARER.test(authorization) || (publicUrl === undefined && EVERYWHERE.has(host));
   }
 
   /** Guards against cross-site requests. @throws ApiError `other_origin` */
@@ -152,7 +156,7 @@ export class Guard {
 
   async #authenticate(request: Request, now: number): Promise<Caller> {
     const { authorization, cookie = '' } = request.headers;
-    const [, key] = /^Bearer +(\S+)$/i.exec(authorization ?? '') ?? [];
+    const [, key] = BEARER.exec(authorization ?? '') ?? [];
     if (key !== undefined) return (await this.#authenticateKey(key, now)).caller;
     const user = this.#proxyLogin?.personIn(request);
     // A proxy may forward its own `Authorization` header.

@@ -5,30 +5,34 @@ import { DoNotRetry } from '@reeve/sdk/handlers';
 import type { NoticeEvent } from '@reeve/tasks';
 import * as z from 'zod';
 import { type AddressGuard, AddressRefusedError } from './address-guard.ts';
+import { escapeChatText } from './chat-text.ts';
 import { postMessage } from './post-message.ts';
+import { parseRetryAfter, type Throttles } from './retry-after.ts';
 import { signedHeaders } from './signature.ts';
 
 const TIMEOUT_MS = 15_000;
 /** The receiver has unsubscribed. */
 const GONE = 410;
+const TOO_MANY_REQUESTS = 429;
 
 /** The receiver responded with a status other than 2xx. */
 class DeliveryError extends CodedError<{ readonly code: 'not_taken'; readonly status: number }> {}
 
 const notice = z.object({
   to: z.string().refine(isNotifyUrl),
-  event: z.looseObject({ type: z.string(), timestamp: z.string() }),
+  event: z.looseObject({ type: z.string(), timestamp: z.string(), text: z.string().exactOptional() }),
 });
 
 export interface Sender {
   readonly guard: AddressGuard;
+  readonly throttles: Throttles;
   readonly secrets: () => Promise<readonly string[]>;
 }
 
 /** One webhook delivery. */
 export interface Message {
   readonly to: string;
-  readonly event: Pick<NoticeEvent, 'type' | 'timestamp'>;
+  readonly event: Pick<NoticeEvent, 'type' | 'timestamp'> & { readonly text?: string };
   /** Stays the same across retries, so that receivers can deduplicate. */
   readonly id: string;
   readonly signal: AbortSignal;
@@ -51,15 +55,22 @@ export async function deliver(
   { to, event, id, signal }: Message,
 ): Promise<{ readonly status: number }> {
   const url = new URL(to);
+  if (sender.throttles.remainingMs(to, Date.now()) > 0)
+    throw new DeliveryError(
+      { code: 'not_taken', status: TOO_MANY_REQUESTS },
+      `${url.host} has asked for a pause with Retry-After`,
+    );
   const addresses = await addressesOf(sender.guard, url);
-  const body = JSON.stringify(event);
+  const body = JSON.stringify({ ...event, ...(event.text !== undefined && { text: escapeChatText(event.text) }) });
   const timestamp = Math.floor(Date.now() / 1_000);
   const headers = signedHeaders({ id, timestamp, body }, await sender.secrets());
   const until = AbortSignal.any([signal, timeoutSignal(TIMEOUT_MS)]);
-  const status = await postMessage({ url, addresses, headers, body, signal: until });
+  const { status, retryAfter } = await postMessage({ url, addresses, headers, body, signal: until });
   if (status >= 200 && status < 300) return { status };
   const message = `${url.host} responded with status ${status}`;
   if (status === GONE) throw new DoNotRetry(`${message}: the webhook no longer exists`);
+  const pauseMs = parseRetryAfter(retryAfter, Date.now());
+  if (pauseMs > 0) sender.throttles.add(to, Date.now() + pauseMs);
   const isRedirect = status >= 300 && status < 400;
   throw new DeliveryError(
     { code: 'not_taken', status },

@@ -1,10 +1,11 @@
 import { hostname } from 'node:os';
-import { type Logger, messageOf } from '@reeve/base';
+import { codeOf, type Logger, messageOf } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
+import { DelayedRetryError } from '@reeve/execution';
 import type { RunningWorker } from '@reeve/execution/in-process-options';
 import type { ConnectOptions } from '@reeve/sdk';
 import type { TaskIndex } from '@reeve/task-index';
-import { NOTICE_HANDLER, NOTICE_QUEUE } from '@reeve/tasks';
+import { NOTICE_HANDLER, NOTICE_QUEUE, NOTICE_RETRY } from '@reeve/tasks';
 import { deliver, messageIn, type Sender } from './deliver.ts';
 
 const POLL_MS = 500;
@@ -12,6 +13,12 @@ const POLL_MS = 500;
 const RETRY_MS = 10_000;
 const CONCURRENCY = 20;
 const NAME_MAX = 50;
+
+interface DeliveryContext {
+  readonly taskId: string;
+  readonly attempt: number;
+  readonly signal: AbortSignal;
+}
 
 export interface NoticeWorkerParts {
   readonly index: TaskIndex;
@@ -62,8 +69,21 @@ export class NoticeWorker {
     const { connection, sender, logger } = this.#options;
     // Loaded lazily: most consoles never need it.
     const { runInProcess } = await import('@reeve/execution/in-process');
-    const handler = (payload: unknown, { taskId, signal }: { readonly taskId: string; readonly signal: AbortSignal }) =>
-      deliver(sender, { ...messageIn(payload), id: `msg_${taskId}`, signal });
+    const handler = async (payload: unknown, { taskId, attempt, signal }: DeliveryContext) => {
+      const message = { ...messageIn(payload), id: `msg_${taskId}`, signal };
+      try {
+        return await deliver(sender, message);
+      } catch (error) {
+        const pauseMs = sender.throttles.remainingMs(message.to, Date.now());
+        if (pauseMs === 0 || codeOf(error) === 'do_not_retry') throw error;
+        // A short Retry-After must not replace the backoff, or the attempts would be used up within seconds.
+        const backoffMs = Math.min(NOTICE_RETRY.backoffMs * 2 ** (attempt - 1), NOTICE_RETRY.backoffMaxMs);
+        throw new DelayedRetryError(
+          { code: 'delayed_retry', tryAfterMs: Math.max(pauseMs, backoffMs) },
+          messageOf(error),
+        );
+      }
+    };
     return runInProcess({
       ...connection,
       logger,

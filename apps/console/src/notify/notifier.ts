@@ -8,6 +8,7 @@ import type { Sender } from './deliver.ts';
 import { NoticeWorker, type NoticeWorkerParts } from './notice-worker.ts';
 import { NotifyStore, type Secrets } from './notify-store.ts';
 import { ProblemTeller } from './problem-teller.ts';
+import { Throttles } from './retry-after.ts';
 
 /** A rotated secret takes effect within this time. */
 const SECRET_MS_MAX = 10_000;
@@ -23,7 +24,11 @@ export interface NotifierOptions {
 /** Starts webhook delivery and problem notifications. */
 export function startNotifier({ state, connection, notifyTo, logger }: NotifierOptions): { stop(): Promise<void> } {
   const { reeve, index, overview } = state;
-  const sender: Sender = { guard: new AddressGuard(notifyTo), secrets: cacheSecrets(reeve) };
+  const sender: Sender = {
+    guard: new AddressGuard(notifyTo),
+    throttles: new Throttles(),
+    secrets: cacheSecrets(reeve),
+  };
   const worker = new NoticeWorker({ index, sender, connection, logger });
   const alerts = new ProblemTeller({ reeve, overview, sender, logger });
   return {

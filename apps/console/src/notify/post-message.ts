@@ -12,8 +12,13 @@ export interface Post {
   readonly signal: AbortSignal;
 }
 
+interface PostResult {
+  readonly status: number;
+  readonly retryAfter: string | undefined;
+}
+
 /** Posts a webhook without following redirects. The response body is discarded. */
-export function postMessage({ url, addresses, headers, body, signal }: Post): Promise<number> {
+export function postMessage({ url, addresses, headers, body, signal }: Post): Promise<PostResult> {
   const request = url.protocol === 'https:' ? requestSecure : requestPlain;
   const lookup: LookupFunction = (_host, { all }, answer) => {
     const [{ address, family } = { address: '', family: 0 }] = addresses;
@@ -24,7 +29,7 @@ export function postMessage({ url, addresses, headers, body, signal }: Post): Pr
     const length = Buffer.byteLength(body);
     const all = { 'content-type': 'application/json', 'content-length': length, 'user-agent': 'reeve', ...headers };
     const sent = request(url, { method: 'POST', headers: all, lookup, signal, agent: false }, (response) => {
-      resolve(response.statusCode ?? 0);
+      resolve({ status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] });
       response.destroy();
     });
     sent.on('error', reject);

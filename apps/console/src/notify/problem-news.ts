@@ -1,11 +1,10 @@
 import type { NoticeEvent } from '@reeve/tasks';
 import type { Problem } from '../api/answers.ts';
+import { TEXT_CHARACTERS_MAX } from './chat-text.ts';
 import type { Told, ToldProblem } from './notify-store.ts';
 
 /** Minimum interval between notifications. */
 const INTERVAL_MS_MIN = 60_000;
-/** Some chat services reject longer messages. */
-const TEXT_CHARACTERS_MAX = 2_500;
 const PROBLEMS_MAX = 50;
 
 /** A notification and the state to record once it is sent. */
@@ -19,12 +18,12 @@ export interface News {
  * recent.
  */
 export function newsOf(problems: readonly Problem[], before: Told, now: number): News | undefined {
-  const open = new Map(problems.map((problem) => [problemKey(problem), problem]));
-  const known = new Set(before.problems.map(({ key }) => key));
-  const began = [...open].filter(([key]) => !known.has(key)).map(([, problem]) => problem);
-  const ended = before.problems.filter(({ key }) => !open.has(key));
+  const open = new Map(problems.map((problem) => [identify(problemKey(problem)), problem]));
+  const known = new Set(before.problems.map(({ key }) => identify(key)));
+  const began = [...open].filter(([identity]) => !known.has(identity)).map(([, problem]) => problem);
+  const ended = before.problems.filter(({ key }) => !open.has(identify(key)));
   if (began.length + ended.length === 0 || now - before.at < INTERVAL_MS_MIN) return undefined;
-  const told = [...open].map(([key, problem]) => toReported(key, problem));
+  const told = [...open.values()].map((problem) => toReported(problemKey(problem), problem));
   return { event: eventOf({ began, ended, open: open.size }, now), told: { at: now, problems: told } };
 }
 
@@ -51,6 +50,14 @@ export function eventOf({ began, ended, open }: Change, now: number): NoticeEven
 /** Identifies a problem independently of its counts and times. */
 function problemKey({ code, filter, message }: Problem): string {
   return `${code} ${filter === undefined ? message.replaceAll(/\d+/g, '#') : JSON.stringify(filter)}`;
+}
+
+/** Strips the wording from a stored key, so that consoles of different releases agree on which problems are new. */
+function identify(key: string): string {
+  const [code = '', firstWord = ''] = key.split(' ');
+  if (firstWord.startsWith('{') || code === 'paused') return key;
+  if (code === 'skipping') return key.split(': ')[0] ?? key;
+  return code === 'coordinator_missing' ? `${code} ${key.match(/\S+:#/g)}` : code;
 }
 
 function toReported(key: string, { code, message, since }: Problem): ToldProblem {

@@ -1,4 +1,5 @@
-import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, codeOf, type Logger, messageOf } from '@reeve/base';
+import { retry } from '@reeve/base/async';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { newTaskId, type Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
@@ -128,15 +129,19 @@ export class ProblemTeller {
   }
 
   async #deliverWithRetry(message: Message): Promise<void> {
-    for (let failures = 1; ; failures += 1) {
-      try {
-        await deliver(this.#options.sender, message);
-        return;
-      } catch (error) {
+    const { sender } = this.#options;
+    const { to, signal } = message;
+    const attempt = async () => {
+      await sleep(sender.throttles.remainingMs(to, Date.now()), { signal });
+      await deliver(sender, message);
+    };
+    await retry(attempt, {
+      backoff,
+      signal,
+      onError: (error, { failures }) => {
         if (failures === ATTEMPTS_MAX || codeOf(error) === 'do_not_retry') throw error;
-        await sleep(backoffMs(backoff, failures, Math.random), { signal: message.signal });
-      }
-    }
+      },
+    });
   }
 
   #logFailure(facts: object): void {

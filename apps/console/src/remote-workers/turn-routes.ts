@@ -1,4 +1,5 @@
 import { requireQueue } from '../api/caller.ts';
+import { scopedKey } from '../api/idempotency-key.ts';
 import { type ApiRoute, route } from '../api/route.ts';
 import * as schemas from './turn-schemas.ts';
 
@@ -19,9 +20,16 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     body: schemas.registration,
     answer: schemas.registered,
     status: 201,
-    run: async ({ state, caller, body }) => {
+    headers: {
+      'Idempotency-Key': 'Within the first lease, repeating the request to the same console returns the same worker.',
+    },
+    run: async (asked) => {
+      const { state, caller, body } = asked;
       for (const queue of body.queues) requireQueue(caller, queue);
-      return state.turnWorkers.register(body);
+      const register = () => state.turnWorkers.register(body);
+      const key = scopedKey(asked);
+      if (key === undefined) return register();
+      return state.registrations.get(JSON.stringify([key, body]), register, body.leaseMs);
     },
   }),
   route({

@@ -28,6 +28,8 @@ export interface Token extends TokenGrant {
 /** A token to create, with a secret from `newKey`. */
 export interface NewToken extends TokenGrant, Pick<Token, 'name' | 'createdBy'> {
   readonly key: string;
+  /** Default: now. */
+  readonly createdAt?: number;
 }
 
 export class TokenError extends CodedError<{

@@ -36,7 +36,7 @@ export interface Notice {
 }
 
 /** It is tried for hours: receivers have their maintenance, too. */
-const RETRY = { attemptsMax: 18, backoffMs: 5_000, backoffMaxMs: 3_600_000 };
+export const NOTICE_RETRY = { attemptsMax: 18, backoffMs: 5_000, backoffMaxMs: 3_600_000 };
 const TIMEOUT_MS = 30_000;
 /** A larger result is left out: whoever is told can ask for it. */
 const RESULT_BYTES_MAX = 16 * 1024;
@@ -68,7 +68,7 @@ export function buildNoticeTask(
     ...SPEC_DEFAULTS,
     work,
     queue: NOTICE_QUEUE,
-    retry: RETRY,
+    retry: NOTICE_RETRY,
     timeoutMs: TIMEOUT_MS,
     submittedAt: now,
   };

@@ -1,5 +1,6 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
 import type { AttemptResult, RetryDecision, TaskError, Work } from '@reeve/tasks';
+import { DelayedRetryError } from './delayed-retry-error.ts';
 import type { AbortReason } from './messages.ts';
 import { isPermanent, toTaskError } from './task-error.ts';
 
@@ -39,7 +40,8 @@ export function toFailure(error: TaskError, retry: RetryDecision = 'policy'): Fa
 }
 
 export function toHandlerFailure(thrown: unknown, messagePrefix?: string): Failure {
-  return toFailure(toTaskError(thrown, messagePrefix), isPermanent(thrown) ? 'never' : 'policy');
+  const failure = toFailure(toTaskError(thrown, messagePrefix), isPermanent(thrown) ? 'never' : 'policy');
+  return thrown instanceof DelayedRetryError ? { ...failure, tryAfterMs: thrown.facts.tryAfterMs } : failure;
 }
 
 export function unknownHandlerFailure(work: Work, known: readonly string[]): Failure {

@@ -104,11 +104,15 @@ export class Schedules {
   /**
    * Submits a task now, whatever the rule says, also while the schedule is paused; it waits for those before it. Where its
    * unique key is taken it gives the task that has it: `joined`.
+   * Pass `id` to make the call idempotent: if a task with that id exists, nothing is submitted.
    */
-  async run(name: string, options?: CallOptions): Promise<{ readonly taskId: TaskId; readonly joined?: true }> {
+  async run(
+    name: string,
+    { id, ...options }: CallOptions & { readonly id?: string } = {},
+  ): Promise<{ readonly taskId: TaskId; readonly joined?: true }> {
     const at = Date.now();
     const { newTaskId } = await import('../submit/task-id.ts');
-    const taskId = newTaskId();
+    const taskId = id === undefined ? newTaskId() : (await import('../submit/task-request.ts')).taskIdOf(id);
     return this.#run(options, async (store, { specOfTick }) => {
       const tick = { name, at, lateMs: 0, missed: 0, reason: 'run' } as const;
       const submitted = await submit(store, { name }, ({ schedule }) => [

@@ -1,0 +1,296 @@
+import { execFile } from 'node:child_process';
+import { symlinkSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { startReeve, type TestReeve } from '@reeve/library/testing';
+import { newTaskId } from '@reeve/sdk';
+import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
+import { startConsole, type TestConsole } from '../console-stage.ts';
+import { apiDocument, checkedOperations } from './openapi-check.ts';
+
+jest.setTimeout(90_000);
+
+interface Submitted {
+  readonly taskId: string;
+}
+
+interface CallOptions {
+  readonly key?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly via?: TestConsole;
+}
+
+const LINES = { 'content-type': 'application/x-ndjson' };
+const handlers = {
+  echo: (payload: unknown) => payload,
+  fail: () => {
+    throw new Error('outer', { cause: new AggregateError([new TypeError('inner')], 'all failed') });
+  },
+};
+
+let cluster: TestReeve;
+let first: TestConsole;
+/** Shares the cluster and the secret, like another instance behind a load balancer. */
+let second: TestConsole;
+
+beforeAll(async () => {
+  cluster = await startReeve({ handlers, onError: () => {} });
+  atTestEnd(cluster.stop);
+  const secret = Buffer.alloc(32, 7);
+  [first, second] = await Promise.all([
+    startConsole(cluster.connect, { secret }),
+    startConsole(cluster.connect, { secret }),
+  ]);
+});
+
+/** Sends a request such as `POST /tasks`. The response is validated against the OpenAPI document. */
+async function send(route: string, body?: object | string, { key, headers, via = first }: CallOptions = {}) {
+  const [method = '', path] = route.split(' ');
+  const all = {
+    authorization: `Bearer ${first.key}`,
+    ...(body !== undefined && { 'content-type': 'application/json' }),
+    ...(key !== undefined && { 'idempotency-key': key }),
+    ...headers,
+  };
+  const bytes = typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body);
+  return via.send(`/api/v1${path}`, { method, headers: all, ...(body !== undefined && { body: bytes }) });
+}
+
+async function call<T = Submitted>(route: string, body?: object, options?: CallOptions): Promise<T> {
+  const response = await send(route, body, options);
+  expect([route, response.status < 400 ? '' : response.body]).toEqual([route, '']);
+  return JSON.parse(response.body) as T;
+}
+
+async function finish(taskId: string): Promise<{ readonly state: string }> {
+  return call(`GET /tasks/${taskId}?waitMs=30000`);
+}
+
+async function sendBatch(tasks: readonly object[], options: CallOptions) {
+  const text = tasks.map((task) => JSON.stringify(task)).join('\n');
+  const { body } = await send('POST /tasks', text, { ...options, headers: LINES });
+  return body
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as Partial<Submitted> & { readonly problem?: object });
+}
+
+describe('Idempotency-Key', () => {
+  test.each(['batch-1', newTaskId()])(
+    '%s submits each line of a batch once, even after it has finished',
+    async (key) => {
+      const tasks = [{ handler: 'echo' }, { handler: 'echo' }, { handler: 'echo', unique: key }];
+      const ids = (await sendBatch(tasks, { key })).map(({ taskId = '' }) => taskId);
+      expect(new Set(ids).size).toBe(3);
+      await Promise.all(ids.map(finish));
+      expect((await sendBatch(tasks, { key, via: second })).map(({ taskId }) => taskId)).toEqual(ids);
+      const changed = await sendBatch([{ handler: 'fail' }, { handler: 'echo' }], { key });
+      expect(changed).toMatchObject([{ problem: { code: 'task_exists' } }, { taskId: ids[1] }]);
+    },
+  );
+
+  test('runs a schedule once, for concurrent and for later repeats', async () => {
+    await call('PUT /schedules/yearly', { cron: '0 0 1 1 *', task: { handler: 'echo' } });
+    const run = (key: string, via = first) => call('POST /schedules/yearly/run', {}, { key, via });
+    const [one, concurrent] = await Promise.all([run('a'), run('a', second)]);
+    await finish(one.taskId);
+    expect([concurrent.taskId, (await run('a', second)).taskId]).toEqual([one.taskId, one.taskId]);
+    expect((await run('b')).taskId).not.toBe(one.taskId);
+  });
+
+  test('retries a task once, and rejects the key for a different request', async () => {
+    const { taskId } = await call('POST /tasks', { handler: 'fail' });
+    await finish(taskId);
+    await call(`POST /tasks/${taskId}/retry`, {}, { key: 'again' });
+    const retried = await finish(taskId);
+    await call(`POST /tasks/${taskId}/retry`, {}, { key: 'again', via: second });
+    expect(await finish(taskId)).toEqual(retried);
+    expect((await send(`POST /tasks/${taskId}/retry`, { by: 'ada' }, { key: 'again' })).status).toBe(400);
+  });
+
+  test('does not repeat a bulk retry for tasks that have failed again', async () => {
+    const { taskId } = await call('POST /tasks', { handler: 'fail', tags: { case: 'bulk' } });
+    const failures = async () =>
+      (await call<{ tasks: readonly { finishedAt?: number }[] }>('GET /tasks?tag.case=bulk&state=failed')).tasks;
+    const [before] = await eventually(async () => ((await failures()).length > 0 ? failures() : undefined), {
+      what: 'it has failed',
+    });
+    const retry = async () =>
+      (await send('POST /tasks/change', { do: 'retry', filter: { 'tag.case': 'bulk' } }, { key: 'bulk' })).body;
+    expect(await retry()).toContain('"done":1');
+    await finish(taskId);
+    await eventually(async () => (await failures()).some(({ finishedAt }) => finishedAt !== before?.finishedAt), {
+      what: 'it has failed again',
+    });
+    expect(await retry()).not.toContain('"done":1');
+  });
+
+  test('returns the same API key, but never revives a revoked one', async () => {
+    const request = { name: 'deploy', may: ['read'] };
+    const create = (via = first) => call<{ key: string }>('POST /tokens', request, { key: 'token', via });
+    const { key } = await create();
+    expect((await create(second)).key).toBe(key);
+    expect((await send('POST /tokens', request, { key: 'other' })).status).toBe(409);
+    await call('DELETE /tokens/deploy');
+    expect((await create()).key).not.toBe(key);
+  });
+
+  test('registers one worker', async () => {
+    const register = () =>
+      call<{ workerId: string; lease: string }>('POST /workers', { handlers: ['remote'] }, { key: 'w' });
+    const { workerId, lease } = await register();
+    expect((await register()).workerId).toBe(workerId);
+    const next = await call<{ lease: string }>(`POST /workers/${workerId}/turn`, { lease, free: 1 });
+    await call(`DELETE /workers/${workerId}`, { lease: next.lease });
+  });
+});
+
+describe('request bodies', () => {
+  const text = JSON.stringify({ handler: 'echo', payload: 'Müller' });
+
+  test.each([
+    ['Windows-1252', Buffer.from(text, 'latin1')],
+    ['UTF-16', Buffer.from(text.replace('ü', 'u'), 'utf16le')],
+    ['UTF-16 with a byte order mark', Buffer.from(`\uFEFF${text}`, 'utf16le')],
+  ])('in %s are rejected', async (_, bytes) => {
+    expect(JSON.parse((await send('POST /tasks', bytes)).body)).toMatchObject({
+      status: 400,
+      detail: expect.stringContaining('UTF-8'),
+    });
+  });
+
+  test('may start with a UTF-8 byte order mark', async () => {
+    const { taskId } = await call('POST /tasks', Buffer.from(`\uFEFF${text}`));
+    expect(await finish(taskId)).toMatchObject({ status: { result: 'Müller' } });
+  });
+
+  test('that are compressed are rejected with 415', async () => {
+    expect((await send('POST /tasks', text, { headers: { 'content-encoding': 'gzip' } })).status).toBe(415);
+  });
+
+  test.each([
+    ['POST /tasks', { shell: 'echo hi', queue: 'idle' }],
+    ['PUT /schedules/shell', { cron: '0 0 1 1 *', task: { shell: 'echo hi' } }],
+    ['POST /workflows', { name: 'shell', workflow: { steps: { a: { task: { shell: 'echo hi', queue: 'idle' } } } } }],
+  ])('of %s accept "shell" without "argv", which requires the "commands" right', async (route, body) => {
+    const { key } = await call<{ key: string }>('POST /tokens', { name: newTaskId(), may: ['submit', 'operate'] });
+    expect((await send(route, body, { headers: { authorization: `Bearer ${key}` } })).status).toBe(403);
+    await call(route, body);
+  });
+});
+
+test.each([
+  ['DELETE /tasks', 'GET, HEAD, POST'],
+  ['GET /tasks/change', 'POST'],
+  ['PUT /tasks/groups', 'GET, HEAD'],
+  ['POST /queues/default', 'PATCH'],
+  ['PUT /session', 'DELETE, GET, HEAD, POST'],
+])('%s responds with 405 and Allow: %s', async (route, allow) => {
+  expect(await send(route)).toMatchObject({ status: 405, headers: { allow } });
+});
+
+test('a request without a key gets a Bearer challenge', async () => {
+  expect(await first.send('/metrics')).toMatchObject({
+    status: 401,
+    headers: { 'www-authenticate': 'Bearer realm="reeve"' },
+  });
+});
+
+test('every operation has a successful response that matches the OpenAPI document', async () => {
+  const retrying = await call('POST /tasks', {
+    handler: 'fail',
+    retries: 1,
+    backoffMs: 600_000,
+    backoffMaxMs: 600_000,
+    keys: ['customer:1'],
+  });
+  const path = `/tasks/${retrying.taskId}`;
+  await eventually(async () => 'retry' in (await call(`GET ${path}`)), { what: 'the first attempt has failed' });
+  const workflow = await call('POST /workflows', {
+    name: 'failing',
+    workflow: { steps: { a: { task: { handler: 'fail' } } } },
+  });
+  await finish(workflow.taskId);
+  const delayed = newTaskId();
+  await call(`PUT /tasks/${delayed}`, { handler: 'echo', delayMs: 600_000 });
+  await call('PATCH /queues/idle', { paused: { reason: 'test' }, limit: 3, lateMs: 1_000 });
+  await call('PATCH /handlers/other', { paused: {} });
+  await call('PATCH /keys/customer', { limit: 2 });
+  await call(`PATCH /hosts/${hostname()}`, { drain: false });
+  await call('POST /schedules/yearly/pause', {});
+  const lists = [
+    'overview',
+    'workers',
+    'masters',
+    'coordinators',
+    'fleets',
+    'queues',
+    'keys',
+    'handlers',
+    'tasks',
+    'tasks/groups',
+    'failures',
+  ];
+  const more = [
+    'workflows',
+    `workflows/${workflow.taskId}`,
+    'schedules',
+    'schedules/yearly',
+    'schedules/yearly/next',
+    'tokens',
+    'audit',
+    'session',
+  ];
+  for (const name of [...lists, ...more]) await call(`GET /${name}`);
+  await send(`GET ${path}/logs`);
+  await call(`POST ${path}/start`, {});
+  await call(`POST /tasks/${delayed}/cancel`, {});
+  await call(`POST /workflows/${workflow.taskId}/retry`, {});
+  await call('POST /tasks/change', { do: 'delete', filter: {}, dryRun: true });
+  await call('POST /schedules/yearly/resume', {});
+  await call('POST /schedules/yearly/backfill', { from: '2020-01-01', until: '2021-01-02' });
+  await call('DELETE /schedules/shell');
+  await send('DELETE /session');
+  const all = Object.values(apiDocument.paths).flatMap((methods) =>
+    Object.values(methods).map(({ operationId }) => operationId),
+  );
+  expect(new Set(all).size).toBe(all.length);
+  // The event stream has no end. Its own tests read it.
+  expect(all.filter((operationId) => !checkedOperations.has(operationId))).toEqual(['streamEvents']);
+});
+
+test('a client generated from the OpenAPI document compiles, submits a task and reads its result', async () => {
+  const directory = temporaryDirectory();
+  const modules = fileURLToPath(new URL('../../node_modules', import.meta.url));
+  symlinkSync(modules, join(directory, 'node_modules'));
+  writeFileSync(join(directory, 'package.json'), '{"type": "module"}');
+  writeFileSync(join(directory, 'openapi.json'), (await send('GET /openapi.json')).body);
+  writeFileSync(
+    join(directory, 'main.ts'),
+    `import { ok } from '@oazapfts/runtime';
+    import { defaults, getTask, submitTask, type Task } from './api.js';
+    defaults.baseUrl = '${new URL(first.link).origin}';
+    defaults.headers = { authorization: 'Bearer ${first.key}' };
+    const submitted = await submitTask({ handler: 'echo', payload: 42 }, { idempotencyKey: 'generated' });
+    if (submitted.status !== 201) throw new Error(JSON.stringify(submitted.data));
+    const task: Task = await ok(getTask(submitted.data.taskId, { waitMs: 30000 }));
+    console.log(task.state, task.status?.result);`,
+  );
+  const node = (...args: readonly string[]) => promisify(execFile)(process.execPath, args, { cwd: directory });
+  await node(join(modules, 'oazapfts/dist/cli.js'), 'openapi.json', 'api.ts');
+  const flags = [
+    '--strict',
+    '--skipLibCheck',
+    '--module',
+    'es2022',
+    '--moduleResolution',
+    'bundler',
+    '--target',
+    'es2022',
+  ];
+  await node(join(modules, 'typescript-5/bin/tsc'), ...flags, 'main.ts');
+  expect((await node('main.js')).stdout).toBe('succeeded 42\n');
+});

@@ -1,9 +1,9 @@
-import type { Reeve } from '@reeve/sdk';
 import { HttpError } from '@reeve/admin';
 import type { Logger } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
 import type { WorkerSettings } from '@reeve/execution';
 import { AttemptMetrics, BoundedLabels } from '@reeve/execution/metrics';
+import type { Reeve } from '@reeve/sdk';
 import { type ConnectOptions, connect, type TaskChange } from '@reeve/sdk';
 import { resolveTarget } from '@reeve/sdk/connecting';
 import { getSession } from '@reeve/sdk/following';

@@ -47,12 +47,12 @@ test('while none answers, it is said which coordinators are in what trouble, as 
   expect(told([{ address: 'a:2181', problem: 'follows nobody' }, silent])).toBe(
     'a:2181 follows nobody, b:2181 does not answer.',
   );
-  expect(told([{ address: 'a:2181', problem: '' }])).toBe('See what "reeve coordinator status" says.');
+  expect(told([{ address: 'a:2181', problem: '' }])).toBe('Run "reeve coordinator status" for details.');
 });
 
 test.each([
   ['queue_not_served', '996 more tasks cannot start, for 996 other reasons'],
-  ['slots_busy', '996 other queues are behind'],
+  ['slots_busy', '996 other queues have high latency'],
 ])('what a thousand queues have, such as %s, is told in five lines', (code, last) => {
   expect(problemsWith(5, code)).toHaveLength(5);
   const problems = problemsWith(1_000, code);
@@ -98,7 +98,7 @@ test('what was paused or drained more than an hour ago may have been forgotten',
 test('a queue is late when its oldest task has waited longer than was wished', () => {
   const wishes = [3_600_000, 30_000, 600_000].map((lateMs, at) => [`q${at}`, lateMs] as const);
   const problems = problemsWith(4, 'slots_busy', new Map(wishes));
-  expect(problems[0]?.advice).toBe('Why: no worker serves queue q1.');
+  expect(problems[0]?.advice).toBe('Reason: no worker serves queue q1.');
   expect(problems.map(({ code, message }) => `${code}: ${message}`)).toEqual([
     'late: Queue q1 is behind: its oldest task has waited for more than 30s, the time set for this queue',
     'late: Queue q2 is behind: its oldest task has waited for more than 10m, the time set for this queue',

@@ -4,8 +4,8 @@ import { RIGHTS } from './rights.ts';
 // Response schemas. A schema with an `id` becomes a named component of the OpenAPI document.
 
 const time = z.int().min(0).describe('Milliseconds since the epoch.');
-/** Task records come from other processes, whose clocks and jittered delays are not whole milliseconds. */
-const taskTime = z.number().describe('Milliseconds since the epoch. May be fractional.');
+/** Records written by masters and workers, whose clocks and jittered delays are not whole milliseconds. */
+const recordTime = z.number().describe('Milliseconds since the epoch. May be fractional.');
 const count = z.int().min(0);
 const labels = z.record(z.string(), z.string());
 const taskId = z
@@ -48,9 +48,9 @@ export const taskSummary = z
     workerId: z.string().optional(),
     host: z.string().optional(),
     attempts: count,
-    notBefore: taskTime.optional(),
-    startedAt: taskTime.optional(),
-    finishedAt: taskTime.optional(),
+    notBefore: recordTime.optional(),
+    startedAt: recordTime.optional(),
+    finishedAt: recordTime.optional(),
     error: errorSummary.optional(),
   })
   .meta({ id: 'TaskSummary', description: 'A task in a list, without its payload and result.' });
@@ -99,8 +99,8 @@ const group = z
     host: z.string().optional(),
     error: errorSummary.omit({ cause: true }).optional(),
     tasks: count,
-    firstAt: taskTime,
-    lastAt: taskTime,
+    firstAt: recordTime,
+    lastAt: recordTime,
     latest: taskId,
   })
   .meta({ id: 'TaskGroup' });
@@ -117,8 +117,8 @@ const failureCause = z
     command: z.string().optional(),
     tasks: count.describe('Tasks that finished with this error.'),
     again: count.describe('Tasks that had this error and are being retried.'),
-    firstAt: taskTime.optional(),
-    lastAt: taskTime.optional(),
+    firstAt: recordTime.optional(),
+    lastAt: recordTime.optional(),
     latest: taskId,
     common: z
       .object({
@@ -142,7 +142,7 @@ const problem = z
     code: z.string(),
     severity: z.enum(['error', 'warning']),
     message: z.string(),
-    since: taskTime.optional(),
+    since: recordTime.optional(),
     tasks: count.optional(),
     filter: z
       .record(z.string(), z.union([z.string(), z.array(z.string())]))
@@ -166,7 +166,7 @@ const queue = z
     running: count,
     ready: count.describe('Waiting tasks that are due.'),
     delayed: count,
-    readySince: taskTime.optional().describe('When the oldest ready task became due.'),
+    readySince: recordTime.optional().describe('When the oldest ready task became due.'),
     limit: z.int().optional().describe('Concurrency limit.'),
     lateMs: z.int().optional().describe('Latency threshold, if one is configured.'),
     paused: pause.optional(),
@@ -238,7 +238,7 @@ export const overview = z
     at: time,
     namespace: z.string().optional().describe('Absent for the default namespace.'),
     away: outage.optional(),
-    primary: z.looseObject({ masterId: z.string(), host: z.string(), since: time }).optional(),
+    primary: z.looseObject({ masterId: z.string(), host: z.string(), since: recordTime }).optional(),
     coordinators: z
       .object({ status: ensembleStatus, known: count })
       .optional()
@@ -288,7 +288,7 @@ export const workers = z
   .meta({ id: 'WorkerList' });
 
 const master = z
-  .looseObject({ masterId: z.string(), role: z.enum(['primary', 'backup']), host: z.string(), since: time })
+  .looseObject({ masterId: z.string(), role: z.enum(['primary', 'backup']), host: z.string(), since: recordTime })
   .meta({ id: 'Master' });
 export const masters = z
   .object({ masters: z.array(master), at: time, away: outage.optional() })
@@ -323,13 +323,13 @@ export const schedule = z
     cron: z.array(z.string()),
     everyMs: z.number().describe('0 for a cron schedule.'),
     timeZone: z.string(),
-    next: z.array(time).describe('The next run times.'),
-    paused: z.looseObject({ since: time, reason: z.string().optional() }).optional(),
+    next: z.array(recordTime).describe('The next run times.'),
+    paused: z.looseObject({ since: recordTime, reason: z.string().optional() }).optional(),
     reason: reason.optional().describe('Why the schedule is not submitting tasks.'),
   })
   .meta({ id: 'Schedule' });
 export const schedules = z.object({ schedules: z.array(schedule) }).meta({ id: 'ScheduleList' });
-export const nextTicks = z.object({ name: z.string(), next: z.array(time) }).meta({ id: 'NextRuns' });
+export const nextTicks = z.object({ name: z.string(), next: z.array(recordTime) }).meta({ id: 'NextRuns' });
 export const backfill = z
   .object({
     name: z.string(),
@@ -389,8 +389,8 @@ const taskSpec = z
     queue: z.string(),
     priority: z.int(),
     repeat,
-    submittedAt: taskTime,
-    notBefore: taskTime,
+    submittedAt: recordTime,
+    notBefore: recordTime,
     timeoutMs: z.number().describe('Timeout per attempt. 0 means none.'),
     retry: z.looseObject({ attemptsMax: z.int() }),
     keys: z.array(z.string()).optional().describe('Concurrency keys.'),
@@ -406,8 +406,8 @@ const taskStatus = z
     error: taskError.optional(),
     attempts: count,
     workerId: z.string().optional(),
-    startedAt: taskTime.optional(),
-    finishedAt: taskTime,
+    startedAt: recordTime.optional(),
+    finishedAt: recordTime,
   })
   .meta({ id: 'TaskStatus', description: 'Present once the task has finished.' });
 
@@ -415,8 +415,8 @@ const attempt = z
   .looseObject({
     attempt: count,
     workerId: z.string(),
-    startedAt: taskTime.optional(),
-    endedAt: taskTime,
+    startedAt: recordTime.optional(),
+    endedAt: recordTime,
     code: z.string().describe('"succeeded" or an error code.'),
     message: z.string().optional(),
   })
@@ -430,7 +430,7 @@ export const taskReport = z
     status: taskStatus.optional(),
     attempts: z.array(attempt).describe('Finished attempts.'),
     retry: z
-      .looseObject({ attempts: count, notBefore: taskTime, lastError: taskError.optional() })
+      .looseObject({ attempts: count, notBefore: recordTime, lastError: taskError.optional() })
       .optional()
       .describe('Present while the task is being retried.'),
     progress: z.looseObject({ fraction: z.number(), note: z.string().optional() }).optional(),
@@ -469,8 +469,8 @@ const step = z
     tasks: tasksByState.describe("Number of the step's tasks by state."),
     taskId: taskId.optional().describe("The step's only task, or one that failed."),
     attempts: count.optional(),
-    startedAt: taskTime.optional(),
-    finishedAt: taskTime.optional(),
+    startedAt: recordTime.optional(),
+    finishedAt: recordTime.optional(),
     message: z.string().optional().describe('The error, or the reason for skipping.'),
   })
   .meta({ id: 'WorkflowStep' });

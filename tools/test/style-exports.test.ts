@@ -3,7 +3,7 @@ import { undocumentedExports } from '../style-exports.ts';
 
 function undocumented(files: Record<string, string>): string[] {
   return undocumentedExports('p/src/index.ts', (path) => files[path.replace('p/src/', '')]).map(
-    ({ message }) => message.split(' ')[0],
+    ({ message }) => message.split(' ')[0] ?? '',
   );
 }
 

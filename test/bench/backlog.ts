@@ -6,13 +6,13 @@ import { submit } from './drain.ts';
 import { Fleet } from './fleet.ts';
 
 const AT_ONCE = 100;
-/** Until processes have done what they put off when they started. */
+/** Time for processes to finish their deferred start-up work. */
 const SETTLE_MS = 30_000;
 const REST_MS = 30_000;
-/** How long a worker works, and then is watched. */
+/** How long a worker is warmed up, and how long it is then observed. */
 const [WARM_MS, WATCH_MS] = [2_000, 8_000];
 
-/** Measures what a worker costs that has nothing to do; then what tasks cost that wait, and how fast they are worked off. */
+/** Measures the cost of an idle worker, the cost of waiting tasks, and how fast a backlog drains. */
 export async function benchBacklog(count: number, say: (line: string) => void): Promise<void> {
   const fleet = await Fleet.start({ masters: 1, slots: AT_ONCE, worker: 'program' });
   const session = await openSession({ servers: fleet.connect });

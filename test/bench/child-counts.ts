@@ -1,10 +1,7 @@
 import type { Coordination, ReadPart } from '@reeve/client';
 import { buckets } from '@reeve/tasks';
 
-/**
- * How many znodes the buckets of a folder have, by their child counts: one request, so that looking on costs next to
- * nothing.
- */
+/** Counts the znodes in a directory's buckets with a single request, so that polling adds almost no load. */
 export async function countIn(session: Coordination, folder: string): Promise<number> {
   const parts = buckets.map((bucket): ReadPart => ({ op: 'getData', path: `${folder}/${bucket}` }));
   const results = await session.multiRead(parts);

@@ -5,7 +5,7 @@ import { eventually } from '@reeve/testkit';
 import { Fleet, type ServedConsole } from './fleet.ts';
 import { median } from './peer.ts';
 
-/** What the pages ask for, and filters that look at each task. */
+/** The requests that the pages make, plus filters that scan every task. */
 const PATHS = [
   '/overview',
   '/failures',
@@ -19,27 +19,27 @@ const PATHS = [
   '/queues',
   '/workflows',
 ];
-/** What was looked for is remembered: each round looks for something else. The last texts are in all payloads. */
+/** Search results are cached, so each round uses a different text. The last texts occur in every payload. */
 const SEARCHES = {
   '/tasks?tag.customer=': ['c41', 'c42', 'c43', 'c44', 'c45'],
   '/tasks?text=': ['page-4711', 'page-4712', 'page-4713', 'page-4714', 'page-4715'],
   '/tasks/groups?by=state&text=': ['page', 'text', 'age-', 'xxx', 'ext'],
 };
 const CUSTOMERS = 5_000;
-/** One task of so many is for a queue that nobody serves. */
+/** One in this many tasks goes to a queue that has no worker. */
 const UNSERVED = 5;
 const ROUNDS = 5;
-/** An overview is made anew after so long. */
+/** The overview is recomputed after this interval. */
 const PAUSE_MS = 300;
 const LOOK_MS = 1_000;
 const FROZEN_MS = 30_000;
-/** So many tasks fall into every bucket. */
+/** Enough tasks to touch every bucket. */
 const UNSEEN = 2_000;
 const DEADLINE_MS = 1_800_000;
 
 type Say = (line: string) => void;
 
-/** Measures the console with so many tasks: while they come and end, and one that starts when they are there. */
+/** Measures a console that runs while `count` tasks are processed, and one that starts afterwards. */
 export async function benchConsole(count: number, say: Say): Promise<void> {
   const fleet = await Fleet.start({ masters: 1, slots: 100, worker: 'shared', retainMax: count });
   try {
@@ -65,7 +65,7 @@ export async function benchConsole(count: number, say: Say): Promise<void> {
   }
 }
 
-/** Of ten tasks seven succeed, one fails and two wait. */
+/** Of every ten tasks, seven succeed, one fails and two wait. */
 async function submitMixed(address: string, count: number): Promise<void> {
   const reeve = await connect({ connect: address });
   const requestOf = (_: unknown, n: number): TaskRequest => ({
@@ -78,7 +78,7 @@ async function submitMixed(address: string, count: number): Promise<void> {
   await reeve.close();
 }
 
-/** Looks at the first page, as somebody would, until all tasks have ended that will. */
+/** Polls the overview until every runnable task has finished. */
 async function knowsAll(served: ServedConsole, count: number): Promise<void> {
   const waiting = Math.floor(count / UNSERVED);
   for (const deadline = performance.now() + DEADLINE_MS; performance.now() < deadline; await sleep(LOOK_MS)) {
@@ -100,7 +100,7 @@ async function timesOf(served: ServedConsole, paths: readonly string[]): Promise
   return `${median(times).toFixed(0)} ms, at most ${Math.max(...times).toFixed(0)}`;
 }
 
-/** Longer than a session lasts: the watch is armed anew. */
+/** Freezes the coordinator for longer than the session timeout, so the console must set its watch again. */
 async function freezeCoordinator(fleet: Fleet, served: ServedConsole, say: Say): Promise<void> {
   await fleet.coordinator.frozen(async () => {
     for (const end = performance.now() + FROZEN_MS; performance.now() < end; await sleep(LOOK_MS)) {
@@ -123,7 +123,7 @@ async function freezeCoordinator(fleet: Fleet, served: ServedConsole, say: Say):
   say(`all others are compared after ${secondsSince(backAt)} s`);
 }
 
-/** The worst that a console can miss: it has to list all tasks. */
+/** The worst case for a console: it must list all tasks again. */
 async function freezeConsole(fleet: Fleet, served: ServedConsole, say: Say): Promise<void> {
   await served.process.frozen(async () => {
     await sleep(FROZEN_MS);

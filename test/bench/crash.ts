@@ -3,7 +3,10 @@ import { Fleet } from './fleet.ts';
 import { median } from './peer.ts';
 import type { Measured } from './processes.ts';
 
-/** Measures how long after `kill -9` of the primary, and of a worker, the next task is done, or begun elsewhere. */
+/**
+ * Measures the time from `kill -9` of the primary to the next finished task, and from `kill -9` of a worker to its task
+ * restarting elsewhere.
+ */
 export async function benchCrash(rounds: number, say: (line: string) => void): Promise<void> {
   const fleet = await Fleet.start({ masters: 1, slots: 4 });
   const reeve = await connect({ connect: fleet.connect });
@@ -42,7 +45,7 @@ export async function benchCrash(rounds: number, say: (line: string) => void): P
   }
 }
 
-/** Resolves when a worker has the task, another than `before`. */
+/** Resolves when the task is assigned to a worker other than `before`. */
 async function untilOn(reeve: Reeve, taskId: Parameters<Reeve['task']>[0], before: string | undefined): Promise<void> {
   for (;;) {
     const workerId = (await reeve.task(taskId).describe()).assignment?.workerId;

@@ -8,12 +8,12 @@ import type { Fleet } from './fleet.ts';
 const DRAIN_DEADLINE_MS = 120_000;
 const LOOK_MS = 25;
 
-/** What a drain measured: a backlog is submitted, then one worker runs it down. */
+/** The result of submitting a backlog and draining it with one worker. */
 export interface Drained {
   readonly submittedPerS: number;
   /** From the first finished task to the last. */
   readonly finishedPerS: number;
-  /** Microseconds of CPU per task while the backlog is run down, by process. */
+  /** CPU microseconds per task during the drain, by process. */
   readonly cpuUs: ReadonlyMap<string, number>;
 }
 
@@ -32,7 +32,7 @@ export async function drain(fleet: Fleet, count: number): Promise<Drained> {
   return { submittedPerS, finishedPerS, cpuUs };
 }
 
-/** Submits so many no-op tasks, and says how many in a second. */
+/** Submits `count` no-op tasks and returns the rate per second. */
 export async function submit(fleet: Fleet, count: number): Promise<number> {
   const reeve = await connect({ connect: fleet.connect });
   const request: TaskRequest = { handler: 'noop', payload: { text: 'x'.repeat(180) } };
@@ -43,7 +43,7 @@ export async function submit(fleet: Fleet, count: number): Promise<number> {
   return rate;
 }
 
-/** Counts final statuses now and then. */
+/** Polls the number of finished tasks. */
 class Finishes {
   readonly #session: Client;
   readonly #count: number;

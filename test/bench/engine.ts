@@ -14,7 +14,7 @@ const jars = ['zookeeper', 'zookeeper-jute', 'slf4j-api', 'slf4j-nop', 'metrics-
 const START_MS_MAX = 120_000;
 const KIB_PER_MIB = 1024;
 
-/** Which server, by name and how it is run with a configuration file. */
+/** A server's name and start command. */
 export interface EngineKind {
   readonly name: string;
   readonly command: (configFile: string) => readonly string[];
@@ -25,14 +25,14 @@ export const reeve: EngineKind = {
   command: (configFile) => [process.execPath, cli, 'coordinator', '--config', configFile],
 };
 
-/** Apache ZooKeeper as Debian installs it. @param jvm what to tell Java, such as `-Xmx2g` */
+/** Apache ZooKeeper as Debian installs it. `jvm` holds JVM options such as `-Xmx2g`. */
 export function apacheZooKeeper(jvm: readonly string[]): EngineKind {
   const path = jars.map((jar) => `/usr/share/java/${jar}.jar`).join(':');
   const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
   return { name: 'ZooKeeper', command: (configFile) => ['java', '-cp', path, ...jvm, main, configFile] };
 }
 
-/** One server of a benchmark, its data directory, and what it takes. */
+/** A benchmarked server, its data directory and its resource use. */
 export class Engine {
   readonly name: string;
   readonly port: number;
@@ -54,7 +54,7 @@ export class Engine {
     return `127.0.0.1:${this.port}`;
   }
 
-  /** Starts it, and says how many milliseconds it took until a session could be opened. */
+  /** Starts the server and returns the milliseconds until a session could be opened. */
   async start(snapCount: number): Promise<number> {
     const [program = '', ...words] = this.#kind.command(this.#configure(snapCount));
     const startedMs = performance.now();
@@ -83,7 +83,9 @@ export class Engine {
     return Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? 0) / KIB_PER_MIB;
   }
 
-  /** The newest snapshot, finished or not, which gives it another name: when it was begun, and its length. */
+  /**
+   * Returns the creation time and size of the newest snapshot, including an unfinished one under its temporary name.
+   */
   newestSnapshot(): { readonly bornMs: number; readonly bytes: number } | undefined {
     const data = join(this.#directory, 'data');
     const at = readdirSync(data).includes('version-2') ? join(data, 'version-2') : data;

@@ -6,19 +6,18 @@ import { median } from './peer.ts';
 const ATTEMPT_MS_MAX = 2_000;
 const ATTEMPT_PAUSE_MS = 5;
 const FAILOVER_MS_MAX = 60_000;
-/** Followers that have just come back are still busy. */
+/** Followers that have just rejoined are still busy. */
 const REST_MS = 3_000;
 
 const kinds: Readonly<Record<string, EngineKind>> = { reeve, zookeeper: apacheZooKeeper(['-Xms1g', '-Xmx1g']) };
 
-/** What is measured. */
 export interface FailoverOptions {
   readonly rounds: number;
-  /** Names among `reeve` and `zookeeper`. */
+  /** Any of `reeve` and `zookeeper`. */
   readonly engines: readonly string[];
 }
 
-/** Kills leaders of each engine and says how long it took each time until a write succeeded. */
+/** Repeatedly kills each engine's leader and prints the time until a write succeeds. */
 export async function compareFailover({ rounds, engines }: FailoverOptions, say: (line: string) => void) {
   for (const name of engines) {
     const kind = kinds[name];
@@ -43,7 +42,7 @@ async function failovers(kind: EngineKind, rounds: number): Promise<readonly num
   }
 }
 
-/** Milliseconds from the death of the leader to a write by a new client of any other member. */
+/** Returns the milliseconds from killing the leader to a successful write by a new client of another member. */
 async function failover(ensemble: Ensemble): Promise<number> {
   const leader = await ensemble.leader();
   const survivors = ensemble.members.filter((member) => member !== leader);
@@ -65,7 +64,7 @@ async function untilWritten(port: number, sinceMs: number): Promise<number> {
   return performance.now() - sinceMs;
 }
 
-/** Whether a new session can be opened here, and a znode created. */
+/** Whether a new session on this port can create a znode. */
 async function writes(port: number): Promise<boolean> {
   const client = await RawClient.silent(port).catch(() => undefined);
   if (client === undefined) return false;

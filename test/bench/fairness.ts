@@ -11,16 +11,16 @@ import { median } from './peer.ts';
 
 const SIZE = { masters: 1, slots: 1 };
 const BUSY = 'busy';
-/** Between two tasks of the calm namespace, so that they are no load themselves. */
+/** The pause between probe tasks, which keeps their load negligible. */
 const PAUSE_MS = 10;
 const ALONE_MS = 4_000;
 const WARM_MS = 2_000;
-/** What has just happened is still being tidied up. */
+/** Time for cleanup from the previous phase to finish. */
 const REST_MS = 2_000;
 
 type Say = (line: string) => void;
 
-/** Measures how long a task of one namespace takes while many of another are submitted, and while they are worked off. */
+/** Measures task latency in one namespace while a large backlog is submitted and drained in another. */
 export async function benchFairness(count: number, say: Say): Promise<void> {
   const fleet = await Fleet.start(SIZE);
   const calm = await connect({ connect: fleet.connect });
@@ -33,7 +33,7 @@ export async function benchFairness(count: number, say: Say): Promise<void> {
       ['they are worked off', () => workOff(fleet, count)],
     ] as const;
     for (const [what, work] of phases) {
-      // Before each: the speed of a machine varies.
+      // The baseline is measured before each phase, because machine speed varies.
       const alone = await tasksUntil(calm, sleep(ALONE_MS));
       const taken = await tasksUntil(calm, work());
       say(`a task alone: ${inWords(alone)}`);
@@ -46,7 +46,7 @@ export async function benchFairness(count: number, say: Say): Promise<void> {
   }
 }
 
-/** Runs one task after the other until `end`. Says what each took from its submission to its result, milliseconds. */
+/** Runs tasks one at a time until `end`, and returns their latencies in milliseconds. */
 async function tasksUntil(reeve: Reeve, end: Promise<unknown>): Promise<readonly number[]> {
   const taken: number[] = [];
   let isOver = false;
@@ -63,7 +63,7 @@ async function tasksUntil(reeve: Reeve, end: Promise<unknown>): Promise<readonly
   return taken;
 }
 
-/** In a process of its own: it is not to hold up the one that measures. */
+/** Submits from a separate process, so that the measuring process is not delayed. */
 async function submitMany(fleet: Fleet, count: number): Promise<void> {
   const file = join(temporaryDirectory(), 'tasks.ndjson');
   const line = JSON.stringify({ handler: 'noop', payload: { text: 'x'.repeat(180) } });

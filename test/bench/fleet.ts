@@ -9,28 +9,28 @@ import { Measured } from './processes.ts';
 const handlers = fileURLToPath(new URL('../../bench/fixtures/noop.mjs', import.meta.url));
 const program = fileURLToPath(new URL('../../bench/fixtures/program.mjs', import.meta.url));
 
-/** Where handlers run: a process for each attempt, one that many share, or the program that the worker is a part of. */
+/** Where handlers run: in isolated processes, in a shared process, or inside the application. */
 export const WORKER_KINDS = ['processes', 'shared', 'program'] as const;
 
-/** How large a fleet a benchmark runs on. */
+/** The size of a benchmark cluster. */
 export interface FleetSize {
   readonly masters: number;
-  /** How many attempts a worker runs at the same time. */
+  /** Concurrent attempts per worker. */
   readonly slots: number;
-  /** `processes` unless given. */
+  /** Default: `processes`. */
   readonly worker?: (typeof WORKER_KINDS)[number];
-  /** How many finished tasks are kept, if not as many as usual. */
+  /** Overrides the number of finished tasks that are retained. */
   readonly retainMax?: number;
 }
 
-/** A web console, and a key that may do all. */
+/** A web console and an API key with all rights. */
 export interface ServedConsole {
   readonly process: Measured;
   readonly origin: string;
   readonly key: string;
 }
 
-/** A coordinator that syncs every write to disk, masters, and workers on demand: a process each. */
+/** A benchmark cluster of separate processes: a coordinator that fsyncs every write, masters, and workers on demand. */
 export class Fleet {
   readonly connect: string;
   readonly #directory: string;
@@ -43,7 +43,7 @@ export class Fleet {
     this.size = size;
   }
 
-  /** Starts coordinator and masters; resolves when there is a primary. */
+  /** Starts the coordinator and the masters. Resolves when there is a primary. */
   static async start(size: FleetSize): Promise<Fleet> {
     const port = await freePort();
     const fleet = new Fleet(port, size);
@@ -64,7 +64,7 @@ export class Fleet {
     return this.#processes;
   }
 
-  /** Resolves when the master leads, or follows. */
+  /** Resolves when the master has taken the given role. */
   addMaster(role: 'primary' | 'backup'): Promise<Measured> {
     const { retainMax } = this.size;
     const retain = retainMax === undefined ? [] : ['--retain-max', `${retainMax}`, '--retain-size', '8G'];
@@ -85,7 +85,7 @@ export class Fleet {
     );
   }
 
-  /** A web console, and what lets a program in. */
+  /** Starts a web console and creates an API key. */
   async addConsole(): Promise<ServedConsole> {
     const process = new Measured('console', ['console', '--connect', this.connect, '--port', '0']);
     this.#processes.push(process);
@@ -95,12 +95,12 @@ export class Fleet {
     return { process, origin, key };
   }
 
-  /** Runs a command to its end. */
+  /** Runs a command until it exits. */
   async run(name: string, words: readonly string[]): Promise<void> {
     await new Measured(name, [name, '--connect', this.connect, ...words]).ended();
   }
 
-  /** Stops all of it and removes its data. */
+  /** Stops all processes and deletes their data. */
   async stop(): Promise<void> {
     for (const process of [...this.#processes].reverse()) await process.stop();
     rmSync(this.#directory, { recursive: true, force: true });

@@ -2,13 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '@reeve/sdk';
 import type { Fleet } from './fleet.ts';
 
-/** How long tasks take from `submit` until the submitter has their result, milliseconds. */
+/** Milliseconds from `submit` until the submitter has the result. */
 export interface Latency {
   readonly p50: number;
   readonly p99: number;
 }
 
-/** Submits at an even pace, whatever comes back when, and waits for each result. */
+/** Submits at a fixed rate (open loop) and waits for each result. */
 export async function latency(fleet: Fleet, load: { perSecond: number; seconds: number }): Promise<Latency> {
   const reeve = await connect({ connect: fleet.connect });
   const taken: number[] = [];

@@ -22,13 +22,13 @@ const { values: options } = parseArgs({
 const znodes = Number(options.znodes);
 const data = Buffer.alloc(Number(options.bytes), 'x');
 
-/** Children of one parent, and creates in one multi. */
+/** Children per parent, and creates per multi. */
 const CHILDREN = 10_000;
 const PARTS = 500;
 const IN_FLIGHT = 16;
-/** As many entries of the log as no benchmark writes: no snapshot. */
+/** A `snapCount` that no benchmark reaches. */
 const NEVER = 1_000_000_000;
-/** Soon reached by the load: so that a snapshot begins while it runs. */
+/** A `snapCount` low enough that a snapshot starts under load. */
 const SOON = 8_000;
 const POLL_MS = 5;
 const SETTLED_MS = 150;
@@ -82,12 +82,12 @@ function pathOf(n: number): string {
   return `/p${Math.floor(n / CHILDREN)}/n${String(n).padStart(9, '0')}`;
 }
 
-/** Loads it until a snapshot has been taken, and some time more. */
+/** Applies load until shortly after a snapshot has finished. */
 async function whileSnapshotting(engine: Engine): Promise<void> {
   const client = createClient({ servers: engine.address });
   const load = new SteadyLoad(client, {
     perSecond: Number(options['per-second']),
-    // A large prime: as good as by chance, and the same each time.
+    // Multiplying by a prime gives a repeatable pseudo-random order.
     pathOf: (n) => pathOf((n * 7919) % znodes),
     data,
   });
@@ -108,7 +108,7 @@ interface Span {
   readonly toMs: number;
 }
 
-/** Waits for a snapshot file to appear and to grow no more; none when there was none before the end. */
+/** Waits for a snapshot file to appear and stop growing. Returns nothing if none appears before `endMs`. */
 async function nextSnapshot(engine: Engine, endMs: number): Promise<Span[]> {
   const before = engine.newestSnapshot()?.bornMs;
   while (engine.newestSnapshot()?.bornMs === before) {

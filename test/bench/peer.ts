@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** One figure of a peer: its name, and how much. */
+/** One measurement from another system's benchmark. */
 interface PeerRow {
   readonly mode: string;
   readonly metric: string;
@@ -9,8 +9,9 @@ interface PeerRow {
 }
 
 /**
- * Runs another platform's benchmark on the same machine in the same run: a shell command that prints JSON rows
- * `{"mode": "drain…", "metric": "throughput", "value": 16000}`. Says the median of each mode that starts with `drain`.
+ * Runs another system's benchmark on the same machine. `command` is a shell command that prints JSON rows such as
+ * `{"mode": "drain…", "metric": "throughput", "value": 16000}`. Returns the median of each mode that starts with
+ * `drain`.
  */
 export async function peerDrains(command: string): Promise<ReadonlyMap<string, number>> {
   const { stdout } = await promisify(execFile)('/bin/sh', ['-c', command], { maxBuffer: 64 * 1024 * 1024 });
@@ -23,7 +24,6 @@ export async function peerDrains(command: string): Promise<ReadonlyMap<string, n
   return new Map([...byMode].map(([mode, values]) => [mode, median(values)]));
 }
 
-/** The middle one of some figures. */
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.floor(sorted.length / 2)] ?? 0;

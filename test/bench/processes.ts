@@ -8,14 +8,14 @@ const cli = fileURLToPath(new URL('../../../bin/reeve.js', import.meta.url));
 const LOG_CHARACTERS_MAX = 16 * 1024;
 const TICK_S = 0.01;
 
-/** One process of a benchmark, and the CPU time that it and its children used. */
+/** A benchmark process, with the CPU time and memory of its process tree. */
 export class Measured {
   readonly name: string;
   readonly #child: ChildProcess;
   #log = '';
   #onLog: () => void = () => {};
 
-  /** @param program a script of Node; the `reeve` command unless given */
+  /** @param program a Node script; default: the `reeve` command */
   constructor(name: string, words: readonly string[], program = cli) {
     this.name = name;
     this.#child = spawn(process.execPath, [...process.execArgv, program, ...words], {
@@ -29,13 +29,13 @@ export class Measured {
     }
   }
 
-  /** Waits until something in its log matches. */
+  /** Waits until the log matches `pattern`. */
   async logged(pattern: RegExp): Promise<this> {
     await this.said(pattern);
     return this;
   }
 
-  /** The first thing in its log that matches, once it is there. */
+  /** Waits for the first match in the log and returns it. */
   async said(pattern: RegExp): Promise<string> {
     return await new Promise<string>((resolve, reject) => {
       this.#child.once('exit', () => reject(new RangeError(`${this.name} ended:\n${this.#log}`)));
@@ -52,31 +52,31 @@ export class Measured {
     return familyOf(this.#child.pid ?? 0).reduce((sum, pid) => sum + cpuOf(pid), 0);
   }
 
-  /** Memory, children included, mebibytes. What several processes share counts once. */
+  /** Memory in MiB, including children. Shared pages count once. */
   get memoryMb(): number {
-    const parts = familyOf(this.#child.pid ?? 0).map(memoryOf);
+    const parts = familyOf(this.#child.pid ?? 0).map(readMemory);
     const own = parts.reduce((sum, part) => sum + part.ownMb, 0);
     return own + Math.max(...parts.map((part) => part.sharedMb));
   }
 
-  /** The most memory that it has had at any moment, without its children, mebibytes. */
+  /** Peak memory in MiB, without children. */
   get peakMb(): number {
     return Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${this.#child.pid}/status`, 'utf8'))?.[1]) / 1024;
   }
 
-  /** Has it stand still until `work` is done: its sockets stay open and silent. */
+  /** Suspends the process until `work` is done. Its sockets stay open but silent. */
   async frozen(work: () => Promise<unknown>): Promise<void> {
     this.#child.kill('SIGSTOP');
     await work().finally(() => this.#child.kill('SIGCONT'));
   }
 
-  /** Waits until it has ended by itself. */
+  /** Waits until the process exits. */
   async ended(): Promise<void> {
     const [code] = await once(this.#child, 'exit');
     if (code !== 0) throw new RangeError(`${this.name} ended with exit code ${code}`);
   }
 
-  /** Ends it as a crash would. */
+  /** Sends SIGKILL. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL');
     await once(this.#child, 'exit');
@@ -93,7 +93,7 @@ function familyOf(root: number): readonly number[] {
   const parents = new Map<number, number>();
   for (const entry of readdirSync('/proc')) {
     const pid = Number(entry);
-    if (Number.isInteger(pid)) parents.set(pid, Number(statOf(pid)[1] ?? 0));
+    if (Number.isInteger(pid)) parents.set(pid, Number(readStat(pid)[1] ?? 0));
   }
   const family = [root];
   for (const member of family) {
@@ -102,8 +102,8 @@ function familyOf(root: number): readonly number[] {
   return family;
 }
 
-/** What a process has for itself, and what it may share with others, such as the code of Node. */
-function memoryOf(pid: number): { readonly ownMb: number; readonly sharedMb: number } {
+/** Returns a process's private memory and its shareable memory, such as Node's code. */
+function readMemory(pid: number): { readonly ownMb: number; readonly sharedMb: number } {
   try {
     const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
     const sumOf = (kind: string) =>
@@ -118,12 +118,12 @@ function memoryOf(pid: number): { readonly ownMb: number; readonly sharedMb: num
 }
 
 function cpuOf(pid: number): number {
-  const fields = statOf(pid);
+  const fields = readStat(pid);
   return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) * TICK_S;
 }
 
-/** The fields of /proc/PID/stat after the command, the state first; none when the process has gone. */
-function statOf(pid: number): readonly string[] {
+/** Returns the fields of /proc/PID/stat from the state onwards, or none if the process is gone. */
+function readStat(pid: number): readonly string[] {
   try {
     const line = readFileSync(`/proc/${pid}/stat`, 'utf8');
     return line.slice(line.lastIndexOf(')') + 2).split(' ');

@@ -10,28 +10,28 @@ import { latency } from './latency.ts';
 const SIZE = { masters: 1, slots: 2 };
 const LOOK_MS = 25;
 const DEADLINE_MS = 600_000;
-/** The part that is applied first, to learn how long all of them will take; and how much longer it may be. */
+/** The share of schedules applied first to estimate the total time, and the safety margin on that estimate. */
 const PROBE_SHARE = 0.1;
 const FILL_MARGIN = 1.5;
 const IDLE_MS = 10_000;
-/** What has just happened is still being tidied up. */
+/** Time for cleanup from the previous phase to finish. */
 const REST_MS = 3_000;
-/** Until the common moment, so that other tasks run before, during and after it. */
+/** The lead time before the schedules are due, so that other tasks run before, during and after the burst. */
 const BEFORE_MS = 5_000;
-/** So few that a busy machine keeps up with them: they are to show whether others go on, not what else fits in. */
+/** A light load that shows whether other tasks keep running. It does not measure spare capacity. */
 const OTHERS = { perSecond: 5, seconds: 20 };
-/** No worker serves it: the tasks are submitted, and wait. */
+/** No worker serves this queue, so its tasks stay waiting. */
 const QUEUE = 'nightly';
 
 type Say = (line: string) => void;
 
-/** How many schedules there are that are not due, and how many are due at one moment. */
+/** The number of idle schedules, and the number that are due at the same time. */
 export interface ScheduleSizes {
   readonly idle: number;
   readonly due: number;
 }
 
-/** Measures what schedules cost a primary that are not due, and how fast those are submitted that are due together. */
+/** Measures the primary's cost of idle schedules, and how fast it submits a burst of due ones. */
 export async function benchSchedules({ idle, due }: ScheduleSizes, say: Say): Promise<void> {
   if (idle > 0) await idleSchedules(idle, say);
   if (due > 0) await oneMidnight(due, say);
@@ -54,7 +54,7 @@ async function idleSchedules(count: number, say: Say): Promise<void> {
   }
 }
 
-/** The share of a core that the primary takes while nothing happens. */
+/** Returns the share of one core that an idle primary uses. */
 async function primaryShare({ processes }: Fleet): Promise<number> {
   await sleep(REST_MS);
   const primary = processes.find(({ name }) => name === 'master');
@@ -63,7 +63,7 @@ async function primaryShare({ processes }: Fleet): Promise<number> {
   return ((primary?.cpuS ?? 0) - before) / ((performance.now() - startedMs) / 1000);
 }
 
-/** From the election of a primary to the first task of a schedule that has become due before. */
+/** Measures the time from a primary's election to the first task of an overdue schedule. */
 async function takeOver(fleet: Fleet): Promise<{ readonly afterMs: number; readonly cpuS: number }> {
   const session = await openSession({ servers: fleet.connect });
   const reeve = await connect({ connect: fleet.connect });
@@ -107,13 +107,13 @@ async function oneMidnight(count: number, say: Say): Promise<void> {
   }
 }
 
-/** What it takes from the moment when they are due until all have their task. */
+/** Measures the time from when the schedules are due until each has submitted its task. */
 async function untilSubmitted({ connect: servers, processes }: Fleet, count: number, dueMs: number) {
   const session = await openSession({ servers });
   await sleep(dueMs - Date.now());
   const before = processes.map(({ cpuS }) => cpuS);
   const { tasks, statuses } = new Layout();
-  // Those of other tasks are finished, all but a few.
+  // Subtracting the finished tasks leaves out almost all of the background load.
   await untilCount(async () => (await countIn(session, tasks)) - (await countIn(session, statuses)), count);
   const tookMs = Date.now() - dueMs;
   const cpu = processes.map(({ name, cpuS }, n) => {
@@ -124,7 +124,7 @@ async function untilSubmitted({ connect: servers, processes }: Fleet, count: num
   return { tookMs, cpu: cpu.join(', ') };
 }
 
-/** Applies schedules, and waits until the primary has taken up all of them. Says how long that took. */
+/** Applies schedules, waits until the primary has loaded them all, and returns how long that took. */
 async function fill(
   fleet: Fleet,
   { from, count }: { readonly from: number; readonly count: number },

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Coordination } from '@reeve/client';
 
-/** A request of the load, and what it took. */
+/** One request and its latency. */
 export interface Timed {
   readonly sentMs: number;
   readonly tookMs: number;
 }
 
-/** Reads and writes znodes in turn at an even pace, whatever comes back when, until it is stopped. */
+/** Alternates znode reads and writes at a fixed rate (open loop) until stopped. */
 export class SteadyLoad {
   readonly timed: Timed[] = [];
   readonly #client: Coordination;

@@ -6,12 +6,12 @@ import { launchBrowser } from '../e2e/browser.ts';
 import { Fleet, type ServedConsole } from './fleet.ts';
 
 const TABS = 20;
-/** Until what a page reads only at first is over. */
+/** Time for a page's initial requests to finish. */
 const SETTLE_MS = 5_000;
 const COUNT_MS = 60_000;
 const HOUR_MS = 3_600_000;
 
-/** Counts the requests that a coordinator gets while a page is open in one real browser, and in twenty. */
+/** Counts the coordinator requests caused by one open page in a real browser, and by twenty. */
 export async function benchTabs(say: (line: string) => void): Promise<void> {
   const fleet = await Fleet.start({ masters: 1, slots: 1 });
   const browser = await launchBrowser();
@@ -35,7 +35,10 @@ export async function benchTabs(say: (line: string) => void): Promise<void> {
   }
 }
 
-/** Opens tabs until there are so many. Each is of a browser of its own: one would open six connections at most. */
+/**
+ * Opens tabs until there are `tabs`. Each has its own browser context, because one context opens at most six
+ * connections.
+ */
 async function open(browser: Browser, { origin, key }: ServedConsole, { path, tabs }: { path: string; tabs: number }) {
   while (browser.contexts().length < tabs) {
     const page = await browser.newPage();

@@ -3,7 +3,7 @@ import { Fleet } from './fleet.ts';
 
 const NAP_MS = 1_000;
 
-/** Measures how long so many tasks take that each wait a second, all at once in one worker, and the memory of that. */
+/** Measures the time and memory that one worker needs to run many one-second tasks concurrently. */
 export async function benchWaiting(counts: readonly number[], say: (line: string) => void): Promise<void> {
   for (const worker of ['shared', 'program'] as const) await waitIn(worker, { counts, say });
 }

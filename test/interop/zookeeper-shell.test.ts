@@ -11,7 +11,7 @@ type Who = 'ann' | 'bob';
 /** A command, with what its output must contain and, after `never`, must not. */
 type Typed = readonly [who: Who, command: string, prints: RegExp | readonly RegExp[], never?: RegExp];
 /** An event that a watch must tell of. */
-type Told = readonly [who: Who, event: string];
+type JsonRequest = readonly [who: Who, event: string];
 
 const NOTHING = /^\n*$/;
 const ANYTHING = /(?:)/;
@@ -80,7 +80,7 @@ const CHANGING: readonly Typed[] = [
   ['ann', 'stat /t/d', NO_NODE],
 ];
 
-const WATCHING: readonly (Typed | Told)[] = [
+const WATCHING: readonly (Typed | JsonRequest)[] = [
   ['bob', 'sync /t', /^Sync is OK$/m],
   ['bob', 'get -w /t', /^v4$/m],
   ['ann', 'set /t w1', NOTHING],
@@ -183,7 +183,7 @@ const members = [1, 2, 3].map(
   (id) => new RegExp(`^server\\.${id}=127.0.0.1:\\d+:\\d+:participant;127.0.0.1:\\d+$`, 'm'),
 );
 
-const reconfiguring: readonly (Typed | Told)[] = [
+const reconfiguring: readonly (Typed | JsonRequest)[] = [
   ['ann', 'config', [...members, /^version=[0-9a-f]+$/m]],
   ['ann', 'config -c', /^[0-9a-f]+ 127\.0\.0\.1:\d+,127\.0\.0\.1:\d+,127\.0\.0\.1:\d+$/m],
   ['bob', 'config -s', [/^version=/m, /^dataVersion = -?\d+$/m]],
@@ -210,7 +210,7 @@ const chapters = {
   quotas: QUOTAS,
 };
 
-function stepsOf(all: Readonly<Record<string, readonly (Typed | Told)[]>>) {
+function stepsOf(all: Readonly<Record<string, readonly (Typed | JsonRequest)[]>>) {
   return Object.entries(all).flatMap(([chapter, steps]) =>
     steps.map((step, i) => ({
       step,

@@ -12,13 +12,13 @@ const instructions = read('Dockerfile')
   .filter((line) => line !== '' && !line.startsWith('#'))
   .map((line) => [line.slice(0, line.indexOf(' ')), line.slice(line.indexOf(' ') + 1)] as const);
 
-/** A stage of the build: the root of its files, and where commands run. */
+/** A build stage: its root directory and its working directory. */
 interface Stage {
   readonly root: string;
   directory: string;
 }
 
-/** Docker is not there in most places where tests run. So a folder stands for the root of each image. */
+/** Docker is rarely available where tests run, so a directory stands in for each image's root. */
 async function build(): Promise<Stage & { readonly settings: ReadonlyMap<string, string> }> {
   const stages = new Map<string, Stage>();
   const settings = new Map<string, string>();
@@ -44,7 +44,7 @@ async function build(): Promise<Stage & { readonly settings: ReadonlyMap<string,
 }
 
 async function run({ root, directory }: Stage, line: string): Promise<string> {
-  // There is no user "node" here.
+  // The user "node" does not exist outside the image.
   const here = line.replaceAll(/(?<= )\/(?=opt|usr|data)/g, `${root}/`).replace('-o node -g node', '');
   const env = { PATH: `${root}/usr/local/bin:${process.env.PATH}`, npm_config_prefer_offline: 'true' };
   const shell = new TestProcess(['sh', '-c', here], { cwd: join(root, directory), env });
@@ -54,7 +54,7 @@ async function run({ root, directory }: Stage, line: string): Promise<string> {
 }
 
 test(
-  'the instructions of the Dockerfile give an image that runs reeve, not as root',
+  'the Dockerfile builds an image that runs reeve as a non-root user',
   async () => {
     const image = await build();
     const words = JSON.parse(image.settings.get('ENTRYPOINT') ?? '[]') as readonly string[];
@@ -66,7 +66,7 @@ test(
   INSTALL_MS_MAX,
 );
 
-test('the context of the image is what the Dockerfile copies from it, and nothing else', () => {
+test('the Docker build context contains exactly the files that the Dockerfile copies', () => {
   const copied = instructions.flatMap(([word, rest]) => (word === 'COPY' && !rest.startsWith('--from') ? rest : []));
   const admitted = read('Dockerfile.dockerignore').trim().split('\n');
   expect(admitted.toSorted()).toEqual(['*', ...copied.map((rest) => `!${rest.split(' ')[0]}`)].toSorted());

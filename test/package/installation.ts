@@ -6,46 +6,45 @@ import { startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 /** The checkout. */
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** How long an installation may take, milliseconds: it may load and build hundreds of packages. */
+/** An installation may download and build hundreds of packages. */
 export const INSTALL_MS_MAX = 600_000;
 
-/** What a command that has ended has said. */
+/** The exit code and output of a command. */
 export interface Ended {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** Settings that the package manager of the checkout gives to its scripts. A user's shell has none of them. */
+/** Variables that the checkout's package manager sets for its scripts. A user's shell has none of them. */
 const foreign = Object.keys(process.env).filter((name) =>
   /^(npm_(?!config_(registry|cache)$)|pnpm_|node_path$|init_cwd$)/i.test(name),
 );
 
-/** A user's folder: empty at first, outside the checkout. */
+/** A user's project directory, initially empty and outside the checkout. */
 export class Installation {
   readonly directory = temporaryDirectory();
   readonly #env: Record<string, string> = { NO_COLOR: '1', REEVE_CONNECT: '127.0.0.1:1' };
 
-  /** Saves a file there. */
   write(name: string, text: string): void {
     writeFileSync(join(this.directory, name), text);
   }
 
-  /** Runs a command there to its end. */
+  /** Runs a command in the directory until it exits. */
   async run(...argv: readonly string[]): Promise<Ended> {
     const child = new TestProcess(asUser(argv), { cwd: this.directory, env: this.#env });
     const { code } = await child.exited;
     return { code, stdout: child.stdout, stderr: child.stderr };
   }
 
-  /** Runs a command that has to succeed, and returns what it printed. */
+  /** Runs a command that must succeed, and returns its standard output. */
   async succeed(...argv: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await this.run(...argv);
     if (code !== 0) throw new Error(`${argv.join(' ')}: exit code ${code}\n${stdout}\n${stderr}`);
     return stdout;
   }
 
-  /** Starts `reeve up` there. Commands that are run from then on find it. */
+  /** Starts `reeve up` in the directory. Later commands connect to it. */
   async up(...options: readonly string[]): Promise<TestProcess> {
     const argv = asUser(['npx', 'reeve', 'up', '--port', '0', '--workers', '1', '--masters', '1', ...options]);
     const ready = /Reeve is up at \S+:/;
@@ -59,7 +58,7 @@ function asUser(argv: readonly string[]): readonly string[] {
   return ['env', ...foreign.flatMap((name) => ['-u', name]), ...argv];
 }
 
-/** Packs the checkout, which is built, by `npm pack`. Returns the tarball. */
+/** Runs `npm pack` in the built checkout, and returns the path of the tarball. */
 export async function pack(): Promise<string> {
   const directory = temporaryDirectory();
   const npm = new TestProcess(['npm', 'pack', '--ignore-scripts', '--pack-destination', directory], { cwd: ROOT });

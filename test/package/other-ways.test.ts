@@ -20,14 +20,14 @@ test('pnpm installs a packed release', async () => {
   expect(await sayHello(user)).toContain('hello');
 });
 
-/** What is committed, as a git URL. */
+/** Returns a git URL for the checkout's HEAD. */
 async function repository(): Promise<string> {
   const head = await new Installation().succeed('git', '-C', ROOT, 'rev-parse', 'HEAD');
   return `git+${pathToFileURL(ROOT.replace(/\/$/, '')).href}#${head.trim()}`;
 }
 
 describe('from a git URL', () => {
-  test('npm installs it, and builds it', async () => {
+  test('npm installs and builds it', async () => {
     const user = new Installation();
     await user.succeed(...npm, await repository());
     expect(await sayHello(user)).toContain('hello');
@@ -39,14 +39,14 @@ describe('from a git URL', () => {
     const url = await repository();
     const refused = await user.run(...pnpm, url);
     expect(refused.code).not.toBe(0);
-    // pnpm names the line that allows it.
+    // pnpm's error shows the entry that allows the build.
     const allowed = /- "(reeve@[^"]+)"/.exec(refused.stdout + refused.stderr)?.[1] ?? '';
     user.write('pnpm-workspace.yaml', `onlyBuiltDependencies:\n  - "${allowed}"\n`);
     await user.succeed(...pnpm, url);
     expect(await sayHello(user)).toContain('hello');
   });
 
-  test('where nothing may be built, the first call says what to type', async () => {
+  test('with install scripts disabled, the first command explains how to build it', async () => {
     const user = new Installation();
     await user.succeed(...npm, '--ignore-scripts', await repository());
     const { code, stderr } = await user.run('npx', 'reeve', 'up');

@@ -14,7 +14,7 @@ const entries = [
   'reeve/discovery',
 ];
 
-describe('a packed release that npm installs into an empty folder', () => {
+describe('the tarball, installed by npm into an empty directory,', () => {
   const user = new Installation();
 
   beforeAll(async () => {
@@ -55,20 +55,20 @@ console.log(JSON.stringify(await task.result()));
 await reeve.close();
 `;
 
-  test('serves a program that imports it', async () => {
+  test('works with import', async () => {
     user.write('program.mjs', program("import { connect } from 'reeve';"));
     expect(await user.succeed('node', 'program.mjs')).toContain('from a program');
   });
 
-  test('serves a program that requires it', async () => {
+  test('works with require', async () => {
     const body = program("const { connect } = require('reeve');").replace('const reeve', '(async () => {\nconst reeve');
     user.write('program.cjs', `${body}})();\n`);
     expect(await user.succeed('node', 'program.cjs')).toContain('from a program');
   });
 
-  test.each(entries)('offers %s to both kinds of module, with the same names', async (entry) => {
+  test.each(entries)('exports the same names from %s to ESM and CommonJS', async (entry) => {
     user.write('names.mjs', `import * as names from '${entry}'; console.log(Object.keys(names).sort().join());`);
-    // As in loaders that know no other modules, such as jest's: they get the copy in CommonJS.
+    // Loaders that cannot require ES modules, such as Jest's, get the CommonJS copy.
     user.write('names.cjs', `console.log(Object.keys(require('${entry}')).sort().join());`);
     const asModule = await user.succeed('node', 'names.mjs');
     const copy = await user.succeed('node', '--no-experimental-require-module', 'names.cjs');
@@ -81,7 +81,7 @@ await reeve.close();
       ['node16', 'node16'],
       ['nodenext', 'nodenext'],
       ['esnext', 'bundler'],
-    ])('as module %s, resolved as by %s', async (module, resolution) => {
+    ])('with module %s and moduleResolution %s', async (module, resolution) => {
       const imports = entries.map((entry, at) => `import * as entry${at} from '${entry}';`).join('\n');
       const uses = `${entries.map((_, at) => `void entry${at};`).join('\n')}
 export const width: Promise<{ readonly taskId: string }> = entry0.connect().then((reeve) => reeve.submit('resize', { width: 1 }));
@@ -106,17 +106,17 @@ void entry0.connect({ conect: 'a typing error' });
     });
   });
 
-  test('says which version it is, and brings the licences of what it contains', async () => {
+  test('reports its version and includes the licences of bundled libraries', async () => {
     expect(await user.succeed('npx', 'reeve', '--version')).toMatch(/^\d+\.\d+\.\d+\n$/);
     expect(await user.succeed('cat', 'node_modules/reeve/dist/THIRD-PARTY-LICENSES.txt')).toContain('commander');
   });
 
-  test('survives its own demo', async () => {
+  test('runs the demo', async () => {
     expect(await user.succeed('npx', 'reeve', 'demo')).toContain('No task was lost, and none finished twice.');
   });
 });
 
-test('the manifest says what Node, bundlers and TypeScript expect of it', async () => {
+test('package.json passes publint', async () => {
   const publint = new TestProcess(['node_modules/.bin/publint', '--strict', '--pack', 'npm'], { cwd: ROOT });
   await publint.exited;
   expect(publint.stdout).toContain('All good!');

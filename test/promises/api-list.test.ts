@@ -17,7 +17,7 @@ test.each([
   ['nothing of an addition', new Set([...flags, '--before=…']), 'at:number', []],
   ['an option that is gone', new Set(['--limit=…', '-q=…']), 'at:number', ['reeve tasks list: --queue=… is gone']],
   ['a field of another type', flags, 'at:string', ['reeve tasks list --json: at:number is gone']],
-])('the check tells %s', (_title, options, field, told) => {
+])('missingFrom() reports %s', (_title, options, field, told) => {
   const today = new Map([
     ['reeve tasks list', options],
     ['reeve tasks list --json', new Set([field])],
@@ -25,11 +25,11 @@ test.each([
   expect(missingFrom(today, listed)).toEqual(told);
 });
 
-test('the check tells a command that is gone', () => {
+test('missingFrom() reports a removed command', () => {
   expect(missingFrom(new Map([['reeve tasks list', flags]]), listed)).toEqual(['reeve tasks list --json is gone']);
 });
 
-test('what is written is read as it was, with what is new', () => {
+test('parseApi() reads back the formatted union of two lists', () => {
   const more = unionOf([listed, new Map([['reeve up', new Set(Array.from({ length: 40 }, (_, at) => `--o${at}`))]])]);
   expect(parseApi(formatApi(more))).toEqual(more);
 });

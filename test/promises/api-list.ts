@@ -1,4 +1,4 @@
-/** What programs and scripts may use, by where it is: `reeve tasks list` has `--limit=…`. */
+/** The public API, grouped by owner. For example, `reeve tasks list` has `--limit=…`. */
 export type ApiList = ReadonlyMap<string, ReadonlySet<string>>;
 
 const WIDTH = 118;
@@ -6,7 +6,7 @@ const HEAD = `# What programs and scripts may use: exports, options of commands 
 # JSON, paths of HTTP. Nothing is taken out of this list. \`npm run api:write\` adds what is new (CONTRIBUTING.md, Promises).
 `;
 
-/** Reads what `formatApi` has written. */
+/** Parses the output of `formatApi`. */
 export function parseApi(text: string): ApiList {
   const blocks = text.split(/\n(?=\S)/).filter((block) => !block.startsWith('#') && block.trim() !== '');
   return new Map(
@@ -17,19 +17,18 @@ export function parseApi(text: string): ApiList {
   );
 }
 
-/** The list as a text: each name, and below it what it has, in order. */
+/** Formats the list as sorted names, each followed by its items. */
 export function formatApi(api: ApiList): string {
   const blocks = [...api].sort(([a], [b]) => (a < b ? -1 : 1));
   return HEAD + blocks.map(([name, items]) => `\n${name}\n${wrapped([...items].sort())}`).join('');
 }
 
-/** All that is in one of the lists. */
 export function unionOf(lists: readonly ApiList[]): ApiList {
   const names = new Set(lists.flatMap((list) => [...list.keys()]));
   return new Map([...names].map((name) => [name, new Set(lists.flatMap((list) => [...(list.get(name) ?? [])]))]));
 }
 
-/** A line for all that `listed` has and `today` has not. */
+/** Returns one line for each item of `listed` that is missing from `today`. */
 export function missingFrom(today: ApiList, listed: ApiList): readonly string[] {
   return [...listed].flatMap(([name, items]) => {
     const there = today.get(name);

@@ -14,7 +14,7 @@ const file = fileURLToPath(new URL('api.txt', import.meta.url));
 const WHY = `Programs and scripts rely on what test/promises/api.txt lists, and this is no longer as it was.
 Mend the code and leave the list: what has a new name keeps the old one as well (CONTRIBUTING.md, Promises).`;
 
-test('all that programs and scripts may use is there', async () => {
+test('every export, flag, JSON field and route in api.txt still exists', async () => {
   const parts = await Promise.all([commandFlags(), httpRoutes(), jsonOutputs(), consoleRoutes()]);
   const today = unionOf([...parts, moduleExports(repository)].map(asSets));
   const listed = parseApi(readFileSync(file, 'utf8'));

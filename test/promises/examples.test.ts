@@ -8,7 +8,7 @@ import { runExample } from '../e2e/documentation/run-example.ts';
 import { reeve } from '../e2e/fleet.ts';
 import { releases } from './releases.ts';
 
-describe.each(releases)('as typed for $release (if this fails: CONTRIBUTING.md, Promises)', ({ directory }) => {
+describe.each(releases)('examples documented in $release (if this fails, see CONTRIBUTING.md)', ({ directory }) => {
   let connect: string;
 
   beforeAll(async () => {
@@ -21,7 +21,7 @@ describe.each(releases)('as typed for $release (if this fails: CONTRIBUTING.md, 
   test.each(examplesIn('examples', readFileSync(join(directory, 'examples.md'), 'utf8')))(
     '$title',
     async (example) => {
-      const { code, printed } = await runExample(asTyped(example, connect), connect);
+      const { code, printed } = await runExample(adaptExample(example, connect), connect);
       expect(inWordsOf(example.output ?? '', printed)).toBe(example.output);
       expect(code).toBe(0);
     },
@@ -29,8 +29,8 @@ describe.each(releases)('as typed for $release (if this fails: CONTRIBUTING.md, 
   );
 });
 
-/** The example at the address of the test. What commands say to people on standard error may change. */
-function asTyped(example: Example, connect: string): Example {
+/** Points the example at the test's cluster. Standard error is discarded, because messages for people may change. */
+function adaptExample(example: Example, connect: string): Example {
   const source = example.source.replaceAll('127.0.0.1:2181', connect);
   return { ...example, source: example.language === 'sh' ? `exec 2>/dev/null\n${source}` : source };
 }

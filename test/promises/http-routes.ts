@@ -3,12 +3,12 @@ import { startProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../e2e/fleet.ts';
 import { fieldsOf } from './json-outputs.ts';
 
-/** What a coordinator serves over HTTP: each path, and the fields of its answer where that is JSON. */
+/** Returns the coordinator's HTTP paths, with the fields of each JSON response. */
 export async function httpRoutes(): Promise<ReadonlyMap<string, readonly string[]>> {
   const ports = ['--port', '0', '--admin-port', '0', '--metrics-port', '0'];
   const argv = reeve('coordinator', '--json', '--data-dir', join(temporaryDirectory(), 'data'), ...ports);
   const coordinator = await startProcess(argv);
-  // Its log names the port, too.
+  // The log also contains the port.
   await coordinator.until(() => coordinator.stdout.endsWith('\n'), { deadlineMs: 60_000, what: 'it says where it is' });
   const facts = JSON.parse(coordinator.stdout) as { adminPort: number; metricsPort: number };
   const admin = `http://127.0.0.1:${facts.adminPort}`;

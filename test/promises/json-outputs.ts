@@ -3,10 +3,10 @@ import { startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../e2e/fleet.ts';
 import { releasedDirectory } from './releases.ts';
 
-/** A command, and what it is given. `$task` is the task that was submitted last. */
+/** A command and its arguments. `$task` is the most recently submitted task. */
 type Line = readonly [command: string, given: string];
 
-/** Lines of one group run one after the other, groups side by side. */
+/** Groups run concurrently. The lines of a group run in order. */
 const GROUPS: readonly (readonly Line[])[] = [
   [
     ['schedules put', 'nightly --cron @daily nobody'],
@@ -16,7 +16,7 @@ const GROUPS: readonly (readonly Line[])[] = [
     ['schedules get', 'nightly'],
     ['schedules next', 'nightly'],
     ['schedules pause', 'nightly'],
-    // Paused, it says why it submits nothing, whoever was faster before.
+    // A paused schedule always reports a reason, regardless of timing.
     ['schedules put', 'nightly --cron @daily nobody'],
     ['schedules resume', 'nightly'],
     ['schedules delete', 'nightly'],
@@ -75,7 +75,7 @@ const GROUPS: readonly (readonly Line[])[] = [
   ],
 ];
 
-/** The fields of what each command prints with `--json`, by its name. */
+/** Returns the fields that each command prints with `--json`. */
 export async function jsonOutputs(): Promise<ReadonlyMap<string, readonly string[]>> {
   const files = temporaryDirectory();
   const handlers = join(releasedDirectory, 'handlers.mjs');
@@ -111,7 +111,7 @@ function fieldsOfLines(ndjson: string): readonly string[] {
   return [...new Set(lines.flatMap((line) => fieldsOf(JSON.parse(line))))];
 }
 
-/** Each field of a JSON value with its type: `tasks[].state:string`. */
+/** Lists each field of a JSON value with its type: `tasks[].state:string`. */
 export function fieldsOf(value: unknown, path = ''): readonly string[] {
   if (Array.isArray(value)) return [`${path}[]`, ...value.flatMap((one) => fieldsOf(one, `${path}[]`))];
   if (typeof value !== 'object' || value === null) return [`${path}:${value === null ? 'null' : typeof value}`];

@@ -1,7 +1,7 @@
 import ts from 'typescript-5';
 import { entryOf, PUBLIC_MODULES, typeSettings } from './public-modules.ts';
 
-/** What each public module exports, and the members of its classes and interfaces, by the build of `project`. */
+/** Returns the exports of each public module in a built checkout, and the members of its classes and interfaces. */
 export function moduleExports(project: string): ReadonlyMap<string, readonly string[]> {
   const entries = PUBLIC_MODULES.map((name) => [name, entryOf(name, project)] as const);
   const program = ts.createProgram(

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-// The last version that programs can ask about types.
+// The last TypeScript version with a JavaScript compiler API.
 import ts from 'typescript-5';
 
-/** What the documentation tells programs to import. */
+/** The modules that applications import. */
 export const PUBLIC_MODULES = [
   '@reeve/library/testing',
   '@reeve/library/worker',
@@ -14,7 +14,7 @@ export const PUBLIC_MODULES = [
   '@reeve/discovery',
 ] as const;
 
-/** How declarations are read. */
+/** Compiler options for reading declarations. */
 export const typeSettings: ts.CompilerOptions = {
   target: ts.ScriptTarget.ES2023,
   module: ts.ModuleKind.NodeNext,

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Where there is a folder for each commit whose formats and interfaces people have come to rely on. */
+/** Holds one directory per released commit. */
 export const releasedDirectory = fileURLToPath(new URL('../released', import.meta.url));
 
 export const releases = readdirSync(releasedDirectory, { withFileTypes: true })

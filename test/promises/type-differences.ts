@@ -2,24 +2,24 @@ import ts from 'typescript-5';
 import { isFurtherKind, isMissing, isSameKind, membersOf } from './unions.ts';
 
 /**
- * Which way a value goes. What a program reads may have more than it had; of what it gives everything must still be
- * taken, and nothing more be asked for.
+ * The direction of a value. A value that the application reads may gain fields. A value that it passes in must still be
+ * accepted, with no new required fields.
  */
 export type Way = 'read' | 'given';
 
-/** What stands for the same thing in a release and today. */
+/** The released and the current version of something. */
 export interface Pair<T> {
   readonly released: T;
   readonly today: T;
 }
 
-/** What a comparison has to know of where the types of a release come from. */
+/** Tells the comparison where released types come from. */
 export interface Origins {
-  /** Whether a type is declared in the packages that are compared, and not in a library below them. */
+  /** Whether Reeve declares the type, as opposed to a dependency. */
   isOwn(symbol: ts.Symbol): boolean;
-  /** Whether programs can name a type, and so make what a constructor takes. */
+  /** Whether applications can name the type, and so construct a value of it. */
   isExported(symbol: ts.Symbol): boolean;
-  /** Whether programs have its values from the packages alone: they hand them back and never make one. */
+  /** Whether the type is an opaque handle that applications receive and pass back, but never construct. */
   isHandle(symbol: ts.Symbol): boolean;
 }
 
@@ -29,9 +29,8 @@ const OPPOSITE: Readonly<Record<Way, Way>> = { read: 'given', given: 'read' };
 const structure = ts.TypeFlags.Object | ts.TypeFlags.Intersection;
 
 /**
- * Finds what breaks a program that was written for released declarations. Types are compared by what they hold, so that
- * their names do not matter. Additions are no difference: fields, parameters that may be left out, overloads, and further
- * kinds in a union whose members a literal tells apart.
+ * Finds breaking changes between released and current declarations. Types are compared structurally, so names do not
+ * matter. Additions are compatible: fields, optional parameters, overloads, and new members of discriminated unions.
  */
 export class TypeDifferences {
   readonly #checker: ts.TypeChecker;
@@ -45,12 +44,12 @@ export class TypeDifferences {
     this.#origins = origins;
   }
 
-  /** Whether a released type was compared already, wherever it occurred. */
+  /** Whether a released type has already been compared. */
   hasMet(symbol: ts.Symbol): boolean {
     return this.#met.has(symbol);
   }
 
-  /** A line for each difference. `name` is what the type is called where it has no name of its own. */
+  /** Returns one line per difference. `name` labels anonymous types. */
   between(types: Pair<ts.Type>, way: Way, name: string): Differences {
     const { released, today } = types;
     if (released === today) return [];
@@ -60,7 +59,7 @@ export class TypeDifferences {
     const key = `${this.#idOf(released)} ${this.#idOf(today)} ${way}`;
     const known = this.#found.get(key);
     if (known !== undefined) return known;
-    // A type that holds itself is right as far as the rest of it is.
+    // A recursive reference is assumed compatible while the rest of the type is checked.
     this.#found.set(key, []);
     const own = symbols.find((symbol) => isNamed(symbol) && this.#origins.isOwn(symbol));
     const found = [...new Set(this.#compare(types, way, own?.name ?? name))];
@@ -86,7 +85,7 @@ export class TypeDifferences {
     ];
   }
 
-  /** What has no parts: the one fits the other, or not. What depends on a type parameter is told by its text. */
+  /** Compares types without structure by assignability. Types that depend on a type parameter are compared as text. */
   #assigned({ released, today }: Pair<ts.Type>, way: Way, name: string): Differences {
     const [source, target] = way === 'read' ? [today, released] : [released, today];
     const [was, is] = [released, today].map((type) => this.#checker.typeToString(type));
@@ -114,7 +113,7 @@ export class TypeDifferences {
     return [...never, ...other];
   }
 
-  /** Types of the language and of other libraries: the same one, of arguments that fit. */
+  /** Built-in and third-party types must be the same type, with compatible type arguments. */
   #foreign(types: Pair<ts.Type>, way: Way, name: string): Differences {
     const { released, today } = types;
     const [before, after] = [released, today].map((type) => this.#checker.getTypeArguments(type as ts.TypeReference));
@@ -135,7 +134,7 @@ export class TypeDifferences {
     return this.#fields(fields, { way, counterpartOf, nameOf: (field) => `${name}.${field.name}` });
   }
 
-  /** What stands under any name, as in a record of such values. */
+  /** Compares index signatures. */
   #indexes({ released, today }: Pair<ts.Type>, way: Way, name: string): Differences {
     const [was, is] = [released, today].map((type) => this.#checker.getIndexTypeOfType(type, ts.IndexKind.String));
     if (was === undefined) return [];
@@ -144,7 +143,7 @@ export class TypeDifferences {
       : this.between({ released: was, today: is }, way, `${name}[…]`);
   }
 
-  /** Properties, or the parameters of a function. */
+  /** Compares properties or function parameters. */
   #fields({ released, today }: Pair<readonly ts.Symbol[]>, { way, counterpartOf, nameOf }: Fields): Differences {
     const kept = new Set<ts.Symbol>();
     const found = released.flatMap((field, at) => {
@@ -187,7 +186,7 @@ export class TypeDifferences {
     ];
   }
 
-  /** Only constructors that programs can call: some take what no package exports. */
+  /** Compares only constructors that applications can call. Some take types that are not exported. */
   #constructors({ released, today }: Pair<ts.Type>, name: string): Differences {
     const canMake = ({ symbol }: ts.Type) =>
       symbol === undefined || !isNamed(symbol) || !this.#origins.isOwn(symbol) || this.#origins.isExported(symbol);
@@ -210,7 +209,7 @@ export class TypeDifferences {
   }
 }
 
-/** Where the fields of two types, or the parameters of two functions, correspond. */
+/** Describes how the fields of two types, or the parameters of two functions, correspond. */
 interface Fields {
   readonly way: Way;
   counterpartOf(field: ts.Symbol, at: number): ts.Symbol | undefined;
@@ -221,7 +220,7 @@ function isNamed({ flags }: ts.Symbol): boolean {
   return (flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias)) !== 0;
 }
 
-/** Leaves out what only declarations can reach: private members, and those named by a symbol that is nobody else's. */
+/** Excludes members that applications cannot reach: private ones, and those keyed by an unexported symbol. */
 function isPublic({ name, declarations, flags }: ts.Symbol): boolean {
   const isHidden = declarations?.some(
     (one) => (ts.getCombinedModifierFlags(one) & ts.ModifierFlags.NonPublicAccessibilityModifier) !== 0,

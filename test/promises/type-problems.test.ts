@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { typeProblems } from './type-problems.ts';
 
-/** What a change of declarations is called, the declarations before and after, and what must be said of it. */
+/** A title, the declarations before and after a change, and the expected report. */
 type Change = readonly [title: string, released: string, today: string, said?: string];
 
 const ADDITIONS: readonly Change[] = [
@@ -136,8 +136,8 @@ const BREAKS: readonly Change[] = [
   ],
 ];
 
-/** What is said of each change: all are compared at once, each as a module of its own. */
-function saidOf(changes: readonly Change[]): readonly (readonly string[])[] {
+/** Returns the report for each change. All changes are compiled together, each as its own module. */
+function reportChanges(changes: readonly Change[]): readonly (readonly string[])[] {
   const [before, after] = [temporaryDirectory(), temporaryDirectory()];
   const written = (folder: string, at: number, declarations: string): string => {
     const file = join(folder, `${at}.d.ts`);
@@ -152,14 +152,14 @@ function saidOf(changes: readonly Change[]): readonly (readonly string[])[] {
   return typeProblems(modules, before);
 }
 
-const said = saidOf([...ADDITIONS, ...BREAKS]);
+const said = reportChanges([...ADDITIONS, ...BREAKS]);
 
-test.each(ADDITIONS.map(([title], at) => [title, said[at]]))('a program does not mind %s', (_title, found) => {
+test.each(ADDITIONS.map(([title], at) => [title, said[at]]))('compatible: %s', (_title, found) => {
   expect(found).toEqual([]);
 });
 
 test.each(BREAKS.map(([title, , , expected], at) => [title, expected, said[ADDITIONS.length + at]]))(
-  'a program misses %s',
+  'breaking: %s',
   (_title, expected, found) => {
     expect(found).toEqual([expected]);
   },

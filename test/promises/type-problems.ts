@@ -2,22 +2,21 @@ import ts from 'typescript-5';
 import { typeSettings } from './public-modules.ts';
 import { type Origins, type Pair, TypeDifferences } from './type-differences.ts';
 
-/** A module that programs import, and the files of its declarations in a release and today. */
+/** A public module, with its released and current declaration files. */
 export interface ModuleFiles extends Pair<string> {
   readonly name: string;
 }
 
-/** What a module exports by which name. */
 type Exports = ReadonlyMap<string, ts.Symbol>;
 
-/** An export of a release, and what has its name today. */
+/** A released export and the current export of the same name. */
 interface Export {
   readonly name: string;
   readonly released: ts.Symbol;
   readonly today: ts.Symbol | undefined;
 }
 
-/** Of each module, a line for each way in which it breaks programs that were written for the released types in `folder`. */
+/** Returns, for each module, one line per change that breaks code written against the released types in `folder`. */
 export function typeProblems(modules: readonly ModuleFiles[], folder: string): readonly (readonly string[])[] {
   const files = modules.flatMap(({ released, today }) => [released, today]);
   const program = ts.createProgram(files, typeSettings);
@@ -47,7 +46,7 @@ function valueProblems(checker: ts.TypeChecker, differences: TypeDifferences, on
   return differences.between(types, 'read', name);
 }
 
-/** Of types that no function takes or gives: programs may use them all the same. */
+/** Checks exported types that no function uses, because applications may still name them. */
 function typeProblemsOf(checker: ts.TypeChecker, differences: TypeDifferences, one: Export): readonly string[] {
   const { name, released, today } = one;
   if (today === undefined || (released.flags & ts.SymbolFlags.Type) === 0 || differences.hasMet(released)) return [];
@@ -73,7 +72,7 @@ function originsIn(program: ts.Program, folder: string, exported: ReadonlySet<ts
   };
 }
 
-/** The classes of a release, and the interfaces that they implement. */
+/** Returns the released classes and the interfaces that they implement. */
 function handlesIn(program: ts.Program, folder: string): ReadonlySet<ts.Symbol> {
   const checker = program.getTypeChecker();
   const files = program.getSourceFiles().filter(({ fileName }) => fileName.startsWith(folder));

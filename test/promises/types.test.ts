@@ -8,9 +8,10 @@ import { typeProblems } from './type-problems.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 
-// A function or option with a new name keeps its old one, @deprecated; what takes something new takes the old as well.
+// A renamed function or option keeps its old name as @deprecated. A parameter that accepts a new form still accepts the
+// old one.
 test.each(releases)(
-  'a program written for $release has all that it imports (if this fails: CONTRIBUTING.md, Promises)',
+  'the public types are compatible with $release (if this fails, see CONTRIBUTING.md)',
   ({ directory }) => {
     const types = join(directory, 'types');
     const modules = PUBLIC_MODULES.map((name) => ({

@@ -12,12 +12,12 @@ import {
 import { Member } from '../e2e/fleet.ts';
 
 const TICK_MS = 1_000;
-/** Log entries between two snapshots: so few that each build reads some of the other's. */
+/** Log entries per snapshot. It is low so that each build reads snapshots written by the other. */
 const SNAPSHOT_ENTRIES = 1_000;
 const MASTERS = 2;
 const WORKERS = 3;
 const SLOTS = 6;
-/** How long a worker that is stopped waits for what runs. */
+/** How long a stopping worker waits for its running attempts. */
 const DRAIN_MS = 3_000;
 const STOP_DEADLINE_MS = 30_000;
 const READY_DEADLINE_MS = 60_000;
@@ -28,7 +28,7 @@ export class Cluster {
   readonly ensemble: Ensemble;
   readonly masters: readonly Member[];
   readonly workers: readonly Member[];
-  /** Workers that were stopped before all that they ran had ended, by their `incarnation`. */
+  /** Incarnations of the workers that were stopped before their attempts finished. */
   readonly cutShort = new Set<string>();
   readonly #reader: Reeve;
 
@@ -39,7 +39,7 @@ export class Cluster {
     this.workers = members.workers;
   }
 
-  /** Starts all of it by one build; it ends with the test. */
+  /** Starts every process from one build. They are stopped after the test. */
   static async start(build: ReeveBuild): Promise<Cluster> {
     const options = { tickMs: TICK_MS, config: [`snapCount=${SNAPSHOT_ENTRIES}`] };
     const ensemble = await startReeveEnsemble(options, build);
@@ -58,22 +58,22 @@ export class Cluster {
     return this.ensemble.connect;
   }
 
-  /** The coordinators in the order in which an operator replaces them: the leader last. */
+  /** Returns the coordinators in upgrade order: the leader last. */
   async coordinators(): Promise<readonly EnsembleMember[]> {
     const leader = await this.ensemble.leader();
     return [...this.ensemble.members.filter((member) => member !== leader), leader];
   }
 
-  /** The masters in the order in which an operator replaces them: the primary last. */
+  /** Returns the masters in upgrade order: the primary last. */
   async backupsFirst(): Promise<readonly Member[]> {
     const primary = await this.primary();
     return [...this.masters.filter((master) => master !== primary), primary];
   }
 
   /**
-   * The master that decides.
+   * Waits for a primary.
    *
-   * @param before one that was killed: it is named until another has taken over
+   * @param before a killed primary, which is still listed until another master takes over
    */
   async primary(before?: Member): Promise<Member> {
     const search = async () => {
@@ -83,21 +83,21 @@ export class Cluster {
     return eventually(search, { what: 'there is a primary', deadlineMs: READY_DEADLINE_MS });
   }
 
-  /** Stops a coordinator by SIGTERM, and starts it on its data by another build. */
+  /** Stops a coordinator with SIGTERM and restarts it on its data from another build. */
   async replaceCoordinator(member: EnsembleMember, build: ReeveBuild, meanwhile?: () => Promise<void>): Promise<void> {
     await member.stop(STOP_DEADLINE_MS);
-    await inOrder(member);
+    await expectCleanExit(member);
     await meanwhile?.();
     member.runBy((configFile) => coordinatorCommand(configFile, build));
     await member.start();
   }
 
-  /** Stops a master or a worker by SIGTERM, and starts it by another build. */
+  /** Stops a master or worker with SIGTERM and restarts it from another build. */
   async replaceMember(member: Member, build: ReeveBuild): Promise<void> {
     const { incarnation } = member;
     const stoppedMs = performance.now();
     await member.stop();
-    await inOrder(member);
+    await expectCleanExit(member);
     if (performance.now() - stoppedMs >= DRAIN_MS) this.cutShort.add(incarnation);
     member.start(build);
     await member.ready();
@@ -108,8 +108,8 @@ export class Cluster {
   }
 }
 
-/** Makes sure that a process that was asked to end did so by itself. */
-async function inOrder({ name, exited }: Pick<Member | EnsembleMember, 'name' | 'exited'>): Promise<void> {
+/** Checks that a process shut down gracefully. */
+async function expectCleanExit({ name, exited }: Pick<Member | EnsembleMember, 'name' | 'exited'>): Promise<void> {
   const exit = await exited;
   if (exit?.code === 0) return;
   throw new TestkitError({ code: 'process_failed' }, `${name} was asked to end, and ended by ${JSON.stringify(exit)}`);

@@ -1,27 +1,27 @@
 import { join } from 'node:path';
 import { type ReeveBuild, reeveCommand, TestProcess } from '@reeve/testkit';
 
-/** The `reeve` commands of two builds, and what they work on. */
+/** Two builds, and the cluster that their commands run against. */
 export interface ExchangeOptions {
   readonly released: ReeveBuild;
   readonly today: ReeveBuild;
   /** A connect string. */
   readonly connect: string;
-  /** The `dataDir` of a coordinator that runs. */
+  /** The `dataDir` of a running coordinator. */
   readonly dataDirectory: string;
-  /** Where files of the exchange may lie. */
+  /** A directory for temporary files. */
   readonly directory: string;
 }
 
 interface Exchange extends Pick<ExchangeOptions, 'dataDirectory' | 'directory'> {
-  /** Run a command each, and give what it printed. */
+  /** Each runs a command of one build and returns its output. */
   readonly write: (...words: readonly string[]) => Promise<string>;
   readonly read: (...words: readonly string[]) => Promise<string>;
-  /** Differs from every other exchange. */
+  /** A string that is unique to this exchange. */
   readonly mark: string;
 }
 
-/** What the command of one build leaves behind and that of another must find: both as each of them tells it. */
+/** Each entry writes something with one build and reads it with the other. It returns both builds' views. */
 const exchanges: Readonly<Record<string, (exchange: Exchange) => Promise<readonly [written: string, read: string]>>> = {
   async 'a task'({ write, read, mark }) {
     const { taskId } = JSON.parse(await write('submit', '--wait', '--json', '--', 'echo', mark)) as { taskId: string };
@@ -45,7 +45,7 @@ const exchanges: Readonly<Record<string, (exchange: Exchange) => Promise<readonl
 
 let count = 0;
 
-/** Has the commands of each build read what those of the other wrote, one after the other. Says what went wrong. */
+/** Checks that each build's commands can read what the other's wrote. Returns the failures. */
 export async function exchange(options: ExchangeOptions): Promise<readonly string[]> {
   const { released, today, connect } = options;
   const faults: string[] = [];
@@ -74,7 +74,7 @@ export async function exchange(options: ExchangeOptions): Promise<readonly strin
   return faults;
 }
 
-/** Whether what a released command says is said today: word for word, or in JSON with every field that it had. */
+/** Whether the current output preserves the released one: identical text, or JSON with every field it had. */
 function isKept(released: string | undefined, today: string | undefined): boolean {
   if (released === today) return true;
   try {

@@ -8,41 +8,39 @@ import { ledgerCommand, readLedgers, witnessedOf } from '../e2e/ledger.ts';
 
 const BATCH_TASKS = 4;
 const BATCH_PAUSE_MS = 200;
-/** Batches that wait for their answer at a time: minutes of them. */
+/** The maximum number of batches in flight, enough for several minutes. */
 const BATCHES_MAX = 1_000;
 const SHORT_MS_MAX = 150;
-/** How long the longest tasks run: longer than a worker waits for them when it is stopped. */
+/** The duration of the longest tasks, which exceeds a worker's drain timeout. */
 const LONG_MS = 8_000;
 const FINISH_DEADLINE_MS = 120_000;
 
-/** What a program submits with: the SDK of any build. */
+/** The part of any build's SDK that the load uses. */
 export type Submitting = Pick<Reeve, 'submitAll' | 'close'>;
 
-/** What is asked of a task, and whether it ends soon after that when nothing holds it up. */
-interface Ask {
+/** A task spec, and whether the task finishes quickly in a healthy cluster. */
+interface PlannedTask {
   readonly request: TaskRequest;
   readonly ends: 'soon' | 'later';
 }
 
-/** A task of the load that is finished. */
-export interface Finished extends EndedTask, Ask {
-  /** When its final status was written, by the clock of the leader. */
+export interface Finished extends EndedTask, PlannedTask {
+  /** When the final status was written, by the leader's clock. */
   readonly finishedMs: number;
 }
 
-/** What a load is made of. */
 export interface LoadOptions {
-  /** They submit in turns. */
+  /** The clients, which submit in turn. */
   readonly programs: readonly Submitting[];
-  /** Where the tasks note what they do. */
+  /** The directory where tasks log their attempts. */
   readonly directory: string;
   readonly random: Random;
 }
 
-/** Tasks of all kinds, submitted at an even pace by programs that do not know what is done to the cluster. */
+/** Submits a mix of tasks at a fixed rate, unaware of the upgrade. */
 export class Load {
   readonly #options: LoadOptions;
-  readonly #submitted: (Ask & { readonly taskId: string })[] = [];
+  readonly #submitted: (PlannedTask & { readonly taskId: string })[] = [];
   readonly #refusals: string[] = [];
   readonly #sending: Promise<void>;
   #state: 'running' | 'stopping' = 'running';
@@ -52,14 +50,14 @@ export class Load {
     this.#sending = this.#run();
   }
 
-  /** Submits nothing more; resolves when everything has been answered, with what was refused: nothing should be. */
+  /** Stops submitting and waits for all responses. Returns the submission errors, of which there should be none. */
   async stop(): Promise<readonly string[]> {
     this.#state = 'stopping';
     await this.#sending;
     return this.#refusals;
   }
 
-  /** Waits until all of it is finished. `faults`: tasks whose final status was not written exactly once. */
+  /** Waits until every task has finished. `faults` lists the tasks whose final status was not written exactly once. */
   async finished(client: Client, reader: Reeve): Promise<{ tasks: readonly Finished[]; faults: readonly string[] }> {
     const { directory } = this.#options;
     const layout = new Layout();
@@ -88,25 +86,28 @@ export class Load {
       const submitting = this.#submit(program, batch).finally(() => pending.delete(submitting));
       pending.add(submitting);
       if (pending.size >= BATCHES_MAX) await Promise.race(pending);
-      // The pace of the load, not a wait for something to happen.
+      // This sleep sets the rate of the load.
       await sleep(BATCH_PAUSE_MS);
     }
     await Promise.all(pending);
   }
 
   async #submit(program: Submitting, batch: number): Promise<void> {
-    const asks = Array.from({ length: BATCH_TASKS }, (_, i) => askOf(batch * BATCH_TASKS + i, this.#options));
+    const asks = Array.from({ length: BATCH_TASKS }, (_, i) => buildTask(batch * BATCH_TASKS + i, this.#options));
     try {
       const handles = await program.submitAll(asks.map(({ request }) => request));
-      this.#submitted.push(...handles.map(({ taskId }, i) => ({ taskId, ...(asks[i] as Ask) })));
+      this.#submitted.push(...handles.map(({ taskId }, i) => ({ taskId, ...(asks[i] as PlannedTask) })));
     } catch (error) {
       this.#refusals.push(`a submit failed: ${error}`);
     }
   }
 }
 
-/** Of 40 tasks 4 are commands, 6 run once, 4 are delayed, 4 fail at first, and 1 takes longer than a worker's drain. */
-function askOf(n: number, { directory, random }: LoadOptions): Ask {
+/**
+ * Of every 40 tasks, 4 are commands, 6 are at-most-once, 4 are delayed, 4 fail at first, and 1 outlasts a worker's
+ * drain.
+ */
+function buildTask(n: number, { directory, random }: LoadOptions): PlannedTask {
   const ms = Math.round(random() * SHORT_MS_MAX);
   const work = { handler: 'work', payload: { directory, ms } };
   const often = { retries: 10, backoffMs: 50 };

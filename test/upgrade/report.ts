@@ -1,38 +1,38 @@
 import type { Finished } from './load.ts';
 import { longestGapMs, timesCutShort } from './verdict.ts';
 
-/** Something that was done to the cluster, and when. */
+/** An action on the cluster, and its time range. */
 export interface Step {
-  /** A process is replaced in order, is killed to see how long a fail-over takes, or where builds are mixed. */
+  /** A graceful replacement, a kill that measures the failover baseline, or a kill in a mixed-version cluster. */
   readonly kind: 'replace' | 'fail over' | 'kill';
   readonly role: 'coordinator' | 'master' | 'worker';
   readonly what: string;
   readonly fromMs: number;
   readonly toMs: number;
-  /** Masters that ended by themselves meanwhile: those of a release may when their coordinator goes. */
+  /** Masters that exited during the step. A released master may exit when its coordinator stops. */
   readonly mastersGone: readonly string[];
 }
 
-/** What happened in an upgrade and back. */
+/** The result of an upgrade and a rollback. */
 export interface UpgradeReport {
   readonly steps: readonly Step[];
   readonly tasks: readonly Finished[];
-  /** Workers that were stopped before all that they ran had ended, by their `incarnation`. */
+  /** Incarnations of the workers that were stopped before their attempts finished. */
   readonly cutShort: ReadonlySet<string>;
-  /** What went wrong, a sentence each. */
+  /** One message per failure. */
   readonly faults: readonly string[];
 }
 
-/** A step, and what the tasks noticed of it. */
-interface Felt extends Step {
+/** A step and its effect on the tasks. */
+interface MeasuredStep extends Step {
   readonly finished: number;
   readonly gapMs: number;
 }
 
-/** A busy machine holds any process up for so long, whatever was done to it. */
+/** A loaded machine can delay any process this long. */
 const NOISE_MS = 2_000;
 
-/** A report for people; its faults include the steps that held tasks up for longer than a fail-over. */
+/** Formats the report. Its faults include steps that delayed tasks for longer than a failover. */
 export function reportOf({ steps, tasks, cutShort, faults }: UpgradeReport): {
   text: string;
   faults: readonly string[];
@@ -45,7 +45,7 @@ export function reportOf({ steps, tasks, cutShort, faults }: UpgradeReport): {
   return { text: [tableOf(felt), '', ends, outcome, ...all].join('\n'), faults: all };
 }
 
-function feltBy(tasks: readonly Finished[], steps: readonly Step[]): readonly Felt[] {
+function feltBy(tasks: readonly Finished[], steps: readonly Step[]): readonly MeasuredStep[] {
   const prompt = tasks.filter(({ ends }) => ends === 'soon');
   const timesMs = prompt.map(({ finishedMs }) => finishedMs).sort((a, b) => a - b);
   return steps.map((step) => {
@@ -55,10 +55,13 @@ function feltBy(tasks: readonly Finished[], steps: readonly Step[]): readonly Fe
 }
 
 /**
- * A coordinator or a master may cost as much as the death of the one that leads; a worker no more than either. A step that
- * a master did not live through may cost what the death of a master does.
+ * Replacing a coordinator or master may cost as much as a failover of its leader. Replacing a worker may cost no more
+ * than either. A step during which a master exited may cost a master failover.
  */
-function tooLong({ kind, role, what, gapMs, mastersGone }: Felt, all: readonly Felt[]): readonly string[] {
+function tooLong(
+  { kind, role, what, gapMs, mastersGone }: MeasuredStep,
+  all: readonly MeasuredStep[],
+): readonly string[] {
   const felt = mastersGone.length > 0 ? 'master' : role;
   const failOvers = all.filter((step) => step.kind === 'fail over' && (felt === 'worker' || step.role === felt));
   const failOverMs = Math.min(...failOvers.map((step) => step.gapMs));
@@ -66,7 +69,7 @@ function tooLong({ kind, role, what, gapMs, mastersGone }: Felt, all: readonly F
   return [`${what}: nothing was finished for ${seconds(gapMs)}, and a fail-over takes ${seconds(failOverMs)}`];
 }
 
-function tableOf(steps: readonly Felt[]): string {
+function tableOf(steps: readonly MeasuredStep[]): string {
   const rows = steps.map(({ what, fromMs, toMs, finished, gapMs, mastersGone }) => {
     const gone = mastersGone.map((name) => `; ${name} ended`).join('');
     return [`${what}${gone}`, seconds(toMs - fromMs), `${finished}`, seconds(gapMs)];
@@ -78,7 +81,7 @@ function seconds(ms: number): string {
   return `${(ms / 1_000).toFixed(1)} s`;
 }
 
-/** Columns of even width, the first from the left. */
+/** Formats rows as aligned columns, the first one left-aligned. */
 function aligned(rows: readonly (readonly string[])[]): string {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   const cell = (text: string, column: number) =>

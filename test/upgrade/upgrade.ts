@@ -21,40 +21,40 @@ import { type Finished, Load, type Submitting } from './load.ts';
 import type { Step, UpgradeReport } from './report.ts';
 import { orderlyFaultsOf } from './verdict.ts';
 
-/** What is replaced by what. */
+/** The two builds to upgrade between. */
 export interface UpgradeOptions {
   readonly released: ReeveBuild;
   readonly today: ReeveBuild;
-  /** Hears of each step when it begins. */
+  /** Called at the start of each step. */
   readonly say: (line: string) => void;
 }
 
-/** How long the cluster is left alone after a step, so that what comes of it counts as a part of it. */
+/** The idle time after a step, so that delayed effects are attributed to that step. */
 const REST_MS = 2_000;
 const WHOLE_DEADLINE_MS = 60_000;
-/** More than a leader keeps in memory of its log: a member that lacks it is sent a snapshot. */
+/** More than a leader keeps of its log in memory, so a member that misses it receives a snapshot. */
 const farBehind = { writes: 24, data: Buffer.alloc(512 * 1024, 'far behind') } as const;
 
-/** Takes a cluster under load from one build to another, back again, and then kills everyone where both are at work. */
+/** Upgrades a cluster under load, rolls it back, and then kills each process of a mixed-version cluster. */
 export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport> {
   const cluster = await Cluster.start(options.released);
   const client = await openSession({ servers: cluster.connect });
   const today = await connect({ connect: cluster.connect });
   const programs = [today, await connectBy(options.released, cluster.connect)];
-  const story = new Upgrade({ ...options, cluster, client, programs, reader: today });
-  const report = await story.run();
+  const run = new Upgrade({ ...options, cluster, client, programs, reader: today });
+  const report = await run.run();
   await Promise.all([client.close(), cluster.close(), ...programs.map((program) => program.close())]);
   return report;
 }
 
-/** A program that was written for another build, and runs with its SDK. */
+/** Connects with another build's SDK. */
 async function connectBy({ directory }: ReeveBuild, servers: string): Promise<Submitting> {
   const module = pathToFileURL(join(directory, 'packages/scheduling/sdk/dist/index.js')).href;
   const sdk = (await import(module)) as { readonly connect: typeof connect };
   return sdk.connect({ connect: servers });
 }
 
-interface Parts extends UpgradeOptions {
+interface UpgradeContext extends UpgradeOptions {
   readonly cluster: Cluster;
   readonly client: Client;
   readonly reader: Reeve;
@@ -62,20 +62,20 @@ interface Parts extends UpgradeOptions {
 }
 
 class Upgrade {
-  readonly #parts: Parts;
+  readonly #context: UpgradeContext;
   readonly #steps: Step[] = [];
   readonly #directory = temporaryDirectory();
   readonly #tasks: Finished[] = [];
   readonly #faults: string[] = [];
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(context: UpgradeContext) {
+    this.#context = context;
   }
 
   async run(): Promise<UpgradeReport> {
-    const { released, today, cluster } = this.#parts;
+    const { released, today, cluster } = this.#context;
     const { cutShort } = cluster;
-    await this.#under(
+    await this.#underLoad(
       async () => {
         await this.#failOver();
         await this.#exchange();
@@ -90,13 +90,13 @@ class Upgrade {
       },
       (task) => orderlyFaultsOf(task, cutShort),
     );
-    await this.#under(() => this.#killMixed(), faultsOf);
+    await this.#underLoad(() => this.#killMixed(), faultsOf);
     return { steps: this.#steps, tasks: this.#tasks, cutShort, faults: this.#faults };
   }
 
-  /** Does something while tasks come in, waits for all of them, and judges each. */
-  async #under(act: () => Promise<void>, judge: (task: Finished) => readonly string[]): Promise<void> {
-    const { programs, client, reader } = this.#parts;
+  /** Runs `act` under load, waits for all tasks, and checks each one. */
+  async #underLoad(act: () => Promise<void>, judge: (task: Finished) => readonly string[]): Promise<void> {
+    const { programs, client, reader } = this.#context;
     const load = new Load({ programs, directory: this.#directory, random: seededRandom(this.#tasks.length) });
     await sleep(REST_MS);
     await act();
@@ -106,9 +106,9 @@ class Upgrade {
     this.#faults.push(...faults, ...tasks.flatMap(judge));
   }
 
-  /** What every step of the upgrade is compared with. */
+  /** Measures the failover baseline that every step is compared with. */
   async #failOver(): Promise<void> {
-    const { cluster, released } = this.#parts;
+    const { cluster, released } = this.#context;
     const leader = await cluster.ensemble.leader();
     await this.#step(
       { kind: 'fail over', role: 'coordinator', what: `kill -9 of ${leader.name}, which leads` },
@@ -135,15 +135,15 @@ class Upgrade {
   }
 
   async #replaceCoordinators(build: ReeveBuild): Promise<void> {
-    const { cluster } = this.#parts;
+    const { cluster } = this.#context;
     const [first, ...others] = await cluster.coordinators();
     await this.#replaceFarBehind(first as EnsembleMember, build);
     for (const member of others) await this.#replaceCoordinator(member, build);
   }
 
-  /** One that missed more than is kept of the log takes a snapshot from a leader of the other build. */
+  /** Makes a member fall so far behind that it installs a snapshot from a leader of the other build. */
   async #replaceFarBehind(member: EnsembleMember, build: ReeveBuild): Promise<void> {
-    const { cluster, client } = this.#parts;
+    const { cluster, client } = this.#context;
     const leader = await cluster.ensemble.leader();
     const before = await snapshotsSentBy(leader);
     await this.#replaceCoordinator(member, build, async () => {
@@ -157,19 +157,19 @@ class Upgrade {
 
   #replaceCoordinator(member: EnsembleMember, build: ReeveBuild, meanwhile?: () => Promise<void>): Promise<void> {
     return this.#step({ kind: 'replace', role: 'coordinator', what: `${member.name} becomes ${build.name}` }, () =>
-      this.#parts.cluster.replaceCoordinator(member, build, meanwhile),
+      this.#context.cluster.replaceCoordinator(member, build, meanwhile),
     );
   }
 
   #replaceMember(member: Member, build: ReeveBuild): Promise<void> {
     return this.#step({ kind: 'replace', role: member.role, what: `${member.name} becomes ${build.name}` }, () =>
-      this.#parts.cluster.replaceMember(member, build),
+      this.#context.cluster.replaceMember(member, build),
     );
   }
 
-  /** Where a coordinator, a master and a worker of today are among released ones, each process is killed in its turn. */
+  /** Kills each process in turn, in a cluster with one current coordinator, master and worker among released ones. */
   async #killMixed(): Promise<void> {
-    const { cluster, today, released } = this.#parts;
+    const { cluster, today, released } = this.#context;
     const [coordinator] = await cluster.coordinators();
     const [master] = cluster.masters;
     const [worker] = cluster.workers;
@@ -192,22 +192,22 @@ class Upgrade {
     }
   }
 
-  /** Takes a step, which lasts until the cluster has had time to show what comes of it. */
+  /** Runs a step. The step includes the idle time after it. */
   async #step(step: Pick<Step, 'kind' | 'role' | 'what'>, act: () => Promise<void>): Promise<void> {
-    this.#parts.say(step.what);
-    const { masters } = this.#parts.cluster;
+    this.#context.say(step.what);
+    const { masters } = this.#context.cluster;
     const before = masters.map(({ givenUp }) => givenUp);
     const fromMs = Date.now();
     await act();
-    await this.#whole();
+    await this.#untilHealthy();
     await sleep(REST_MS);
     const mastersGone = masters.filter(({ givenUp }, at) => givenUp !== before[at]).map(({ name }) => name);
     this.#steps.push({ ...step, fromMs, toMs: Date.now(), mastersGone });
   }
 
-  /** What an operator waits for before the next step, by the command of one build or the other. */
-  async #whole(): Promise<void> {
-    const { cluster, released, today } = this.#parts;
+  /** Waits until the ensemble is healthy, as an operator would, using either build's command. */
+  async #untilHealthy(): Promise<void> {
+    const { cluster, released, today } = this.#context;
     const build = this.#steps.length % 2 === 0 ? released : today;
     const isWhole = async () => {
       const asked = new TestProcess(reeveCommand(['coordinator', 'status', '-c', cluster.connect], build), {});
@@ -217,7 +217,7 @@ class Upgrade {
   }
 
   async #exchange(): Promise<void> {
-    const { cluster, released, today } = this.#parts;
+    const { cluster, released, today } = this.#context;
     const dataDirectory = (await cluster.ensemble.leader()).dataDirectory;
     const place = { connect: cluster.connect, dataDirectory, directory: this.#directory };
     this.#faults.push(...(await exchange({ released, today, ...place })));

@@ -10,7 +10,10 @@ interface Told {
   readonly failures?: number[];
 }
 
-/** A task whose first attempt was run by `stopped`, a worker that did not wait for its end, and all others by `other`. */
+/**
+ * Builds a task whose first attempt ran on `stopped`, a worker that did not wait for it, and whose later attempts ran
+ * on `other`.
+ */
 function taskOf({ repeat, outcome = 'succeeded', starts = [1], ends = [1], failures = [] }: Told): EndedTask {
   const by = new Map(starts.map((fence) => [fence, fence === 1 ? 'stopped' : 'other']));
   return {
@@ -21,7 +24,7 @@ function taskOf({ repeat, outcome = 'succeeded', starts = [1], ends = [1], failu
   };
 }
 
-describe('a task of a cluster whose processes are stopped in order', () => {
+describe('orderlyFaultsOf() judges a task', () => {
   test.each<[string, Told, string[]]>([
     ['ran once', {}, []],
     ['failed as it was to, and ran again', { starts: [1, 2], ends: [2], failures: [1] }, []],

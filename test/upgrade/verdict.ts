@@ -1,6 +1,6 @@
 import { describe, type EndedTask, faultsOf } from '../e2e/faults-of.ts';
 
-/** What of a task is wrong where processes were stopped in order: by SIGTERM, workers with time to drain. */
+/** Returns the violations of a task in a cluster whose processes were stopped gracefully. */
 export function orderlyFaultsOf(task: EndedTask, cutShort: ReadonlySet<string>): readonly string[] {
   const faults = [...faultsOf(task)];
   const { starts, failures } = task.witnessed;
@@ -10,9 +10,8 @@ export function orderlyFaultsOf(task: EndedTask, cutShort: ReadonlySet<string>):
 }
 
 /**
- * How often a task was run again with good reason. A worker that is stopped waits for what runs as long as its drain, and
- * no longer: an attempt that had not ended by then is made again elsewhere. Every other start beyond the first, and beyond
- * those that follow a failure, is one too many: the task was run twice.
+ * Counts a task's legitimate reruns. A stopping worker waits only for its drain timeout, and an attempt that is still
+ * running then restarts elsewhere. Any other extra start, unless it follows a failure, is a double execution.
  */
 export function timesCutShort({ witnessed }: EndedTask, cutShort: ReadonlySet<string>): number {
   const { starts, ends, failures, by } = witnessed;
@@ -20,7 +19,7 @@ export function timesCutShort({ witnessed }: EndedTask, cutShort: ReadonlySet<st
   return starts.filter((fence) => !hasEnded(fence) && cutShort.has(by.get(fence) ?? '')).length;
 }
 
-/** The longest time between two of `timesMs` (in order) that reaches into the time from `fromMs` to `toMs`. */
+/** Returns the longest gap between consecutive `timesMs` (sorted) that overlaps the range from `fromMs` to `toMs`. */
 export function longestGapMs(timesMs: readonly number[], { fromMs, toMs }: { fromMs: number; toMs: number }): number {
   let longest = 0;
   for (const [i, timeMs] of timesMs.entries()) {

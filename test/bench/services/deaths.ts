@@ -1,11 +1,11 @@
 import type { Side } from './side.ts';
 
-/** The session time-out of an instance that is killed, milliseconds. */
+/** The session timeout of the instance that is killed. */
 export const VICTIM_SESSION_MS = 4_000;
 
 const VIEWS = 10;
 
-/** Milliseconds from the death of a process that had registered itself until all who follow its service know. */
+/** Returns the milliseconds from killing a registered instance until all watchers have seen it disappear. */
 export async function afterKill(side: Side, path: string): Promise<number> {
   const victim = await side.client(VICTIM_SESSION_MS);
   const observer = await side.client(VICTIM_SESSION_MS);

@@ -2,13 +2,13 @@ import { median } from '../peer.ts';
 
 const P99 = 0.99;
 
-/** `ms`: how long something took; `/s`: how much of it was done. */
+/** `ms` is a duration, `/s` a rate. */
 export type Unit = 'ms' | '/s';
 
-/** What one side did, a list of samples for each repetition. */
+/** One side's samples, with one list per repetition. */
 export type Samples = readonly (readonly number[])[];
 
-/** How the samples of a side read: the median, and what one in a hundred exceeds when there are that many. */
+/** Formats the median, and the 99th percentile if there are enough samples. */
 export function worded(samples: Samples, unit: Unit): string {
   const all = samples.flat();
   if (all.length === 0) return '–';
@@ -16,7 +16,7 @@ export function worded(samples: Samples, unit: Unit): string {
   return `${rounded(median(all))} / ${rounded(quantile(all, P99))} ms`;
 }
 
-/** How many times better the first side did than the second: the median of the repetitions, and their range. */
+/** Formats the first side's speed-up over the second: the median of the repetitions and their range. */
 export function ratio(ours: Samples, theirs: Samples, unit: Unit): string {
   const pairs = ours.flatMap((mine, i) => {
     const other = theirs[i] ?? [];

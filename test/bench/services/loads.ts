@@ -1,33 +1,33 @@
 import type { Unit } from './figures.ts';
-import type { ToldBySide } from './side.ts';
+import type { RequestsBySide } from './side.ts';
 
-/** What a client answers: how long each took, or how much was done. */
+/** A client's measurements: durations or rates. */
 export type Answer = Readonly<Record<string, number | readonly number[]>>;
 
-/** One figure of a load: its title, and where it is found in the answer. */
+/** A metric's title and its field in the response. */
 export interface Figure {
   readonly title: string;
   readonly unit: Unit;
   readonly of: string;
 }
 
-/** What a client of each side is told to do, on a path of its own, and what is learnt. */
+/** The request for each side's client, and the metrics to report. Each load uses its own path. */
 export interface Load {
-  readonly told: ToldBySide;
+  readonly told: RequestsBySide;
   readonly figures: readonly Figure[];
 }
 
 const SESSIONS = 10;
 const HAND_OVERS = 200;
 const ADD_SECONDS = 3;
-/** Curator's acknowledged queue is slow: more items would take minutes. */
+/** Curator's acknowledged queue is slow, so more items would take minutes. */
 const QUEUE_ITEMS = 1_000;
 const ITEM_BYTES = 128;
 const PUBLICATIONS = 10;
 const CONSUMERS = 4;
 const ITEMS_AT_ONCE = 16;
 
-const both = (told: Record<string, unknown>): ToldBySide => ({ reeve: told, curator: told });
+const both = (told: Record<string, unknown>): RequestsBySide => ({ reeve: told, curator: told });
 
 function handOver(waiters: number): Load {
   const told = { what: 'handOver', waiters, sessions: Math.min(SESSIONS, waiters + 1), count: HAND_OVERS };
@@ -50,7 +50,7 @@ const queueFigures = (title: string): readonly Figure[] => [
 
 const items = { items: QUEUE_ITEMS, bytes: ITEM_BYTES };
 
-/** What can be measured, by the names of the command line. */
+/** The benchmarks, by their command-line names. */
 export const chapters: Readonly<Record<string, readonly Load[]>> = {
   locks: [handOver(2), handOver(50), handOver(500)],
   counters: [
@@ -80,12 +80,15 @@ export const chapters: Readonly<Record<string, readonly Load[]>> = {
   ],
 };
 
-/** A load whose subscribers are there before. */
+/** A load whose subscribers are set up first. */
 export interface Publication extends Load {
-  readonly subscribe: ToldBySide;
+  readonly subscribe: RequestsBySide;
 }
 
-/** Publishing to followers, and to followers who report what they have applied, which Curator's caches do not. */
+/**
+ * Publishes to plain subscribers, and to subscribers that report the version they applied, which Curator's caches
+ * cannot do.
+ */
 export function publishing(subscribers: number): readonly Publication[] {
   const title = `publish to the last of ${subscribers} subscribers`;
   const told = { what: 'publish', count: PUBLICATIONS };

@@ -1,12 +1,12 @@
 import type { Client } from '@reeve/client';
 import { Registration, ServiceView } from '@reeve/discovery';
-import type { Load } from './load-told.ts';
+import type { Load } from './load-request.ts';
 
 const SERVICE = 'bench';
 
 const gone = new Map<string, Promise<number>>();
 
-/** Follows a service until its only instance is gone; says when that was, milliseconds since the epoch. */
+/** Watches a service. `gone` resolves with the timestamp at which its only instance disappeared. */
 async function followed(client: Client, root: string): Promise<{ readonly gone: Promise<number> }> {
   const view = new ServiceView(client, { root, service: SERVICE });
   const isGone = new Promise<number>((resolve) => {
@@ -24,7 +24,7 @@ async function followed(client: Client, root: string): Promise<{ readonly gone: 
   return { gone: isGone };
 }
 
-/** An instance that is killed, and those who follow its service; Loads.java has the same. */
+/** Registers an instance to be killed, and watches its service. Mirrors Loads.java. */
 export const instances: Readonly<Record<string, Load>> = {
   register: async (sessions, { path }) => {
     const [client] = (await sessions(1)) as [Client];

@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@reeve/client';
 import { Counter, Mutex, SequenceRange } from '@reeve/recipes';
-import type { Load, LoadTold, Sessions } from './load-told.ts';
+import type { Load, LoadRequest, Sessions } from './load-request.ts';
 import { instances } from './reeve-instances.ts';
 import { publishing } from './reeve-publishing.ts';
 import { queueing } from './reeve-queues.ts';
 
 const MS_PER_S = 1000;
 const POLL_MS = 2;
-/** For whoever came last to the line to find its place, so that a hand-over is measured and nothing else. */
+/** Lets the last waiter enqueue, so that only the handover is measured. */
 const REST_MS = 10;
 
-/** What is measured of Reeve; Loads.java measures the same of Curator. */
+/** The loads for Reeve. Loads.java implements the same for Curator. */
 export const loads: Readonly<Record<string, Load>> = {
   handOver,
   add: (sessions, told) => adding(sessions, told, 1),
@@ -22,8 +22,11 @@ export const loads: Readonly<Record<string, Load>> = {
   ...instances,
 };
 
-/** Milliseconds from each release to the next one's having it; each is released when the line is full again. */
-async function handOver(sessions: Sessions, { path, waiters, sessions: many, count }: LoadTold) {
+/**
+ * Measures the milliseconds from each release to the next acquisition. The lock is released once all waiters are
+ * queued.
+ */
+async function handOver(sessions: Sessions, { path, waiters, sessions: many, count }: LoadRequest) {
   const clients = await sessions(many);
   const tookMs: number[] = [];
   let left = count + 1;
@@ -52,7 +55,7 @@ async function untilFull(client: Client, path: string, many: number): Promise<vo
   await sleep(REST_MS);
 }
 
-async function adding(sessions: Sessions, { path, adders, seconds }: LoadTold, callers: number) {
+async function adding(sessions: Sessions, { path, adders, seconds }: LoadRequest, callers: number) {
   const clients = await sessions(adders);
   const counters = clients.map((client) => new Counter(client, path));
   const tookMs: number[] = [];
@@ -70,13 +73,13 @@ async function adding(sessions: Sessions, { path, adders, seconds }: LoadTold, c
   const counted = await counters[0]?.get();
   if (counted !== tookMs.length) throw new RangeError(`the counter says ${counted} instead of ${tookMs.length}`);
   await Promise.all(counters.map((counter) => counter.stop()));
-  // A sample of them: a hundred callers have more than a line of JSON should hold.
+  // Return a sample, because 100 callers produce too much for one JSON line.
   return { perS, tookMs: tookMs.slice(0, SAMPLES_MAX) };
 }
 
 const SAMPLES_MAX = 20_000;
 
-async function range(sessions: Sessions, { path, adders, seconds }: LoadTold) {
+async function range(sessions: Sessions, { path, adders, seconds }: LoadRequest) {
   const ranges = (await sessions(adders)).map((client) => new SequenceRange(client, { path, block: 1_000 }));
   const startedMs = performance.now();
   const endMs = startedMs + seconds * MS_PER_S;

@@ -1,13 +1,16 @@
 import { type Client, connect } from '@reeve/client';
-import { serveTold } from '../../told/serve-told.ts';
-import type { LoadTold } from './load-told.ts';
+import { serveJsonLines } from '../../json-lines/serve-json-lines.ts';
+import type { LoadRequest } from './load-request.ts';
 import { loads } from './reeve-loads.ts';
 
-/** Our side of the benchmark of services: `reeve-main.js host:port sessionMs`; does the loads it is told. */
+/**
+ * Reeve's client for the recipes benchmark: `reeve-main.js host:port sessionMs`. Runs the loads it receives on standard
+ * input.
+ */
 const [servers = '', sessionMs] = process.argv.slice(2);
 const opened: Promise<Client>[] = [];
 
-/** The first so many sessions; those that are missing are opened. */
+/** Returns the first `many` sessions, opening more if needed. */
 function sessions(many: number): Promise<readonly Client[]> {
   while (opened.length < many) {
     opened.push(connect({ servers, sessionTimeoutMs: Number(sessionMs), requestTimeoutMs: Number(sessionMs) }));
@@ -16,7 +19,7 @@ function sessions(many: number): Promise<readonly Client[]> {
 }
 
 await sessions(1);
-await serveTold<LoadTold & { readonly what: string }>((told) => {
+await serveJsonLines<LoadRequest & { readonly what: string }>((told) => {
   const load = loads[told.what];
   if (load === undefined) throw new RangeError(`nobody measures ${told.what}`);
   return load(sessions, told);

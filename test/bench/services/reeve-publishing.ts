@@ -1,10 +1,10 @@
 import type { Client } from '@reeve/client';
 import { ConfigFollower, ConfigPublisher } from '@reeve/configuration';
-import type { Load, LoadTold, Sessions } from './load-told.ts';
+import type { Load, LoadRequest, Sessions } from './load-request.ts';
 
 const KEY = 'limits/max';
 
-/** A configuration and those who follow it. */
+/** A configuration and its subscribers. */
 class Publication {
   readonly #publisher: ConfigPublisher;
   readonly #subscribers: number;
@@ -17,7 +17,7 @@ class Publication {
     this.#subscribers = subscribers;
   }
 
-  static async begin(sessions: Sessions, told: LoadTold): Promise<Publication> {
+  static async begin(sessions: Sessions, told: LoadRequest): Promise<Publication> {
     const [first, ...others] = (await sessions(told.sessions + 1)) as [Client, ...Client[]];
     const publication = new Publication(new ConfigPublisher(first, { path: told.path }), told.subscribers);
     await publication.#publisher.publish({ set: { [KEY]: 0 } });
@@ -28,7 +28,7 @@ class Publication {
     return publication;
   }
 
-  /** Milliseconds from each publish to the last one's having the value. */
+  /** Measures the milliseconds from each publish until the last subscriber has the value. */
   async publish(count: number) {
     const tookMs: number[] = [];
     while (tookMs.length < count) {
@@ -45,7 +45,7 @@ class Publication {
     return { tookMs };
   }
 
-  async #follow(client: Client, { path, report, id }: LoadTold & { readonly id: string }): Promise<void> {
+  async #follow(client: Client, { path, report, id }: LoadRequest & { readonly id: string }): Promise<void> {
     const follower = new ConfigFollower(client, { path, follow: [KEY], id, report });
     follower.events.subscribe(({ kind }) => {
       if (kind !== 'changed' || follower.get(KEY) !== this.#published) return;
@@ -58,7 +58,7 @@ class Publication {
 
 const publications = new Map<string, Publication>();
 
-/** Publishing to many; Loads.java has the same. */
+/** Publishes to many subscribers. Mirrors Loads.java. */
 export const publishing: Readonly<Record<string, Load>> = {
   subscribe: async (sessions, told) => {
     publications.set(told.path, await Publication.begin(sessions, told));

@@ -1,13 +1,13 @@
 import { codeOf } from '@reeve/base';
 import { Queue } from '@reeve/recipes';
-import type { LoadTold, Sessions } from './load-told.ts';
+import type { LoadRequest, Sessions } from './load-request.ts';
 
 const MS_PER_S = 1000;
-/** Puts that one producer has under way. */
+/** Puts in flight per producer. */
 const PUTS_AT_ONCE = 1_000;
 
-/** All is put, and then all is taken and acknowledged, each consumer so many items at a time. */
-export async function queueing(sessions: Sessions, { path, items, bytes, consumers, atOnce }: LoadTold) {
+/** Puts all items, then takes and acknowledges them, `atOnce` at a time per consumer. */
+export async function queueing(sessions: Sessions, { path, items, bytes, consumers, atOnce }: LoadRequest) {
   const queues = (await sessions(consumers)).map((client) => new Queue(client, { path }));
   const data = Buffer.alloc(bytes);
   const putMs = performance.now();

@@ -1,29 +1,28 @@
 import { endTest } from '@reeve/testkit';
-import type { ToldProcess } from '../../told/told-process.ts';
+import type { JsonLineProcess } from '../../json-lines/json-line-process.ts';
 import { afterKill, VICTIM_SESSION_MS } from './deaths.ts';
 import { ratio, type Samples, worded } from './figures.ts';
 import { type Answer, chapters, type Figure, type Load, publishing } from './loads.ts';
 import { compileCurator, Side, type SideName, sideKinds } from './side.ts';
 
-/** How long the sessions of clients last that nobody kills, milliseconds. */
+/** The session timeout of clients that are not killed. */
 const SESSION_MS = 30_000;
 
-/** What is measured of the services. */
 export interface ServicesOptions {
   readonly reps: number;
-  /** Names of sides, the first one compared with the second. */
+  /** The sides to run. The first is compared with the second. */
   readonly sides: readonly SideName[];
-  /** Names of chapters: see `chapterNames`. */
+  /** A subset of `chapterNames`. */
   readonly only: readonly string[];
   readonly subscribers: number;
   /** How many sessions the subscribers share. */
   readonly sessions: number;
 }
 
-/** What can be measured, by name. */
+/** The names of the available benchmarks. */
 export const chapterNames: readonly string[] = [...Object.keys(chapters), 'publish', 'deaths'];
 
-/** Measures the services of each side in turn, on one machine, and says what came of it as a table. */
+/** Benchmarks the recipes of each side in turn on this machine, and prints a table. */
 export async function benchServices(options: ServicesOptions, say: (line: string) => void): Promise<void> {
   const { classes, remove } = await compileCurator();
   const sides: Side[] = [];
@@ -65,8 +64,8 @@ class ServicesBench {
     return `/bench-${this.#paths}/at`;
   }
 
-  /** One uncounted round, because compilers learn, and then the counted ones, each side in its turn. */
-  async #load({ told, figures }: Load, clients: readonly ToldProcess[], path?: string): Promise<void> {
+  /** Runs one warm-up round for the JIT compilers, then the measured rounds, alternating between sides. */
+  async #load({ told, figures }: Load, clients: readonly JsonLineProcess[], path?: string): Promise<void> {
     const answers: Answer[][] = this.#sides.map(() => []);
     for (let rep = 0; rep <= this.#options.reps; rep += 1) {
       for (const [i, side] of this.#sides.entries()) {
@@ -83,7 +82,7 @@ class ServicesBench {
       );
   }
 
-  async #publish(clients: readonly ToldProcess[]): Promise<void> {
+  async #publish(clients: readonly JsonLineProcess[]): Promise<void> {
     const { subscribers, sessions } = this.#options;
     for (const publication of publishing(subscribers)) {
       const path = this.#freshPath;

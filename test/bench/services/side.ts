@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { type Told, ToldProcess } from '../../told/told-process.ts';
+import { JsonLineProcess, type JsonRequest } from '../../json-lines/json-line-process.ts';
 import { apacheZooKeeper, Engine, type EngineKind, reeve } from '../engine.ts';
 
 const JARS = '/usr/share/java';
@@ -16,7 +16,7 @@ const ours = fileURLToPath(new URL('./reeve-main.js', import.meta.url));
 const JVM = ['-Xms1g', '-Xmx1g'];
 const SNAP_COUNT = 100_000;
 
-/** Who is measured: whose recipes, on whose servers. */
+/** A combination of recipe library and server. */
 export type SideName = 'reeve' | 'curator' | 'reeve-on-zookeeper' | 'curator-on-reeve';
 
 interface SideKind {
@@ -25,7 +25,6 @@ interface SideKind {
   readonly library: 'reeve' | 'curator';
 }
 
-/** Every side there is. */
 export const sideKinds: Readonly<Record<SideName, SideKind>> = {
   reeve: { title: 'Reeve', engine: reeve, library: 'reeve' },
   curator: { title: 'Curator on ZooKeeper', engine: apacheZooKeeper(JVM), library: 'curator' },
@@ -33,7 +32,7 @@ export const sideKinds: Readonly<Record<SideName, SideKind>> = {
   'curator-on-reeve': { title: 'Curator on Reeve', engine: reeve, library: 'curator' },
 };
 
-/** A server, and what is needed to start clients of one library that load it. */
+/** A server, and a way to start one library's clients against it. */
 export class Side {
   readonly name: SideName;
   readonly #engine: Engine;
@@ -45,7 +44,7 @@ export class Side {
     this.#classes = classes;
   }
 
-  /** Starts the server of a side. @param classes as `compileCurator` says */
+  /** Starts the server of a side. `classes` comes from `compileCurator`. */
   static async start(name: SideName, classes: string): Promise<Side> {
     const engine = await Engine.of(sideKinds[name].engine);
     await engine.start(SNAP_COUNT);
@@ -56,12 +55,12 @@ export class Side {
     return sideKinds[this.name].library;
   }
 
-  /** Starts a process that measures what it is told. */
-  client(sessionMs: number): Promise<ToldProcess> {
+  /** Starts a client process that runs loads on request. */
+  client(sessionMs: number): Promise<JsonLineProcess> {
     const words = [this.#engine.address, String(sessionMs)];
     const curator = ['java', ...JVM, '-cp', `${this.#classes}:${classPath}`, 'bench.CuratorBench', ...words];
     const argv = this.library === 'curator' ? curator : [process.execPath, ours, ...words];
-    return ToldProcess.start(sideKinds[this.name].title, argv);
+    return JsonLineProcess.start(sideKinds[this.name].title, argv);
   }
 
   stop(): Promise<void> {
@@ -69,10 +68,10 @@ export class Side {
   }
 }
 
-/** What one side is told to do for a load; nothing where it has nothing like it. */
-export type ToldBySide = Readonly<Partial<Record<'reeve' | 'curator', Told>>>;
+/** The request for each library. A library without an equivalent feature is left out. */
+export type RequestsBySide = Readonly<Partial<Record<'reeve' | 'curator', JsonRequest>>>;
 
-/** Compiles our programs on Curator; says where the classes are, and how they go away. */
+/** Compiles the Curator benchmark. Returns the class directory and a function that deletes it. */
 export async function compileCurator(): Promise<{ readonly classes: string; remove(): void }> {
   const classes = mkdtempSync(join(tmpdir(), 'reeve-bench-'));
   const files = readdirSync(sources).map((name) => join(sources, name));

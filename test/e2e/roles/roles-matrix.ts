@@ -5,9 +5,9 @@ import { eventually, startProcess } from '@reeve/testkit';
 import { buildProgram } from '../../../apps/cli/src/build-program.ts';
 import { reeve } from '../fleet.ts';
 import { CALLS } from './calls.ts';
+import { CommandRunners } from './command-runners.ts';
+import type { CommandEnd } from './command-server.ts';
 import { COMMANDS, type CommandRow, WITHOUT_ROLES } from './commands.ts';
-import type { CommandEnd } from './obey-lines.ts';
-import { Speakers } from './speakers.ts';
 import { authOf, EVERYBODY, STRANGER, type Stage, startStage } from './stage.ts';
 
 const TEST_MS = 120_000;
@@ -16,20 +16,20 @@ const ALL_COMMANDS_MS = 300_000;
 /** What each role may do with a whole Reeve on the coordinator that `start` starts. */
 export function describeRoles(start: () => Promise<{ readonly address: string }>): void {
   let stage: Stage;
-  let speakers: Speakers;
+  let runners: CommandRunners;
   const submitter = () => stage.sessions.get('submitter') as Reeve;
 
   beforeAll(async () => {
     stage = await startStage((await start()).address);
-    speakers = new Speakers(stage);
-    await speakers.prepare();
+    runners = new CommandRunners(stage);
+    await runners.prepare();
   }, TEST_MS);
 
   describe('a command', () => {
     let ends: readonly ReadonlyMap<string, CommandEnd>[];
 
     beforeAll(async () => {
-      ends = await speakers.giveAll(COMMANDS);
+      ends = await runners.runAll(COMMANDS);
     }, ALL_COMMANDS_MS);
 
     test('has a line in the table, or needs no role', async () => {

@@ -1,4 +1,4 @@
-import type { Told } from '../../told/told-process.ts';
+import type { JsonRequest } from '../../json-lines/json-line-process.ts';
 import type { Library } from './member.ts';
 import type { Visit } from './reeve/room.ts';
 
@@ -6,7 +6,7 @@ import type { Visit } from './reeve/room.ts';
 export interface Seat {
   readonly library: Library;
   readonly kind: string;
-  readonly options?: Told;
+  readonly options?: JsonRequest;
   /** `exclusive` unless given. */
   readonly as?: Visit['as'];
 }

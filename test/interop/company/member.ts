@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
-import { compileProgram } from '../../told/compile-program.ts';
-import { type Told, ToldProcess } from '../../told/told-process.ts';
+import { compileProgram } from '../../json-lines/compile-program.ts';
+import { JsonLineProcess, type JsonRequest } from '../../json-lines/json-line-process.ts';
 import { classPath, javaFlags } from '../java.ts';
 
 const MS_PER_S = 1000;
@@ -32,21 +32,21 @@ const commands: Readonly<Record<Library, (options: MemberOptions) => readonly st
 /** A process that works with one library's recipes, as it is told, and can be killed. */
 export class Member {
   readonly library: Library;
-  readonly #process: ToldProcess;
+  readonly #process: JsonLineProcess;
   #tools = 0;
 
-  private constructor(library: Library, process: ToldProcess) {
+  private constructor(library: Library, process: JsonLineProcess) {
     this.library = library;
     this.#process = process;
   }
 
   /** Starts one with a session; it ends with the test file. */
   static async start(library: Library, options: MemberOptions): Promise<Member> {
-    return new Member(library, await ToldProcess.start(library, commands[library](options)));
+    return new Member(library, await JsonLineProcess.start(library, commands[library](options)));
   }
 
   /** Opens a recipe of the library at a path. */
-  async open(kind: string, path: string, options: Told = {}): Promise<Tool> {
+  async open(kind: string, path: string, options: JsonRequest = {}): Promise<Tool> {
     this.#tools += 1;
     const tool = new Tool(this.#process, `${kind}-${this.#tools}`);
     await tool.ask('open', { ...options, kind, path });
@@ -61,16 +61,16 @@ export class Member {
 
 /** One recipe of a member at one path. What it is told, it does one after the other. */
 export class Tool {
-  readonly #process: ToldProcess;
+  readonly #process: JsonLineProcess;
   readonly #name: string;
 
-  constructor(process: ToldProcess, name: string) {
+  constructor(process: JsonLineProcess, name: string) {
     this.#process = process;
     this.#name = name;
   }
 
   /** Resolves with the answer, which may take as long as somebody else holds what was asked for. */
-  ask(what: string, told: Told = {}): Promise<unknown> {
+  ask(what: string, told: JsonRequest = {}): Promise<unknown> {
     return this.#process.ask({ ...told, tool: this.#name, what });
   }
 }

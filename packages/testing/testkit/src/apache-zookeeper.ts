@@ -9,12 +9,12 @@ const JARS = '/usr/share/java';
 const JAR_NAMES = ['zookeeper', 'zookeeper-jute', 'slf4j-api', 'slf4j-simple', 'metrics-core', 'snappy-java'];
 const NETTY = ['buffer', 'codec', 'common', 'handler', 'resolver', 'transport', 'transport-native-epoll'];
 
-/** What Java needs beside ZooKeeper's own jars to speak TLS, on the server's side and the client's. */
+/** The additional jars that ZooKeeper's server and client need for TLS. */
 export const nettyJars: readonly string[] = [...NETTY, 'transport-native-unix-common'].map((part) => {
   return join(JARS, `netty-${part}.jar`);
 });
 
-/** The jars that Apache ZooKeeper's admin server stands on. */
+/** The jars that Apache ZooKeeper's admin server needs. */
 export const adminLibraries: readonly string[] = [
   ...['server', 'servlet', 'util', 'util-ajax', 'http', 'io', 'security'].map((name) => `jetty9-${name}`),
   'servlet-api',
@@ -23,16 +23,15 @@ export const adminLibraries: readonly string[] = [
   'jackson-annotations',
 ];
 
-/** What a test may choose of Apache ZooKeeper's configuration. */
 export interface ApacheZooKeeperOptions extends EngineOptions {
-  /** Further Java system properties, such as `zookeeper.skipACL=yes`. */
+  /** Additional Java system properties, such as `zookeeper.skipACL=yes`. */
   readonly properties?: readonly string[];
-  /** Further jars of Debian's, by name, that a part of it needs: those of `adminLibraries` for the admin server. */
+  /** Names of additional Debian jars, such as `adminLibraries`. */
   readonly libraries?: readonly string[];
 }
 
 /**
- * Starts an Apache ZooKeeper that ends with the test file. Needs Java and Debian's `libzookeeper-java`.
+ * Starts an Apache ZooKeeper that is stopped after the test file. Needs Java and Debian's `libzookeeper-java`.
  *
  * @throws TestkitError `not_installed`
  */
@@ -48,7 +47,7 @@ export async function startApacheZooKeeper(options: ApacheZooKeeperOptions = {})
 }
 
 /**
- * What runs an Apache ZooKeeper with this `zoo.cfg`.
+ * Returns the argv that runs Apache ZooKeeper with this `zoo.cfg`.
  *
  * @throws TestkitError `not_installed`
  */
@@ -57,7 +56,7 @@ export function zooKeeperCommand(
   { properties: more = [], libraries = [] }: ApacheZooKeeperOptions,
 ): readonly string[] {
   if (!existsSync(join(JARS, 'zookeeper.jar'))) {
-    const message = `${JARS}/zookeeper.jar is not there: install java and libzookeeper-java`;
+    const message = `${JARS}/zookeeper.jar does not exist. Install Java and libzookeeper-java.`;
     throw new TestkitError({ code: 'not_installed' }, message);
   }
   const jars = [...JAR_NAMES, ...libraries].map((name) => join(JARS, `${name}.jar`));
@@ -67,7 +66,7 @@ export function zooKeeperCommand(
     'zookeeper.jmx.log4j.disable=true',
     'zookeeper.extendedTypesEnabled=true',
     'znode.container.checkIntervalMs=500',
-    // A killed process loses nothing that it has written, and its syncs would only hold the other tests up.
+    // Killing a process loses no written data, so fsync would only slow down other tests.
     'zookeeper.forceSync=no',
     ...more,
   ];

@@ -1,6 +1,6 @@
 /**
- * The same object, but for `hook`: it runs behind each call of one asynchronous method, before the caller sees the
- * answer. So a test has its turn at a moment that would otherwise be a matter of chance.
+ * Wraps `target` so that `hook` runs after each call of one async method, before the caller sees the result. A test
+ * uses this to act at an exact point of a race.
  */
 export function behind<T extends object>(target: T, method: keyof T, hook: (...args: unknown[]) => unknown): T {
   return new Proxy(target, {

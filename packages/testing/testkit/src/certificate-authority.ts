@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryDirectory } from './temporary-directory.ts';
 
-/** A certificate, its key, and both in the forms that servers and clients want. Paths of PEM files. */
+/** Paths of the PEM files of a certificate and its key. */
 export interface IssuedCertificate {
   readonly key: string;
   readonly cert: string;
@@ -11,23 +11,22 @@ export interface IssuedCertificate {
   readonly both: string;
 }
 
-/** What a certificate is made of. */
 export interface CertificateOptions {
-  /** As OpenSSL's `-subj` has it: `/O=Acme/CN=alice`. */
+  /** The subject in OpenSSL's `-subj` format: `/O=Acme/CN=alice`. */
   readonly subject: string;
-  /** `ec` unless given: its keys are made at once. */
+  /** Default: `ec`, because its keys are fast to generate. */
   readonly key?: 'ec' | 'rsa';
   /** Encrypts the key. */
   readonly password?: string;
-  /** Whom it is for, as OpenSSL's `subjectAltName` has it; `localhost` and 127.0.0.1 unless given. */
+  /** The host names in OpenSSL's `subjectAltName` format. Default: `localhost` and 127.0.0.1. */
   readonly hosts?: string;
 }
 
 const DAYS = '2';
 
-/** Issues real certificates, by the `openssl` command. */
+/** Issues real certificates with the `openssl` command. */
 export class CertificateAuthority {
-  /** Its own certificate, a PEM file. */
+  /** Path of the CA certificate in PEM format. */
   readonly cert: string;
   readonly #directory = temporaryDirectory();
   readonly #key: string;
@@ -40,7 +39,7 @@ export class CertificateAuthority {
     openssl(['req', '-x509', ...KEY_OPTIONS.ec, '-nodes', ...made]);
   }
 
-  /** A certificate signed by this authority, with a key of its own. */
+  /** Generates a key and a certificate signed by this authority. */
   issue({
     subject,
     key = 'ec',
@@ -60,14 +59,14 @@ export class CertificateAuthority {
     return { key: file('key'), cert: file('crt'), both: file('pem') };
   }
 
-  /** A certificate and its key as a PKCS12 file. */
+  /** Writes a certificate and its key to a PKCS12 file, and returns the path. */
   pkcs12({ key, cert }: IssuedCertificate, password: string): string {
     const file = cert.replace(/crt$/, 'p12');
     openssl(['pkcs12', '-export', '-inkey', key, '-in', cert, '-out', file, '-passout', `pass:${password}`]);
     return file;
   }
 
-  /** The certificate of this authority as a PKCS12 file without a key. */
+  /** Writes the CA certificate, without its key, to a PKCS12 file, and returns the path. */
   pkcs12OfTrust(password: string): string {
     const file = this.#path('trust.p12');
     openssl(['pkcs12', '-export', '-nokeys', '-in', this.cert, '-out', file, '-passout', `pass:${password}`]);

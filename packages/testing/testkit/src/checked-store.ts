@@ -1,15 +1,15 @@
-/** What a write came from: who, and the fence that it was given with the right to write. */
+/** A write and the fencing token that its writer holds. */
 export interface FencedWrite {
   readonly writer: string;
   readonly fence: number;
 }
 
-/** What a guarded store answers: `late` where somebody has written with a higher fence. */
+/** `late` means that the store has already accepted a higher fencing token. */
 export type WriteAnswer = 'written' | 'late';
 
 /**
- * Something outside the coordination service that a lock guards, as it should be built: it takes a write only with a
- * fence that is not below the highest it has seen. It notices when two writers were given one fence.
+ * Models an external resource that a lock protects. It rejects writes whose fencing token is below the highest one
+ * seen, and records a violation if two writers use the same token.
  */
 export class CheckedStore {
   readonly #writers = new Map<number, string>();
@@ -34,17 +34,16 @@ export class CheckedStore {
     return 'written';
   }
 
-  /** How many writes were taken: it changes with each of them. */
+  /** The number of accepted writes. */
   get written(): number {
     return this.#written;
   }
 
-  /** How many writes came too late. */
+  /** The number of rejected writes. */
   get late(): number {
     return this.#late;
   }
 
-  /** What should never happen, and did. */
   get violations(): readonly string[] {
     return this.#violations;
   }

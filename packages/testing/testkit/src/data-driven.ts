@@ -10,10 +10,10 @@ export interface ScenarioCommand {
   readonly input: readonly string[];
 }
 
-/** Does what a command says and tells what came of it, as lines of text. */
+/** Executes a command and returns its output. */
 export type ScenarioHandler = (command: ScenarioCommand) => string | Promise<string>;
 
-/** A scenario file as it is, and as its commands say it should be. */
+/** The content of a scenario file, and the content that running its commands produced. */
 export interface PlayedScenario {
   readonly expected: string;
   readonly actual: string;
@@ -21,18 +21,18 @@ export interface PlayedScenario {
 
 const SEPARATOR = '----';
 
-/** The scenario files of a directory: the title of each, and its path. */
+/** Lists the title and path of each scenario file in a directory. */
 export function scenariosIn(directory: string): [title: string, path: string][] {
   const names = readdirSync(directory).filter((name) => name.endsWith('.txt'));
   return names.sort().map((name) => [basename(name, '.txt').replaceAll('-', ' '), join(directory, name)]);
 }
 
 /**
- * Plays a scenario file: paragraphs of a command, optional lines of input, `----` and the expected output, with `#`
- * comments between them. An output that has empty lines stands between two `----`.
+ * Runs a scenario file. Each paragraph has a command, optional input lines, `----` and the expected output. Lines that
+ * start with `#` are comments. Output that contains empty lines is enclosed in two `----` lines.
  *
- * With `REWRITE=1` in the environment the file gets the output that came out. Commit that only when you understand it:
- * the difference is a change of behaviour.
+ * `REWRITE=1` updates the file with the actual output. Review the diff before you commit it: it is a change of
+ * behaviour.
  *
  * @example
  * const { expected, actual } = await playScenario(path, (command) => world.perform(command));
@@ -59,15 +59,15 @@ async function replay(lines: readonly string[], handle: ScenarioHandler): Promis
     const separator = lines.indexOf(SEPARATOR, at);
     const inputEnd = separator === -1 ? lines.length : separator;
     const input = lines.slice(at + 1, inputEnd);
-    const output = await handle({ ...commandOf(line), input });
+    const output = await handle({ ...parseCommand(line), input });
     written.push(line, ...input, SEPARATOR, ...outputLines(output));
     at = outputEnd(lines, inputEnd + 1);
   }
   return written.join('\n');
 }
 
-/** The command of `name key=value word "quoted value"`. */
-function commandOf(line: string): Pick<ScenarioCommand, 'name' | 'args'> {
+/** Parses `name key=value word "quoted value"`. */
+function parseCommand(line: string): Pick<ScenarioCommand, 'name' | 'args'> {
   const [name = '', ...words] = wordsOf(line);
   return {
     name,
@@ -80,12 +80,12 @@ function commandOf(line: string): Pick<ScenarioCommand, 'name' | 'args'> {
   };
 }
 
-/** The words of a line; double quotes hold spaces together and are left out. */
+/** Splits a line into words. Double quotes group words and are removed. */
 export function wordsOf(line: string): string[] {
   return (line.match(/(?:[^\s"]+|"[^"]*")+/g) ?? []).map((word) => word.replaceAll('"', ''));
 }
 
-// An output that holds an empty line could not be told from the end of its paragraph: it is closed by a separator.
+// An empty line would end the paragraph, so output that contains one is closed by a second separator.
 function outputLines(output: string): string[] {
   const lines = output.replace(/\n+$/, '').split('\n');
   return lines.includes('') && lines.length > 1

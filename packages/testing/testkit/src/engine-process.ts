@@ -8,35 +8,34 @@ import { type ProcessExit, startProcess, type TestProcess } from './test-process
 
 const START_DEADLINE_MS = 60_000;
 
-/** What a test may choose of an engine's configuration. */
+/** Server settings that a test can choose. */
 export interface EngineOptions {
-  /** Milliseconds of a tick: sessions last 2 to 20 of them. 500 unless given. */
+  /** `tickTime`. Session timeouts range from 2 to 20 ticks. Default: 500. */
   readonly tickMs?: number;
-  /** Further lines of `zoo.cfg`. */
+  /** Additional lines for `zoo.cfg`. */
   readonly config?: readonly string[];
-  /** Which member of an ensemble it is: its `myid`. Alone unless given. */
+  /** The server's `myid`. Default: a standalone server. */
   readonly memberId?: number;
 }
 
-/** What differs from engine to engine. */
-interface EngineKindFacts {
+interface EngineProcessOptions {
   readonly name: string;
   readonly port: number;
   readonly options: EngineOptions;
-  /** What runs it with this `zoo.cfg`. */
+  /** Returns the argv that starts the server with this `zoo.cfg`. */
   command(configFile: string): readonly string[];
 }
 
-/** A real server in a process of its own, configured by a `zoo.cfg`; `super:test` is its super user. */
+/** A real server process configured by a `zoo.cfg`. Its superuser is `super:test`. */
 export class EngineProcess implements Engine {
   readonly name: string;
   readonly port: number;
-  readonly #facts: EngineKindFacts;
+  readonly #facts: EngineProcessOptions;
   readonly #directory = temporaryDirectory();
-  #command: EngineKindFacts['command'];
+  #command: EngineProcessOptions['command'];
   #process: TestProcess | undefined;
 
-  constructor(facts: EngineKindFacts) {
+  constructor(facts: EngineProcessOptions) {
     this.name = facts.name;
     this.port = facts.port;
     this.#facts = facts;
@@ -47,18 +46,18 @@ export class EngineProcess implements Engine {
     return `127.0.0.1:${this.port}`;
   }
 
-  /** Its `dataDir`. */
+  /** The `dataDir` setting. */
   get dataDirectory(): string {
     return join(this.#directory, 'data');
   }
 
-  /** How its present process ended, once it has. */
+  /** Resolves when the current process exits. */
   get exited(): Promise<ProcessExit> | undefined {
     return this.#process?.exited;
   }
 
-  /** From its next start on it is run by this, on the same port and data: by another build of the same server. */
-  runBy(command: EngineKindFacts['command']): void {
+  /** Sets the command for later starts, to run another build on the same port and data. */
+  runBy(command: EngineProcessOptions['command']): void {
     this.#command = command;
   }
 
@@ -67,20 +66,20 @@ export class EngineProcess implements Engine {
     await this.serving();
   }
 
-  /** Starts its process and does not wait: a member of an ensemble serves when enough others are there. */
+  /** Starts the process without waiting, because an ensemble member serves only once there is a quorum. */
   async launch(): Promise<void> {
     this.#process = await startProcess(this.#command(this.#writeConfig()));
   }
 
-  /** Waits until it serves, and says as what: the Mode of its `srvr`. */
+  /** Waits until the server is serving, and returns the `Mode` that `srvr` reports. */
   async serving(): Promise<string> {
     const started = this.#process;
-    invariant(started !== undefined, `${this.name} is launched before it is waited for`);
+    invariant(started !== undefined, `${this.name} must be launched before serving() is called`);
     const awaited = { deadlineMs: START_DEADLINE_MS, what: `${this.name} on port ${this.port} serves` };
     return started.until(async () => modeIn(await fourLetterWord(this.port, 'srvr')), awaited);
   }
 
-  /** Ends it with SIGTERM, and with SIGKILL when that takes longer than `deadlineMs` (5 s unless given). */
+  /** Sends SIGTERM, then SIGKILL after `deadlineMs` (default: 5 s). */
   async stop(deadlineMs?: number): Promise<void> {
     await this.#process?.stop(deadlineMs);
   }
@@ -123,12 +122,12 @@ export class EngineProcess implements Engine {
   }
 }
 
-/** The Mode that an answer to `srvr` tells: undefined when the server does not serve. */
+/** Extracts `Mode` from a `srvr` response. Returns undefined if the server is not serving. */
 export function modeIn(srvr: string): string | undefined {
   return /^Mode: (.+)$/m.exec(srvr)?.[1];
 }
 
-/** What the server at this port of 127.0.0.1 answers to a four-letter word; empty when there is none. */
+/** Sends a four-letter word to a port on 127.0.0.1. Returns the response, or an empty string if there is none. */
 export function fourLetterWord(port: number, word: string): Promise<string> {
   return new Promise((resolve) => {
     let answer = '';

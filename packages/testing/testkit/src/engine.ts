@@ -1,18 +1,18 @@
-/** A real coordination service on 127.0.0.1 that a test may stop, kill, pause and start again on the same data. */
+/** A real coordination server on 127.0.0.1 that a test can stop, kill, pause and restart on the same data. */
 export interface Engine {
-  /** What it is, for the titles of tests. */
+  /** The name used in test titles. */
   readonly name: string;
   readonly port: number;
   /** `127.0.0.1:<port>`. */
   readonly address: string;
-  /** Starts it, again on the same port and data; resolves when it serves. */
+  /** Starts or restarts the server on the same port and data. Resolves when it is serving. */
   start(): Promise<void>;
-  /** Ends it in an orderly way. */
+  /** Shuts down gracefully. */
   stop(): Promise<void>;
-  /** Ends it with SIGKILL. */
+  /** Sends SIGKILL. */
   kill(): Promise<void>;
-  /** Stops its process (SIGSTOP): sockets stay open and silent. */
+  /** Sends SIGSTOP. Sockets stay open but silent. */
   pause(): void;
-  /** Lets a paused process go on (SIGCONT). */
+  /** Sends SIGCONT. */
   resume(): void;
 }

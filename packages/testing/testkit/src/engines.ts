@@ -4,14 +4,14 @@ import type { EngineOptions } from './engine-process.ts';
 import { startReeveCoordinator } from './reeve-coordinator.ts';
 import { IS_THOROUGH } from './test-settings.ts';
 
-/** One kind of coordination service that the same tests run against. */
+/** A server implementation that shared tests run against. */
 export interface EngineKind {
   readonly name: string;
-  /** Starts one that ends with the test file. */
+  /** Starts a server that is stopped after the test file. */
   start(options?: EngineOptions): Promise<Engine>;
 }
 
-/** Every engine that the client, the recipes and the platform must work on alike. */
+/** The servers that the client, the recipes and the scheduler must all work with. */
 export const engineKinds: readonly EngineKind[] = [
   { name: 'Apache ZooKeeper', start: startApacheZooKeeper },
   { name: 'Reeve', start: startReeveCoordinator },

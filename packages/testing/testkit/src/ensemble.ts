@@ -6,36 +6,36 @@ import { freePort } from './free-port.ts';
 import { addressOf, PeerNetwork } from './peer-network.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
-/** What a test may choose of an ensemble. */
+/** Ensemble settings that a test can choose. */
 export interface EnsembleOptions {
-  /** How many members vote; 3 unless given. */
+  /** The number of voting members. Default: 3. */
   readonly participants?: number;
-  /** How many follow without a vote; none unless given. */
+  /** The number of observers. Default: 0. */
   readonly observers?: number;
-  /** Milliseconds of a tick: sessions last 2 to 20 of them. 500 unless given. */
+  /** `tickTime`. Session timeouts range from 2 to 20 ticks. Default: 500. */
   readonly tickMs?: number;
-  /** `none`: no member is to fail, so none is given up because the machine holds it up for some seconds. */
+  /** `none` sets long sync limits, so that a loaded machine does not cause an election in a test without faults. */
   readonly faults?: 'none';
-  /** Further lines of every `zoo.cfg`. */
+  /** Additional lines for every `zoo.cfg`. */
   readonly config?: readonly string[];
-  /** `breakable` puts a `PeerNetwork` between the members; `plain` unless given. */
+  /** `breakable` routes peer traffic through a `PeerNetwork`. Default: `plain`. */
   readonly network?: 'plain' | 'breakable';
 }
 
-/** What differs from ensemble to ensemble. */
+/** A server implementation that can form an ensemble. */
 export interface EnsembleKind {
   readonly name: string;
-  /** Whether the others stand in `zoo.cfg` by address, or by a name that the file of hosts explains. */
+  /** Whether `zoo.cfg` lists the peers by address, or by names that the hosts file resolves. */
   readonly peersBy?: 'address' | 'name';
-  /** What runs a member with this `zoo.cfg`; the second is a file in the form of /etc/hosts. */
+  /** Returns the argv of a member. `hostsFile` has the format of /etc/hosts. */
   command(configFile: string, hostsFile: string): readonly string[];
 }
 
-/** Where a member listens. */
-interface Seat {
+/** The identity and ports of a member. */
+interface MemberSpec {
   readonly id: number;
   readonly votes: 'participant' | 'observer';
-  /** For the others: one where it is followed, one for elections. */
+  /** The quorum port and the election port. */
   readonly ports: readonly [number, number];
   readonly clientPort: number;
 }
@@ -43,15 +43,15 @@ interface Seat {
 /** One member of an ensemble of real processes. */
 export class EnsembleMember extends EngineProcess {
   readonly id: number;
-  readonly votes: Seat['votes'];
+  readonly votes: MemberSpec['votes'];
 
-  constructor({ id, votes }: Seat, facts: ConstructorParameters<typeof EngineProcess>[0]) {
+  constructor({ id, votes }: MemberSpec, facts: ConstructorParameters<typeof EngineProcess>[0]) {
     super(facts);
     this.id = id;
     this.votes = votes;
   }
 
-  /** What it says that it is (leader, follower, observer) and in which epoch; undefined while it does not serve. */
+  /** Returns the member's mode (leader, follower, observer) and epoch, or undefined if it is not serving. */
   async standing(): Promise<{ readonly mode: string; readonly epoch: number } | undefined> {
     const srvr = await fourLetterWord(this.port, 'srvr');
     const mode = modeIn(srvr);
@@ -60,11 +60,11 @@ export class EnsembleMember extends EngineProcess {
   }
 }
 
-/** Several real servers on 127.0.0.1 that agree with each other, and the network between them. */
+/** An ensemble of real servers on 127.0.0.1. */
 export class Ensemble {
   readonly name: string;
   readonly members: readonly EnsembleMember[];
-  /** There is one where `network: 'breakable'` was asked for. */
+  /** Set only with `network: 'breakable'`. */
   readonly network: PeerNetwork | undefined;
 
   constructor(facts: Pick<Ensemble, 'name' | 'members' | 'network'>) {
@@ -78,7 +78,7 @@ export class Ensemble {
     return this.members.map(({ address }) => address).join();
   }
 
-  /** Starts every member, again on the same ports and data; resolves when all of them serve. */
+  /** Starts or restarts every member on the same ports and data. Resolves when all are serving. */
   async start(): Promise<void> {
     await Promise.all(this.members.map((member) => member.start()));
   }
@@ -87,7 +87,7 @@ export class Ensemble {
     await Promise.all(this.members.map((member) => member.stop()));
   }
 
-  /** The leader; of two that say so, the one in the later epoch. */
+  /** Waits for a leader. If two members claim to lead, returns the one with the later epoch. */
   leader(): Promise<EnsembleMember> {
     const search = async () => {
       const standings = await Promise.all(
@@ -100,23 +100,26 @@ export class Ensemble {
   }
 }
 
-/** Starts an ensemble that ends with the test file; resolves when every member serves. */
+/** Starts an ensemble that is stopped after the test file. Resolves when every member is serving. */
 export async function startEnsemble(kind: EnsembleKind, options: EnsembleOptions = {}): Promise<Ensemble> {
   const { participants = 3, observers = 0 } = options;
-  const votes = [...Array(participants).fill('participant'), ...Array(observers).fill('observer')] as Seat['votes'][];
-  const seats = await Promise.all(votes.map(seatOf));
-  const network = options.network === 'breakable' ? await PeerNetwork.between(seats) : undefined;
+  const votes = [
+    ...Array(participants).fill('participant'),
+    ...Array(observers).fill('observer'),
+  ] as MemberSpec['votes'][];
+  const specs = await Promise.all(votes.map(createMemberSpec));
+  const network = options.network === 'breakable' ? await PeerNetwork.between(specs) : undefined;
   const directory = temporaryDirectory();
-  const members = seats.map((seat) => {
-    const hosts = hostsOf(seat, { seats, network });
-    const hostsFile = join(directory, `hosts-${seat.id}`);
+  const members = specs.map((spec) => {
+    const hosts = resolveHosts(spec, { specs, network });
+    const hostsFile = join(directory, `hosts-${spec.id}`);
     writeFileSync(hostsFile, [...hosts].map(([id, host]) => `${host} member-${id}\n`).join(''));
-    return new EnsembleMember(seat, {
-      name: `${kind.name} ${seat.id}`,
-      port: seat.clientPort,
+    return new EnsembleMember(spec, {
+      name: `${kind.name} ${spec.id}`,
+      port: spec.clientPort,
       options: {
-        memberId: seat.id,
-        config: configOf(seat, { seats, hosts, kind, options }),
+        memberId: spec.id,
+        config: buildConfig(spec, { specs, hosts, kind, options }),
         ...(options.tickMs === undefined ? {} : { tickMs: options.tickMs }),
       },
       command: (configFile) => kind.command(configFile, hostsFile),
@@ -127,29 +130,31 @@ export async function startEnsemble(kind: EnsembleKind, options: EnsembleOptions
   return ensemble;
 }
 
-async function seatOf(votes: Seat['votes'], at: number): Promise<Seat> {
+async function createMemberSpec(votes: MemberSpec['votes'], at: number): Promise<MemberSpec> {
   const [peer, election, clientPort] = await Promise.all([freePort(), freePort(), freePort()]);
   return { id: at + 1, votes, ports: [peer, election], clientPort };
 }
 
-/** Where a member finds each member: itself where it listens, the others behind the network, when there is one. */
-function hostsOf(
-  { id: from }: Seat,
-  { seats, network }: { readonly seats: readonly Seat[]; readonly network: PeerNetwork | undefined },
+/**
+ * Returns the address at which a member reaches each member. Peers are reached through the proxies, if there are any.
+ */
+function resolveHosts(
+  { id: from }: MemberSpec,
+  { specs, network }: { readonly specs: readonly MemberSpec[]; readonly network: PeerNetwork | undefined },
 ): ReadonlyMap<number, string> {
-  const hostOf = (to: number) => (network === undefined || to === from ? '127.0.0.1' : addressOf({ from, to }));
-  return new Map(seats.map(({ id }) => [id, hostOf(id)]));
+  const findHost = (to: number) => (network === undefined || to === from ? '127.0.0.1' : addressOf({ from, to }));
+  return new Map(specs.map(({ id }) => [id, findHost(id)]));
 }
 
-interface ConfigFacts {
-  readonly seats: readonly Seat[];
+interface ConfigInput {
+  readonly specs: readonly MemberSpec[];
   readonly hosts: ReadonlyMap<number, string>;
   readonly kind: EnsembleKind;
   readonly options: EnsembleOptions;
 }
 
-function configOf({ votes: own }: Seat, { seats, hosts, kind, options }: ConfigFacts): readonly string[] {
-  const servers = seats.map(({ id, votes, ports, clientPort }) => {
+function buildConfig({ votes: own }: MemberSpec, { specs, hosts, kind, options }: ConfigInput): readonly string[] {
+  const servers = specs.map(({ id, votes, ports, clientPort }) => {
     const host = kind.peersBy === 'name' ? `member-${id}` : hosts.get(id);
     return `server.${id}=${host}:${ports.join(':')}:${votes};127.0.0.1:${clientPort}`;
   });

@@ -6,25 +6,24 @@ import { freePort } from './free-port.ts';
 import { seededRandom } from './seeded-random.ts';
 import { atTestEnd } from './test-end.ts';
 
-/** One way through the proxy. */
 export type Direction = 'to_server' | 'to_client';
 
 interface Pair {
   readonly client: Socket;
   readonly server: Socket;
-  /** What is held back for a time, each way. */
+  /** Delayed chunks, per direction. */
   readonly late: Readonly<Record<Direction, (() => void)[]>>;
-  /** Bytes that may still pass, both ways together, before the proxy cuts; infinite unless cuts are asked for. */
+  /** Bytes that may still pass, in both directions together, before the proxy resets the connection. */
   budget: number;
 }
 
-/** Where a proxy listens. */
+/** The address that a proxy listens on. */
 export interface ProxyAddress {
   readonly host: string;
   readonly port: number;
 }
 
-/** A TCP proxy on 127.0.0.1 between a client and a server, which does to their connections what networks do. */
+/** A TCP proxy that injects network faults between a client and a server on 127.0.0.1. */
 export class FaultProxy {
   readonly #target: number;
   readonly #host: string;
@@ -51,17 +50,17 @@ export class FaultProxy {
     return `${this.#host}:${this.#port}`;
   }
 
-  /** How many connections were accepted so far. */
+  /** The number of connections accepted so far. */
   get accepted(): number {
     return this.#accepted;
   }
 
-  /** How many connections are open now. */
+  /** The number of open connections. */
   get open(): number {
     return this.#pairs.size;
   }
 
-  /** How many chunks a delay holds back now. */
+  /** The number of chunks that are currently delayed. */
   get heldBack(): number {
     return [...this.#pairs].reduce((sum, { late }) => sum + late.to_server.length + late.to_client.length, 0);
   }
@@ -89,7 +88,7 @@ export class FaultProxy {
     for (const pair of [...this.#pairs]) this.#drop(pair);
   }
 
-  /** Passes nothing on, in one direction or both, until `resume`; the connections stay open. What was sent is kept. */
+  /** Buffers traffic in the given directions (default: both) until `resume`. Connections stay open. */
   stall(...directions: readonly Direction[]): void {
     for (const direction of directions.length === 0 ? (['to_server', 'to_client'] as const) : directions) {
       this.#stalled.add(direction);
@@ -97,20 +96,20 @@ export class FaultProxy {
     for (const pair of this.#pairs) this.#regulate(pair);
   }
 
-  /** Passes everything on again, what was held back first. */
+  /** Resumes forwarding, buffered data first. */
   resume(): void {
     this.#stalled.clear();
     for (const pair of this.#pairs) this.#regulate(pair);
   }
 
-  /** Holds every chunk back for `delayMs`, in both directions; 0 ends it. */
+  /** Delays every chunk by `delayMs` in both directions. 0 turns the delay off. */
   delay(delayMs: number): void {
     this.#delayMs = delayMs;
   }
 
   /**
-   * Cuts each further connection after a number of bytes between 1 and `bytesMax` drawn from `seed`, in the middle of
-   * a frame more often than not; `bytesMax` 0 ends it.
+   * Resets each new connection after a random number of bytes between 1 and `bytesMax`, usually in the middle of a
+   * frame. `bytesMax: 0` turns this off.
    */
   cutRandomly({ seed, bytesMax }: { seed: number; bytesMax: number }): void {
     const random: Random = seededRandom(seed);
@@ -134,7 +133,7 @@ export class FaultProxy {
   }
 
   #pass(pair: Pair, { way, chunk }: { way: Direction; chunk: Buffer }): void {
-    // Cut already: its end waits for the last bytes to be written.
+    // The budget is used up. The connection is reset once its last bytes are written.
     if (pair.budget < 0) return;
     const to = way === 'to_server' ? pair.server : pair.client;
     const passed = chunk.length <= pair.budget ? chunk : chunk.subarray(0, pair.budget);
@@ -148,11 +147,11 @@ export class FaultProxy {
     const late = pair.late[way];
     if (this.#delayMs === 0 && late.length === 0) return send();
     late.push(send);
-    // Whichever timer fires, the first in line goes: nothing overtakes when the delay changes.
+    // Each timer sends the oldest chunk, so order is kept when the delay changes.
     setTimeout(() => late.shift()?.(), this.#delayMs);
   }
 
-  /** Pausing a socket keeps what it receives: the sender meets a full window, as with a silent network. */
+  /** Pausing a socket fills the sender's TCP window, as a silent network does. */
   #regulate(pair: Pair): void {
     if (this.#stalled.has('to_server')) pair.client.pause();
     else pair.client.resume();
@@ -173,9 +172,9 @@ function reset(socket: Socket): void {
   else socket.resetAndDestroy();
 }
 
-/** Starts a proxy before `targetPort` of 127.0.0.1; it ends with the test file. */
+/** Starts a proxy for `targetPort` on 127.0.0.1. It is closed after the test file. */
 export async function startFaultProxy(targetPort: number, address?: ProxyAddress): Promise<FaultProxy> {
-  // Not any port of the system's: another process would be given it while the proxy refuses connections.
+  // Avoid ephemeral ports: the system could give one to another process while the proxy refuses connections.
   const proxy = new FaultProxy(targetPort, address ?? { host: '127.0.0.1', port: await freePort() });
   await proxy.accept();
   atTestEnd(() => proxy.refuse());

@@ -1,75 +1,75 @@
 import { type Clock, invariant } from '@reeve/base';
 
-/** One use of one object by one client, as that client saw it. */
+/** One operation on one object, as its client observed it. */
 export interface Operation<Action, Answer> {
-  /** Who: one session, which has one operation under way at a time. */
+  /** The session, which has at most one operation in flight. */
   readonly client: string;
-  /** On which object: objects are independent of each other. */
+  /** The object. Objects are independent of each other. */
   readonly key: string;
   readonly action: Action;
-  /** What was answered; undefined where the client cannot know whether it took effect. */
+  /** The response, or undefined if the client cannot know whether the operation took effect. */
   readonly answer: Answer | undefined;
   readonly calledAt: number;
   /**
-   * When the answer was there. Without an answer: from when on it cannot take effect any more; infinite where nothing
-   * tells.
+   * When the response arrived. Without a response: the time after which the operation cannot take effect, or infinity
+   * if there is no such time.
    */
   readonly returnedAt: number;
 }
 
-/** What became of an operation, told by the client that tried it. */
+/** The outcome of an operation, as its client reports it. */
 export type Attempt<Answer> =
   | { readonly kind: 'answered'; readonly answer: Answer }
-  /** It may have taken effect, or still will: its connection was lost. */
+  /** The connection was lost. The operation may have taken effect, or may still do so. */
   | { readonly kind: 'unknown' }
-  /** It certainly has not taken effect and tells nothing. */
+  /** The operation did not take effect and reveals nothing. */
   | { readonly kind: 'refused' };
 
-/** Collects the operations of clients that run in this process, at the times of one clock. */
+/** Records the operations of clients in this process, using one clock. */
 export class HistoryRecorder<Action, Answer> {
   readonly #clock: Clock;
   readonly #settles: (action: Action) => boolean;
   readonly #operations: Operation<Action, Answer>[] = [];
 
   /**
-   * @param settles whether an answer to this says that nothing the same client sent before is still on its way: true of
-   * whatever goes the way of a write, false of a local read
+   * @param settles whether a response to this action proves that the client's earlier requests are no longer in flight.
+   * True for requests that go through the leader, false for local reads.
    */
   constructor(clock: Clock, settles: (action: Action) => boolean) {
     this.#clock = clock;
     this.#settles = settles;
   }
 
-  /** Whatever has been recorded up to now, ordered by call. */
+  /** The operations recorded so far, ordered by call time. */
   get history(): readonly Operation<Action, Answer>[] {
     return this.#operations.toSorted((a, b) => a.calledAt - b.calledAt);
   }
 
-  /** A client with this name, which does one thing after the other. */
+  /** Creates a client that performs one operation at a time. */
   client(name: string): RecordedClient<Action, Answer> {
     const add = (operation: Operation<Action, Answer>) => void this.#operations.push(operation);
     return new RecordedClient({ name, clock: this.#clock, settles: this.#settles, add });
   }
 }
 
-/** The pen of one client: every operation goes through `record`. */
+/** Records one client's operations. Every operation must go through `record`. */
 export class RecordedClient<Action, Answer> {
-  readonly #facts: RecordedClientFacts<Action, Answer>;
-  /** Operations of unknown outcome that may still be on their way. */
-  #adrift: Operation<Action, Answer>[] = [];
+  readonly #facts: RecordedClientOptions<Action, Answer>;
+  /** Operations with an unknown outcome that may still be in flight. */
+  #unresolved: Operation<Action, Answer>[] = [];
   #sessions = 1;
   #busy = false;
 
-  constructor(facts: RecordedClientFacts<Action, Answer>) {
+  constructor(facts: RecordedClientOptions<Action, Answer>) {
     this.#facts = facts;
   }
 
-  /** Its session has ended and another one takes over: order is promised within a session only. */
+  /** Starts a new session. Ordering is guaranteed only within a session. */
   renew(): void {
     this.#sessions += 1;
   }
 
-  /** Performs `attempt` and writes down when it was called, when it returned, and with what. */
+  /** Runs `attempt`, and records its call time, return time and outcome. */
   async record(
     { key, action }: { readonly key: string; readonly action: Action },
     attempt: () => Promise<Attempt<Answer>>,
@@ -84,7 +84,7 @@ export class RecordedClient<Action, Answer> {
     });
     const returnedAt = clock.now();
     if (outcome.kind === 'unknown') {
-      this.#adrift.push({ client, key, action, answer: undefined, calledAt, returnedAt: Number.POSITIVE_INFINITY });
+      this.#unresolved.push({ client, key, action, answer: undefined, calledAt, returnedAt: Number.POSITIVE_INFINITY });
     } else if (outcome.kind === 'answered') {
       this.#facts.add({ client, key, action, answer: outcome.answer, calledAt, returnedAt });
       if (this.#facts.settles(action)) this.#settle(returnedAt);
@@ -92,18 +92,18 @@ export class RecordedClient<Action, Answer> {
     return outcome;
   }
 
-  /** Writes down what is still of unknown outcome: this client does nothing more. */
+  /** Records the remaining operations with an unknown outcome. Call it when the client has finished. */
   close(): void {
     this.#settle(Number.POSITIVE_INFINITY);
   }
 
   #settle(returnedAt: number): void {
-    for (const operation of this.#adrift) this.#facts.add({ ...operation, returnedAt });
-    this.#adrift = [];
+    for (const operation of this.#unresolved) this.#facts.add({ ...operation, returnedAt });
+    this.#unresolved = [];
   }
 }
 
-interface RecordedClientFacts<Action, Answer> {
+interface RecordedClientOptions<Action, Answer> {
   readonly name: string;
   readonly clock: Clock;
   settles(action: Action): boolean;

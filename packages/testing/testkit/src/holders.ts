@@ -1,14 +1,14 @@
-/** One who was given a right, as long as it believes to have it. */
+/** The holder of a lock, lease or leadership. */
 export interface Holder {
   readonly name: string;
   readonly fence: number;
-  /** Whether it would act on its right now. */
+  /** Whether the holder would still act as the owner. */
   believes(): boolean;
 }
 
 /**
- * All holders of one right, side by side in one process and on one clock: notices when more of them believe to have it
- * at once than may.
+ * Tracks the holders of one lock within a process. Records a violation when more of them consider themselves owners
+ * than is allowed.
  */
 export class Holders<H extends Holder = Holder> {
   readonly #allowed: (together: readonly H[]) => boolean;
@@ -16,27 +16,26 @@ export class Holders<H extends Holder = Holder> {
   #present: H[] = [];
   #entered = 0;
 
-  /** @param allowed which holders may have the right at the same time */
+  /** @param allowed whether these holders may own the lock at the same time */
   constructor(allowed: (together: readonly H[]) => boolean) {
     this.#allowed = allowed;
   }
 
-  /** Somebody has been given the right. Call it in the turn in which that is learnt. */
+  /** Registers a holder. Call it in the same turn in which the lock was acquired. */
   enter(holder: H): void {
     this.#entered += 1;
     this.#present = [...this.#present.filter((one) => one.believes()), holder];
     const together = this.#present.filter((one) => one.believes());
     if (this.#allowed(together)) return;
     const who = together.map(({ name, fence }) => `${name} (fence ${fence})`).join(', ');
-    this.#violations.push(`at once believe to hold it: ${who}`);
+    this.#violations.push(`concurrent holders: ${who}`);
   }
 
-  /** How often somebody was given the right. */
+  /** The number of acquisitions. */
   get entered(): number {
     return this.#entered;
   }
 
-  /** What should never happen, and did. */
   get violations(): readonly string[] {
     return this.#violations;
   }

@@ -1,4 +1,4 @@
-/** What tests of real processes stand on: waiting for conditions, engines that can be killed, networks that fail. */
+/** Test utilities: real servers and processes, network faults, polling, and consistency checkers. */
 export * from './apache-ensemble.ts';
 export * from './apache-zookeeper.ts';
 export * from './behind.ts';

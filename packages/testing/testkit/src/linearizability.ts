@@ -5,17 +5,17 @@ import type { SequentialModel } from './sequential-model.ts';
 
 const CONFIGURATIONS_MAX = 50_000;
 
-/** Whether a history could have come from an object that does one thing at a time, at once and for all to see. */
+/** The result of a linearizability check. */
 export type Verdict<State, Action, Answer> =
   | { readonly kind: 'linearizable' }
   | { readonly kind: 'violated'; readonly window: OffendingWindow<State, Action, Answer> }
-  /** More orders are possible than can be looked at: too many operations of one key at once. */
+  /** The search gave up, because one key has too many concurrent operations. */
   | { readonly kind: 'undecided'; readonly at: Operation<Action, Answer> };
 
 /**
- * Checks that a history is linearizable: that there is one order of its operations, each between its call and its
- * return, which explains every answer. Objects are checked one by one, as a history is linearizable exactly when the
- * history of each object is (Herlihy and Wing 1990).
+ * Checks that a history is linearizable: some order of its operations, each placed between its call and its return,
+ * explains every response. Objects are checked separately, because linearizability is compositional (Herlihy and Wing
+ * 1990).
  *
  * @example
  * const verdict = checkLinearizable(recorder.history, versionedRegister);

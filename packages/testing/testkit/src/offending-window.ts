@@ -2,17 +2,17 @@ import type { Operation } from './history.ts';
 import { type SearchFacts, type SearchResult, searchOrder } from './order-search.ts';
 import type { SequentialModel } from './sequential-model.ts';
 
-/** Beyond this many operations a window is not thinned out: each attempt is a search of its own. */
-const THINNED_MAX = 300;
+/** Larger windows are not minimised, because each removal needs another search. */
+const MINIMISED_OPERATIONS_MAX = 300;
 
-/** The shortest part of a history that contradicts itself, whatever happened before it. */
+/** The shortest part of a history that is not linearizable from any initial state. */
 export interface OffendingWindow<State, Action, Answer> {
   readonly key: string;
-  /** In the order of their calls. */
+  /** Ordered by call time. */
   readonly operations: readonly Operation<Action, Answer>[];
-  /** The one at whose return no order was left. */
+  /** The operation whose return left no valid order. */
   readonly last: Operation<Action, Answer>;
-  /** What the object could be just before that return, seen from the beginning of the history. */
+  /** The possible states just before that return, given the full history. */
   readonly states: readonly State[];
 }
 
@@ -20,7 +20,7 @@ type Facts<State, Action, Answer> = SearchFacts<State, Action, Answer> & {
   readonly found: Exclude<SearchResult<State, Action, Answer>, { readonly kind: 'explained' }>;
 };
 
-/** Narrows the history of one object down to what contradicts itself, once a search has found that something does. */
+/** Shrinks the non-linearizable history of one object to a minimal window. */
 export function offendingWindow<State, Action, Answer>(
   history: readonly Operation<Action, Answer>[],
   { found, ...facts }: Facts<State, Action, Answer>,
@@ -29,13 +29,13 @@ export function offendingWindow<State, Action, Answer>(
   const before = history.filter(({ calledAt }) => calledAt <= last.returnedAt);
   const contradicts = (since: number, operations: readonly Operation<Action, Answer>[]) => {
     const initial = since === Number.NEGATIVE_INFINITY ? facts.initial : facts.model.anything;
-    const view = viewOf(operations, { since, until: last.returnedAt });
+    const view = restrictToRange(operations, { since, until: last.returnedAt });
     return searchOrder(view, { ...facts, initial }).kind === 'impossible';
   };
   const since = latestStart(before, (start) => contradicts(start, before));
   const inside = before.filter(({ returnedAt }) => returnedAt > since);
   const needless = (one: Operation<Action, Answer>) => one !== last && facts.model.observes(one.action, one.answer);
-  const operations = thinned(inside, { needless, contradict: (some) => contradicts(since, some) });
+  const operations = minimise(inside, { needless, contradict: (some) => contradicts(since, some) });
   return {
     key: last.key,
     operations: operations.toSorted((a, b) => a.calledAt - b.calledAt),
@@ -45,11 +45,10 @@ export function offendingWindow<State, Action, Answer>(
 }
 
 /**
- * A history seen between two moments. What was under way at its beginning may have happened before, and what is under
- * way at its end may happen later: neither has to be explained, so that nothing is refused that is not refused by the
- * whole.
+ * Restricts a history to a time range. Operations that overlap a boundary may take effect outside the range, so they
+ * become optional. The window is therefore rejected only if the full history is.
  */
-function viewOf<Action, Answer>(
+function restrictToRange<Action, Answer>(
   operations: readonly Operation<Action, Answer>[],
   { since, until }: { readonly since: number; readonly until: number },
 ): readonly Operation<Action, Answer>[] {
@@ -61,7 +60,10 @@ function viewOf<Action, Answer>(
     });
 }
 
-/** The latest moment from which on the rest contradicts itself; the beginning of time when it takes everything. */
+/**
+ * Finds the latest start time from which the history is still not linearizable. Negative infinity means the full
+ * history.
+ */
 function latestStart(
   operations: readonly Operation<unknown, unknown>[],
   contradictsSince: (start: number) => boolean,
@@ -78,22 +80,22 @@ function latestStart(
   return starts[low] as number;
 }
 
-/** Leaves out, from the oldest on, what only observed and is not needed for the contradiction. */
-function thinned<Action, Answer>(
+/** Removes reads that the violation does not depend on, oldest first. */
+function minimise<Action, Answer>(
   operations: readonly Operation<Action, Answer>[],
   is: {
     needless(operation: Operation<Action, Answer>): boolean;
     contradict(some: readonly Operation<Action, Answer>[]): boolean;
   },
 ): readonly Operation<Action, Answer>[] {
-  if (operations.length > THINNED_MAX) return operations;
+  if (operations.length > MINIMISED_OPERATIONS_MAX) return operations;
   return operations.filter(is.needless).reduce((kept, operation) => {
     const without = kept.filter((other) => other !== operation);
     return is.contradict(without) ? without : kept;
   }, operations);
 }
 
-/** The window as lines for people. */
+/** Formats the window for a failure message. */
 export function describeWindow<State, Action, Answer>(
   { key, operations, last, states }: OffendingWindow<State, Action, Answer>,
   model: SequentialModel<State, Action, Answer>,

@@ -1,44 +1,43 @@
 import type { Operation } from './history.ts';
 import type { SequentialModel } from './sequential-model.ts';
 
-/** One way in which everything that has returned may have happened. */
+/** One possible linearization of the operations that have returned. */
 interface Configuration<State> {
   readonly state: State;
-  /** Operations under way that have happened in this configuration, by position, ascending. */
+  /** Positions of the in-flight operations that have already taken effect, ascending. */
   readonly done: readonly number[];
 }
 
-/** What a search needs to know. */
 export interface SearchFacts<State, Action, Answer> {
   readonly model: SequentialModel<State, Action, Answer>;
   readonly initial: State;
-  /** Configurations looked at for one return, after which the search gives up. */
+  /** The search gives up after this many configurations for one return. */
   readonly configurationsMax: number;
 }
 
-/** Whether there is an order that explains the answers. */
+/** Whether some order explains the responses. */
 export type SearchResult<State, Action, Answer> =
   | { readonly kind: 'explained' }
   | {
       readonly kind: 'impossible' | 'given_up';
-      /** The operation at whose return it showed. */
+      /** The operation at whose return the search failed. */
       readonly at: Operation<Action, Answer>;
-      /** What the object could be just before, whatever was under way. */
+      /** The possible states just before that return. */
       readonly states: readonly State[];
     };
 
 /**
- * Looks for an order of operations on one object that explains their answers, each at some moment between its call and
- * its return. Goes through the history in time and keeps every configuration that is possible so far; an operation
- * happens, in a configuration, no earlier than another one's return needs it. That decides linearizability (Wing and
- * Gong 1993; "just in time" after Lowe 2017), and it stops at the first return that nothing explains.
+ * Searches for an order of one object's operations that explains their responses, with each operation between its call
+ * and its return. It walks the history in time order and keeps every configuration that is still possible. An operation
+ * is linearized only when a return requires it (Wing and Gong 1993; just-in-time linearization, Lowe 2017). The search
+ * stops at the first return that no configuration explains.
  */
 export function searchOrder<State, Action, Answer>(
   operations: readonly Operation<Action, Answer>[],
   facts: SearchFacts<State, Action, Answer>,
 ): SearchResult<State, Action, Answer> {
   const search = new OrderSearch(operations, facts);
-  for (const { type, position } of momentsOf(operations)) {
+  for (const { type, position } of sortEvents(operations)) {
     if (type === 'call') search.call(position);
     else {
       const failure = search.return(position);
@@ -48,25 +47,25 @@ export function searchOrder<State, Action, Answer>(
   return { kind: 'explained' };
 }
 
-interface Moment {
+interface HistoryEvent {
   readonly at: number;
   readonly type: 'call' | 'return';
   readonly position: number;
 }
 
-/** Calls and returns in time. Of what is simultaneous calls go first, so that it overlaps: nothing is claimed of it. */
-function momentsOf(operations: readonly Operation<unknown, unknown>[]): readonly Moment[] {
-  const moments = operations.flatMap(({ calledAt, returnedAt }, position): Moment[] => {
-    const call: Moment = { at: calledAt, type: 'call', position };
+/** Orders calls and returns by time. On a tie calls come first, so simultaneous operations count as concurrent. */
+function sortEvents(operations: readonly Operation<unknown, unknown>[]): readonly HistoryEvent[] {
+  const events = operations.flatMap(({ calledAt, returnedAt }, position): HistoryEvent[] => {
+    const call: HistoryEvent = { at: calledAt, type: 'call', position };
     return returnedAt === Number.POSITIVE_INFINITY ? [call] : [call, { at: returnedAt, type: 'return', position }];
   });
-  return moments.sort((a, b) => a.at - b.at || a.type.localeCompare(b.type));
+  return events.sort((a, b) => a.at - b.at || a.type.localeCompare(b.type));
 }
 
 class OrderSearch<State, Action, Answer> {
   readonly #operations: readonly Operation<Action, Answer>[];
   readonly #facts: SearchFacts<State, Action, Answer>;
-  readonly #underWay = new Set<number>();
+  readonly #inFlight = new Set<number>();
   #configurations: readonly Configuration<State>[];
 
   constructor(operations: readonly Operation<Action, Answer>[], facts: SearchFacts<State, Action, Answer>) {
@@ -76,26 +75,26 @@ class OrderSearch<State, Action, Answer> {
   }
 
   call(position: number): void {
-    this.#underWay.add(position);
+    this.#inFlight.add(position);
   }
 
   return(position: number): SearchResult<State, Action, Answer> | undefined {
     const { answer } = this.#operations[position] as Operation<Action, Answer>;
-    const reached = new Found(this.#operations, this.#facts);
-    // What nobody has an answer to may as well never have happened.
+    const reached = new ConfigurationSet(this.#operations, this.#facts);
+    // An operation without a response may never have taken effect.
     if (answer === undefined)
       for (const now of this.#configurations) if (!now.done.includes(position)) reached.add(now);
-    const searched = this.#happen(position, reached);
-    this.#underWay.delete(position);
+    const searched = this.#linearize(position, reached);
+    this.#inFlight.delete(position);
     if (searched === 'given_up') return this.#failure('given_up', position);
     if (reached.all.length === 0) return this.#failure('impossible', position);
     this.#configurations = reached.all;
     return undefined;
   }
 
-  /** Finds every configuration in which the operation has happened, others before it where there is need. */
-  #happen(position: number, reached: Found<State, Action, Answer>): 'searched' | 'given_up' {
-    const seen = new Found(this.#operations, this.#facts);
+  /** Finds every configuration in which the operation has taken effect, linearizing others before it as needed. */
+  #linearize(position: number, reached: ConfigurationSet<State, Action, Answer>): 'searched' | 'given_up' {
+    const seen = new ConfigurationSet(this.#operations, this.#facts);
     for (const now of this.#configurations) seen.add(now);
     for (const now of seen.all) {
       if (seen.all.length > this.#facts.configurationsMax) return 'given_up';
@@ -106,7 +105,7 @@ class OrderSearch<State, Action, Answer> {
   }
 
   *#steps({ state, done }: Configuration<State>): Generator<Configuration<State>> {
-    for (const position of this.#underWay) {
+    for (const position of this.#inFlight) {
       if (done.includes(position)) continue;
       const { action, answer } = this.#operations[position] as Operation<Action, Answer>;
       const after = this.#facts.model.next(state, action, answer);
@@ -121,11 +120,11 @@ class OrderSearch<State, Action, Answer> {
 }
 
 /**
- * Configurations in the order in which they were found, without those that another one makes superfluous: in the same
- * state, with the same answers explained, but with more of what nobody had an answer to. Whatever can follow them can
- * follow the other, as nobody asks for these.
+ * A set of configurations in insertion order, without redundant ones. A configuration is redundant if another has the
+ * same state and the same answered operations, but has applied fewer unanswered ones. Unanswered operations are
+ * optional, so the other configuration allows every continuation.
  */
-class Found<State, Action, Answer> {
+class ConfigurationSet<State, Action, Answer> {
   readonly all: Configuration<State>[] = [];
   readonly #unanswered = new Map<string, (readonly number[])[]>();
   readonly #operations: readonly Operation<Action, Answer>[];

@@ -1,13 +1,13 @@
 import { invariant } from '@reeve/base';
 import { type Direction, type FaultProxy, startFaultProxy } from './fault-proxy.ts';
 
-/** A member, and where it listens for the others on 127.0.0.1. */
+/** A member and its peer ports on 127.0.0.1. */
 export interface Peer {
   readonly id: number;
   readonly ports: readonly number[];
 }
 
-/** One way between two members, by their ids. */
+/** A direction between two members, by id. */
 export interface Way {
   readonly from: number;
   readonly to: number;
@@ -19,9 +19,8 @@ interface Link extends Way {
 }
 
 /**
- * The network between the members of an ensemble, for tests that break it. Each member reaches each other one by an
- * address of its own on the loopback network, where a proxy stands: that takes Linux, whose loopback is all of 127/8.
- * The clients' connections do not pass through it.
+ * Injects faults between the members of an ensemble. Each member reaches each peer through a proxy on its own loopback
+ * address, which needs Linux's 127/8 loopback. Client connections do not pass through it.
  */
 export class PeerNetwork {
   readonly #links: readonly Link[];
@@ -30,7 +29,7 @@ export class PeerNetwork {
     this.#links = links;
   }
 
-  /** Sets the proxies up before the members start; they end with the test file. */
+  /** Starts the proxies. Call it before the members start. The proxies are closed after the test file. */
   static async between(peers: readonly Peer[]): Promise<PeerNetwork> {
     const ways = peers.flatMap((from) => peers.filter((to) => to !== from).map((to) => ({ from: from.id, to })));
     const links = ways.map(async ({ from, to }): Promise<Link> => {
@@ -53,17 +52,17 @@ export class PeerNetwork {
     await Promise.all([...others].map((other) => this.cut(id, other)));
   }
 
-  /** Nothing arrives any more that goes this way, whoever opened the connection; nobody is told. */
+  /** Silently stalls all traffic in one direction, whichever member opened the connection. */
   silence({ from, to }: Way): void {
     this.#each({ from, to }, (proxy, direction) => proxy.stall(direction));
   }
 
-  /** Holds everything back for a while that goes between two members, both ways. */
+  /** Delays the traffic between two members in both directions. */
   delay(one: number, other: number, { delayMs }: { readonly delayMs: number }): void {
     for (const { proxies } of this.#links.filter(joins(one, other))) for (const proxy of proxies) proxy.delay(delayMs);
   }
 
-  /** Ends every fault. What was held back arrives. */
+  /** Removes every fault and delivers buffered data. */
   async heal(): Promise<void> {
     for (const proxy of this.#links.flatMap(({ proxies }) => proxies)) {
       proxy.delay(0);
@@ -74,14 +73,14 @@ export class PeerNetwork {
 
   #each(way: Way, does: (proxy: FaultProxy, direction: Direction) => void): void {
     const links = this.#links.filter(joins(way.from, way.to));
-    invariant(links.length > 0, `there is a way from member ${way.from} to member ${way.to}`);
+    invariant(links.length > 0, `there is a link from member ${way.from} to member ${way.to}`);
     for (const { from, proxies } of links) {
       for (const proxy of proxies) does(proxy, from === way.from ? 'to_server' : 'to_client');
     }
   }
 }
 
-/** Where a member sees another one: 127.11.<from>.<to>. */
+/** Returns the address at which one member reaches another: 127.11.<from>.<to>. */
 export function addressOf({ from, to }: Way): string {
   return `127.11.${from}.${to}`;
 }

@@ -22,16 +22,16 @@ import {
   watchEvent,
 } from '@reeve/wire';
 
-/** What came back: the error by name, or `lost` when the connection ended first. */
+/** A response. `error` is the error name, or `lost` if the connection closed first. */
 export interface Answer {
   readonly error: string;
   readonly zxid: number;
   readonly body: Buffer;
-  /** The notifications between the answer before and this one. */
+  /** The watch events received since the previous response. */
   readonly events: readonly WatchEvent[];
 }
 
-/** An answer with its body as the operation defines it; `undefined` in place of a refusal's. */
+/** A response with its decoded body, which is `undefined` for errors. */
 export type Said = Omit<Answer, 'body'> & { readonly body: unknown };
 
 interface Waiting {
@@ -39,7 +39,7 @@ interface Waiting {
   settle(answer: Answer): void;
 }
 
-/** A session to come back to. */
+/** The credentials needed to resume a session. */
 export interface Ticket {
   readonly sessionId: SessionId;
   readonly password: Buffer;
@@ -49,10 +49,10 @@ const OPEN_ACL: readonly Acl[] = [{ perms: 31, id: { scheme: 'world', id: 'anyon
 const lost: Answer = { error: 'lost', zxid: 0, body: Buffer.alloc(0), events: [] };
 const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 
-/** The protocol and nothing else, no pings and no reconnects: frames out, frames in, as many in flight as one likes. */
+/** A minimal ZooKeeper client without pings or reconnects. Any number of requests can be in flight. */
 export class RawClient {
   readonly socket: Socket;
-  /** Resolves when the connection has ended, whoever ended it. */
+  /** Resolves when either side closes the connection. */
   readonly ended: Promise<void>;
   notifications = 0;
   #welcome: ConnectReply | undefined;
@@ -77,14 +77,14 @@ export class RawClient {
     });
   }
 
-  /** Connects without saying anything. */
+  /** Connects without sending a handshake. */
   static async silent(port: number): Promise<RawClient> {
     const client = new RawClient(connect({ host: '127.0.0.1', port, noDelay: true }));
     await Promise.race([once(client.socket, 'connect'), client.ended]);
     return client;
   }
 
-  /** Connects with TLS and opens a session; there is no `welcome` when it was not let in. */
+  /** Connects with TLS and opens a session. `welcome` stays undefined if the server refuses. */
   static async secure(port: number, options: ConnectionOptions): Promise<RawClient> {
     const client = new RawClient(connectTls({ host: '127.0.0.1', port, servername: 'localhost', ...options }));
     await Promise.race([once(client.socket, 'secureConnect').catch(() => {}), client.ended]);
@@ -92,14 +92,14 @@ export class RawClient {
     return client;
   }
 
-  /** Connects and opens a session, or comes back to one. */
+  /** Connects, and opens or resumes a session. */
   static async open(port: number, ticket?: Ticket): Promise<RawClient> {
     const client = await RawClient.silent(port);
     await client.greet(ticket);
     return client;
   }
 
-  /** Opens a session on a silent connection, or comes back to one; resolves also when the connection ends first. */
+  /** Sends the handshake to open or resume a session. Also resolves if the connection closes first. */
   greet(ticket?: Ticket): Promise<void> {
     if (this.socket.destroyed) return this.ended;
     const writer = new Writer();
@@ -114,7 +114,7 @@ export class RawClient {
     });
   }
 
-  /** What the handshake granted; a time-out of 0 when the session is not known. */
+  /** The handshake response. Its timeout is 0 if the session is unknown. */
   get welcome(): ConnectReply | undefined {
     return this.#welcome;
   }
@@ -124,7 +124,7 @@ export class RawClient {
     return { sessionId, password: Buffer.from(password ?? Buffer.alloc(16)) };
   }
 
-  /** Sends a request; resolves with whatever comes back. */
+  /** Sends a request and resolves with the response, including errors. */
   request<N extends OpName>(op: N, request: RequestOf<N>): Promise<Answer> {
     const writer = new Writer();
     const frame = writer.beginFrame();
@@ -137,7 +137,7 @@ export class RawClient {
     return new Promise((settle) => void this.#waiting.push({ xid, settle }));
   }
 
-  /** As `request`, with the body decoded. */
+  /** Like `request`, but decodes the body. */
   async ask(op: OpName, request: unknown): Promise<Said> {
     const answer = await this.request(op, request as RequestOf<OpName>);
     if (answer.error !== 'ok') return { ...answer, body: undefined };
@@ -189,7 +189,7 @@ export class RawClient {
     this.#awaitedBy(xid)?.settle({ error: errorName(err), zxid, body, events });
   }
 
-  /** Answers come in the order of the requests, but for those to pings and credentials. */
+  /** Responses arrive in request order, except those to pings and auth requests. */
   #awaitedBy(xid: number): Waiting | undefined {
     const nth = this.#waiting.findIndex((waiting) => waiting.xid === xid);
     return this.#waiting.splice(nth, nth === -1 ? 0 : 1)[0];

@@ -1,7 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 
-// Reads `+ <group>` and `- <group>` until its input ends, which it does whichever way we end, and kills what is left.
+// Reads `+ <group>` and `- <group>` lines. Its input closes however this process exits; it then kills the remaining
+// groups.
 const SCRIPT = `
 groups=' '
 while read -r sign group; do
@@ -14,17 +15,17 @@ done
 
 let reaper: ChildProcess | undefined;
 
-/** Has a process group killed when this process ends without having released it, even by SIGKILL. */
+/** Kills a process group when this process exits, even by SIGKILL, unless the group is released first. */
 export function reapLater(group: number): void {
-  tell(`+ ${group}\n`);
+  send(`+ ${group}\n`);
 }
 
-/** The process group has ended. */
+/** Unregisters a process group that has exited. */
 export function release(group: number): void {
-  tell(`- ${group}\n`);
+  send(`- ${group}\n`);
 }
 
-function tell(line: string): void {
+function send(line: string): void {
   reaper ??= startReaper();
   reaper.stdin?.write(line);
 }

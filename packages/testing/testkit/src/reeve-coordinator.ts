@@ -3,8 +3,7 @@ import { freePort } from './free-port.ts';
 import { type ReeveBuild, reeveCommand } from './reeve-build.ts';
 
 /**
- * Starts Reeve's own coordinator, as a user would, in a process that ends with the test file. The workspace must be
- * built.
+ * Starts a Reeve coordinator from the bundle. It is stopped after the test file.
  *
  * @throws TestkitError `not_installed`
  */
@@ -20,9 +19,9 @@ export async function startReeveCoordinator(options: EngineOptions = {}): Promis
 }
 
 /**
- * What runs a coordinator with this `zoo.cfg`.
+ * Returns the argv that runs a coordinator with this `zoo.cfg`.
  *
- * @param build another one than that of this workspace
+ * @param build the build to run; default: this checkout
  * @throws TestkitError `not_installed`
  */
 export function coordinatorCommand(configFile: string, build?: ReeveBuild): readonly string[] {

@@ -3,10 +3,9 @@ import type { ReeveBuild } from './reeve-build.ts';
 import { coordinatorCommand } from './reeve-coordinator.ts';
 
 /**
- * Starts an ensemble of Reeve's own coordinators, as a user would, that ends with the test file. The workspace must be
- * built.
+ * Starts an ensemble of Reeve coordinators from the bundle. It is stopped after the test file.
  *
- * @param build another one than that of this workspace
+ * @param build the build to run; default: this checkout
  * @throws TestkitError `not_installed`
  */
 export async function startReeveEnsemble(options: EnsembleOptions = {}, build?: ReeveBuild): Promise<Ensemble> {

@@ -1,6 +1,6 @@
 import type { Random } from '@reeve/base';
 
-/** A random number generator that gives the same numbers for the same seed (mulberry32). */
+/** Returns a deterministic random number generator (mulberry32). */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0;
   return () => {

@@ -1,14 +1,14 @@
 import type { SequentialModel } from './sequential-model.ts';
 
-/** The next number, please: the creation of a sequential znode. */
+/** The creation of a sequential znode. */
 export interface TakeNumber {
   readonly op: 'take';
 }
 
-/** The number that the next one gets. */
+/** The next sequence number. */
 export type CounterState = number | 'anything';
 
-/** A parent of sequential znodes: each creation that took effect gets the next number, beginning at 0. */
+/** Models the parent of sequential znodes: each successful create gets the next number, starting at 0. */
 export const sequenceCounter: SequentialModel<CounterState, TakeNumber, number> = {
   initial: 0,
   anything: 'anything',

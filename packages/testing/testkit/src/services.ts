@@ -4,27 +4,27 @@ import type { EngineOptions } from './engine-process.ts';
 import { startReeveCoordinator } from './reeve-coordinator.ts';
 import { startReeveEnsemble } from './reeve-ensemble.ts';
 
-/** A coordination service of one server or of several. */
+/** A standalone server or an ensemble. */
 export interface Service {
   readonly members: readonly Engine[];
-  /** The one member that all of them need most: the leader of several. */
+  /** Returns the leader, or the only server. */
   leader(): Promise<Engine>;
 }
 
-/** One kind of service that the recipes must work on. */
+/** A deployment that the recipes are tested against. */
 export interface ServiceKind {
   readonly name: string;
-  /** Starts one that ends with the test file. */
+  /** Starts a service that is stopped after the test file. */
   start(options?: Pick<EngineOptions, 'tickMs'>): Promise<Service>;
 }
 
-/** Every kind of service that the recipes must be correct on. */
+/** The deployments that the recipes must work with. */
 export const serviceKinds = {
-  apache: { name: 'Apache ZooKeeper', start: async (options) => serviceOf(await startApacheZooKeeper(options)) },
-  reeve: { name: 'Reeve', start: async (options) => serviceOf(await startReeveCoordinator(options)) },
-  reeveOfThree: { name: 'Reeve of three', start: startReeveEnsemble },
+  apache: { name: 'Apache ZooKeeper', start: async (options) => toService(await startApacheZooKeeper(options)) },
+  reeve: { name: 'Reeve', start: async (options) => toService(await startReeveCoordinator(options)) },
+  reeveOfThree: { name: 'a Reeve ensemble', start: startReeveEnsemble },
 } as const satisfies Readonly<Record<string, ServiceKind>>;
 
-function serviceOf(engine: Engine): Service {
+function toService(engine: Engine): Service {
   return { members: [engine], leader: async () => engine };
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { atTestEnd } from './test-end.ts';
 
-/** An empty directory that is removed, with everything in it, at the end of the test file. */
+/** Creates an empty directory that is deleted after the test file. */
 export function temporaryDirectory(): string {
   const path = mkdtempSync(join(tmpdir(), 'reeve-test-'));
   atTestEnd(() => rmSync(path, { recursive: true, force: true, maxRetries: 3 }));

@@ -3,8 +3,8 @@ type CleanUp = () => void | Promise<void>;
 const pending = new Set<CleanUp>();
 
 /**
- * Runs `cleanUp` when the test file ends, last registered first, whether its tests passed or not. The returned
- * function forgets it, for what has ended by itself.
+ * Runs `cleanUp` after the test file, in reverse order of registration, whether or not the tests passed. The returned
+ * function unregisters it.
  */
 export function atTestEnd(cleanUp: CleanUp): () => void {
   pending.add(cleanUp);
@@ -12,8 +12,8 @@ export function atTestEnd(cleanUp: CleanUp): () => void {
 }
 
 /**
- * Runs everything that `atTestEnd` holds, whatever fails: a process that is left behind keeps jest from ending. Done by
- * itself under jest; for scripts that use the testkit without it.
+ * Runs every registered cleanup, even if some fail, because a leftover process keeps Jest from exiting. Jest calls it
+ * automatically; scripts must call it themselves.
  */
 export async function endTest(): Promise<void> {
   const failures: unknown[] = [];
@@ -28,6 +28,6 @@ export async function endTest(): Promise<void> {
   if (failures.length > 0) throw failures[0];
 }
 
-// Under jest the hook is there as soon as a test file imports us; elsewhere the caller says when it ends.
+// Under Jest, importing the testkit registers the hook.
 const { afterAll } = globalThis as { afterAll?: (hook: CleanUp, timeoutMs: number) => void };
 afterAll?.(endTest, 30_000);

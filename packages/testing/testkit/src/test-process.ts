@@ -10,34 +10,34 @@ import { TestkitError } from './testkit-error.ts';
 
 const OUTPUT_CHARACTERS_MAX = 4 * 1024 * 1024;
 
-/** How a process is started. */
+/** Options for starting a process. */
 export interface ProcessOptions {
   readonly cwd?: string;
   /** Added to the environment of the test. */
   readonly env?: Readonly<Record<string, string>>;
-  /** When it is ready: a line it writes, or a condition. Ready at once unless given. */
+  /** A line of output, or a condition, that signals readiness. Default: ready at once. */
   readonly ready?: RegExp | (() => boolean | Promise<boolean>);
-  /** Milliseconds until it must be ready; 20 s unless given. */
+  /** Milliseconds to wait for readiness. Default: 20 s. */
   readonly readyDeadlineMs?: number;
-  /** What it reads from standard input; nothing unless given. */
+  /** Text for standard input. */
   readonly input?: string;
   /**
-   * Hears each line of its standard output. What it returns, unless that is `undefined`, is written to standard input
-   * as a line. Standard input then stays open.
+   * Called with each line of standard output. A returned string is written to standard input as a line. With this
+   * option, standard input stays open.
    */
   readonly answer?: (line: string) => string | undefined | Promise<string | undefined>;
 }
 
-/** How a process ended: by exit code or by signal. */
+/** The exit code or signal of a process. */
 export interface ProcessExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
 }
 
-/** A real process under test, in a process group of its own that does not outlive the test file. */
+/** A child process in its own process group, which is killed after the test file. */
 export class TestProcess {
   readonly argv: readonly string[];
-  /** Settles when the process has ended and its output is complete. */
+  /** Resolves when the process has exited and its output is complete. */
   readonly exited: Promise<ProcessExit>;
   readonly #child: ChildProcess;
   #exit: ProcessExit | undefined;
@@ -57,7 +57,7 @@ export class TestProcess {
     });
     this.#child.stdin?.on('error', () => {}).write(options.input ?? '');
     if (options.answer === undefined) this.#child.stdin?.end();
-    else this.#converse(options.answer);
+    else this.#replyToLines(options.answer);
     this.exited = this.#observeExit();
     const forget = atTestEnd(() => this.#destroy());
     const { pid } = this.#child;
@@ -72,7 +72,6 @@ export class TestProcess {
     return this.#child.pid;
   }
 
-  /** Whether it has not ended yet. */
   get running(): boolean {
     return this.#exit === undefined;
   }
@@ -87,22 +86,22 @@ export class TestProcess {
     return this.#stderr;
   }
 
-  /** Sends `signal` to the whole process group; nothing happens when it has ended. */
+  /** Sends `signal` to the whole process group. Does nothing if the group has exited. */
   kill(signal: NodeJS.Signals): void {
     if (this.pid === undefined) return;
     try {
       process.kill(-this.pid, signal);
     } catch {
-      // ESRCH: the group is gone, which is what a kill is for.
+      // ESRCH: the group has already exited.
     }
   }
 
-  /** Writes a line to its standard input, which only one with `answer` keeps open. */
+  /** Writes a line to standard input. Needs the `answer` option. */
   write(line: string): void {
     this.#child.stdin?.write(`${line}\n`);
   }
 
-  /** Ends it with SIGTERM, and with SIGKILL when that takes longer than `deadlineMs` (5 s unless given). */
+  /** Sends SIGTERM, then SIGKILL after `deadlineMs`. */
   async stop(deadlineMs = 5_000): Promise<ProcessExit> {
     this.kill('SIGTERM');
     const impatient = setTimeout(() => this.kill('SIGKILL'), deadlineMs);
@@ -111,13 +110,13 @@ export class TestProcess {
     return exit;
   }
 
-  /** Waits until its output matches `pattern`. Fails at once when it ends without having matched. */
+  /** Waits until the output matches `pattern`. Fails at once if the process exits first. */
   async line(pattern: RegExp, deadlineMs = 20_000): Promise<RegExpExecArray> {
     const match = () => pattern.exec(this.#stdout) ?? pattern.exec(this.#stderr);
     return this.until(match, { deadlineMs, what: `${this.argv[0]} writes ${pattern}` });
   }
 
-  /** As `eventually`, but fails at once, with the output, when the process ends before the condition holds. */
+  /** Like `eventually`, but fails at once, with the output, if the process exits first. */
   async until<T>(
     condition: () => T | Promise<T>,
     awaited: { deadlineMs: number; what: string },
@@ -129,14 +128,14 @@ export class TestProcess {
 
   #failure(what: string): TestkitError {
     const tail = `${this.#stdout}\n${this.#stderr}`.slice(-4_000);
-    const message = `the process ended (${JSON.stringify(this.#exit)}) before: ${what}\n${this.argv.join(' ')}\n${tail}`;
+    const message = `the process exited (${JSON.stringify(this.#exit)}) before: ${what}\n${this.argv.join(' ')}\n${tail}`;
     return new TestkitError({ code: 'process_failed' }, message);
   }
 
-  #converse(answer: NonNullable<ProcessOptions['answer']>): void {
+  #replyToLines(answer: NonNullable<ProcessOptions['answer']>): void {
     createInterface({ input: this.#child.stdout as Readable }).on('line', async (line) => {
-      const said = await answer(line);
-      if (said !== undefined) this.write(said);
+      const reply = await answer(line);
+      if (reply !== undefined) this.write(reply);
     });
   }
 
@@ -160,7 +159,7 @@ export class TestProcess {
 /**
  * Starts a process and waits until it is ready.
  *
- * @throws TestkitError `process_failed` when it ends before it is ready, `did_not_happen` when it takes too long
+ * @throws TestkitError `process_failed` if it exits first, `did_not_happen` on timeout
  */
 export async function startProcess(argv: readonly string[], options: ProcessOptions = {}): Promise<TestProcess> {
   const started = new TestProcess(argv, options);

@@ -2,24 +2,24 @@ import { codeOf } from '@reeve/base';
 import type { Engine } from './engine.ts';
 import { fourLetterWord } from './engine-process.ts';
 
-/** What can list the children of a znode, such as a client. */
+/** The part of a client that is needed to walk the tree. */
 export interface Lister {
   getChildren(path: string): Promise<readonly string[]>;
-  /** Waits until it sees what others have written. */
+  /** Waits until other clients' writes are visible. */
   sync(path: string): Promise<void>;
 }
 
-/** What its users have left in a coordination service at one moment. */
+/** A snapshot of the znodes and watches in a service, used to detect leaks. */
 export interface Traces {
-  /** Every znode but those of the service itself. */
+  /** All znodes except the service's own. */
   readonly znodes: ReadonlySet<string>;
-  /** Watches that its servers hold, all together. */
+  /** The total number of watches on all servers. */
   readonly watches: number;
-  /** The paths of those watches that the servers tell of: Apache's tells none of children's. */
+  /** The watched paths that the servers report. Apache ZooKeeper omits child watches. */
   readonly watched: readonly string[];
 }
 
-/** Looks at every znode and counts the watches of all servers. */
+/** Lists every znode and counts the watches on all servers. */
 export async function tracesIn(servers: readonly Engine[], lister: Lister): Promise<Traces> {
   const znodes = new Set<string>();
   await lister.sync('/');
@@ -33,7 +33,7 @@ export async function tracesIn(servers: readonly Engine[], lister: Lister): Prom
   };
 }
 
-/** The names of a znode's children; none when it is gone: a server takes an empty container away some time. */
+/** Lists a znode's children. Returns none if it is gone, because a server may delete an empty container at any time. */
 export async function childrenIn(lister: Pick<Lister, 'getChildren'>, path: string): Promise<readonly string[]> {
   try {
     return await lister.getChildren(path);
@@ -43,7 +43,7 @@ export async function childrenIn(lister: Pick<Lister, 'getChildren'>, path: stri
   }
 }
 
-/** What is there now and was not there before, for people; empty when nothing is. */
+/** Describes the znodes and watches that were added between two snapshots. */
 export function leftSince(before: Traces, now: Traces): readonly string[] {
   const znodes = [...now.znodes].filter((path) => !before.znodes.has(path)).map((path) => `the znode ${path}`);
   if (now.watches <= before.watches) return znodes;
@@ -60,7 +60,7 @@ async function collect(lister: Lister, path: string, into: Set<string>): Promise
   }
 }
 
-/** A server that does not answer is counted as one that holds too many. */
+/** A server that does not respond counts as leaking watches. */
 async function watchesOf({ port }: Engine): Promise<number> {
   const [, count] = /^zk_watch_count\t(\d+)$/m.exec(await fourLetterWord(port, 'mntr')) ?? [];
   return count === undefined ? Number.POSITIVE_INFINITY : Number(count);

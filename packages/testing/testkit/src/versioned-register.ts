@@ -1,21 +1,21 @@
 import { unreachable } from '@reeve/base';
 import type { SequentialModel } from './sequential-model.ts';
 
-/** What is done to one znode; without `expected`, whatever its version. */
+/** An operation on one znode. Without `expected`, it applies to any version. */
 export type RegisterAction =
-  /** `local` promises order within the session only, `latest` everything that was acknowledged before it began. */
+  /** `local` is ordered only within the session. `latest` sees every write acknowledged before the read began. */
   | { readonly op: 'read'; readonly freshness: 'latest' | 'local' }
   | { readonly op: 'create'; readonly value: string }
   | { readonly op: 'set'; readonly value: string; readonly expected?: number }
   | { readonly op: 'delete'; readonly expected?: number };
 
-/** What a znode answers. `zxid`, where it is told, is that of the write which made the value. */
+/** The response to an operation. `zxid` identifies the write that produced the value. */
 export type RegisterAnswer =
   | { readonly kind: 'holds'; readonly value: string; readonly version: number; readonly zxid?: number }
   | { readonly kind: 'written'; readonly version: number; readonly zxid?: number }
   | { readonly kind: 'deleted' | 'absent' | 'exists_already' | 'other_version' };
 
-/** What a znode is. */
+/** The state of one znode. */
 export type RegisterState =
   | { readonly kind: 'anything' | 'absent' }
   | { readonly kind: 'holds'; readonly value: string; readonly version: number };
@@ -24,7 +24,7 @@ type Known = Exclude<RegisterState, { readonly kind: 'anything' | 'absent' }> | 
 
 const ABSENT = { kind: 'absent' } as const;
 
-/** A znode as clients know it: absent, or data and a version that begins at 0 and grows by one with each set. */
+/** Models a znode: absent, or data with a version that starts at 0 and increases with each set. */
 export const versionedRegister: SequentialModel<RegisterState, RegisterAction, RegisterAnswer> = {
   initial: ABSENT,
   anything: { kind: 'anything' },
@@ -62,7 +62,7 @@ function performed(state: Known, action: RegisterAction): readonly [Known, Regis
   ];
 }
 
-/** What an answer says about a znode of which nothing was known. */
+/** Infers the state of an unknown znode from a response. */
 function learned(action: RegisterAction, answer: RegisterAnswer | undefined): RegisterState {
   switch (answer?.kind) {
     case 'holds':

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { CheckedStore, type Holder, Holders, leftSince } from '@reeve/testkit';
 
-describe('a checked store', () => {
-  test('takes writes with growing fences, and refuses who comes late', () => {
+describe('CheckedStore', () => {
+  test('accepts increasing fencing tokens and rejects stale ones', () => {
     const store = new CheckedStore();
     expect(store.write({ writer: 'a', fence: 5 })).toBe('written');
     expect(store.write({ writer: 'a', fence: 5 })).toBe('written');
@@ -11,7 +11,7 @@ describe('a checked store', () => {
     expect([store.written, store.late, store.violations]).toEqual([3, 1, []]);
   });
 
-  test('notices one fence in two hands, and what is no fence', () => {
+  test('reports a token used by two writers, and an invalid token', () => {
     const store = new CheckedStore();
     for (const [writer, fence] of [
       ['a', 5],
@@ -23,13 +23,13 @@ describe('a checked store', () => {
   });
 });
 
-describe('holders', () => {
+describe('Holders', () => {
   const holder = (name: string, fence: number) => {
     const one = { name, fence, holds: true, believes: () => one.holds };
     return one satisfies Holder & { holds: boolean };
   };
 
-  test('may follow each other', () => {
+  test('allows consecutive holders', () => {
     const holders = new Holders((together) => together.length <= 1);
     const first = holder('a', 1);
     holders.enter(first);
@@ -38,15 +38,15 @@ describe('holders', () => {
     expect([holders.entered, holders.violations]).toEqual([2, []]);
   });
 
-  test('are told of when too many believe to hold at once', () => {
+  test('reports too many concurrent holders', () => {
     const holders = new Holders((together) => together.length <= 1);
     holders.enter(holder('a', 1));
     holders.enter(holder('b', 2));
-    expect(holders.violations).toEqual(['at once believe to hold it: a (fence 1), b (fence 2)']);
+    expect(holders.violations).toEqual(['concurrent holders: a (fence 1), b (fence 2)']);
   });
 });
 
-test('what was left is told by its path, and watches by their number', () => {
+test('leftSince() lists leftover znodes by path and counts leftover watches', () => {
   const before = { znodes: new Set(['/a']), watches: 1, watched: ['/a'] };
   const now = { znodes: new Set(['/a', '/a/b']), watches: 3, watched: ['/a', '/a/b'] };
   expect(leftSince(before, before)).toEqual([]);

@@ -11,7 +11,7 @@ function file(name: string, text: string): string {
   return path;
 }
 
-/** Says what it was told; `blank` answers with an empty line in the middle. */
+/** Echoes the command. `blank` returns output that contains an empty line. */
 function echo({ name, args, input }: ScenarioCommand): string {
   if (name === 'blank') return 'above\n\nbelow';
   if (name === 'silent') return '';
@@ -23,7 +23,7 @@ describe('playScenario', () => {
     delete process.env.REWRITE;
   });
 
-  test('finds nothing to complain about in a file that says what happens', async () => {
+  test('passes a file whose expected output matches', async () => {
     const path = file(
       'right.txt',
       '# Why.\nsay a=1 loud\nfirst\nsecond\n----\nsay a:1 loud: first second\n\nsilent\n----\n',
@@ -32,7 +32,7 @@ describe('playScenario', () => {
     expect(actual).toBe(expected);
   });
 
-  test('shows what came out where the file says something else, and leaves the file alone', async () => {
+  test('returns the actual output of a mismatch and leaves the file unchanged', async () => {
     const path = file('wrong.txt', 'say\n----\nnonsense\n\n# kept\nsay b\n----\n');
     const { expected, actual } = await playScenario(path, echo);
     expect(expected).toContain('nonsense');
@@ -40,7 +40,7 @@ describe('playScenario', () => {
     expect(readFileSync(path, 'utf8')).toBe(expected);
   });
 
-  test('rewrites the file when asked to, so that it then agrees', async () => {
+  test('rewrites the file with REWRITE=1', async () => {
     const path = file('rewritten.txt', 'say\n----\nnonsense\n\nblank\n----\n\nsay z\n----\n');
     process.env.REWRITE = '1';
     await playScenario(path, echo);
@@ -50,12 +50,12 @@ describe('playScenario', () => {
     expect(actual).toContain('blank\n----\n----\nabove\n\nbelow\n----\n\nsay z\n----\nsay z:');
   });
 
-  test('takes a title from the name of each file', () => {
+  test('derives a title from each file name', () => {
     const titles = scenariosIn(directory).map(([title]) => title);
     expect(titles).toEqual(expect.arrayContaining(['right', 'wrong']));
   });
 
-  test('holds quoted words together', () => {
+  test('keeps quoted words together', () => {
     expect(wordsOf('create /a data="two words" "x y"')).toEqual(['create', '/a', 'data=two words', 'x y']);
   });
 });

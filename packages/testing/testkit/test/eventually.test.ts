@@ -1,12 +1,12 @@
 import { expect, test } from '@jest/globals';
 import { eventually } from '@reeve/testkit';
 
-test('answers what the condition answers, as soon as that is truthy', async () => {
+test('eventually() returns the first truthy value', async () => {
   let polls = 0;
   expect(await eventually(() => (++polls < 3 ? undefined : 'done'), { what: 'it is done' })).toBe('done');
 });
 
-test('says what did not happen, and what the condition threw', async () => {
+test('eventually() reports the expected event and the last error on timeout', async () => {
   const never = () => {
     throw new RangeError('still off by one');
   };

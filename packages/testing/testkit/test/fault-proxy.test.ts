@@ -30,13 +30,13 @@ async function open(): Promise<{ socket: Socket; received: () => string; lost: (
   return { socket, received: () => text, lost: () => socket.destroyed };
 }
 
-test('passes bytes both ways', async () => {
+test('forwards bytes in both directions', async () => {
   const { socket, received } = await open();
   socket.write('hello');
   await eventually(() => received() === 'hello', { what: 'the echo arrives' });
 });
 
-test('a cut closes every connection and lets new ones in', async () => {
+test('cut() closes every connection and accepts new ones', async () => {
   const first = await open();
   await eventually(() => proxy.open === 1, { what: 'the proxy has accepted' });
   proxy.cut();
@@ -46,7 +46,7 @@ test('a cut closes every connection and lets new ones in', async () => {
   await eventually(() => second.received() === 'again', { what: 'the echo arrives' });
 });
 
-test('a stalled direction keeps what was sent until it resumes', async () => {
+test('stall() buffers data until resume()', async () => {
   const { socket, received } = await open();
   socket.write('a');
   await eventually(() => received() === 'a', { what: 'the echo arrives' });
@@ -58,7 +58,7 @@ test('a stalled direction keeps what was sent until it resumes', async () => {
   await eventually(() => received() === 'ab', { what: 'the rest arrives' });
 });
 
-test('what was held back is not overtaken when the delay ends', async () => {
+test('delayed data keeps its order when the delay is turned off', async () => {
   const { socket, received } = await open();
   socket.write('a');
   await eventually(() => received() === 'a', { what: 'the echo arrives' });
@@ -71,14 +71,14 @@ test('what was held back is not overtaken when the delay ends', async () => {
   expect(received()).toBe('abc');
 });
 
-test('refuses connections until it accepts again, on the same port', async () => {
+test('refuse() rejects connections until accept() reopens the same port', async () => {
   await proxy.refuse();
   expect(await accepts(proxy.port)).toBe(false);
   await proxy.accept();
   expect(await accepts(proxy.port)).toBe(true);
 });
 
-test('cuts at random bytes let through at most as many as asked for', async () => {
+test('cutRandomly() forwards at most bytesMax bytes', async () => {
   proxy.cutRandomly({ seed: 7, bytesMax: 5 });
   const { socket, received, lost } = await open();
   socket.write('0123456789');

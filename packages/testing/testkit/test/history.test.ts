@@ -3,7 +3,7 @@ import { type Attempt, HistoryRecorder } from '@reeve/testkit';
 
 type Action = 'write' | 'local read';
 
-/** A recorder whose clock says how often it was looked at. */
+/** Creates a recorder whose clock advances by one on each read. */
 function recorder(): HistoryRecorder<Action, string> {
   let now = 0;
   const clock = { now: () => ++now };
@@ -14,7 +14,7 @@ const answered = async (): Promise<Attempt<string>> => ({ kind: 'answered', answ
 const unknown = async (): Promise<Attempt<string>> => ({ kind: 'unknown' });
 const refused = async (): Promise<Attempt<string>> => ({ kind: 'refused' });
 
-test('what was answered is written down with the times of its call and its return', async () => {
+test('records an answered operation with its call and return times', async () => {
   const history = recorder();
   await history.client('a').record({ key: '/k', action: 'write' }, answered);
   expect(history.history).toEqual([
@@ -22,14 +22,14 @@ test('what was answered is written down with the times of its call and its retur
   ]);
 });
 
-test('what certainly did not happen is not written down', async () => {
+test('does not record a refused operation', async () => {
   const history = recorder();
   const outcome = await history.client('a').record({ key: '/k', action: 'write' }, refused);
   expect(outcome).toEqual({ kind: 'refused' });
   expect(history.history).toEqual([]);
 });
 
-test('what is unknown may take effect until the same client has written something else', async () => {
+test('an unknown outcome stays open until the same client completes another write', async () => {
   const history = recorder();
   const client = history.client('a');
   await client.record({ key: '/k', action: 'write' }, unknown);
@@ -44,7 +44,7 @@ test('what is unknown may take effect until the same client has written somethin
   ]);
 });
 
-test('what is unknown of a client that does nothing more may take effect for ever', async () => {
+test('an unknown outcome of a closed client stays open forever', async () => {
   const history = recorder();
   const client = history.client('a');
   await client.record({ key: '/k', action: 'write' }, unknown);

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { type RegisterAction, type RegisterAnswer, sessionOrderFaults } from '@reeve/testkit';
 import type { RegisterOperation } from './simulated-register.ts';
 
-/** What a client did, in the order of the list: read or set a value that was written at `zxid`, as its `version`. */
+/** A client reads or sets the value that was written at `zxid`. Steps happen in list order. */
 type Step = readonly [client: string, did: 'reads' | 'sets', key: string, zxid: number, value?: string];
 
 const local: RegisterAction = { op: 'read', freshness: 'local' };
@@ -44,7 +44,7 @@ test.each<[string, readonly Step[]]>([
       ['b', 'reads', '/k', 1],
     ],
   ],
-])('nothing is wrong when %s', (_title, steps) => {
+])('reports no violation when %s', (_title, steps) => {
   expect(sessionOrderFaults(historyOf(steps))).toEqual([]);
 });
 
@@ -96,6 +96,6 @@ test.each<[string, readonly Step[], string]>([
     ],
     'two writes are one: /k "x" version 1 at 0x1 and /k "y" version 1 at 0x1',
   ],
-])('it is a fault when %s', (_title, steps, fault) => {
+])('reports a violation when %s', (_title, steps, fault) => {
   expect(sessionOrderFaults(historyOf(steps))).toEqual([fault]);
 });

@@ -13,15 +13,15 @@ export interface Simulation {
   readonly clients: number;
   readonly keys: number;
   readonly operations: number;
-  /** How many of a hundred steps of a client under way are the loss of its connection. */
+  /** The percentage of an in-flight client's steps that lose its connection. */
   readonly lostPercent: number;
 }
 
-/** How many clients die with an operation of unknown outcome, which may then take effect for ever. */
+/** The maximum number of clients that crash with an operation in flight, which may then take effect at any time. */
 const DEATHS_MAX = 4;
 
-/** Called, performed when there is an answer, and not returned. */
-interface UnderWay {
+/** An operation that was called and has not returned. It has taken effect if it has an answer. */
+interface InFlight {
   readonly key: string;
   readonly action: RegisterAction;
   readonly calledAt: number;
@@ -31,15 +31,14 @@ interface UnderWay {
 interface Client {
   readonly name: string;
   lastVersion: number;
-  doing: UnderWay | undefined;
-  /** What it lost and has not learned the end of. */
-  lost: UnderWay | undefined;
+  doing: InFlight | undefined;
+  /** The operation whose outcome the client has not learned. */
+  lost: InFlight | undefined;
 }
 
 /**
- * A history of real registers that do one thing at a time, while clients call and return in a random order. What a
- * client loses takes effect before it has its next answer, or never, and nobody knows; what it loses as it dies, at any
- * time.
+ * Generates a history of atomic registers, with calls and returns in random order. A lost operation takes effect before
+ * the client's next response, or never. The lost operation of a crashed client may take effect at any time.
  */
 export function simulate(simulation: Simulation): readonly RegisterOperation[] {
   return new SimulatedRegisters(simulation).run();
@@ -50,7 +49,7 @@ class SimulatedRegisters {
   readonly #random: () => number;
   readonly #states = new Map<string, RegisterState>();
   readonly #history: RegisterOperation[] = [];
-  readonly #leftByTheDead: UnderWay[] = [];
+  readonly #leftByTheDead: InFlight[] = [];
   #clients: Client[] = [];
   #born = 0;
   #now = 0;
@@ -64,7 +63,7 @@ class SimulatedRegisters {
     this.#clients = Array.from({ length: this.#simulation.clients }, () => this.#newClient());
     while (this.#history.length < this.#simulation.operations) {
       this.#now += 1;
-      if (this.#draw(40) === 0) this.#land(this.#leftByTheDead[this.#draw(DEATHS_MAX)]);
+      if (this.#draw(40) === 0) this.#applyOnce(this.#leftByTheDead[this.#draw(DEATHS_MAX)]);
       this.#advance(this.#draw(this.#clients.length));
     }
     for (const { name, doing, lost } of this.#clients) {
@@ -85,13 +84,13 @@ class SimulatedRegisters {
   #advance(at: number): void {
     const client = this.#clients[at] as Client;
     const { doing } = client;
-    if (this.#draw(4) === 0) this.#land(client.lost);
+    if (this.#draw(4) === 0) this.#applyOnce(client.lost);
     if (doing === undefined) {
       const key = `k${this.#draw(this.#simulation.keys)}`;
       client.doing = { key, action: this.#chosen(client), calledAt: this.#now, answer: undefined };
     } else if (client.lost === undefined && this.#draw(100) < this.#simulation.lostPercent) {
       this.#lose(at, doing);
-    } else if (doing.answer === undefined) this.#land(doing);
+    } else if (doing.answer === undefined) this.#applyOnce(doing);
     else this.#return(client, doing);
   }
 
@@ -108,13 +107,13 @@ class SimulatedRegisters {
     return actions[this.#draw(actions.length)] as RegisterAction;
   }
 
-  /** Takes effect, unless it has. */
-  #land(operation: UnderWay | undefined): void {
+  /** Applies an operation unless it has already been applied. */
+  #applyOnce(operation: InFlight | undefined): void {
     if (operation !== undefined && operation.answer === undefined) operation.answer = this.#perform(operation);
   }
 
-  /** What a znode does, told once more by hand: the model is under test. */
-  #perform({ key, action }: UnderWay): RegisterAnswer {
+  /** An independent implementation of a znode, because the model itself is under test. */
+  #perform({ key, action }: InFlight): RegisterAnswer {
     const state = this.#states.get(key);
     if (state?.kind !== 'holds') {
       if (action.op !== 'create') return { kind: 'absent' };
@@ -132,7 +131,7 @@ class SimulatedRegisters {
     return { kind: 'written', version: state.version + 1 };
   }
 
-  #return(client: Client, done: UnderWay): void {
+  #return(client: Client, done: InFlight): void {
     const { answer } = done;
     if (answer !== undefined && 'version' in answer) client.lastVersion = answer.version;
     if (client.lost !== undefined) this.#write(client.name, client.lost, this.#now);
@@ -141,7 +140,7 @@ class SimulatedRegisters {
     this.#history.push({ client: client.name, ...done, answer, returnedAt: this.#now });
   }
 
-  #lose(at: number, operation: UnderWay): void {
+  #lose(at: number, operation: InFlight): void {
     const client = this.#clients[at] as Client;
     client.doing = undefined;
     client.lost = operation;
@@ -151,8 +150,8 @@ class SimulatedRegisters {
     this.#clients[at] = this.#newClient();
   }
 
-  /** Writes down an operation of unknown outcome. */
-  #write(client: string, { key, action, calledAt }: UnderWay, returnedAt: number): void {
+  /** Records an operation with an unknown outcome. */
+  #write(client: string, { key, action, calledAt }: InFlight, returnedAt: number): void {
     if (action.op === 'read') return;
     this.#history.push({ client, key, action, answer: undefined, calledAt, returnedAt });
   }

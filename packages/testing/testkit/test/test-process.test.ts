@@ -4,7 +4,7 @@ import { eventually, startProcess } from '@reeve/testkit';
 
 const node = process.execPath;
 
-test('a process is ready when it has written the line that says so', async () => {
+test('startProcess() resolves when the ready line appears', async () => {
   const ready = /listening on (\d+)/;
   const started = await startProcess([node, '-e', 'console.log("listening on 7"); setInterval(() => {}, 1000)'], {
     ready,
@@ -15,12 +15,12 @@ test('a process is ready when it has written the line that says so', async () =>
   expect(started.running).toBe(false);
 });
 
-test('a process that ends before it is ready fails at once and shows what it wrote', async () => {
+test('startProcess() fails at once, with the output, if the process exits first', async () => {
   const starting = startProcess([node, '-e', 'console.error("no disk"); process.exit(3)'], { ready: /never/ });
   await expect(starting).rejects.toMatchObject({ code: 'process_failed', message: expect.stringContaining('no disk') });
 });
 
-test('a process that asks is answered, line by line', async () => {
+test('the answer callback replies to each output line', async () => {
   const script = `require('node:readline').createInterface({ input: process.stdin })
     .on('line', (line) => { console.log('heard ' + line); process.exit(); });
     console.log('how much?');`;
@@ -28,12 +28,12 @@ test('a process that asks is answered, line by line', async () => {
   await (await startProcess([node, '-e', script], { answer })).line(/heard 42/);
 });
 
-test('a program that is not there is a failed process', async () => {
+test('a missing program exits with 127', async () => {
   const missing = await startProcess(['/does/not/exist']);
   expect(await missing.exited).toEqual({ code: 127, signal: null });
 });
 
-test('killing a process kills the children it started', async () => {
+test('kill() also kills child processes', async () => {
   const script = `
     const { spawn } = require('node:child_process');
     spawn(process.execPath, ['-e', 'console.log("child"); setInterval(() => {}, 1000)'], { stdio: 'inherit' });
@@ -41,7 +41,7 @@ test('killing a process kills the children it started', async () => {
   const parent = await startProcess([node, '-e', script]);
   await parent.line(/child/);
   parent.kill('SIGKILL');
-  // Its output is complete only when the child, which holds the same pipe, is gone as well.
+  // The output closes only when the child, which shares the pipe, has exited too.
   expect((await parent.exited).signal).toBe('SIGKILL');
 });
 
@@ -59,7 +59,7 @@ test('a process does not outlive a test that is killed', async () => {
   await eventually(() => stateOf(Number(child)) === 'gone', { what: 'the child is killed as well' });
 });
 
-/** A killed process whose parent is gone may stay a zombie. */
+/** A killed process whose parent has exited may remain a zombie. */
 function stateOf(pid: number): 'gone' | 'alive' {
   const status = spawnSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).stdout.trim();
   return status === '' || status.startsWith('Z') ? 'gone' : 'alive';

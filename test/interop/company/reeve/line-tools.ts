@@ -1,7 +1,7 @@
 import type { Client } from '@reeve/client';
 import { LeaderElection, type Lease, type Lock, Mutex, ReadWriteLock, Semaphore } from '@reeve/recipes';
 import { visit } from './room.ts';
-import type { Told, Tool } from './tool.ts';
+import type { JsonRequest, Tool } from './tool.ts';
 
 /** What is had until it is given back. */
 interface Had {
@@ -9,7 +9,7 @@ interface Had {
 }
 
 /** What others stand in line for as well. */
-export const lineKinds: Readonly<Record<string, (client: Client, told: Told) => Tool>> = {
+export const lineKinds: Readonly<Record<string, (client: Client, told: JsonRequest) => Tool>> = {
   election: (client, { path, name }) => held(() => lead(client, path, name)),
   mutex: (client, { path, name }) => locked(new Mutex(client, { path, ...(name !== undefined && { name }) })),
   readers: (client, { path }) => locked(new ReadWriteLock(client, { path }).read),

@@ -1,6 +1,6 @@
 import { connect } from '@reeve/client';
-import { serveTold } from '../../../told/serve-told.ts';
-import type { Told, Tool } from './tool.ts';
+import { serveJsonLines } from '../../../json-lines/serve-json-lines.ts';
+import type { JsonRequest, Tool } from './tool.ts';
 import { openTool } from './tools.ts';
 
 /**
@@ -12,13 +12,13 @@ const client = await connect({ servers, sessionTimeoutMs: Number(sessionMs) });
 const tools = new Map<string, Tool>();
 const busy = new Map<string, Promise<unknown>>();
 
-async function perform(told: Told): Promise<unknown> {
+async function perform(told: JsonRequest): Promise<unknown> {
   if (told.what !== 'open') return tools.get(told.tool)?.[told.what]?.(told);
   tools.set(told.tool, await openTool(client, told));
   return null;
 }
 
-await serveTold<Told>((told) => {
+await serveJsonLines<JsonRequest>((told) => {
   const before = busy.get(told.tool) ?? Promise.resolve();
   const done = before.catch(() => undefined).then(() => perform(told));
   busy.set(told.tool, done);

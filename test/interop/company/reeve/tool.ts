@@ -1,7 +1,7 @@
 import type { Visit } from './room.ts';
 
 /** One line that a member is told. */
-export interface Told {
+export interface JsonRequest {
   readonly id: number;
   readonly tool: string;
   readonly what: string;
@@ -24,4 +24,4 @@ export interface Told {
 }
 
 /** One recipe at one path: what it can be told. */
-export type Tool = Readonly<Record<string, (told: Told) => unknown>>;
+export type Tool = Readonly<Record<string, (told: JsonRequest) => unknown>>;

@@ -2,11 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Reeve } from '@reeve/sdk';
 import { temporaryDirectory } from '@reeve/testkit';
-import { compileProgram } from '../../told/compile-program.ts';
-import { ToldProcess } from '../../told/told-process.ts';
+import { compileProgram } from '../../json-lines/compile-program.ts';
+import { JsonLineProcess } from '../../json-lines/json-line-process.ts';
 import { findProgramChunk } from '../bundle.ts';
+import type { CommandEnd } from './command-server.ts';
 import { type CommandRow, PREPARATIONS } from './commands.ts';
-import type { CommandEnd } from './obey-lines.ts';
 import { authOf, EVERYBODY, type Stage } from './stage.ts';
 
 const FILES = {
@@ -24,19 +24,19 @@ const FILES = {
     .join(''),
 };
 
-const obeyLines = compileProgram(new URL('./obey-lines.ts', import.meta.url));
+const commandServer = compileProgram(new URL('./command-server.ts', import.meta.url));
 
 /** Gives a command, in which `{role}` and the like stand for what is known. */
-type Speak = (
+type RunCommand = (
   line: string,
   options?: { readonly until?: RegExp | undefined; readonly role?: string },
 ) => Promise<CommandEnd>;
 
 /** Gives commands as the one or the other. */
-export class Speakers {
+export class CommandRunners {
   readonly #stage: Stage;
   readonly #files = temporaryDirectory();
-  readonly #known = new Map<string, Speak>();
+  readonly #known = new Map<string, RunCommand>();
 
   constructor(stage: Stage) {
     this.#stage = stage;
@@ -45,7 +45,7 @@ export class Speakers {
 
   /** Has an operator make what all others are to look at, and to try to change. */
   async prepare(): Promise<void> {
-    const operator = await this.#speakerOf('operator');
+    const operator = await this.#runnerFor('operator');
     for (const line of PREPARATIONS) {
       for (const role of line.includes('{role}') ? EVERYBODY : ['operator']) {
         const { exitCode, said } = await operator(line, { role });
@@ -55,34 +55,34 @@ export class Speakers {
   }
 
   /** Has everybody give each of these commands, and says with what it ended: by command, and by role. */
-  async giveAll(rows: readonly CommandRow[]): Promise<readonly ReadonlyMap<string, CommandEnd>[]> {
+  async runAll(rows: readonly CommandRow[]): Promise<readonly ReadonlyMap<string, CommandEnd>[]> {
     const ends = rows.map(() => new Map<string, CommandEnd>());
-    const giveAs = async (role: string) => {
-      const speak = await this.#speakerOf(role);
+    const runAs = async (role: string) => {
+      const run = await this.#runnerFor(role);
       for (const [at, [command, , words, how]] of rows.entries()) {
         const line = words === undefined ? command : `${command} ${words}`;
-        ends[at]?.set(role, await speak(line, { until: how?.until }));
+        ends[at]?.set(role, await run(line, { until: how?.until }));
       }
     };
     // Masters may do some of what operators do: what others are refused must still be there to do.
-    await Promise.all(EVERYBODY.filter((role) => role !== 'master' && role !== 'operator').map(giveAs));
-    await giveAs('master');
-    await giveAs('operator');
+    await Promise.all(EVERYBODY.filter((role) => role !== 'master' && role !== 'operator').map(runAs));
+    await runAs('master');
+    await runAs('operator');
     return ends;
   }
 
-  async #speakerOf(role: string): Promise<Speak> {
-    const speak = this.#known.get(role) ?? (await this.#newSpeaker(role));
-    this.#known.set(role, speak);
-    return speak;
+  async #runnerFor(role: string): Promise<RunCommand> {
+    const run = this.#known.get(role) ?? (await this.#startRunner(role));
+    this.#known.set(role, run);
+    return run;
   }
 
-  async #newSpeaker(own: string): Promise<Speak> {
+  async #startRunner(own: string): Promise<RunCommand> {
     const { address: connect, sessions, done } = this.#stage;
     const submitter = sessions.get('submitter') as Reeve;
     const { taskId: waiting } = await submitter.submit('nothing', null, { queue: 'nobody' });
     const env = { REEVE_CONNECT: connect, REEVE_AUTH: authOf(own), REEVE_LOG_LEVEL: 'warn' };
-    const told = await ToldProcess.start(own, [process.execPath, obeyLines, findProgramChunk()]);
+    const told = await JsonLineProcess.start(own, [process.execPath, commandServer, findProgramChunk()]);
     return (line, { until, role = own } = {}) => {
       const known = { role, files: this.#files, done, waiting, connect };
       const words = line.split(' ').map((word) => filledIn(word, known));

@@ -1,7 +1,7 @@
 import type { Client } from '@reeve/client';
 
-/** What a load is told. */
-export interface LoadTold {
+/** The parameters of a load. */
+export interface LoadRequest {
   readonly path: string;
   readonly waiters: number;
   readonly sessions: number;
@@ -11,15 +11,15 @@ export interface LoadTold {
   readonly items: number;
   readonly bytes: number;
   readonly consumers: number;
-  /** Items that each consumer works on at the same time. */
+  /** Concurrent items per consumer. */
   readonly atOnce: number;
   readonly subscribers: number;
   readonly views: number;
   readonly report: 'on' | 'off';
 }
 
-/** The first so many sessions of this process. */
+/** Returns the first `many` sessions of this process. */
 export type Sessions = (many: number) => Promise<readonly Client[]>;
 
-/** Does what it is told, and answers with figures. */
-export type Load = (sessions: Sessions, told: LoadTold) => unknown;
+/** Runs a load and returns its measurements. */
+export type Load = (sessions: Sessions, told: LoadRequest) => unknown;

@@ -4,21 +4,21 @@ const READY_MS_MAX = 60_000;
 /** Enough of a stack trace to see why. */
 const STDERR_CHARACTERS_MAX = 4_000;
 
-/** What a process is told to do, and with what. */
-export type Told = Readonly<Record<string, unknown>>;
+/** A request: an operation and its arguments. */
+export type JsonRequest = Readonly<Record<string, unknown>>;
 
-interface Asked {
+interface PendingRequest {
   resolve(answer: unknown): void;
   reject(error: Error): void;
 }
 
 /**
- * A program of any language that does what it is told by lines of JSON: it says `{"ready": true}` when it can begin,
- * and answers each line `{"id": 1, …}` by `{"id": 1, "answer": …}` or `{"id": 1, "error": …}`, in any order.
+ * A child process, in any language, that serves requests as JSON lines. It prints `{"ready": true}` when it has
+ * started. It answers each `{"id": 1, …}` with `{"id": 1, "answer": …}` or `{"id": 1, "error": …}`, in any order.
  */
-export class ToldProcess {
+export class JsonLineProcess {
   readonly #name: string;
-  readonly #asked = new Map<number, Asked>();
+  readonly #pending = new Map<number, PendingRequest>();
   #process!: TestProcess;
   #isReady: 'no' | 'yes' = 'no';
   #ids = 0;
@@ -28,14 +28,14 @@ export class ToldProcess {
   }
 
   /**
-   * Starts one; resolves when it is ready. It ends with the test.
+   * Starts the process and waits until it is ready. It is killed after the test file.
    *
-   * @param name for messages
+   * @param name used in error messages
    * @throws TestkitError `process_failed` or `did_not_happen`
    */
-  static async start(name: string, argv: readonly string[]): Promise<ToldProcess> {
-    const told = new ToldProcess(name);
-    const answer = async (line: string) => told.#hear(line);
+  static async start(name: string, argv: readonly string[]): Promise<JsonLineProcess> {
+    const told = new JsonLineProcess(name);
+    const answer = async (line: string) => told.#onLine(line);
     told.#process = await startProcess(argv, { answer });
     told.#process.exited.then(
       () => told.#fail(),
@@ -46,12 +46,13 @@ export class ToldProcess {
     return told;
   }
 
-  /** Tells it something; resolves with the answer, however long that takes. */
-  ask(told: Told): Promise<unknown> {
+  /** Sends a request and resolves with the answer. There is no timeout. */
+  ask(told: JsonRequest): Promise<unknown> {
     this.#ids += 1;
     const id = this.#ids;
-    const answered = new Promise((resolve, reject) => this.#asked.set(id, { resolve, reject }));
-    // Whoever waits for it hears of it; nobody waits for what a killed one was told last.
+    const answered = new Promise((resolve, reject) => this.#pending.set(id, { resolve, reject }));
+    // Avoids an unhandled rejection for the last request to a killed process. Callers that await it still see the
+    // error.
     answered.catch(() => undefined);
     this.#process.write(JSON.stringify({ ...told, id }));
     return answered;
@@ -61,21 +62,21 @@ export class ToldProcess {
     return this.#process.pid ?? 0;
   }
 
-  /** Ends it with SIGKILL, so that it takes nothing back. */
+  /** Sends SIGKILL, so that the process cannot clean up. */
   async kill(): Promise<void> {
     this.#process.kill('SIGKILL');
     await this.#process.exited;
   }
 
-  #hear(line: string): undefined {
+  #onLine(line: string): undefined {
     if (!line.startsWith('{')) return;
     const { id, answer, error } = JSON.parse(line) as { id?: number; answer?: unknown; error?: string };
     if (id === undefined) {
       this.#isReady = 'yes';
       return;
     }
-    const asked = this.#asked.get(id);
-    this.#asked.delete(id);
+    const asked = this.#pending.get(id);
+    this.#pending.delete(id);
     if (error === undefined) asked?.resolve(answer);
     else asked?.reject(new TestkitError({ code: 'process_failed' }, `${this.#name}: ${error}`));
   }
@@ -83,7 +84,7 @@ export class ToldProcess {
   #fail(): void {
     const stderr = this.#process.stderr.slice(-STDERR_CHARACTERS_MAX);
     const why = new TestkitError({ code: 'process_failed' }, `${this.#name} has ended: ${stderr}`);
-    for (const { reject } of this.#asked.values()) reject(why);
-    this.#asked.clear();
+    for (const { reject } of this.#pending.values()) reject(why);
+    this.#pending.clear();
   }
 }

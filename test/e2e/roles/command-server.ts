@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { serveTold } from '../../told/serve-told.ts';
+import { serveJsonLines } from '../../json-lines/serve-json-lines.ts';
 
 /** One command line of `reeve`. */
 export interface CommandLine {
@@ -28,7 +28,7 @@ const { run } = (await import(process.argv[2] as string)) as Program;
  * Gives one `reeve` command after the other in this process, whose name the first argument is: to start a process for each
  * takes longer than most of them.
  */
-await serveTold(async ({ words, env, until }: CommandLine): Promise<CommandEnd> => {
+await serveJsonLines(async ({ words, env, until }: CommandLine): Promise<CommandEnd> => {
   Object.assign(process.env, env);
   const stop = new AbortController();
   let said = '';

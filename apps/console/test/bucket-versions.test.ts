@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { WatchedEvent } from '@reeve/client';
 import { bucketOf, Layout, type TaskId } from '@reeve/tasks';
-import { BucketVersions } from '../src/following/bucket-versions.ts';
+import { BucketVersions } from '../src/cache/bucket-versions.ts';
 
 const layout = new Layout();
 const TASK = '01a28bbb-6359-7233-9b86-478b71968801' as TaskId;

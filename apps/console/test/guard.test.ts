@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { Cookies } from '../src/http/cookies.ts';
-import { Guard, type Request } from '../src/http/guard.ts';
+import { Cookies } from '../src/auth/cookies.ts';
+import { Guard, type Request } from '../src/auth/guard.ts';
 
 const cookies = new Cookies(Buffer.alloc(32, 1), 'plain');
 /** One reusable link of each kind. */

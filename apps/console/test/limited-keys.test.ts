@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { KeyLimits } from '@reeve/tasks';
-import { limitedKeysOf } from '../src/following/limited-keys.ts';
+import { limitedKeysOf } from '../src/cache/limited-keys.ts';
 
 const limits: KeyLimits = new Map([
   ['customer', { atOnce: 4, of: { big: { atOnce: 10 }, idle: { atOnce: 1 } } }],

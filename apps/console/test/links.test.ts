@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { LINK_MS, type LinkKey, newLinkKey, openLink, withLinks } from '../src/links/links.ts';
+import { LINK_MS, type LinkKey, newLinkKey, openLink, withLinks } from '../src/auth/links/links.ts';
 
 const key = newLinkKey('operate');
 const fresh = withLinks([], [key], 0);

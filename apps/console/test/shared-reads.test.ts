@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { freshnessOf } from '../src/api/freshness.ts';
-import { SharedReads } from '../src/following/shared-reads.ts';
+import { SharedReads } from '../src/cache/shared-reads.ts';
 
 /** Reads that say how many there have been. */
 function counter(): () => Promise<number> {

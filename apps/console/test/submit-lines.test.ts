@@ -1,8 +1,8 @@
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { ReeveError, type TaskHandle, type TaskRequest } from '@reeve/sdk';
-import { RIGHTS } from '../src/api/rights.ts';
-import { type LineAnswer, submitLines } from '../src/api/submit-lines.ts';
+import { type LineAnswer, submitLines } from '../src/api/tasks/submit-lines.ts';
+import { RIGHTS } from '../src/auth/rights.ts';
 
 const TAKEN = '01989d2e-6f00-7abc-8def-0123456789ab';
 const FREE = '01989d2e-6f00-7abc-8def-0123456789ac';

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { restMsAfter } from '../src/following/task-reader.ts';
+import { restMsAfter } from '../src/cache/task-reader.ts';
 
 test.each([
   [40, 40],

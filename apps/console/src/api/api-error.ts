@@ -1,8 +1,8 @@
 import { CodedError, codeOf, messageOf } from '@reeve/base';
 import { ReeveError } from '@reeve/sdk';
-import { TokenError } from '../tokens/token-store.ts';
-import type { ProblemDetails } from './answers.ts';
+import { TokenError } from '../auth/tokens/token-store.ts';
 import { type ApiErrorCode, STATUS, TITLES } from './problem-codes.ts';
+import type { ProblemDetails } from './schemas/responses.ts';
 
 interface ApiErrorFacts {
   readonly code: ApiErrorCode;

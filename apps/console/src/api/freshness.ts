@@ -1,4 +1,4 @@
-import { SHARED_SECONDS } from '../following/shared-reads.ts';
+import { SHARED_SECONDS } from '../cache/shared-reads.ts';
 import type { Asked } from './route.ts';
 
 /** OpenAPI description of the header that enables shared reads. */

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { problemDetails, session } from './answers.ts';
 import type { ApiRoute } from './route.ts';
-import { ROUTES } from './routes.ts';
+import { ROUTES } from './routes/index.ts';
+import { problemDetails, session } from './schemas/responses.ts';
 
 const JSON_TYPE = 'application/json';
 const LINES_TYPE = 'application/x-ndjson';

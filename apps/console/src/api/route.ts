@@ -1,8 +1,8 @@
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
-import type { ConsoleState } from '../following/console-state.ts';
-import type { Caller } from './caller.ts';
-import type { Right } from './rights.ts';
+import type { Caller } from '../auth/caller.ts';
+import type { Right } from '../auth/rights.ts';
+import type { ConsoleState } from '../console-state.ts';
 
 /** An authenticated request. */
 export interface Asked<Query, Body> {

@@ -1,4 +1,5 @@
 /** Coordinator health, from four-letter words. */
-export { askMember, placesOf } from './ask-member.ts';
+
 export { type EnsembleView, ensembleView, type StandingView } from './ensemble-view.ts';
 export { type MemberView, memberView } from './member-view.ts';
+export { askMember, placesOf } from './query-member.ts';

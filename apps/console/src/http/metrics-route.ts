@@ -1,8 +1,8 @@
 import type { FastifyInstance } from 'fastify';
 import { Counter, collectDefaultMetrics, Gauge, Histogram, type Registry } from 'prom-client';
-import { requireAllQueues } from '../api/caller.ts';
-import type { ConsoleState } from '../following/console-state.ts';
-import type { ServerParts } from './server-parts.ts';
+import { requireAllQueues } from '../auth/caller.ts';
+import type { ConsoleState } from '../console-state.ts';
+import type { ServerParts } from './server-options.ts';
 
 const BUCKETS_SECONDS = [0.005, 0.05, 0.25, 1, 5, 30];
 

@@ -1,8 +1,8 @@
 import type { FastifyInstance } from 'fastify';
 import * as z from 'zod';
-import { requireAllQueues } from '../api/caller.ts';
-import { checked } from '../api/checked.ts';
-import type { ServerParts } from './server-parts.ts';
+import { checked } from '../api/schemas/validate.ts';
+import { requireAllQueues } from '../auth/caller.ts';
+import type { ServerParts } from './server-options.ts';
 
 const body = z.strictObject({ key: z.string().min(1).max(200) });
 

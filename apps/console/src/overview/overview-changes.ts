@@ -1,4 +1,4 @@
-import type { Overview, QueueSummary } from '../api/answers.ts';
+import type { Overview, QueueSummary } from '../api/schemas/responses.ts';
 
 /** A delta between two overviews: changed fields in full, and only the changed queues. */
 export interface OverviewChanges {

@@ -1,8 +1,8 @@
 import type { OpenTasks, Survey, TaskIndex } from '@reeve/task-index';
-import type { Overview, QueueSummary } from '../api/answers.ts';
-import type { Kept } from '../following/kept-value.ts';
-import type { Ensemble, Surroundings } from '../following/surroundings.ts';
-import { type CloserReasons, seenClosely } from './closer-look.ts';
+import type { Overview, QueueSummary } from '../api/schemas/responses.ts';
+import type { Kept } from '../cache/cached-value.ts';
+import type { Ensemble, Surroundings } from '../cache/cluster-caches.ts';
+import { type CloserReasons, seenClosely } from './detailed-reasons.ts';
 import { longestFirst } from './overview-changes.ts';
 import { problemsOf, type ScheduleTold } from './problems.ts';
 import { explainKinds, type WaitingKind } from './waiting.ts';

@@ -1,8 +1,8 @@
 import { type FailureGroup, failuresSince, type TaskIndex } from '@reeve/task-index';
-import type { Problem } from '../api/answers.ts';
-import { durationWord } from '../api/moment.ts';
-import type { Kept } from '../following/kept-value.ts';
-import type { Ensemble, Surroundings } from '../following/surroundings.ts';
+import type { Problem } from '../api/schemas/responses.ts';
+import { durationWord } from '../api/schemas/time-input.ts';
+import type { Kept } from '../cache/cached-value.ts';
+import type { Ensemble, Surroundings } from '../cache/cluster-caches.ts';
 import type { WaitingKind } from './waiting.ts';
 
 const MINUTE_MS = 60_000;

@@ -1,7 +1,7 @@
 import { busyWorkers, findPausesAndLimits } from '@reeve/sdk/following';
 import type { OpenTasks, TaskKind } from '@reeve/task-index';
 import { explainWaiting, SPEC_DEFAULTS, type TaskSpec, type WaitingReason } from '@reeve/tasks';
-import type { Surroundings } from '../following/surroundings.ts';
+import type { Surroundings } from '../cache/cluster-caches.ts';
 
 /** The ready tasks of one kind, with the reason why they wait. */
 export interface WaitingKind extends OpenTasks {

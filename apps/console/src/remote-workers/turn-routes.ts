@@ -1,6 +1,6 @@
-import { requireQueue } from '../api/caller.ts';
-import { scopedKey } from '../api/idempotency-key.ts';
+import { scopedKey } from '../api/idempotency/idempotency-key.ts';
 import { type ApiRoute, route } from '../api/route.ts';
+import { requireQueue } from '../auth/caller.ts';
 import * as schemas from './turn-schemas.ts';
 
 /** Fifty results of the greatest length, and some words. */

@@ -1,7 +1,7 @@
 import { sleep } from '@reeve/base/timers';
 import type { TaskHandle, TaskReport } from '@reeve/sdk';
 import { type AttemptLogs, type AttemptPlace, placeOf } from './attempt-logs.ts';
-import { keptLog } from './kept-log.ts';
+import { keptLog } from './stored-log.ts';
 
 /** Poll interval by attempt state. */
 const POLL_MS = { running: 500, waiting: 1_000, over: 0 };

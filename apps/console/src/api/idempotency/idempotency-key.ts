@@ -1,0 +1,125 @@
+import { createHash, createHmac } from 'node:crypto';
+import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
+import { getSession } from '@reeve/sdk/following';
+import { buildSpec, isSame } from '@reeve/sdk/requests';
+import { TaskStore } from '@reeve/task-store';
+import { isTaskId, newTaskId } from '@reeve/tasks';
+import { ApiError } from '../api-error.ts';
+import { excerpt } from '../excerpt.ts';
+import type { Asked } from '../route.ts';
+import { IDEMPOTENCY_MS } from './idempotency-store.ts';
+
+type Context = Asked<unknown, unknown>;
+
+const KEY = /^[ -~]{1,255}$/;
+
+/** OpenAPI description of the header. */
+export const KEY_HEADER = {
+  'Idempotency-Key':
+    'Makes the request safe to retry: for 24 hours, repeating it with the same key has no further effect. 1 to 255 ASCII characters, scoped to the caller.',
+};
+
+/** Returns the request's key without the quotes of a structured header. @throws ApiError `invalid_argument` */
+export function readKey({ idempotencyKey }: Pick<Context, 'idempotencyKey'>): string | undefined {
+  const key = idempotencyKey?.trim().replace(/^"(.*)"$/, '$1');
+  if (key === undefined || KEY.test(key)) return key;
+  const advice = 'Use a random UUID, such as 8e03978e-40d5-43e8-bc93-6894a57f9324.';
+  const message = `Invalid Idempotency-Key "${excerpt(key)}": expected 1 to 255 ASCII characters.`;
+  throw new ApiError({ code: 'invalid_argument', advice }, message);
+}
+
+/**
+ * Applies the key to a single task. A UUIDv7 becomes the task id, and any other key a deduplication key.
+ *
+ * @throws ApiError `invalid_argument`
+ */
+export function withKey(context: Context, request: TaskRequest): TaskRequest {
+  const key = readKey(context);
+  if (key === undefined) return request;
+  const id = key.toLowerCase();
+  if (isTaskId(id)) return { id, ...request };
+  if (request.unique !== undefined) {
+    const advice = 'Use a UUIDv7 as the Idempotency-Key. It becomes the task id.';
+    throw new ApiError(
+      { code: 'invalid_argument', advice },
+      'A task with "unique" requires a UUIDv7 as its Idempotency-Key.',
+    );
+  }
+  return withDeduplicationKey(request, `Idempotency-Key of ${context.caller.name}: ${key}`);
+}
+
+/** Returns the function that applies the key to each line of a batch. @throws ApiError `invalid_argument` */
+export function keyLines(context: Context): (request: TaskRequest, line: number) => Promise<TaskRequest> {
+  const key = readKey(context);
+  let firstUse: Promise<number> | undefined;
+  return async (request, line) => {
+    if (key === undefined || request.id !== undefined) return request;
+    const lineKey = `Idempotency-Key line ${line} of ${context.caller.name}: ${key}`;
+    if (request.unique === undefined) return withDeduplicationKey(request, lineKey);
+    // A task has only one deduplication key, so this line gets a reproducible id instead.
+    firstUse ??= readFirstUse({ ...context, body: undefined });
+    return { ...request, id: deriveTaskId(await firstUse, lineKey) };
+  };
+}
+
+/** @throws ReeveError `task_exists` if the task that holds the key differs from the request */
+export async function requireSame({ state, signal }: Context, request: TaskRequest, taskId: TaskId): Promise<void> {
+  const { link, layout } = getSession(state.reeve);
+  const [stored] = await link.run((client, options) => new TaskStore(client, layout).readSpecs([taskId], options), {
+    signal,
+  });
+  if (stored?.kind !== 'found' || isSame(stored.value, buildSpec(request, 0))) return;
+  const advice = 'Use a new Idempotency-Key for each distinct request.';
+  const message = `This Idempotency-Key was already used for a different task: ${taskId}.`;
+  throw new ReeveError({ code: 'task_exists', taskId, advice }, message);
+}
+
+/**
+ * Runs an operation once per key, and replays its response afterwards. The operation receives a task id that is the
+ * same on every try, which covers concurrent duplicates and a crash before the response is stored.
+ */
+export async function runOnce(
+  context: Context,
+  operation: (taskId?: TaskId) => Promise<Readonly<Record<string, unknown>>>,
+): Promise<object> {
+  const key = scopedKey(context);
+  if (key === undefined) return operation();
+  const { idempotency } = context.state;
+  const claimed = await idempotency.claim(key, JSON.stringify(context.body), Date.now());
+  if (claimed.response !== undefined) return claimed.response;
+  const response = await operation(deriveTaskId(claimed.at, key));
+  await idempotency.complete(key, { ...claimed, response });
+  return response;
+}
+
+/** Returns when the request's key was first used, or the current time if it has none. */
+export async function readFirstUse(context: Context): Promise<number> {
+  const key = scopedKey(context);
+  if (key === undefined) return Date.now();
+  return (await context.state.idempotency.claim(key, JSON.stringify(context.body ?? null), Date.now())).at;
+}
+
+/**
+ * Derives the secret of a new API key, so that a retry can return it although only its hash is stored. The creation time
+ * is an input, so a revoked key never comes back. Returns `undefined` for a request without a key.
+ */
+export function deriveApiKey(context: Context, createdAt: number): string | undefined {
+  const key = scopedKey(context);
+  if (key === undefined) return undefined;
+  const input = JSON.stringify(['api key', key, context.body, createdAt]);
+  return `reeve_${createHmac('sha256', context.state.secret).update(input).digest('base64url')}`;
+}
+
+/** Identifies a key together with its caller and its target. */
+export function scopedKey(context: Context): string | undefined {
+  const key = readKey(context);
+  return key && JSON.stringify([context.caller.name, context.operationId, context.params, key]);
+}
+
+function withDeduplicationKey(request: TaskRequest, key: string): TaskRequest {
+  return { ...request, unique: { key, scope: 'all', forMs: IDEMPOTENCY_MS } };
+}
+
+function deriveTaskId(time: number, key: string): TaskId {
+  return newTaskId(time, createHash('sha256').update(key).digest());
+}

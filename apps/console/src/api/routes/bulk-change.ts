@@ -1,0 +1,83 @@
+import { changeTasks } from '@reeve/sdk/changing';
+import { ChangeCount, chosenBy, stillFitting } from '@reeve/task-index';
+import { isQueueName, QUEUE_NAME_RULE, type TaskId } from '@reeve/tasks';
+import * as z from 'zod';
+import { authorOf, type Caller, requireOpenQueue, requireQueue, within } from '../../auth/caller.ts';
+import { searchOf } from '../../console-state.ts';
+import { ApiError } from '../api-error.ts';
+import { KEY_HEADER, readFirstUse } from '../idempotency/idempotency-key.ts';
+import { type ApiRoute, route } from '../route.ts';
+import * as answers from '../schemas/responses.ts';
+import { filter } from '../schemas/task-filter.ts';
+
+const RATE_MAX = 10_000;
+
+const order = z
+  .strictObject({
+    do: z.enum(['retry', 'cancel', 'move', 'delete']).describe('Action to apply.'),
+    to: z
+      .string()
+      .refine(isQueueName, `must be ${QUEUE_NAME_RULE}`)
+      .optional()
+      .meta({ description: 'Target queue. Required for "move".' }),
+    filter,
+    upTo: z
+      .int()
+      .min(0)
+      .optional()
+      .meta({ description: 'The "upTo" of a dry run. Tasks submitted or finished after this time are not changed.' }),
+    once: z.literal('too').optional().meta({ description: 'Also retry at-most-once tasks.' }),
+    perSecond: z.int().min(1).max(RATE_MAX).optional().describe('Maximum number of tasks to change per second.'),
+    limit: z.int().min(1).optional().meta({ description: 'Change only this many tasks, newest first.' }),
+    reason: z.string().max(500).optional().describe('Cancellation reason.'),
+    dryRun: z.boolean().optional().meta({ description: 'Count the matching tasks without changing them.' }),
+  })
+  .meta({ id: 'ChangeRequest' });
+
+export const CHANGE_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'POST',
+    path: '/tasks/change',
+    may: 'operate',
+    enforcesQueues: true,
+    operationId: 'changeTasks',
+    summary: 'Retry, cancel, move or delete tasks in bulk',
+    description:
+      'With `dryRun`, returns a preview as JSON. Otherwise streams progress as JSON lines; closing the connection stops the change.',
+    body: order,
+    headers: KEY_HEADER,
+    answer: answers.changePreview,
+    lineAnswer: answers.changeLine,
+    about: ({ body: { dryRun, upTo: _, ...rest } }) => (dryRun === true ? undefined : rest),
+    run: async (context) => {
+      const { state, caller, body, signal } = context;
+      if (body.do === 'move') checkTarget(caller, body.to);
+      const { dryRun, limit, filter: asked, ...order } = body;
+      const filter = within(caller, asked);
+      // A repeated request keeps its first cut-off, so a task that has failed again since then is not retried twice.
+      const upTo = body.upTo ?? (dryRun === true ? Date.now() : await readFirstUse(context));
+      const choice = { ...order, filter, upTo };
+      const { index } = state;
+      if (dryRun === true) {
+        const { counts } = new ChangeCount(choice).add(index.rows);
+        return { ...counts, upTo: choice.upTo, ...searchOf(state, filter) };
+      }
+      const chosen = chosenBy(choice);
+      const tasks = {
+        taskIds: index.ids(chosen, limit),
+        stillFitting: async (taskIds: readonly TaskId[]) => stillFitting(index.rows, chosen, taskIds),
+      };
+      return changeTasks(state.reeve, { ...order, ...tasks, by: authorOf(caller) }, { signal });
+    },
+  }),
+];
+
+/** @throws ApiError `invalid_argument`, `not_allowed` */
+function checkTarget(caller: Caller, to: string | undefined): void {
+  if (to === undefined) {
+    const advice = 'Add "to": "QUEUE".';
+    throw new ApiError({ code: 'invalid_argument', advice }, 'A move requires a target queue.');
+  }
+  requireOpenQueue(to);
+  requireQueue(caller, to);
+}

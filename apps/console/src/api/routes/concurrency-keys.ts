@@ -1,0 +1,75 @@
+import { getSession, limitKeys, readKeyLimits } from '@reeve/sdk/following';
+import { findKeyLimit, isLimitKey, toLimitSetting } from '@reeve/tasks';
+import * as z from 'zod';
+import { authorOf } from '../../auth/caller.ts';
+import { KEYS_SHOWN_MAX } from '../../cache/limited-keys.ts';
+import { ApiError } from '../api-error.ts';
+import { excerpt } from '../excerpt.ts';
+import { type ApiRoute, route } from '../route.ts';
+import { limitSetting } from '../schemas/limit-field.ts';
+import * as answers from '../schemas/responses.ts';
+
+const DEFAULT_LIMIT = 100;
+
+export const KEY_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'GET',
+    path: '/keys',
+    may: 'read',
+    operationId: 'listConcurrencyKeys',
+    summary: 'List concurrency keys and their limits, fullest first',
+    query: z.strictObject({
+      limit: z.coerce
+        .number()
+        .int()
+        .min(1)
+        .max(KEYS_SHOWN_MAX)
+        .default(DEFAULT_LIMIT)
+        .describe('Maximum number of keys to return.'),
+    }),
+    answer: answers.limitedKeys,
+    run: async ({ state, query: { limit } }) => {
+      const { value } = await state.looks.limitedKeys.get();
+      return { ...value, keys: value.keys.slice(0, limit) };
+    },
+  }),
+  route({
+    method: 'PATCH',
+    path: '/keys/{name}',
+    may: 'operate',
+    operationId: 'updateConcurrencyKey',
+    summary: 'Set the limit of a concurrency key or of a key family',
+    body: z.strictObject({
+      limit: limitSetting.meta({
+        description:
+          'Maximum number of concurrent tasks per key. false removes the limit; a key then inherits the limit of its family.',
+      }),
+    }),
+    answer: answers.keyLimit,
+    about: ({ params: { name }, body }) => ({ key: name, ...body }),
+    run: async ({ state, caller, params: { name = '' }, body: { limit }, signal }) => {
+      const setting = requireSetting(name);
+      const { link, layout } = getSession(state.reeve);
+      const limits = await link.run(
+        async (client, request) => {
+          const change = { setting, limit: limit === false ? ('none' as const) : limit, by: authorOf(caller) };
+          await limitKeys(client, layout, { ...change, ...request });
+          return readKeyLimits(client, layout, request);
+        },
+        { signal },
+      );
+      state.looks.limitedKeys.expire();
+      const effective = findKeyLimit(name.includes(':') ? name : `${name}:`, limits);
+      return { key: name, ...(effective !== undefined && { limit: effective }) };
+    },
+  }),
+];
+
+/** @throws ApiError `invalid_argument` if the name cannot be expressed as a config key */
+function requireSetting(name: string): string {
+  const setting = toLimitSetting(name);
+  if (setting !== undefined && isLimitKey(name.includes(':') ? name : `${name}:any`)) return setting;
+  const advice =
+    'Use a family such as customer, or a key such as customer:42, made of letters, digits, ".", "_" and "-".';
+  throw new ApiError({ code: 'invalid_argument', advice }, `Invalid concurrency key "${excerpt(name)}".`);
+}

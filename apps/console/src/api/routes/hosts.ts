@@ -1,0 +1,91 @@
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { FleetStore, type HostDrain, isHostName } from '@reeve/fleets';
+import { ReeveError } from '@reeve/sdk';
+import { getSession, MembershipReader } from '@reeve/sdk/following';
+import type { Layout } from '@reeve/tasks';
+import * as z from 'zod';
+import { authorOf } from '../../auth/caller.ts';
+import { ApiError } from '../api-error.ts';
+import { excerpt } from '../excerpt.ts';
+import { type ApiRoute, route } from '../route.ts';
+import * as answers from '../schemas/responses.ts';
+
+const REASON_MAX = 500;
+const YEAR_MS = 366 * 24 * 3_600_000;
+/** Maximum attempts to write a drain when concurrent changes conflict. */
+const ATTEMPTS_MAX = 3;
+const DRAIN_RULE = 'must be {"reason": "new disk", "forMs": 3600000}, {} or false';
+
+const settings = z.strictObject({
+  drain: z
+    .union(
+      [
+        z.literal(false),
+        z.strictObject({
+          reason: z.string().max(REASON_MAX).optional().describe('Reason shown to other operators.'),
+          forMs: z.int().min(1).max(YEAR_MS).optional().describe('Resume automatically after this many milliseconds.'),
+        }),
+      ],
+      DRAIN_RULE,
+    )
+    .meta({ description: 'An object drains the host; false resumes it.' }),
+});
+
+export const HOST_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'PATCH',
+    path: '/hosts/{name}',
+    may: 'operate',
+    operationId: 'updateHost',
+    summary: 'Drain or resume a host',
+    description: 'Workers on a drained host finish their tasks and receive no new ones.',
+    body: settings,
+    answer: answers.hostSettings,
+    about: ({ params: { name }, body }) => ({ host: name, ...body }),
+    run: async ({ state, caller, params: { name: host = '' }, body: { drain: asked }, signal }) => {
+      const drain = asked === false ? undefined : buildDrain(asked, authorOf(caller));
+      const { link, layout } = getSession(state.reeve);
+      await link.run((client, request) => drainHost({ client, layout, request }, host, drain), { signal });
+      state.looks.surroundings.expire();
+      state.looks.fleets.expire();
+      state.overview.expire();
+      return { host, ...(drain && { drain }) };
+    },
+  }),
+];
+
+function buildDrain(
+  { reason, forMs }: { reason?: string | undefined; forMs?: number | undefined },
+  by: string,
+): HostDrain {
+  const since = Date.now();
+  return { since, ...(forMs !== undefined && { until: since + forMs }), by, ...(reason && { reason }) };
+}
+
+interface CoordinatorAccess {
+  readonly client: Coordination;
+  readonly layout: Layout;
+  readonly request: RequestOptions;
+}
+
+/** @throws ApiError `not_found`, or `not_initialised` if no master supports draining */
+async function drainHost(
+  { client, layout, request }: CoordinatorAccess,
+  host: string,
+  drain: HostDrain | undefined,
+): Promise<void> {
+  const store = new FleetStore(client, layout.root);
+  const [hosts, workers] = await Promise.all([store.hosts(), new MembershipReader(client, layout, request).workers()]);
+  const isKnown = hosts.some((known) => known.host === host) || workers.some(({ record }) => record?.host === host);
+  if (!isHostName(host) || (!isKnown && drain !== undefined)) {
+    const advice = 'GET /api/v1/workers lists the hosts.';
+    throw new ApiError({ code: 'not_found', advice }, `No worker runs on host "${excerpt(host)}".`);
+  }
+  for (let tries = 1; tries <= ATTEMPTS_MAX; tries += 1) {
+    const written = await store.drain([host], drain);
+    if (written === 'written') return;
+    if (written !== 'changed_meanwhile') break;
+  }
+  const advice = 'Upgrade the masters and try again. "reeve masters" lists them.';
+  throw new ReeveError({ code: 'not_initialised', advice }, 'No running master supports draining hosts.');
+}

@@ -1,0 +1,29 @@
+import { TURN_ROUTES } from '../../remote-workers/turn-routes.ts';
+import type { ApiRoute } from '../route.ts';
+import { CHANGE_ROUTES } from './bulk-change.ts';
+import { OTHER_ROUTES } from './cluster.ts';
+import { KEY_ROUTES } from './concurrency-keys.ts';
+import { HANDLER_ROUTES } from './handlers.ts';
+import { HOST_ROUTES } from './hosts.ts';
+import { LOG_ROUTES } from './logs.ts';
+import { QUEUE_ROUTES } from './queues.ts';
+import { SCHEDULE_ROUTES } from './schedules.ts';
+import { TASK_ROUTES } from './tasks.ts';
+import { TOKEN_ROUTES } from './tokens.ts';
+import { WORKFLOW_ROUTES } from './workflows.ts';
+
+/** All operations except sessions, server-sent events and the OpenAPI document. */
+export const ROUTES: readonly ApiRoute[] = [
+  ...OTHER_ROUTES,
+  ...SCHEDULE_ROUTES,
+  ...QUEUE_ROUTES,
+  ...KEY_ROUTES,
+  ...HANDLER_ROUTES,
+  ...HOST_ROUTES,
+  ...TASK_ROUTES,
+  ...WORKFLOW_ROUTES,
+  ...LOG_ROUTES,
+  ...CHANGE_ROUTES,
+  ...TOKEN_ROUTES,
+  ...TURN_ROUTES,
+];

@@ -1,0 +1,121 @@
+import type { Coordination } from '@reeve/client';
+import {
+  getSession,
+  limitQueue,
+  pauseTasks,
+  type QueueChange,
+  readQueueLateness,
+  readQueueLimits,
+  readQueuePauses,
+  resumeTasks,
+  setQueueLateness,
+} from '@reeve/sdk/following';
+import { isQueueName, type Layout, QUEUE_NAME_RULE } from '@reeve/tasks';
+import * as z from 'zod';
+import { authorOf, requireQueue } from '../../auth/caller.ts';
+import { ApiError } from '../api-error.ts';
+import { excerpt } from '../excerpt.ts';
+import { type ApiRoute, route } from '../route.ts';
+import { limitSetting } from '../schemas/limit-field.ts';
+import { pausedSetting } from '../schemas/paused-field.ts';
+import * as answers from '../schemas/responses.ts';
+
+/** Ten years, the limit for all durations. */
+const LATE_MS_MAX = 3650 * 24 * 3_600_000;
+const LATE_RULE = 'must be a positive number of milliseconds, or false';
+
+const settings = z
+  .strictObject({
+    paused: pausedSetting.optional(),
+    limit: limitSetting
+      .optional()
+      .meta({ description: 'Maximum number of concurrent tasks. false removes the limit.' }),
+    lateMs: z
+      .union([z.int().min(1).max(LATE_MS_MAX), z.literal(false)], LATE_RULE)
+      .optional()
+      .meta({
+        description:
+          'Latency threshold: how long the oldest ready task may wait before a problem is reported. false restores the default of 5 minutes.',
+      }),
+  })
+  .refine(
+    (settings) => Object.values(settings).some((value) => value !== undefined),
+    'must set at least one of "paused", "limit" and "lateMs"',
+  );
+
+export const QUEUE_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'GET',
+    path: '/queues',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'listQueues',
+    summary: 'List queues that have unfinished tasks or settings',
+    answer: answers.queues,
+    run: async ({ state, caller }) => {
+      const { queues } = (await state.overview.get()).value;
+      return { queues: queues.filter(({ queue }) => caller.queues?.includes(queue) ?? true) };
+    },
+  }),
+  route({
+    method: 'PATCH',
+    path: '/queues/{name}',
+    may: 'operate',
+    enforcesQueues: true,
+    operationId: 'updateQueue',
+    summary: 'Pause or resume a queue, or set its concurrency limit or latency threshold',
+    description: 'While a queue is paused, its running tasks continue and new tasks can be submitted.',
+    body: settings,
+    answer: answers.queueSettings,
+    about: ({ params: { name }, body }) => ({ queue: name, ...body }),
+    run: async ({ state, caller, params: { name: queue = '' }, body, signal }) => {
+      if (!isQueueName(queue))
+        throw new ApiError(
+          { code: 'invalid_argument' },
+          `Invalid queue name "${excerpt(queue)}": must be ${QUEUE_NAME_RULE}.`,
+        );
+      requireQueue(caller, queue);
+      const { link, layout } = getSession(state.reeve);
+      const by = authorOf(caller);
+      const updated = await link.run(
+        (client, request) => changeQueue({ client, layout }, { queue, by, ...request }, body),
+        { signal },
+      );
+      state.looks.surroundings.expire();
+      state.overview.expire();
+      return updated;
+    },
+  }),
+];
+
+interface CoordinatorAccess {
+  readonly client: Coordination;
+  readonly layout: Layout;
+}
+
+/** Applies the changes and returns the resulting settings. */
+async function changeQueue(
+  { client, layout }: CoordinatorAccess,
+  change: QueueChange,
+  { paused, limit, lateMs }: z.infer<typeof settings>,
+) {
+  if (lateMs !== undefined)
+    await setQueueLateness(client, layout, { ...change, lateMs: lateMs === false ? 'none' : lateMs });
+  if (limit !== undefined) await limitQueue(client, layout, { ...change, limit: limit === false ? 'none' : limit });
+  const { queue, by, ...request } = change;
+  const target = { of: { queue }, by, ...request };
+  if (paused === false) await resumeTasks(client, layout, target);
+  else if (paused !== undefined) await pauseTasks(client, layout, { ...target, reason: paused.reason });
+  const [limits, lateness, pauses] = await Promise.all([
+    readQueueLimits(client, layout, request),
+    readQueueLateness(client, layout, request),
+    readQueuePauses(client, layout, request),
+  ]);
+  const [newLimit, late, pause] = [limits.get(queue), lateness.get(queue), pauses.get(queue)];
+  return {
+    queue,
+    ...(newLimit !== undefined && { limit: newLimit }),
+    ...(late !== undefined && { lateMs: late }),
+    ...(pause && { paused: pause }),
+  };
+}

@@ -1,0 +1,205 @@
+import type { ScheduleRequest, TaskRequest } from '@reeve/sdk';
+import * as z from 'zod';
+import { requireRight } from '../../auth/caller.ts';
+import { scheduleFor } from '../../auth/redaction.ts';
+import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
+import { type ApiRoute, route } from '../route.ts';
+import * as answers from '../schemas/responses.ts';
+import { taskRequest } from '../schemas/task-request.ts';
+import { workOf } from '../tasks/audit-details.ts';
+import { checkSubmit } from '../tasks/authorize-submit.ts';
+
+const scheduleName = (params: Readonly<Record<string, string>>) => params.name ?? '';
+
+/** Covers more than a year of daily runs. */
+const TICKS_MAX = 1_000;
+
+const ms = z.int().min(0);
+const texts = z.union([z.string(), z.array(z.string())]);
+const moment = z.union([z.string(), ms]);
+
+/** Mirrors the SDK's `ScheduleRequest`. The SDK validates the values. */
+const fields = {
+  cron: texts.exactOptional().meta({ description: 'One or more cron expressions.', examples: ['30 2 * * *'] }),
+  everyMs: ms.exactOptional().describe('Interval between runs, as an alternative to "cron".'),
+  phaseMs: ms.exactOptional().describe('Offset of the runs within the "everyMs" interval.'),
+  timeZone: z.string().exactOptional().describe('IANA time zone for "cron", such as Europe/Berlin. Default: UTC.'),
+  spreadMs: ms.exactOptional().describe('Window within which runs are delayed to spread the load.'),
+  from: moment.exactOptional().describe('No runs before this time.'),
+  until: moment.exactOptional().describe('No runs after this time.'),
+  except: texts.exactOptional().describe('Days or times on which runs are skipped.'),
+  times: z.int().exactOptional().describe('Maximum number of runs.'),
+  overlap: z
+    .enum(['skip', 'wait', 'replace', 'allow'])
+    .exactOptional()
+    .describe('What to do when the previous run has not finished.'),
+  missed: z.enum(['latest', 'all']).exactOptional().describe('Which missed runs to submit after an outage.'),
+  lateMs: ms.exactOptional().describe('Skip a run that is later than this.'),
+  pauseAfterFailures: z.int().exactOptional().describe('Pause the schedule after this many consecutive failures.'),
+  task: taskRequest,
+} satisfies Readonly<Record<keyof ScheduleRequest, z.ZodType>>;
+
+const isSchedulable = ({ task: { id, delayMs, retryOf, trace } }: { readonly task: z.infer<typeof taskRequest> }) =>
+  (id ?? delayMs ?? retryOf ?? trace) === undefined;
+const schedule = z
+  .strictObject(fields)
+  .refine(isSchedulable, {
+    path: ['task'],
+    error: 'a scheduled task cannot set "id", "delayMs", "retryOf" or "trace"',
+  })
+  .meta({ id: 'ScheduleRequest' });
+
+const backfillRequest = z
+  .strictObject({
+    from: moment.meta({
+      description: 'Start of the range. A time without an offset is in the time zone of the schedule.',
+      examples: ['2026-01-01'],
+    }),
+    until: moment.meta({ description: 'End of the range, exclusive.', examples: ['2026-01-08'] }),
+    parallel: z.int().exactOptional().meta({
+      description:
+        'Maximum number of concurrent backfill tasks, up to 100. Default: 1, or unlimited with overlap "allow".',
+    }),
+    dryRun: z.boolean().exactOptional().meta({ description: 'Count the runs without submitting them.' }),
+  })
+  .meta({ id: 'BackfillRequest' });
+
+export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'GET',
+    path: '/schedules',
+    may: 'read',
+    operationId: 'listSchedules',
+    summary: 'List schedules with their next and recent runs',
+    answer: answers.schedules,
+    run: async ({ state, caller }) => {
+      const { value } = await state.looks.schedules.get();
+      return { schedules: value.map((report) => scheduleFor(caller, report)) };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/schedules/{name}',
+    may: 'read',
+    operationId: 'getSchedule',
+    summary: 'Get a schedule',
+    answer: answers.schedule,
+    run: async ({ state, caller, params, signal }) =>
+      scheduleFor(caller, await state.reeve.schedules.get(scheduleName(params), { signal })),
+  }),
+  route({
+    method: 'GET',
+    path: '/schedules/{name}/next',
+    may: 'read',
+    operationId: 'getNextRuns',
+    summary: 'List the next run times of a schedule',
+    description: 'The list is empty while the schedule is paused.',
+    query: z.strictObject({
+      count: z.coerce.number().int().min(1).max(TICKS_MAX).default(10).describe('Number of run times to return.'),
+    }),
+    answer: answers.nextTicks,
+    run: async ({ state, params, query: { count }, signal }) => {
+      const name = scheduleName(params);
+      return { name, next: await state.reeve.schedules.next(name, { count, signal }) };
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/schedules/{name}/run',
+    may: 'operate',
+    operationId: 'runSchedule',
+    summary: 'Run a schedule now',
+    body: z.strictObject({}),
+    answer: answers.submitted,
+    headers: KEY_HEADER,
+    run: (asked) => {
+      const { state, params, signal } = asked;
+      return runOnce(asked, (id) => state.reeve.schedules.run(scheduleName(params), { signal, ...(id && { id }) }));
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/schedules/{name}/backfill',
+    may: 'operate',
+    operationId: 'backfillSchedule',
+    summary: 'Submit the past runs of a schedule',
+    description: 'Idempotent: repeating a backfill submits no duplicates.',
+    body: backfillRequest,
+    answer: answers.backfill,
+    about: ({ params: { name }, body: { dryRun, ...rest } }) =>
+      dryRun === true ? undefined : { schedule: name, ...rest },
+    run: async ({ state, params, body: { dryRun, ...rest }, signal }) => {
+      const mode = dryRun === true ? 'dry' : 'submit';
+      const ticks = await state.reeve.schedules.backfill(scheduleName(params), { ...rest, mode, signal });
+      const [first, last] = [ticks[0], ticks.at(-1)];
+      return {
+        name: scheduleName(params),
+        tasks: ticks.length,
+        ...(first && last && { firstAt: first.at, lastAt: last.at }),
+      };
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/schedules/{name}/pause',
+    may: 'operate',
+    operationId: 'pauseSchedule',
+    summary: 'Pause a schedule',
+    body: z.strictObject({ reason: z.string().optional().describe('Reason shown to other operators.') }),
+    answer: answers.schedule,
+    run: async ({ state, caller, params, body: { reason }, signal }) => {
+      const report = await state.reeve.schedules.pause(scheduleName(params), { signal, ...(reason && { reason }) });
+      state.looks.schedules.expire();
+      return scheduleFor(caller, report);
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/schedules/{name}/resume',
+    may: 'operate',
+    operationId: 'resumeSchedule',
+    summary: 'Resume a schedule',
+    body: z.strictObject({
+      missed: z.literal('submit').optional().describe('Submit the runs missed during the pause.'),
+    }),
+    answer: answers.schedule,
+    run: async ({ state, caller, params, body: { missed }, signal }) => {
+      const report = await state.reeve.schedules.resume(scheduleName(params), { signal, missed });
+      state.looks.schedules.expire();
+      return scheduleFor(caller, report);
+    },
+  }),
+  route({
+    method: 'PUT',
+    path: '/schedules/{name}',
+    may: 'operate',
+    operationId: 'putSchedule',
+    summary: 'Create or replace a schedule',
+    description: 'Also requires the rights needed to submit the task.',
+    body: schedule,
+    answer: answers.schedule,
+    about: ({ params: { name }, body: { task } }) => ({ schedule: name, ...workOf(task) }),
+    run: async (asked) => {
+      const { state, caller, params, body, signal } = asked;
+      requireRight(caller, 'submit');
+      await checkSubmit(asked, body.task as TaskRequest);
+      const report = await state.reeve.schedules.put(scheduleName(params), body as ScheduleRequest, { signal });
+      state.looks.schedules.expire();
+      return scheduleFor(caller, report);
+    },
+  }),
+  route({
+    method: 'DELETE',
+    path: '/schedules/{name}',
+    may: 'operate',
+    operationId: 'deleteSchedule',
+    summary: 'Delete a schedule',
+    description: 'Tasks that the schedule has submitted are kept.',
+    answer: answers.deleted,
+    run: async ({ state, params, signal }) => {
+      await state.reeve.schedules.delete(scheduleName(params), { signal });
+      state.looks.schedules.expire();
+      return { name: scheduleName(params), done: 'deleted' };
+    },
+  }),
+];

@@ -1,0 +1,258 @@
+import { ReeveError, type TaskId, type TaskRequest } from '@reeve/sdk';
+import { SubmittedTask } from '@reeve/sdk/following';
+import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks } from '@reeve/task-index';
+import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
+import * as z from 'zod';
+import { authorOf, within } from '../../auth/caller.ts';
+import { reportFor } from '../../auth/redaction.ts';
+import { readingOf, searchOf } from '../../console-state.ts';
+import { SHARED_HEADER } from '../freshness.ts';
+import { KEY_HEADER, keyLines, requireSame, runOnce } from '../idempotency/idempotency-key.ts';
+import { type ApiRoute, type Asked, FoundAnswer, route } from '../route.ts';
+import { authorField } from '../schemas/author-field.ts';
+import * as answers from '../schemas/responses.ts';
+import { filterFields } from '../schemas/task-filter.ts';
+import { taskRequest } from '../schemas/task-request.ts';
+import { spanIn } from '../schemas/time-input.ts';
+import { workOf } from '../tasks/audit-details.ts';
+import { checkSubmit } from '../tasks/authorize-submit.ts';
+import { describe, idIn, taskToChange } from '../tasks/requested-task.ts';
+import { submitLines } from '../tasks/submit-lines.ts';
+import { submit, submitByKey, submittedAnswer } from '../tasks/submit-task.ts';
+import { OMITTED, summaryOf } from '../tasks/task-summary.ts';
+
+const PAGE_DEFAULT = 50;
+const PAGE_MAX = 1_000;
+const WAIT_MS_MAX = 30_000;
+const GROUP_KEYS_MAX = 3;
+const IDS_MAX = 100;
+const DAY_MS = 24 * 3_600_000;
+
+const limit = z.coerce.number().int().min(1).max(PAGE_MAX).default(PAGE_DEFAULT).describe('Page size.');
+
+const ids = z
+  .union([z.string(), z.array(z.string()).max(IDS_MAX)])
+  .transform((given) => [given].flat().map(idIn))
+  .optional()
+  .meta({ description: 'Return only these task ids. Other filters are ignored.' });
+
+/** A pagination cursor or a time. */
+const cursor = z
+  .string()
+  .transform((text) => {
+    const time = spanIn(text, { now: Date.now(), clocks: 'utc' })?.from;
+    return time === undefined ? idIn(text) : newTaskId(time, new Uint8Array(TASK_ID_RANDOM_BYTES));
+  })
+  .optional()
+  .meta({ description: 'Return tasks before this cursor (the "next" of the previous page) or before this time.' });
+
+/** A comma-separated list of fields to group by. */
+const groupKeys = z.string().transform((text, context) => {
+  const keys = text.split(',') as GroupKey[];
+  if (keys.length <= GROUP_KEYS_MAX && keys.every((key) => GROUP_KEYS.includes(key))) return keys;
+  const message = `must be a comma-separated list of up to ${GROUP_KEYS_MAX} of: ${GROUP_KEYS.join(', ')}`;
+  context.issues.push({ code: 'custom', message, input: text });
+  return z.NEVER;
+});
+
+const READ_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'GET',
+    path: '/tasks',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'listTasks',
+    summary: 'List tasks, newest first',
+    query: z.strictObject({ ...filterFields, id: ids, limit, before: cursor }),
+    answer: answers.taskPage,
+    run: async ({ state, caller, query: { id, limit: size, before, ...filter } }) => {
+      if (id !== undefined) {
+        const found = id.map((taskId) => state.index.get(taskId)).filter((task) => task !== undefined);
+        const visible = found.filter(({ kind }) => caller.queues?.includes(kind?.queue ?? '') ?? true);
+        return { tasks: visible.map(summaryOf), omitted: OMITTED, ...readingOf(state) };
+      }
+      const { tasks, next } = state.index.page(within(caller, filter), { limit: size, before });
+      const found = { tasks: tasks.map(summaryOf), ...(next && { next }), omitted: OMITTED };
+      return { ...found, ...readingOf(state), ...searchOf(state, filter) };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/tasks/groups',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'countTasks',
+    summary: 'Count tasks, grouped by up to three fields',
+    query: z.strictObject({
+      ...filterFields,
+      by: groupKeys
+        .default(['state'])
+        .describe(`Comma-separated fields to group by: ${GROUP_KEYS.join(', ')}. Default: state.`),
+    }),
+    answer: answers.taskGroups,
+    run: async ({ state, caller, query: { by, ...filter } }) => ({
+      ...groupTasks(state.index.rows, within(caller, filter), by),
+      ...readingOf(state),
+      ...searchOf(state, filter),
+    }),
+  }),
+  route({
+    method: 'GET',
+    path: '/failures',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'listFailures',
+    summary: 'List failures by cause, most frequent first',
+    description: 'Covers the last 24 hours unless `finishedSince` is given.',
+    query: z.strictObject(filterFields),
+    answer: answers.failures,
+    run: async ({ state, caller, query: { finishedSince, ...asked } }) => {
+      const filter = within(caller, asked);
+      const now = Date.now();
+      const since = finishedSince ?? now - DAY_MS;
+      const causes = failuresSince(state.index.rows, { since, now, filter }).map(({ cause, work, ...rest }) => ({
+        error: { code: cause.code, message: cause.message, cause: cause.id },
+        ...work,
+        ...rest,
+      }));
+      return { since, at: now, causes, ...readingOf(state), ...searchOf(state, filter) };
+    },
+  }),
+  route({
+    method: 'GET',
+    path: '/tasks/{id}',
+    may: 'read',
+    enforcesQueues: true,
+    operationId: 'getTask',
+    summary: 'Get a task, optionally waiting for it to finish',
+    query: z.strictObject({
+      waitMs: z.coerce
+        .number()
+        .int()
+        .min(0)
+        .max(WAIT_MS_MAX)
+        .default(0)
+        .describe('Long polling: wait up to this long for the task to finish.'),
+    }),
+    headers: SHARED_HEADER,
+    answer: answers.taskReport,
+    run: async (asked) => {
+      const { caller, query, whileWaiting } = asked;
+      // Read first, so that an unknown task fails without waiting.
+      const report = await describe(asked);
+      if (query.waitMs === 0 || report.status !== undefined) return reportFor(caller, report);
+      await whileWaiting(() => waitFor(asked, query.waitMs));
+      return reportFor(caller, await describe({ ...asked, freshness: 'now' }));
+    },
+  }),
+];
+
+const WRITE_ROUTES: readonly ApiRoute[] = [
+  route({
+    method: 'POST',
+    path: '/tasks',
+    may: 'submit',
+    enforcesQueues: true,
+    operationId: 'submitTask',
+    summary: 'Submit a task or a batch',
+    description:
+      'To submit a batch, send one task per line as `application/x-ndjson`. The response then has status 200 and one line per task.',
+    body: taskRequest,
+    answer: answers.submitted,
+    lineAnswer: answers.batchLine,
+    status: 201,
+    about: ({ body }) => workOf(body),
+    headers: KEY_HEADER,
+    run: (asked) => submitByKey(asked, asked.body as TaskRequest),
+    lines: (input, asked) => {
+      const { state, caller, signal } = asked;
+      const withKey = keyLines(asked);
+      const prepare = async (request: TaskRequest, line: number) => {
+        await checkSubmit(asked, request);
+        return withKey(request, line);
+      };
+      const checkDuplicate = (request: TaskRequest, taskId: TaskId) => requireSame(asked, request, taskId);
+      return submitLines({ reeve: state.reeve, signal, caller, prepare, checkDuplicate }, input);
+    },
+  }),
+  route({
+    method: 'PUT',
+    path: '/tasks/{id}',
+    may: 'submit',
+    enforcesQueues: true,
+    operationId: 'putTask',
+    summary: 'Submit a task with a client-generated id',
+    description: 'Idempotent: repeating the request returns status 200 and creates no second task.',
+    body: taskRequest,
+    answer: answers.submitted,
+    status: 201,
+    statusIfFound: 200,
+    about: ({ body }) => workOf(body),
+    run: async (asked) => {
+      const task = await submit(asked, { ...(asked.body as TaskRequest), id: idIn(asked.params.id) });
+      return SubmittedTask.hasMade(task) ? submittedAnswer(task) : new FoundAnswer(submittedAnswer(task));
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/tasks/{id}/cancel',
+    may: 'operate',
+    enforcesQueues: true,
+    operationId: 'cancelTask',
+    summary: 'Request cancellation of a task',
+    body: z.strictObject({ reason: z.string().optional().describe('Cancellation reason.'), by: authorField }),
+    answer: answers.changed,
+    run: async (asked) => {
+      const { caller, body, signal } = asked;
+      const task = await taskToChange(asked);
+      const { reason } = body;
+      await task.cancel({ by: authorOf(caller, body.by), signal, ...(reason !== undefined && { reason }) });
+      return { taskId: task.taskId, done: 'cancelled' };
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/tasks/{id}/start',
+    may: 'operate',
+    enforcesQueues: true,
+    operationId: 'startTask',
+    summary: 'Run a delayed task now',
+    description: 'Skips the remaining delay or retry backoff.',
+    body: z.strictObject({}),
+    answer: answers.changed,
+    run: async (asked) => {
+      const task = await taskToChange(asked);
+      await task.start({ signal: asked.signal });
+      return { taskId: task.taskId, done: 'started' };
+    },
+  }),
+  route({
+    method: 'POST',
+    path: '/tasks/{id}/retry',
+    may: 'operate',
+    enforcesQueues: true,
+    operationId: 'retryTask',
+    summary: 'Retry a finished task from its first attempt',
+    body: z.strictObject({ by: authorField }),
+    headers: KEY_HEADER,
+    answer: answers.changed,
+    run: async (asked) => {
+      const task = await taskToChange(asked);
+      return runOnce(asked, async () => {
+        await task.retry({ signal: asked.signal, by: authorOf(asked.caller, asked.body.by) });
+        return { taskId: task.taskId, done: 'retried' };
+      });
+    },
+  }),
+];
+
+export const TASK_ROUTES = [...READ_ROUTES, ...WRITE_ROUTES];
+
+/** Resolves when the task finishes or the timeout expires. */
+async function waitFor(asked: Asked<unknown, unknown>, timeoutMs: number): Promise<void> {
+  try {
+    await asked.state.reeve.task(idIn(asked.params.id)).finished({ timeoutMs, signal: asked.signal });
+  } catch (error) {
+    if (!(error instanceof ReeveError) || error.code !== 'deadline_exceeded') throw error;
+  }
+}

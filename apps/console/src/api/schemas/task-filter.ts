@@ -1,0 +1,81 @@
+import type { IndexFilter } from '@reeve/task-index';
+import * as z from 'zod';
+import { idIn } from '../tasks/requested-task.ts';
+import { taskState } from './responses.ts';
+import { spanIn, TIME_FORMS } from './time-input.ts';
+
+const NAMES_MAX = 100;
+/** Maximum number of search terms. Each one is matched against every task. */
+const SEARCHED_MAX = 16;
+
+/** Accepts one value or a list, because a query parameter can be repeated. */
+function oneOrMany<T extends z.ZodType<string>>(value: T, rule?: string) {
+  return z.union([value, z.array(value).max(NAMES_MAX)], rule).transform((given) => [given].flat() as z.infer<T>[]);
+}
+
+const name = oneOrMany(z.string().min(1).max(256));
+const names = name.optional();
+const ids = name.transform((all) => all.map(idIn)).optional();
+const TAG = 'tag.';
+
+/** A timestamp in milliseconds since the epoch, or as text. Text without a zone is UTC. */
+const time = z
+  .union([z.int().min(0), z.string()])
+  .transform((given, context) => {
+    const ms = typeof given === 'number' ? given : spanIn(given, { now: Date.now(), clocks: 'utc' })?.from;
+    if (ms !== undefined) return ms;
+    const message = `must be a time such as ${TIME_FORMS}, or milliseconds since the epoch`;
+    context.issues.push({ code: 'custom', message, input: given });
+    return z.NEVER;
+  })
+  .optional();
+
+function isSearchable(texts: readonly string[]): boolean {
+  return texts.length > 0 && texts.length <= SEARCHED_MAX;
+}
+
+/** Task filter fields, shared by query strings and request bodies. */
+export const filterFields = {
+  state: oneOrMany(taskState, `must be one of ${taskState.options.join(', ')}`)
+    .optional()
+    .meta({ description: 'Task state.' }),
+  queue: names.describe('Queue name.'),
+  handler: names.describe('Handler name.'),
+  command: names.meta({ description: 'Program name of a command task.' }),
+  schedule: names.describe('Name of the schedule that submitted the task.'),
+  parent: ids.meta({ description: 'Id of the parent task.' }),
+  retryOf: ids.meta({ description: 'Id of the task that this one is an edited rerun of.' }),
+  cause: names.meta({ description: 'Failure cause, as in "error.cause" of a task summary.' }),
+  key: names.meta({ description: 'Concurrency key. Matches only unfinished tasks.' }),
+  worker: names.describe('Id of the worker that ran the latest attempt.'),
+  host: names.describe('Host that ran the latest attempt.'),
+  release: names.meta({ description: 'The "release" label of the worker that ran the latest attempt.' }),
+  tag: z
+    .record(z.string(), name, 'must include the tag name, as in tag.customer=42')
+    .refine(
+      (tag) => isSearchable(Object.values(tag).flat()),
+      `must have 1 to ${SEARCHED_MAX} tags, as in tag.customer=42`,
+    )
+    .optional()
+    .meta({ description: 'Tag value, for example tag.customer=42.' }),
+  text: name.refine(isSearchable, `must have 1 to ${SEARCHED_MAX} search terms`).optional().meta({
+    description: 'Text in the first 1,024 characters of the payload or command. Requires the "payloads" right.',
+  }),
+  since: time.meta({
+    description: 'Submitted at or after this time: milliseconds since the epoch, ISO 8601, or an age such as 2h.',
+  }),
+  until: time.meta({ description: 'Submitted before this time.' }),
+  finishedSince: time.meta({ description: 'Finished at or after this time.' }),
+};
+
+/** Collects flat `tag.customer=42` fields into a `tag` object. */
+export function withTags(given: unknown): unknown {
+  if (typeof given !== 'object' || given === null) return given;
+  const isTag = ([key]: readonly [string, unknown]) => key.startsWith(TAG) && key !== TAG;
+  const all = Object.entries(given);
+  const tags = all.filter(isTag).map(([key, value]) => [key.slice(TAG.length), value] as const);
+  if (tags.length === 0 || 'tag' in given) return given;
+  return { ...Object.fromEntries(all.filter((one) => !isTag(one))), tag: Object.fromEntries(tags) };
+}
+
+export const filter = z.preprocess(withTags, z.strictObject(filterFields)) satisfies z.ZodType<IndexFilter>;

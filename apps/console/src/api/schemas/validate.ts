@@ -1,0 +1,40 @@
+import { nearest } from '@reeve/base';
+import type * as z from 'zod';
+import { ApiError } from '../api-error.ts';
+import { excerpt } from '../excerpt.ts';
+
+type Issue = z.core.$ZodIssue;
+
+const REASON_MAX = 400;
+
+/** Validates input against a schema. @throws ApiError `invalid_argument`, naming the field and suggesting a spelling */
+export function checked<T>(schema: z.ZodType<T>, value: unknown, names: readonly string[]): T {
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  const issue = pickIssue(parsed.error.issues);
+  const field = excerpt(issue?.path.join('.') ?? '');
+  if (issue?.code !== 'unrecognized_keys') {
+    const reason = excerpt(issue?.message ?? 'invalid value', REASON_MAX);
+    throw new ApiError({ code: 'invalid_argument' }, `Invalid ${field === '' ? 'request' : `"${field}"`}: ${reason}`);
+  }
+  const [key = ''] = issue.keys;
+  const message = `Unknown field "${excerpt(key)}"${field === '' ? '' : ` in "${field}"`}.`;
+  // `names` lists only the top-level fields.
+  if (issue.path.length > 0) throw new ApiError({ code: 'invalid_argument' }, message);
+  const suggestion = nearest(key, names);
+  const advice = suggestion === undefined ? `Valid fields: ${names.join(', ')}.` : `Did you mean "${suggestion}"?`;
+  throw new ApiError({ code: 'invalid_argument', advice }, message);
+}
+
+/**
+ * Picks the issue to report. For a union, reports the issue of the closest alternative, if there is a single closest
+ * one.
+ */
+function pickIssue(issues: readonly Issue[]): Issue | undefined {
+  const issue = issues.find(({ code }) => code === 'unrecognized_keys') ?? issues[0];
+  if (issue?.code !== 'invalid_union') return issue;
+  const isWithin = ({ code, path }: Issue) => code === 'unrecognized_keys' || path.length > 0;
+  const [closest = [], next] = issue.errors.filter((form) => form.some(isWithin)).sort((a, b) => a.length - b.length);
+  const found = closest.length === next?.length ? undefined : pickIssue(closest);
+  return found === undefined ? issue : { ...found, path: [...issue.path, ...found.path] };
+}

@@ -1,0 +1,64 @@
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { ReeveError, type TaskRequest } from '@reeve/sdk';
+import { getSession } from '@reeve/sdk/following';
+import { buildSpec, listStepRequests, type StepRequest } from '@reeve/sdk/requests';
+import { readKeys, TaskStore } from '@reeve/task-store';
+import { parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
+import { type Caller, requireAllQueues, requireOpenQueue, requireQueue, requireRight } from '../../auth/caller.ts';
+import type { Asked } from '../route.ts';
+
+type SubmitContext = Pick<Asked<unknown, unknown>, 'state' | 'caller' | 'signal'>;
+
+/** Maximum depth to which nested workflows are inspected. */
+const DEPTH_MAX = 8;
+
+/** @throws ApiError `not_allowed` if the caller may not submit this task */
+export async function checkSubmit(asked: SubmitContext, request: TaskRequest, depth = 0): Promise<void> {
+  const { caller } = asked;
+  if ('argv' in request || 'shell' in request) requireRight(caller, 'commands');
+  const { queue = SPEC_DEFAULTS.queue } = request;
+  requireOpenQueue(queue);
+  requireQueue(caller, queue);
+  if (caller.queues !== undefined) await checkReplaced(asked, request);
+  const name = 'handler' in request ? parseWorkflowName(request.handler) : undefined;
+  if (name === undefined) return;
+  // Submitting a workflow requires the rights to submit each of its steps.
+  const steps = depth < DEPTH_MAX ? await listStepTasks(name, request) : undefined;
+  if (steps === undefined) requireUnrestricted(caller);
+  for (const { request: step, hasDynamicUniqueKey } of steps ?? []) {
+    // A key that is computed later could replace a task in any queue.
+    if (hasDynamicUniqueKey && buildSpec(step, 0).unique?.ifTaken === 'replace') requireAllQueues(caller);
+    await checkSubmit(asked, step, depth + 1);
+  }
+}
+
+/** Returns a workflow's tasks, or `undefined` if they are unknown. A nested workflow may be computed at run time. */
+async function listStepTasks(name: string, request: TaskRequest): Promise<readonly StepRequest[] | undefined> {
+  const payload = 'handler' in request ? request.payload : undefined;
+  const given = typeof payload === 'object' && payload !== null && 'workflow' in payload ? payload.workflow : undefined;
+  try {
+    return await listStepRequests(name, given);
+  } catch (error) {
+    if (error instanceof ReeveError && error.code === 'invalid_task') return undefined;
+    throw error;
+  }
+}
+
+/** An unknown task could be any command in any queue. */
+function requireUnrestricted(caller: Caller): void {
+  requireRight(caller, 'commands');
+  requireAllQueues(caller);
+}
+
+/** Deduplication keys span all queues, so a restricted caller must not replace a task in another queue. */
+async function checkReplaced({ state, caller, signal }: SubmitContext, request: TaskRequest): Promise<void> {
+  const { unique } = buildSpec(request, 0);
+  if (unique?.ifTaken !== 'replace') return;
+  const { link, layout } = getSession(state.reeve);
+  const read = async (client: Coordination, options: RequestOptions) => {
+    const holder = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
+    return holder?.task === 'waiting' ? new TaskStore(client, layout).readSpecs([holder.taskId], options) : [];
+  };
+  const [replaced] = await link.run(read, { signal });
+  if (replaced?.kind === 'found') requireQueue(caller, replaced.value.queue);
+}

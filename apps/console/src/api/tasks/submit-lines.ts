@@ -1,0 +1,147 @@
+import type { Readable } from 'node:stream';
+import { codeOf, eachLimited } from '@reeve/base';
+import { checkTask, newTaskId, type Reeve, type TaskHandle, type TaskId, type TaskRequest } from '@reeve/sdk';
+import { authorOf, type Caller } from '../../auth/caller.ts';
+import { ApiError, problemOf } from '../api-error.ts';
+import { decodeUtf8, parseJson } from '../request-text.ts';
+import type { ProblemDetails } from '../schemas/responses.ts';
+import { schemaOfTask } from '../schemas/task-request.ts';
+import { checked } from '../schemas/validate.ts';
+
+/** Maximum line size. A task has at most 256 KiB, and every character may be escaped. */
+const LINE_BYTES_MAX = 2 * 1024 * 1024;
+const IN_FLIGHT = 16;
+/** Errors that concern a single task rather than its whole batch. */
+const CONFLICT_CODES: ReadonlySet<string | undefined> = new Set(['task_exists', 'task_duplicate']);
+const NEWLINE = 0x0a;
+
+/** The response to one line. */
+export type LineAnswer =
+  | { readonly line: number; readonly taskId: string; readonly joined?: true }
+  | { readonly line: number; readonly problem: ProblemDetails };
+
+interface ParsedLine {
+  readonly line: number;
+  readonly request: TaskRequest;
+  /** Whether its deduplication key comes from the `Idempotency-Key`. */
+  readonly isKeyed: boolean;
+}
+
+interface BatchOptions {
+  readonly reeve: Pick<Reeve, 'submitAll'>;
+  readonly signal: AbortSignal;
+  readonly caller: Caller;
+  /** Authorizes a task and applies the `Idempotency-Key` to it. */
+  readonly prepare: (request: TaskRequest, line: number) => Promise<TaskRequest>;
+  /** Rejects if the task that already holds a line's `Idempotency-Key` differs from it. */
+  readonly checkDuplicate: (request: TaskRequest, taskId: TaskId) => Promise<void>;
+}
+
+/**
+ * Submits one task per JSON line. Lines that arrive together are submitted together and answered in order before more
+ * are read. An invalid or rejected line gets a problem and does not stop the others. After a fatal error, the last
+ * result names the first unprocessed line.
+ */
+export async function* submitLines(options: BatchOptions, input: Readable): AsyncGenerator<LineAnswer> {
+  let answered = 0;
+  try {
+    for await (const texts of linesOf(input)) {
+      yield* await submitChunk(options, texts, answered + 1);
+      answered += texts.length;
+    }
+  } catch (error) {
+    // Drain the input: some clients read the response only after sending the whole request.
+    input.resume();
+    yield { line: answered + 1, problem: problemOf(error) };
+  }
+}
+
+async function submitChunk(
+  options: BatchOptions,
+  texts: readonly Buffer[],
+  first: number,
+): Promise<readonly LineAnswer[]> {
+  const rejected: LineAnswer[] = [];
+  const [plain, named]: [ParsedLine[], ParsedLine[]] = [[], []];
+  for (const [at, bytes] of texts.entries()) {
+    const line = first + at;
+    try {
+      const text = decodeUtf8(bytes, 'The line');
+      if (text.trim() === '') continue;
+      const given = parseTask(text);
+      const request = await options.prepare(given, line);
+      const isKeyed = request.unique !== given.unique;
+      if (request.id === undefined && request.unique === undefined) plain.push({ line, request, isKeyed });
+      else named.push({ line, request: { ...request, id: request.id ?? newTaskId() }, isKeyed });
+    } catch (error) {
+      rejected.push({ line, problem: problemOf(error) });
+    }
+  }
+  const submitted = await Promise.all([submitTogether(options, plain), submitNamed(options, named)]);
+  return [...rejected, ...submitted.flat()].sort((a, b) => a.line - b.line);
+}
+
+async function submitTogether(
+  { reeve, caller, signal, checkDuplicate }: BatchOptions,
+  lines: readonly ParsedLine[],
+): Promise<readonly LineAnswer[]> {
+  const requests = lines.map(({ request }) => request);
+  const handles = await reeve.submitAll(requests, { signal, by: authorOf(caller) });
+  const answers: LineAnswer[] = [];
+  await eachLimited([...lines.entries()], IN_FLIGHT, async ([at, { line, request, isKeyed }]) => {
+    const { taskId, joined } = handles[at] as TaskHandle;
+    try {
+      if (joined && isKeyed) await checkDuplicate(request, taskId);
+      answers.push({ line, taskId, ...(joined && { joined }) });
+    } catch (error) {
+      if (!CONFLICT_CODES.has(codeOf(error))) throw error;
+      answers.push({ line, problem: problemOf(error) });
+    }
+  });
+  return answers;
+}
+
+/** Submits tasks whose id or deduplication key may conflict. Each has an id, so resubmitting one is safe. */
+async function submitNamed(options: BatchOptions, lines: readonly ParsedLine[]): Promise<readonly LineAnswer[]> {
+  try {
+    return await submitTogether(options, lines);
+  } catch (error) {
+    if (!CONFLICT_CODES.has(codeOf(error))) throw error;
+  }
+  const answers: LineAnswer[] = [];
+  await eachLimited(lines, IN_FLIGHT, async (one) => {
+    try {
+      answers.push(...(await submitTogether(options, [one])));
+    } catch (error) {
+      if (!CONFLICT_CODES.has(codeOf(error))) throw error;
+      answers.push({ line: one.line, problem: problemOf(error) });
+    }
+  });
+  return answers;
+}
+
+/** @throws ApiError or ReeveError for an invalid line */
+function parseTask(text: string): TaskRequest {
+  const value = parseJson(text, 'The line');
+  const schema = schemaOfTask(value);
+  const request = checked<unknown>(schema, value, Object.keys(schema.shape)) as TaskRequest;
+  checkTask(request);
+  return request;
+}
+
+/** Yields the complete lines of each chunk, undecoded, so that an encoding error affects only its own line. */
+async function* linesOf(input: Readable): AsyncGenerator<readonly Buffer[]> {
+  let rest = Buffer.alloc(0);
+  // Destroying the request would close the connection and lose the response in flight.
+  for await (const chunk of input.iterator({ destroyOnReturn: false })) {
+    rest = Buffer.concat([rest, chunk as Buffer]);
+    const lines: Buffer[] = [];
+    for (let end = rest.indexOf(NEWLINE); end >= 0; end = rest.indexOf(NEWLINE)) {
+      lines.push(rest.subarray(0, end));
+      rest = rest.subarray(end + 1);
+    }
+    if (lines.length > 0) yield lines;
+    if (rest.length > LINE_BYTES_MAX) throw new ApiError({ code: 'too_large' }, 'A line is longer than 2 MiB.');
+  }
+  yield [rest];
+}

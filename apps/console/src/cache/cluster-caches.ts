@@ -1,0 +1,113 @@
+import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/fleets';
+import type { ConnectOptions, MasterSummary, PrimarySummary, Reeve, ScheduleReport, WorkerSummary } from '@reeve/sdk';
+import {
+  getSession,
+  MembershipReader,
+  type PausesAndLimits,
+  readKeyLimits,
+  readPausesAndLimits,
+  readQueueLateness,
+} from '@reeve/sdk/following';
+import { keyLoadsOf, type TaskIndex } from '@reeve/task-index';
+import type { LimitedKeys } from '../api/schemas/responses.ts';
+import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
+import { askMember, placesOf } from '../ensemble/query-member.ts';
+import { KeptValue } from './cached-value.ts';
+import { limitedKeysOf } from './limited-keys.ts';
+
+/** Cluster membership, pauses and limits. */
+export interface Surroundings extends PausesAndLimits {
+  readonly workers: readonly WorkerSummary[];
+  readonly masters: readonly MasterSummary[];
+  readonly primary: PrimarySummary | undefined;
+  /** Configured latency thresholds by queue, in milliseconds. */
+  readonly lateness: ReadonlyMap<string, number>;
+}
+
+export interface Fleets {
+  readonly fleets: readonly StoredFleet[];
+  readonly hosts: readonly StoredHost[];
+}
+
+/** Ensemble health, with the time since which it has been unhealthy. */
+export interface Ensemble extends EnsembleView {
+  readonly since?: number;
+}
+
+/** Maximum age of each cache. It bounds the coordinator reads, whatever the number of viewers. */
+const AGE_MS_MAX = { surroundings: 2_000, schedules: 5_000, fleets: 5_000, coordinators: 2_000, keys: 2_000 };
+/** A coordinator that takes longer to respond counts as unreachable. */
+const READ_MS_MAX = 3_000;
+
+/** Caches of cluster state other than tasks. Each is read only while it is requested. */
+export class Looks {
+  readonly surroundings: KeptValue<Surroundings>;
+  readonly schedules: KeptValue<readonly ScheduleReport[]>;
+  readonly fleets: KeptValue<Fleets>;
+  readonly limitedKeys: KeptValue<LimitedKeys>;
+  readonly coordinators: KeptValue<Ensemble>;
+
+  /** @param index receives the workers' releases and supplies the concurrency keys of tasks */
+  constructor(reeve: Reeve, { connect = '', tls }: Pick<ConnectOptions, 'connect' | 'tls'>, index: TaskIndex) {
+    const { link, layout } = getSession(reeve);
+    const deadline = { timeoutMs: READ_MS_MAX };
+    this.surroundings = new KeptValue({
+      keepWarm: true,
+      ageMsMax: AGE_MS_MAX.surroundings,
+      read: () =>
+        link.run(async (client, request) => {
+          const membership = new MembershipReader(client, layout, request);
+          const [workers, masters, primary, pausesAndLimits, lateness] = await Promise.all([
+            membership.workers(),
+            membership.masters(),
+            membership.primary(),
+            readPausesAndLimits(client, layout, request),
+            readQueueLateness(client, layout, request),
+          ]);
+          for (const { workerId, record } of workers)
+            if (record?.labels.release !== undefined) index.learnRelease(workerId, record.labels.release);
+          return { workers, masters, primary, ...pausesAndLimits, lateness };
+        }, deadline),
+    });
+    this.schedules = new KeptValue({
+      keepWarm: true,
+      ageMsMax: AGE_MS_MAX.schedules,
+      read: () => reeve.schedules.list(deadline),
+    });
+    this.limitedKeys = new KeptValue({
+      keepWarm: true,
+      ageMsMax: AGE_MS_MAX.keys,
+      read: async () => {
+        const [limits] = await link.run(
+          // Unreadable limits count as no limits, so the second read is what detects an outage.
+          (client, request) =>
+            Promise.all([
+              readKeyLimits(client, layout, request),
+              new MembershipReader(client, layout, request).primary(),
+            ]),
+          deadline,
+        );
+        return limitedKeysOf(keyLoadsOf(index.rows, Date.now()), limits);
+      },
+    });
+    let since: number | undefined;
+    this.coordinators = new KeptValue({
+      keepWarm: true,
+      ageMsMax: AGE_MS_MAX.coordinators,
+      read: async () => {
+        const view = ensembleView(await Promise.all(placesOf(connect).map((address) => askMember(address, tls))));
+        since = view.status === 'whole' ? undefined : (since ?? Date.now());
+        return { ...view, ...(since !== undefined && { since }) };
+      },
+    });
+    this.fleets = new KeptValue({
+      keepWarm: true,
+      ageMsMax: AGE_MS_MAX.fleets,
+      read: () =>
+        link.run(async (client) => {
+          const store = new FleetStore(client, layout.root);
+          return { fleets: await store.fleets(), hosts: await store.hosts() };
+        }, deadline),
+    });
+  }
+}

@@ -1,0 +1,26 @@
+import type { FastifyInstance } from 'fastify';
+import type { Guard } from '../auth/guard.ts';
+
+/** Preflight response headers. Credentials are deliberately not allowed. */
+const PREFLIGHT_HEADERS = {
+  'access-control-allow-methods': 'GET, POST, PUT, PATCH, DELETE',
+  'access-control-allow-headers': 'authorization, cache-control, content-type, idempotency-key',
+  'access-control-max-age': 600,
+};
+const EXPOSED_HEADERS = 'location, retry-after, x-log-attempt, x-log-from, x-log-bytes, x-log-state';
+
+/** Adds CORS headers for the allowed origins. */
+export function addOtherOrigins(app: FastifyInstance, guard: Guard): void {
+  app.addHook('onRequest', async (request, { raw }) => {
+    const origin = guard.otherOrigin(request);
+    if (origin === undefined || !request.url.startsWith('/api/')) return;
+    // Set them on the raw response, because event streams write their own headers.
+    raw.setHeader('access-control-allow-origin', origin);
+    raw.setHeader('access-control-expose-headers', EXPOSED_HEADERS);
+    raw.setHeader('vary', 'origin');
+  });
+  app.options('/api/v1/*', async (request, reply) => {
+    if (guard.otherOrigin(request) === undefined) guard.checkOrigin(request);
+    return reply.code(204).headers(PREFLIGHT_HEADERS).send();
+  });
+}

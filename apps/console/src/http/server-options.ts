@@ -1,0 +1,14 @@
+import type { Logger } from '@reeve/base';
+import type { Registry } from 'prom-client';
+import type { Guard } from '../auth/guard.ts';
+import type { ConsoleState } from '../console-state.ts';
+import type { Live } from './event-broadcaster.ts';
+
+export interface ServerParts {
+  readonly state: ConsoleState;
+  readonly guard: Guard;
+  readonly live: Live;
+  /** Registry served at `/metrics`. The server adds its own metrics. */
+  readonly registry: Registry;
+  readonly logger: Logger;
+}

@@ -1,0 +1,50 @@
+import type { Logger } from '@reeve/base';
+import type { Reeve } from '@reeve/sdk';
+import { getSession } from '@reeve/sdk/following';
+import { KeptValue } from '../cache/cached-value.ts';
+import type { ConsoleState } from '../console-state.ts';
+import { AddressGuard } from './address-guard.ts';
+import { ProblemTeller } from './alert-notifier.ts';
+import type { Sender } from './deliver.ts';
+import { NoticeWorker, type NoticeWorkerParts } from './delivery-worker.ts';
+import { NotifyStore, type Secrets } from './notify-store.ts';
+import { Throttles } from './retry-after.ts';
+
+/** A rotated secret takes effect within this time. */
+const SECRET_MS_MAX = 10_000;
+
+export interface NotifierOptions {
+  readonly state: Pick<ConsoleState, 'reeve' | 'index' | 'overview'>;
+  readonly connection: NoticeWorkerParts['connection'];
+  /** Private hosts or networks that webhooks may call. */
+  readonly notifyTo: readonly string[];
+  readonly logger: Logger;
+}
+
+/** Starts webhook delivery and problem notifications. */
+export function startNotifier({ state, connection, notifyTo, logger }: NotifierOptions): { stop(): Promise<void> } {
+  const { reeve, index, overview } = state;
+  const sender: Sender = {
+    guard: new AddressGuard(notifyTo),
+    throttles: new Throttles(),
+    secrets: cacheSecrets(reeve),
+  };
+  const worker = new NoticeWorker({ index, sender, connection, logger });
+  const alerts = new ProblemTeller({ reeve, overview, sender, logger });
+  return {
+    stop: async () => {
+      alerts.stop();
+      await worker.stop();
+    },
+  };
+}
+
+function cacheSecrets(reeve: Reeve): Sender['secrets'] {
+  const { link, layout } = getSession(reeve);
+  const read = () => link.run((client) => new NotifyStore(client, layout.root).secrets());
+  const cache = new KeptValue<Secrets>({ ageMsMax: SECRET_MS_MAX, read });
+  return async () => {
+    const { secret, before } = (await cache.get()).value;
+    return before === undefined || before.until < Date.now() ? [secret] : [secret, before.secret];
+  };
+}

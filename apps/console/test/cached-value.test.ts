@@ -1,0 +1,19 @@
+import { expect, test } from '@jest/globals';
+import { deferred } from '@reeve/base';
+import { KeptValue } from '../src/cache/cached-value.ts';
+
+test('what changes while it is being read is read again, before anybody is told', async () => {
+  const answered = deferred();
+  let stored = 'before';
+  const read = async () => {
+    const value = stored;
+    await answered.promise;
+    return value;
+  };
+  const kept = new KeptValue({ read, ageMsMax: 60_000 });
+  const early = kept.get();
+  stored = 'after';
+  kept.expire();
+  answered.resolve();
+  expect([(await early).value, (await kept.get()).value]).toEqual(['after', 'after']);
+});

@@ -1,0 +1,45 @@
+import { once } from 'node:events';
+import { createServer, request as send } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, test } from '@jest/globals';
+import { setInterval } from '@reeve/base/timers';
+import { atTestEnd } from '@reeve/testkit';
+import { limitArrival } from '../src/http/request-timeout.ts';
+
+const MS_MAX = 1_000;
+
+/** Sends a body that goes on for longer than a whole one may take; tells how that ended. */
+async function sendSlowly(contentType: string): Promise<'answered' | 'cut off'> {
+  const server = createServer((request, response) => {
+    limitArrival(request, MS_MAX);
+    request.on('error', () => {});
+    request.resume().on('end', () => response.end());
+  });
+  server.listen(0, '127.0.0.1');
+  atTestEnd(() => void server.close());
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  const sent = send({
+    port,
+    host: '127.0.0.1',
+    method: 'POST',
+    agent: false,
+    headers: { 'content-type': contentType },
+  });
+  const ended = new Promise<'answered' | 'cut off'>((resolve) => {
+    sent.on('response', (response) => response.resume().on('end', () => resolve('answered')));
+    sent.on('error', () => resolve('cut off'));
+  });
+  const startedAt = performance.now();
+  const timer = setInterval(() => {
+    if (performance.now() - startedAt < 1.5 * MS_MAX) return void sent.write('\n');
+    clearInterval(timer);
+    sent.end();
+  }, 10);
+  return ended.finally(() => clearInterval(timer));
+}
+
+test('a request has to arrive in time, but lines may come for as long as they like', async () => {
+  expect(await sendSlowly('application/json')).toBe('cut off');
+  expect(await sendSlowly('application/x-ndjson')).toBe('answered');
+});

@@ -4,22 +4,22 @@ import type { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
 import type { ReplayCache } from './api/idempotency/replay-cache.ts';
 import type { Overview } from './api/schemas/responses.ts';
 import type { Audit } from './audit/audit.ts';
-import type { TokenHolders } from './auth/tokens/token-authenticator.ts';
-import type { KeptValue } from './cache/cached-value.ts';
-import type { Looks } from './cache/cluster-caches.ts';
+import type { TokenAuthenticator } from './auth/tokens/token-authenticator.ts';
+import type { CachedValue } from './cache/cached-value.ts';
+import type { ClusterCaches } from './cache/cluster-caches.ts';
 import type { SharedReads } from './cache/shared-reads.ts';
-import type { TaskFollower } from './cache/task-watcher.ts';
+import type { TaskWatcher } from './cache/task-watcher.ts';
 import type { TurnWorkers } from './remote-workers/turn-workers.ts';
 
 /** The state shared by all routes. */
 export interface ConsoleState {
   readonly reeve: Reeve;
   readonly index: TaskIndex;
-  readonly follower: TaskFollower;
-  readonly looks: Looks;
+  readonly watcher: TaskWatcher;
+  readonly caches: ClusterCaches;
   /** Reads shared by background refreshes. Tasks are keyed by id. */
   readonly shared: SharedReads;
-  readonly tokens: TokenHolders;
+  readonly tokens: TokenAuthenticator;
   readonly audit: Audit;
   readonly idempotency: IdempotencyStore;
   /** Recent worker registrations, by idempotency key. */
@@ -28,16 +28,16 @@ export interface ConsoleState {
   readonly secret: Buffer;
   /** Workers that connect over HTTP. */
   readonly turnWorkers: TurnWorkers;
-  readonly overview: KeptValue<Overview>;
+  readonly overview: CachedValue<Overview>;
 }
 
 /** Response fields that report when older tasks were not searched or are not indexed. */
-export function searchOf({ index }: Pick<ConsoleState, 'index'>, filter: IndexFilter) {
+export function describeSearchRange({ index }: Pick<ConsoleState, 'index'>, filter: IndexFilter) {
   const [since, completeTo] = [searchedSince(index.rows, filter), index.completeTo(filter)];
   return { ...(since !== undefined && { searchedSince: since }), ...(completeTo !== undefined && { completeTo }) };
 }
 
 /** Response fields that report when the index is still loading. */
-export function readingOf({ index, follower }: Pick<ConsoleState, 'index' | 'follower'>) {
-  return follower.phase === 'following' ? {} : { reading: { tasks: index.unreadTasks } };
+export function describeLoading({ index, watcher }: Pick<ConsoleState, 'index' | 'watcher'>) {
+  return watcher.phase === 'following' ? {} : { reading: { tasks: index.unreadTasks } };
 }

@@ -14,21 +14,21 @@ import { IdempotencyStore } from './api/idempotency/idempotency-store.ts';
 import { ReplayCache } from './api/idempotency/replay-cache.ts';
 import { Audit } from './audit/audit.ts';
 import { Cookies } from './auth/cookies.ts';
-import { EVERYWHERE, Guard } from './auth/guard.ts';
+import { Guard, WILDCARD_HOSTS } from './auth/guard.ts';
 import { ConsoleLinks } from './auth/links/console-links.ts';
 import { linkTo } from './auth/links/links.ts';
 import type { ProxyOptions } from './auth/proxy-login.ts';
-import { TokenHolders } from './auth/tokens/token-authenticator.ts';
-import { KeptValue } from './cache/cached-value.ts';
-import { Looks } from './cache/cluster-caches.ts';
+import { TokenAuthenticator } from './auth/tokens/token-authenticator.ts';
+import { CachedValue } from './cache/cached-value.ts';
+import { ClusterCaches } from './cache/cluster-caches.ts';
 import { SharedReads } from './cache/shared-reads.ts';
-import { TaskFollower } from './cache/task-watcher.ts';
-import { type ConsoleState, readingOf, searchOf } from './console-state.ts';
+import { TaskWatcher } from './cache/task-watcher.ts';
+import { type ConsoleState, describeLoading, describeSearchRange } from './console-state.ts';
 import { createServer } from './http/api-server.ts';
-import { Live } from './http/event-broadcaster.ts';
+import { EventBroadcaster } from './http/event-broadcaster.ts';
 import { startNotifier } from './notifications/notifier.ts';
-import { lookClosely } from './overview/detailed-reasons.ts';
-import { overviewOf } from './overview/overview.ts';
+import { readDetailedReasons } from './overview/detailed-reasons.ts';
+import { buildOverview } from './overview/overview.ts';
 import { TurnWorkers } from './remote-workers/turn-workers.ts';
 
 /** Maximum age of the cached overview. */
@@ -88,27 +88,27 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
   } = options;
   const reeve = await connect({ ...connection, logger });
   const index = new TaskIndex({ tasksMax });
-  const looks = new Looks(reeve, connection, index);
+  const caches = new ClusterCaches(reeve, connection, index);
   const shared = new SharedReads();
   const onChange = (change: TaskChange) => {
     if (change.kind === 'armed') shared.clear();
     else shared.forget(change.taskId);
-    // `live` is created below because it needs the follower. No change arrives before `follower.run()`.
-    live.tell(change);
+    // `live` is created below because it needs the watcher. No change arrives before `watcher.run()`.
+    live.publish(change);
   };
-  const follower = new TaskFollower({ reeve, index, logger, onChange, onRewritten: (taskId) => shared.forget(taskId) });
-  const tokens = new TokenHolders(reeve, logger);
+  const watcher = new TaskWatcher({ reeve, index, logger, onChange, onRewritten: (taskId) => shared.forget(taskId) });
+  const tokens = new TokenAuthenticator(reeve, logger);
   const audit = new Audit(reeve, logger);
   const registry = new Registry();
   const { namespace = 'default' } = connection;
-  const overview = createOverviewCache({ reeve, index, looks, follower }, namespace);
+  const overview = createOverviewCache({ reeve, index, caches, watcher }, namespace);
   const turnWorkers = createRemoteWorkers(reeve, registry, options);
   const idempotency = new IdempotencyStore(reeve, logger);
   const state: ConsoleState = {
     reeve,
     index,
-    follower,
-    looks,
+    watcher,
+    caches,
     shared,
     tokens,
     audit,
@@ -118,19 +118,19 @@ export async function runConsole(options: ConsoleOptions): Promise<RunningConsol
     turnWorkers,
     overview,
   };
-  const live = new Live(state, logger);
+  const live = new EventBroadcaster(state, logger);
   const links = new ConsoleLinks(reeve, logger);
   const cookies = new Cookies(secret, publicUrl?.protocol === 'https:' ? 'tls' : 'plain');
   const guard = new Guard({ cookies, links, tokens, host, publicUrl, allowOrigins, proxy });
   const app = createServer({ state, guard, live, registry, logger });
-  const following = follower.run();
-  const workerPoll = setInterval(() => looks.surroundings.latest(), WORKER_POLL_MS);
+  const following = watcher.run();
+  const workerPoll = setInterval(() => caches.membership.latest(), WORKER_POLL_MS);
   const notifier = startNotifier({ state, connection, notifyTo, logger });
   const stop = async () => {
     clearInterval(workerPoll);
     links.stop();
     live.stop();
-    follower.stop();
+    watcher.stop();
     await turnWorkers.stop();
     await notifier.stop();
     await app.close();
@@ -171,36 +171,36 @@ async function listen(app: FastifyInstance, { host, port }: Pick<ConsoleOptions,
 }
 
 function createOverviewCache(
-  { reeve, index, looks, follower }: Pick<ConsoleState, 'reeve' | 'index' | 'looks' | 'follower'>,
+  { reeve, index, caches, watcher }: Pick<ConsoleState, 'reeve' | 'index' | 'caches' | 'watcher'>,
   namespace: string,
 ) {
   const namespaceField = namespace === 'default' ? {} : { namespace };
   /** The unfinished tasks found by the latest overview. */
   let open: readonly OpenTasks[] = [];
-  const closerReasons = new KeptValue({
+  const detailedReasons = new CachedValue({
     keepWarm: true,
     ageMsMax: REASONS_MS_MAX,
-    read: async () => lookClosely(reeve, open, (await looks.surroundings.get()).value),
+    read: async () => readDetailedReasons(reeve, open, (await caches.membership.get()).value),
   });
-  return new KeptValue({
+  return new CachedValue({
     ageMsMax: OVERVIEW_MS_MAX,
     read: async () => {
-      const around = await looks.surroundings.get();
+      const cluster = await caches.membership.get();
       // The overview is still useful when the schedules cannot be read.
-      const schedules = await looks.schedules.get().then(
+      const schedules = await caches.schedules.get().then(
         ({ value }) => value,
         () => [],
       );
-      const coordinators = looks.coordinators.latest();
+      const coordinators = caches.coordinators.latest();
       const now = Date.now();
       const survey = surveyOf(index.rows, now);
       open = survey.open;
-      const closer = closerReasons.latest() ?? new Map();
+      const detailed = detailedReasons.latest() ?? new Map();
       return {
-        ...overviewOf({ index, survey, around, coordinators, schedules, closer, now }),
+        ...buildOverview({ index, survey, cluster, coordinators, schedules, detailed, now }),
         ...namespaceField,
-        ...readingOf({ index, follower }),
-        ...searchOf({ index }, {}),
+        ...describeLoading({ index, watcher }),
+        ...describeSearchRange({ index }, {}),
       };
     },
   });
@@ -208,6 +208,6 @@ function createOverviewCache(
 
 /** Converts a listen address to a host that a browser can open. */
 function browserHost(host: string): string {
-  if (EVERYWHERE.has(host)) return '127.0.0.1';
+  if (WILDCARD_HOSTS.has(host)) return '127.0.0.1';
   return host.includes(':') ? `[${host}]` : host;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import { KeptValue } from '../src/cache/cached-value.ts';
+import { CachedValue } from '../src/cache/cached-value.ts';
 
 test('what changes while it is being read is read again, before anybody is told', async () => {
   const answered = deferred();
@@ -10,7 +10,7 @@ test('what changes while it is being read is read again, before anybody is told'
     await answered.promise;
     return value;
   };
-  const kept = new KeptValue({ read, ageMsMax: 60_000 });
+  const kept = new CachedValue({ read, ageMsMax: 60_000 });
   const early = kept.get();
   stored = 'after';
   kept.expire();

@@ -4,7 +4,7 @@ import { type AddressInfo, connect } from 'node:net';
 import { expect, test } from '@jest/globals';
 import { silent } from '@reeve/base';
 import { atTestEnd } from '@reeve/testkit';
-import { Live } from '../src/http/event-broadcaster.ts';
+import { EventBroadcaster } from '../src/http/event-broadcaster.ts';
 
 test('whoever has gone before anything is told takes no place', async () => {
   const server = createServer().listen(0, '127.0.0.1');
@@ -15,7 +15,7 @@ test('whoever has gone before anything is told takes no place', async () => {
   const [, response] = (await once(server, 'request')) as [unknown, ServerResponse];
   client.destroy();
   await once(response, 'close');
-  const live = new Live({ index: { version: 0 } } as never, silent);
+  const live = new EventBroadcaster({ index: { version: 0 } } as never, silent);
   atTestEnd(() => live.stop());
   let ends = 0;
   live.add({ response, taskIds: new Set(), about: new Set(['overview']), seesPayloads: true }, () => {

@@ -55,8 +55,8 @@ async function whoIs(request: Partial<Request>, may: 'read' | 'operate' = 'read'
   const proxy = { addresses: ['10.0.0.5', '10.1.0.0/16'], header: 'X-Forwarded-Email' };
   const guard = new Guard({ cookies, host: '127.0.0.1', proxy, allowOrigins: ['https://app.example.com'] });
   const headers = { host: 'localhost', ...request.headers };
-  const asked = { method: 'GET', ip: '10.0.0.5', ...request, headers };
-  return guard.admit(asked, may, 0).then(
+  const context = { method: 'GET', ip: '10.0.0.5', ...request, headers };
+  return guard.admit(context, may, 0).then(
     ({ name }) => name,
     (error: { readonly code: string }) => error.code,
   );

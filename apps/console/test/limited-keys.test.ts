@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { KeyLimits } from '@reeve/tasks';
-import { limitedKeysOf } from '../src/cache/limited-keys.ts';
+import { summarizeLimitedKeys } from '../src/cache/limited-keys.ts';
 
 const limits: KeyLimits = new Map([
   ['customer', { atOnce: 4, of: { big: { atOnce: 10 }, idle: { atOnce: 1 } } }],
@@ -16,7 +16,7 @@ test('the fullest limited keys come first, and of equally full ones those for wh
     load('api:free', 50, 50),
     load('serial:a/b', 1, 3),
   ];
-  const found = limitedKeysOf({ keys, uncounted: 0 }, limits);
+  const found = summarizeLimitedKeys({ keys, uncounted: 0 }, limits);
   expect(found.keys.map(({ key, limit, exception }) => [key, limit, exception])).toEqual([
     ['customer:42', 4, undefined],
     ['serial:a/b', 1, undefined],

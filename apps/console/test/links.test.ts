@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { LINK_MS, type LinkKey, newLinkKey, openLink, withLinks } from '../src/auth/links/links.ts';
+import { LINK_MS, type LinkKey, newLinkKey, redeemLink, withLinks } from '../src/auth/links/links.ts';
 
 const key = newLinkKey('operate');
 const fresh = withLinks([], [key], 0);
-const open = (links: typeof fresh, request: string, now = 1) => openLink(links, { key: key.key, request, now });
+const open = (links: typeof fresh, request: string, now = 1) => redeemLink(links, { key: key.key, request, now });
 const used = open(fresh, 'first').links;
 
 describe('a link', () => {
@@ -36,7 +36,7 @@ describe('a link', () => {
           }
           const chosen = made[step === 'make' ? -1 : step]?.key;
           if (chosen === undefined) continue;
-          const result = openLink(links, { key: chosen, request: `${at}`, now: at });
+          const result = redeemLink(links, { key: chosen, request: `${at}`, now: at });
           links = result.links;
           if (result.opened.is === 'open') entered.push(chosen);
         }

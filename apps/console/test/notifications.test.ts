@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { AddressGuard } from '../src/notifications/address-guard.ts';
 import { escapeChatText } from '../src/notifications/chat-text.ts';
-import { newsOf } from '../src/notifications/problem-notification.ts';
+import { buildNotification } from '../src/notifications/problem-notification.ts';
 import { parseRetryAfter } from '../src/notifications/retry-after.ts';
 import { newSecret, signedHeaders } from '../src/notifications/signature.ts';
 
@@ -38,7 +38,7 @@ const resolve = async (host: string) =>
 
 async function verdict(host: string, allowed: readonly string[] = []): Promise<string> {
   const guard = new AddressGuard(allowed, resolve);
-  return guard.addressesOf(new URL(`https://${host}/hook`)).then(
+  return guard.resolveAllowed(new URL(`https://${host}/hook`)).then(
     (found) => found.map(({ address }) => address).join(),
     (error: { readonly facts: { readonly code: string } }) => error.facts.code,
   );
@@ -79,16 +79,16 @@ describe('problem notifications', () => {
 
   test('report new and resolved problems once, at most once a minute', () => {
     const now = 1_000_000;
-    const first = newsOf([problem('a failed 3 times', { cause: '1' })], nobody, now);
+    const first = buildNotification([problem('a failed 3 times', { cause: '1' })], nobody, now);
     expect(first?.event).toMatchObject({ type: 'problems.changed', text: '✕ a failed 3 times', data: { open: 1 } });
-    const told = first?.told ?? nobody;
+    const reported = first?.reported ?? nobody;
     // A growing problem is not reported again.
     const grown = [problem('a failed 4 times', { cause: '1' })];
-    expect(newsOf(grown, told, now + 70_000)).toBeUndefined();
+    expect(buildNotification(grown, reported, now + 70_000)).toBeUndefined();
     const more = [...grown, problem('b failed', { cause: '2' })];
-    expect(newsOf(more, told, now + 59_999)).toBeUndefined();
-    expect(newsOf(more, told, now + 60_000)?.event.text).toBe('✕ b failed');
-    expect(newsOf([], told, now + 60_000)?.event).toMatchObject({
+    expect(buildNotification(more, reported, now + 59_999)).toBeUndefined();
+    expect(buildNotification(more, reported, now + 60_000)?.event.text).toBe('✕ b failed');
+    expect(buildNotification([], reported, now + 60_000)?.event).toMatchObject({
       text: '✓ Resolved: a failed 3 times',
       data: { began: [], ended: [{ code: 'failing', message: 'a failed 3 times' }], open: 0 },
     });
@@ -97,16 +97,16 @@ describe('problem notifications', () => {
   test('do not repeat a problem that another release reported in other words', () => {
     const known = { at: 0, problems: [{ key: 'no_primary No master decides', code: 'no_primary', message: '' }] };
     expect(
-      newsOf([{ code: 'no_primary', severity: 'error', message: 'No primary master' }], known, 1e6),
+      buildNotification([{ code: 'no_primary', severity: 'error', message: 'No primary master' }], known, 1e6),
     ).toBeUndefined();
   });
 
   test('fit the length limit of chat services', () => {
     const many = Array.from({ length: 500 }, (_, at) => problem(`handler ${at} failed`, { cause: `${at}` }));
-    const text = newsOf(many, nobody, 1_000_000)?.event.text ?? '';
+    const text = buildNotification(many, nobody, 1_000_000)?.event.text ?? '';
     expect(text.length).toBeLessThanOrEqual(2_500);
     expect(text).toMatch(/\n… and \d+ more$/);
-    expect(newsOf([problem('x'.repeat(9_000))], nobody, 1_000_000)?.event.text.length).toBe(2_500);
+    expect(buildNotification([problem('x'.repeat(9_000))], nobody, 1_000_000)?.event.text.length).toBe(2_500);
   });
 });
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Overview, QueueSummary } from '@reeve/console/answers';
-import { changesOf, longestFirst, withChanges } from '@reeve/console/overview-changes';
+import { diffOverviews, longestFirst, withChanges } from '@reeve/console/overview-changes';
 import fc from 'fast-check';
 
 const count = fc.nat(3);
@@ -18,7 +18,7 @@ const overview = fc
 test('whoever knows an overview and is told what changes knows the next one', () => {
   fc.assert(
     fc.property(overview, overview, (before, after) => {
-      const changes = changesOf(before, after);
+      const changes = diffOverviews(before, after);
       expect(changes === undefined ? { ...before, at: after.at } : withChanges(before, changes)).toEqual(after);
     }),
   );
@@ -29,6 +29,6 @@ test('of a thousand queues, only the one that has changed is told', () => {
   const before = { at: 1, masters: 1, queues: many } as unknown as Overview;
   const busy = { ...many[7], running: 1 } as QueueSummary;
   const after = { ...before, at: 2, queues: before.queues.with(7, busy) };
-  expect(changesOf(before, after)).toEqual({ at: 2, changed: {}, gone: [], queues: [busy], goneQueues: [] });
-  expect(changesOf(before, { ...before, at: 2 })).toBeUndefined();
+  expect(diffOverviews(before, after)).toEqual({ at: 2, changed: {}, gone: [], queues: [busy], goneQueues: [] });
+  expect(diffOverviews(before, { ...before, at: 2 })).toBeUndefined();
 });

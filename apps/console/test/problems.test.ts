@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals';
 import { TaskIndex } from '@reeve/task-index';
-import { problemsOf } from '../src/overview/problems.ts';
+import { findProblems } from '../src/overview/problems.ts';
 
-type Sources = Parameters<typeof problemsOf>[0];
+type Sources = Parameters<typeof findProblems>[0];
 
 /** A primary is there, and nobody has held anything. */
 const QUIET = { primary: {}, pauses: new Map(), handlerPauses: new Map(), lateness: new Map(), workers: [] };
@@ -18,18 +18,18 @@ function problemsWith(queues: number, code: string, lateness: ReadonlyMap<string
     running: 0,
     readySince: at,
   })) as unknown as Sources['waiting'];
-  const around = { at: now, value: { ...QUIET, lateness } } as unknown as Sources['around'];
-  return problemsOf({ index: new TaskIndex(), around, schedules: [], waiting, now, coordinators: undefined });
+  const cluster = { at: now, value: { ...QUIET, lateness } } as unknown as Sources['cluster'];
+  return findProblems({ index: new TaskIndex(), cluster, schedules: [], waiting, now, coordinators: undefined });
 }
 
 test('a coordinator that stays away is a problem, one that is started again is none', () => {
   const now = 60_000;
-  const around = { at: now, value: QUIET } as unknown as Sources['around'];
+  const cluster = { at: now, value: QUIET } as unknown as Sources['cluster'];
   const member = { address: 'b:2181', problem: 'does not answer' };
   const told = (status: string, since: number) => {
     const coordinators = { status, since, members: [{ address: 'a:2181', problem: '' }, member] };
     const view = coordinators as unknown as Sources['coordinators'];
-    return problemsOf({ index: new TaskIndex(), around, schedules: [], waiting: [], now, coordinators: view });
+    return findProblems({ index: new TaskIndex(), cluster, schedules: [], waiting: [], now, coordinators: view });
   };
   expect(told('degraded', 1_000)).toMatchObject([
     { code: 'coordinator_missing', message: 'Coordinator b:2181 does not answer', since: 1_000 },
@@ -39,9 +39,10 @@ test('a coordinator that stays away is a problem, one that is started again is n
 
 test('while none answers, it is said which coordinators are in what trouble, as far as that is known', () => {
   const told = (members: readonly object[]) => {
-    const around = { at: 0, value: QUIET, away: { since: 0, reason: '' } } as unknown as Sources['around'];
+    const cluster = { at: 0, value: QUIET, away: { since: 0, reason: '' } } as unknown as Sources['cluster'];
     const coordinators = { status: 'no_quorum', members } as unknown as Sources['coordinators'];
-    return problemsOf({ index: new TaskIndex(), around, schedules: [], waiting: [], now: 1, coordinators })[0]?.advice;
+    return findProblems({ index: new TaskIndex(), cluster, schedules: [], waiting: [], now: 1, coordinators })[0]
+      ?.advice;
   };
   const silent = { address: 'b:2181', problem: 'does not answer' };
   expect(told([{ address: 'a:2181', problem: 'follows nobody' }, silent])).toBe(
@@ -79,10 +80,10 @@ test('what was paused or drained more than an hour ago may have been forgotten',
       { record: { host: 'h9' } },
     ],
   };
-  const around = { at: now, value } as unknown as Sources['around'];
-  const told = problemsOf({
+  const cluster = { at: now, value } as unknown as Sources['cluster'];
+  const told = findProblems({
     index: new TaskIndex(),
-    around,
+    cluster,
     schedules: [],
     waiting: [],
     now,

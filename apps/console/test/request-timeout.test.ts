@@ -4,14 +4,14 @@ import type { AddressInfo } from 'node:net';
 import { expect, test } from '@jest/globals';
 import { setInterval } from '@reeve/base/timers';
 import { atTestEnd } from '@reeve/testkit';
-import { limitArrival } from '../src/http/request-timeout.ts';
+import { limitRequestTime } from '../src/http/request-timeout.ts';
 
 const MS_MAX = 1_000;
 
 /** Sends a body that goes on for longer than a whole one may take; tells how that ended. */
 async function sendSlowly(contentType: string): Promise<'answered' | 'cut off'> {
   const server = createServer((request, response) => {
-    limitArrival(request, MS_MAX);
+    limitRequestTime(request, MS_MAX);
     request.on('error', () => {});
     request.resume().on('end', () => response.end());
   });

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { freshnessOf } from '../src/api/freshness.ts';
+import { parseFreshness } from '../src/api/freshness.ts';
 import { SharedReads } from '../src/cache/shared-reads.ts';
 
 /** Reads that say how many there have been. */
@@ -17,8 +17,8 @@ test('any number who ask each second, at whatever moments of it, cause as many r
     fc.asyncProperty(fc.array(fc.nat(999), { minLength: 1, maxLength: 20 }), async (offsets) => {
       const [shared, read] = [new SharedReads(), counter()];
       const moments = offsets.flatMap((offset) => Array.from({ length: 60 }, (_, second) => second * 1_000 + offset));
-      const answers = moments.sort((a, b) => a - b).map((now) => shared.get('task', read, now));
-      expect(await answers.at(-1)).toBe(30);
+      const responses = moments.sort((a, b) => a - b).map((now) => shared.get('task', read, now));
+      expect(await responses.at(-1)).toBe(30);
     }),
   );
 });
@@ -56,5 +56,5 @@ test.each([
   ['max-age=2', 'recent'],
   ['no-transform, Max-Age="60"', 'recent'],
 ])('Cache-Control: %s wants what is so %s', (header, freshness) => {
-  expect(freshnessOf(header)).toBe(freshness);
+  expect(parseFreshness(header)).toBe(freshness);
 });

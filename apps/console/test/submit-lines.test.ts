@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { ReeveError, type TaskHandle, type TaskRequest } from '@reeve/sdk';
-import { type LineAnswer, submitLines } from '../src/api/tasks/submit-lines.ts';
+import { type LineResponse, submitLines } from '../src/api/tasks/submit-lines.ts';
 import { RIGHTS } from '../src/auth/rights.ts';
 
 const TAKEN = '01989d2e-6f00-7abc-8def-0123456789ab';
@@ -22,7 +22,7 @@ class Tasks {
 
 function submit(tasks: Tasks) {
   const input = new PassThrough();
-  const answers = submitLines(
+  const responses = submitLines(
     {
       reeve: tasks,
       signal: new AbortController().signal,
@@ -32,12 +32,12 @@ function submit(tasks: Tasks) {
     },
     input,
   );
-  return { input, answers };
+  return { input, responses };
 }
 
-async function all(answers: AsyncIterable<LineAnswer>): Promise<readonly object[]> {
+async function all(responses: AsyncIterable<LineResponse>): Promise<readonly object[]> {
   const told: object[] = [];
-  for await (const answer of answers)
+  for await (const answer of responses)
     told.push('problem' in answer ? { line: answer.line, code: answer.problem.code } : answer);
   return told;
 }
@@ -47,9 +47,9 @@ const line = (more: object = {}) => `${JSON.stringify({ argv: ['true'], ...more 
 describe('submitLines()', () => {
   test('rejects only the line whose id is taken, and submits no other line twice', async () => {
     const tasks = new Tasks();
-    const { input, answers } = submit(tasks);
+    const { input, responses } = submit(tasks);
     input.end([line(), line({ id: FREE }), line({ id: TAKEN }), line()].join(''));
-    expect(await all(answers)).toEqual([
+    expect(await all(responses)).toEqual([
       { line: 1, taskId: 'made' },
       { line: 2, taskId: FREE },
       { line: 3, code: 'task_exists' },
@@ -60,30 +60,30 @@ describe('submitLines()', () => {
 
   test('rejects only the line that is not UTF-8, and joins a character split across chunks', async () => {
     const tasks = new Tasks();
-    const { input, answers } = submit(tasks);
+    const { input, responses } = submit(tasks);
     const text = line({ tags: { name: 'Müller' } });
     const bytes = Buffer.concat([Buffer.from(text, 'latin1'), Buffer.from(text)]);
     const middle = bytes.indexOf('ü') + 1;
     input.write(bytes.subarray(0, middle));
-    expect((await answers.next()).value).toMatchObject({ line: 1, problem: { code: 'invalid_argument' } });
+    expect((await responses.next()).value).toMatchObject({ line: 1, problem: { code: 'invalid_argument' } });
     input.end(bytes.subarray(middle));
-    expect(await all(answers)).toEqual([{ line: 2, taskId: 'made' }]);
+    expect(await all(responses)).toEqual([{ line: 2, taskId: 'made' }]);
     expect(tasks.submitted).toMatchObject([{ tags: { name: 'Müller' } }]);
   });
 
   test('answers each line before the next arrives', async () => {
-    const { input, answers } = submit(new Tasks());
+    const { input, responses } = submit(new Tasks());
     input.write(line());
-    expect(await answers.next()).toEqual({ done: false, value: { line: 1, taskId: 'made' } });
+    expect(await responses.next()).toEqual({ done: false, value: { line: 1, taskId: 'made' } });
     input.end(line());
-    expect(await all(answers)).toEqual([{ line: 2, taskId: 'made' }]);
+    expect(await all(responses)).toEqual([{ line: 2, taskId: 'made' }]);
   });
 
   test('reports an oversized line without closing the connection', async () => {
-    const { input, answers } = submit(new Tasks());
+    const { input, responses } = submit(new Tasks());
     input.write(`\uFEFF${line()}`);
     input.write('x'.repeat(2 ** 21 + 1));
-    expect(await all(answers)).toEqual([
+    expect(await all(responses)).toEqual([
       { line: 1, taskId: 'made' },
       { line: 2, code: 'too_large' },
     ]);

@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { type Clocks, spanIn } from '../src/api/schemas/time-input.ts';
+import { parseTime, type TimeZoneChoice } from '../src/api/schemas/time-input.ts';
 
 const NOW = Date.UTC(2026, 11, 24, 1, 30);
-const named = (text: string, clocks: Clocks) => {
-  const span = spanIn(text, { now: NOW, clocks });
+const named = (text: string, clocks: TimeZoneChoice) => {
+  const span = parseTime(text, { now: NOW, clocks });
   return span && [span.from, span.to].map((at) => new Date(at).toISOString().slice(0, 19));
 };
 
@@ -26,10 +26,10 @@ describe('a time that is typed', () => {
 
   test('is one of the clocks that are meant', () => {
     const minute = new Date(2026, 11, 23, 2, 47).getTime();
-    expect(spanIn('2026-12-23 02:47', { now: NOW, clocks: 'local' })?.from).toBe(minute);
+    expect(parseTime('2026-12-23 02:47', { now: NOW, clocks: 'local' })?.from).toBe(minute);
     const day = new Date(NOW);
     day.setHours(0, 0, 0, 0);
-    expect(spanIn('today', { now: NOW, clocks: 'local' })?.from).toBe(day.getTime());
+    expect(parseTime('today', { now: NOW, clocks: 'local' })?.from).toBe(day.getTime());
   });
 
   test.each([

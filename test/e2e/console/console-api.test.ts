@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { sleep } from '@reeve/base/timers';
-import type { AuditAnswer, ChangePreview, Failures, Overview, TaskPage } from '@reeve/console/answers';
+import type { AuditLog, ChangePreview, Failures, Overview, TaskPage } from '@reeve/console/answers';
 import { runWorker } from '@reeve/library';
 import { startReeve, type TestReeve } from '@reeve/library/testing';
 import { newTaskId } from '@reeve/sdk';
@@ -306,7 +306,7 @@ describe('a backfill of a schedule', () => {
       async () => (await it.ask<{ tasks: number }>('/tasks/groups?schedule=hourly&until=2026-01-03')).tasks === 24,
       { what: 'its tasks are there' },
     );
-    const { entries } = await it.ask<AuditAnswer>('/audit');
+    const { entries } = await it.ask<AuditLog>('/audit');
     const noted = entries.filter(({ call }) => call === 'POST /schedules/{name}/backfill');
     expect(noted).toMatchObject([{ about: { schedule: 'hourly', ...day }, times: 2 }]);
   });

@@ -1,6 +1,6 @@
 import { connect as connectSocket } from 'node:net';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import type { AuditAnswer } from '@reeve/console/answers';
+import type { AuditLog } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd } from '@reeve/testkit';
 import { type Asking, startConsole, type TestConsole } from '../console-stage.ts';
@@ -215,7 +215,7 @@ test('who comes by a proxy that logs people in may look, and what they do by the
   const entered = await behind.send('/api/v1/session', json('POST', { key: behind.key }, ada));
   const own = entered.headers['set-cookie']?.[0]?.split(';')[0] ?? '';
   expect((await behind.send('/api/v1/tasks', json('POST', TASK, { ...ada, cookie: own }))).status).toBe(201);
-  const { entries } = await behind.ask<AuditAnswer>('/audit');
+  const { entries } = await behind.ask<AuditLog>('/audit');
   expect(entries[0]).toMatchObject({ by: 'ada@example.com', call: 'POST /tasks' });
   // Where no proxy was named, a header is nothing.
   expect(codeOf(await it.send('/api/v1/tasks', { headers: ada }))).toBe('no_key');

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import type { AuditAnswer, TaskPage } from '@reeve/console/answers';
+import type { AuditLog, TaskPage } from '@reeve/console/answers';
 import { newKey, TokenStore } from '@reeve/console/tokens';
 import { startReeve } from '@reeve/library/testing';
 import { newTaskId, connect as openReeve } from '@reeve/sdk';
@@ -271,7 +271,7 @@ test('nobody pushes out what others have changed by a change that says much', as
   const filter = { queue: names, handler: names, command: names, schedule: names, worker: names, host: names };
   const { tasks } = await it.ask('/tasks/change', { do: 'cancel', filter });
   expect(tasks).toBe(0);
-  const { entries } = await it.ask<AuditAnswer>('/audit');
+  const { entries } = await it.ask<AuditLog>('/audit');
   expect(entries.slice(0, 2)).toMatchObject([
     { call: 'POST /tasks/change', about: { start: expect.stringMatching(/^{"do":"cancel"/) } },
     { call: 'POST /tasks', about: { handler: 'add', queue: 'before' } },
@@ -285,7 +285,7 @@ test('who has changed what is kept, with its filter, also when the console ends'
   await other.ask('/tasks/change', { do: 'cancel', filter: { queue: 'audited' }, dryRun: true });
   await other.ask('/tasks/change', { do: 'cancel', filter: { queue: 'audited' } });
   await other.stop();
-  const { entries } = await it.ask<AuditAnswer>('/audit');
+  const { entries } = await it.ask<AuditLog>('/audit');
   const [change, submit] = entries.filter(({ about }) => JSON.stringify(about).includes('audited'));
   expect(change).toMatchObject({
     by: 'the console',
@@ -309,7 +309,7 @@ test('whatever a console has answered is among the changes, also when it is kill
   const statuses = await Promise.all(Array.from({ length: 50 }, submit));
   victim.kill('SIGKILL');
   expect(new Set(statuses)).toEqual(new Set([201]));
-  const { entries } = await it.ask<AuditAnswer>('/audit');
+  const { entries } = await it.ask<AuditLog>('/audit');
   const counts = entries.filter(({ about }) => about.queue === 'sudden').map(({ times }) => times);
   expect(counts.reduce((sum, times) => sum + times, 0)).toBe(50);
 }, 90_000);

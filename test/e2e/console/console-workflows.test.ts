@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import type { AuditAnswer, WorkflowReport, Workflows } from '@reeve/console/answers';
+import type { AuditLog, WorkflowReport, Workflows } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
 import { newTaskId } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
@@ -79,7 +79,7 @@ describe('a workflow over HTTP', () => {
     await it.ask(`/workflows/${taskId}/retry`, { from: 'last', by: 'ada' });
     await it.ask(`/tasks/${taskId}?waitMs=30000`);
     await stepsAre(taskId, [good('list'), good('each'), good('last'), good('clean')]);
-    const { entries } = await it.ask<AuditAnswer>('/audit');
+    const { entries } = await it.ask<AuditLog>('/audit');
     const ours = entries.filter(({ call }) => call.includes('workflows'));
     expect(ours.map(({ call, about }) => [call, about])).toEqual([
       ['POST /workflows/{id}/retry', { id: taskId, from: 'last' }],

@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { connect as openSession } from '@reeve/client';
-import type { AuditAnswer } from '@reeve/console/answers';
+import type { AuditLog } from '@reeve/console/answers';
 import { FleetStore, readDrainedHosts } from '@reeve/fleets';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd, eventually, startReeveCoordinator, TestProcess } from '@reeve/testkit';
@@ -72,7 +72,7 @@ describe('a drained host', () => {
     const headers = { authorization: `Bearer ${it.readOnlyKey}`, 'content-type': 'application/json' };
     const refused = await it.send(`/api/v1/hosts/${host}`, { method: 'PATCH', headers, body: '{"drain":{}}' });
     expect(refused.status).toBe(403);
-    const { entries } = await it.ask<AuditAnswer>('/audit');
+    const { entries } = await it.ask<AuditLog>('/audit');
     expect(entries).toContainEqual(
       expect.objectContaining({ by: 'the console', about: { host, drain: { reason: 'new disk' } } }),
     );

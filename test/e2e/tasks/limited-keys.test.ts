@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import type { AuditAnswer, LimitedKeys } from '@reeve/console/answers';
+import type { AuditLog, LimitedKeys } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd, eventually, TestProcess } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
@@ -68,7 +68,7 @@ describe('the keys that limit tasks', () => {
     const headers = { authorization: `Bearer ${it.readOnlyKey}`, 'content-type': 'application/json' };
     const refused = await it.send('/api/v1/keys/customer', { method: 'PATCH', headers, body: '{"limit":1}' });
     expect(refused.status).toBe(403);
-    const { entries } = await it.ask<AuditAnswer>('/audit');
+    const { entries } = await it.ask<AuditLog>('/audit');
     expect(entries).toContainEqual(expect.objectContaining({ about: { key: 'customer:42', limit: 3 } }));
   });
 

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
-import type { AuditAnswer, HandlerSummary } from '@reeve/console/answers';
+import type { AuditLog, HandlerSummary } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd, eventually, TestProcess } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
@@ -75,7 +75,7 @@ describe('a paused handler', () => {
     const headers = { authorization: `Bearer ${it.readOnlyKey}`, 'content-type': 'application/json' };
     const refused = await it.send('/api/v1/handlers/add', { method: 'PATCH', headers, body: '{"paused":{}}' });
     expect(refused.status).toBe(403);
-    const { entries } = await it.ask<AuditAnswer>('/audit');
+    const { entries } = await it.ask<AuditLog>('/audit');
     const about = { handler: ODD, paused: { reason: 'disk full' } };
     expect(entries).toContainEqual(expect.objectContaining({ by: 'the console', about }));
   });

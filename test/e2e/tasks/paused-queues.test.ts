@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
-import type { AuditAnswer, Overview } from '@reeve/console/answers';
+import type { AuditLog, Overview } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd, eventually, TestProcess } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
@@ -94,7 +94,7 @@ describe('a paused queue', () => {
     const headers = { authorization: `Bearer ${it.readOnlyKey}`, 'content-type': 'application/json' };
     const refused = await it.send('/api/v1/queues/default', { method: 'PATCH', headers, body: '{"limit":1}' });
     expect(refused.status).toBe(403);
-    const { entries } = await it.ask<AuditAnswer>('/audit');
+    const { entries } = await it.ask<AuditLog>('/audit');
     expect(entries).toContainEqual(
       expect.objectContaining({ by: 'the console', about: { queue: 'default', limit: 0 } }),
     );

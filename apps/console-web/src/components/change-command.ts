@@ -1,4 +1,4 @@
-import { isAgo, spanIn } from '@reeve/console/moment';
+import { isRelativeTime, parseTime } from '@reeve/console/moment';
 import type { Filter } from '../data/address.ts';
 import { TIME_NAMES } from '../data/time-names.ts';
 import { shellWord } from './shell-word.ts';
@@ -37,6 +37,6 @@ function toFlag(name: string, value: string): string {
 
 /** URLs are read as UTC and the CLI uses local time, so an absolute time needs an explicit zone. */
 function toAbsoluteTime(value: string): string {
-  const span = isAgo(value) ? undefined : spanIn(value, { now: Date.now(), clocks: 'utc' });
+  const span = isRelativeTime(value) ? undefined : parseTime(value, { now: Date.now(), clocks: 'utc' });
   return span === undefined ? value : new Date(span.from).toISOString();
 }

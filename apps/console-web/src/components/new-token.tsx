@@ -1,4 +1,4 @@
-import type { NewTokenAnswer } from '@reeve/console/answers';
+import type { CreatedToken } from '@reeve/console/answers';
 import { RIGHT_MEANINGS, RIGHTS, type Right } from '@reeve/console/rights';
 import { useState } from 'preact/hooks';
 import { post } from '../data/api.ts';
@@ -23,7 +23,7 @@ interface Props {
 
 /** Creates an API key and shows it once. */
 export function NewToken({ onClose, onCreated }: Props) {
-  const [created, setCreated] = useState<NewTokenAnswer>();
+  const [created, setCreated] = useState<CreatedToken>();
   const create = async (form: FormData) => {
     const queues = splitCommas(form.get('queues'));
     const days = Number(form.get('days'));
@@ -33,7 +33,7 @@ export function NewToken({ onClose, onCreated }: Props) {
       ...(queues.length > 0 && { queues }),
       ...(days > 0 && { expiresInMs: days * DAY_MS }),
     };
-    setCreated(await post<NewTokenAnswer>('/tokens', token));
+    setCreated(await post<CreatedToken>('/tokens', token));
     onCreated();
   };
   if (created !== undefined) {

@@ -1,5 +1,5 @@
 import type { QueueSummary } from '@reeve/console/answers';
-import { durationIn, durationWord } from '@reeve/console/moment';
+import { formatDuration, parseDuration } from '@reeve/console/moment';
 import { RequestError } from '../data/api.ts';
 import { changeQueue } from '../data/queue-changes.ts';
 import { Store, useStore } from '../data/store.ts';
@@ -98,7 +98,7 @@ function LatencyThresholdDialog({ queue }: Props) {
   const { queue: name, lateMs } = queue;
   const save = async (form: FormData) => {
     const text = String(form.get('late'));
-    const ms = text.trim() === '' ? false : durationIn(text);
+    const ms = text.trim() === '' ? false : parseDuration(text);
     if (ms === undefined || ms === 0)
       throw new RequestError({
         detail: `Invalid duration "${text}". Use a number with a unit, such as 30s, 5m or 2h.`,
@@ -106,7 +106,7 @@ function LatencyThresholdDialog({ queue }: Props) {
     await changeQueue(queue, { lateMs: ms });
     close();
   };
-  const now = lateMs === undefined ? undefined : durationWord(lateMs);
+  const now = lateMs === undefined ? undefined : formatDuration(lateMs);
   const command = `reeve queues set ${name} --late ${now ?? '5m'}`;
   return (
     <FormDialog

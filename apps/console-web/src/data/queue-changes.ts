@@ -1,5 +1,5 @@
 import type { QueueSummary } from '@reeve/console/answers';
-import { durationWord } from '@reeve/console/moment';
+import { formatDuration } from '@reeve/console/moment';
 import { patch } from './api.ts';
 import { Store } from './store.ts';
 
@@ -35,7 +35,7 @@ export async function changeQueue({ queue, paused, limit, lateMs }: QueueSummary
 
 function describeChange(queue: string, { paused, limit, lateMs }: QueueChange): string {
   if (lateMs !== undefined)
-    return `Latency threshold for queue ${queue} set to ${durationWord(lateMs === false ? LATE_MS : lateMs)}.`;
+    return `Latency threshold for queue ${queue} set to ${formatDuration(lateMs === false ? LATE_MS : lateMs)}.`;
   if (paused !== undefined) return `Queue ${queue} ${paused === false ? 'resumed' : 'paused'}.`;
   return `Concurrency limit for queue ${queue} ${limit === false ? 'removed' : `set to ${limit}`}.`;
 }

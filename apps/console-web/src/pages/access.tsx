@@ -1,4 +1,4 @@
-import type { AuditAnswer, TokenSummary } from '@reeve/console/answers';
+import type { AuditLog, TokenSummary } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { FormDialog } from '../components/form-dialog.tsx';
 import { GuardedButton } from '../components/guarded-button.tsx';
@@ -19,7 +19,7 @@ export function AccessPage() {
       {disabledReason === undefined ? (
         <>
           <Tokens />
-          <AuditLog />
+          <AuditTable />
         </>
       ) : (
         <Empty title={disabledReason} />
@@ -104,7 +104,7 @@ function Revoke({ token: { name }, onClose, onDone }: RevokeProps) {
   );
 }
 
-type Entry = AuditAnswer['entries'][number];
+type Entry = AuditLog['entries'][number];
 
 const AUDIT_COLUMNS: readonly Column<Entry>[] = [
   { head: 'Time', cell: ({ lastAt }) => <Time at={lastAt} /> },
@@ -125,8 +125,8 @@ const AUDIT_COLUMNS: readonly Column<Entry>[] = [
   { head: 'Details', cell: ({ about }) => <code>{JSON.stringify(about)}</code> },
 ];
 
-function AuditLog() {
-  const { data, loadError } = useQuery<AuditAnswer>('/audit');
+function AuditTable() {
+  const { data, loadError } = useQuery<AuditLog>('/audit');
   if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
   return (
     <section aria-labelledby="changes">

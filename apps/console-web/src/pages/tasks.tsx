@@ -1,5 +1,5 @@
 import type { TaskGroupsAnswer, TaskPage } from '@reeve/console/answers';
-import { spanIn } from '@reeve/console/moment';
+import { parseTime } from '@reeve/console/moment';
 import { useRef, useState } from 'preact/hooks';
 import { pendingChange } from '../components/change-dialog.tsx';
 import { Completeness } from '../components/completeness.tsx';
@@ -24,7 +24,7 @@ export function TasksPage() {
   const { query } = useStore(address);
   const filter = filterFromQuery(query);
   const before = query.get('before');
-  const start = before === null ? undefined : spanIn(before, { now: Date.now(), clocks: 'utc' })?.from;
+  const start = before === null ? undefined : parseTime(before, { now: Date.now(), clocks: 'utc' })?.from;
   const words = `${toQuery(filter)}`;
   const path = `/tasks?${words}&limit=${PAGE}${before ? `&before=${encodeURIComponent(before)}` : ''}`;
   const { data, loadError, reload } = useQuery<TaskPage>(path);

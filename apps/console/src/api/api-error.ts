@@ -20,7 +20,7 @@ const FASTIFY_DETAILS: Readonly<Record<string, string>> = {
 };
 
 /** Converts an error to RFC 9457 problem details, keeping the SDK's code and advice. */
-export function problemOf(error: unknown): ProblemDetails {
+export function toProblemDetails(error: unknown): ProblemDetails {
   const isCoded = error instanceof ReeveError || error instanceof ApiError || error instanceof TokenError;
   const code = isCoded ? error.code : mapServerCode(codeOf(error));
   const status = code === 'internal_error' ? 500 : STATUS[code];

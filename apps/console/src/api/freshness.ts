@@ -1,5 +1,5 @@
 import { SHARED_SECONDS } from '../cache/shared-reads.ts';
-import type { Asked } from './route.ts';
+import type { RequestContext } from './route.ts';
 
 /** OpenAPI description of the header that enables shared reads. */
 export const SHARED_HEADER = {
@@ -7,14 +7,14 @@ export const SHARED_HEADER = {
 };
 
 /** Reads the acceptable response age from the `Cache-Control` request header (RFC 9111, 5.2.1.1). */
-export function freshnessOf(cacheControl = ''): Asked<unknown, unknown>['freshness'] {
+export function parseFreshness(cacheControl = ''): RequestContext<unknown, unknown>['freshness'] {
   const [, seconds = 0] = /(?:^|,)\s*max-age="?(\d+)/i.exec(cacheControl) ?? [];
   return Number(seconds) >= SHARED_SECONDS && !/no-cache/i.test(cacheControl) ? 'recent' : 'now';
 }
 
 /** Reads from the coordinator, sharing the read if the caller allows it. @param name the cache key */
-export function readFor<T>(
-  { state: { shared }, freshness, signal }: Asked<unknown, unknown>,
+export function readShared<T>(
+  { state: { shared }, freshness, signal }: RequestContext<unknown, unknown>,
   name: string,
   read: (options: { readonly signal?: AbortSignal }) => Promise<T>,
 ): Promise<T> {

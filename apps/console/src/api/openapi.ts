@@ -120,10 +120,10 @@ function buildParameters({ path, query, headers = {} }: ApiRoute, components: Co
 }
 
 function buildResponses(route: ApiRoute, components: Components): object {
-  const { answer, lineAnswer, status = 200, statusIfFound, contentType = JSON_TYPE } = route;
-  const content = { [contentType]: { schema: components.convert(answer, 'output') } };
+  const { response, lineResponse, status = 200, statusIfFound, contentType = JSON_TYPE } = route;
+  const content = { [contentType]: { schema: components.convert(response, 'output') } };
   // A stream starts before its outcome is known, so its status is always 200.
-  const lines = lineAnswer && { [LINES_TYPE]: { schema: components.convert(lineAnswer, 'output') } };
+  const lines = lineResponse && { [LINES_TYPE]: { schema: components.convert(lineResponse, 'output') } };
   return {
     ...(lines && { 200: { description: 'One JSON value per line', content: lines } }),
     [status]:

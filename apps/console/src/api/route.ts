@@ -5,7 +5,7 @@ import type { Right } from '../auth/rights.ts';
 import type { ConsoleState } from '../console-state.ts';
 
 /** An authenticated request. */
-export interface Asked<Query, Body> {
+export interface RequestContext<Query, Body> {
   readonly state: ConsoleState;
   readonly caller: Caller;
   readonly operationId: string;
@@ -23,22 +23,22 @@ export interface Asked<Query, Body> {
 }
 
 /** A streamed plain-text response. */
-export class TextAnswer {
+export class TextResponse {
   readonly headers: Readonly<Record<string, string | number>>;
   readonly parts: AsyncIterable<Uint8Array>;
 
-  constructor(headers: TextAnswer['headers'], parts: TextAnswer['parts']) {
+  constructor(headers: TextResponse['headers'], parts: TextResponse['parts']) {
     this.headers = headers;
     this.parts = parts;
   }
 }
 
 /** The response when the resource to create already exists. */
-export class FoundAnswer {
-  readonly answer: object;
+export class ExistingResponse {
+  readonly response: object;
 
-  constructor(answer: object) {
-    this.answer = answer;
+  constructor(response: object) {
+    this.response = response;
   }
 }
 
@@ -59,30 +59,32 @@ export interface ApiRoute {
   readonly body: z.ZodType | undefined;
   /** Maximum body size. Default: 1 MiB. */
   readonly bodyBytesMax?: number;
-  readonly answer: z.ZodType;
+  readonly response: z.ZodType;
   /** Schema of each line, for a route that can respond with JSON lines. */
-  readonly lineAnswer?: z.ZodType;
+  readonly lineResponse?: z.ZodType;
   /** Media type of a response that is not JSON. */
   readonly contentType?: 'text/plain';
   /** Success status. Default: 200. */
   readonly status?: number;
-  /** Status for a `FoundAnswer`. */
+  /** Status for a `ExistingResponse`. */
   readonly statusIfFound?: number;
   /** Details for the audit log. Default: the path parameters. Returning `undefined` skips the entry. */
-  readonly about?: (asked: Asked<never, never>) => Readonly<Record<string, unknown>> | undefined;
-  /** Returns a JSON value, an async iterable of JSON lines, a `TextAnswer` or a `FoundAnswer`. */
-  readonly run: (asked: Asked<never, never>) => Promise<unknown>;
+  readonly about?: (context: RequestContext<never, never>) => Readonly<Record<string, unknown>> | undefined;
+  /** Returns a JSON value, an async iterable of JSON lines, a `TextResponse` or a `ExistingResponse`. */
+  readonly run: (context: RequestContext<never, never>) => Promise<unknown>;
   /** Handles a request body of JSON lines. */
-  readonly lines?: (input: Readable, asked: Asked<unknown, undefined>) => AsyncIterable<object>;
+  readonly lines?: (input: Readable, context: RequestContext<unknown, undefined>) => AsyncIterable<object>;
 }
 
 interface Definition<Query extends z.ZodObject, Body extends z.ZodType | undefined>
   extends Omit<ApiRoute, 'query' | 'body' | 'run' | 'about'> {
   readonly query?: Query;
   readonly body?: Body;
-  readonly run: (asked: Asked<z.infer<Query>, Body extends z.ZodType ? z.infer<Body> : undefined>) => Promise<unknown>;
+  readonly run: (
+    context: RequestContext<z.infer<Query>, Body extends z.ZodType ? z.infer<Body> : undefined>,
+  ) => Promise<unknown>;
   readonly about?: (
-    asked: Asked<z.infer<Query>, Body extends z.ZodType ? z.infer<Body> : undefined>,
+    context: RequestContext<z.infer<Query>, Body extends z.ZodType ? z.infer<Body> : undefined>,
   ) => Readonly<Record<string, unknown>> | undefined;
 }
 

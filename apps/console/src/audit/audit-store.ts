@@ -89,7 +89,7 @@ export class AuditStore {
   }
 
   /** Compacts batches into the list. Returns `more` if batches remain. */
-  async gather(): Promise<'more' | 'done'> {
+  async compact(): Promise<'more' | 'done'> {
     for (let tries = 1; ; tries += 1) {
       const { written, batches, version, left } = await this.#readMerged();
       if (batches.length === 0) return 'done';
@@ -134,12 +134,12 @@ function withBatch({ last, entries }: AuditRecord, batch: AuditBatch | undefined
   const consoles = Object.entries(others).slice(0, CONSOLES_MAX - 1);
   return {
     last: { [batch.console]: batch.number, ...Object.fromEntries(consoles) },
-    entries: joined([...batch.entries, ...entries]).slice(0, ENTRIES_MAX),
+    entries: mergeRepeats([...batch.entries, ...entries]).slice(0, ENTRIES_MAX),
   };
 }
 
 /** Merges consecutive identical entries. Entries are newest first. */
-export function joined(entries: readonly AuditEntry[]): readonly AuditEntry[] {
+export function mergeRepeats(entries: readonly AuditEntry[]): readonly AuditEntry[] {
   const all: AuditEntry[] = [];
   for (const entry of entries) {
     const later = all.at(-1);

@@ -3,7 +3,7 @@ import { chunk, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { type AuditEntry, AuditStore, joined } from './audit-store.ts';
+import { type AuditEntry, AuditStore, mergeRepeats } from './audit-store.ts';
 
 /** Delay between a write and its compaction. */
 const COMPACT_MS = 1_000;
@@ -34,7 +34,7 @@ export class Audit {
   /** Records a change. Resolves when it is stored and never rejects. Concurrent changes share a write. */
   note({ by, call, about }: Pick<AuditEntry, 'by' | 'call' | 'about'>, now: number): Promise<void> {
     const entry = { by, call, about: truncateDetails(about), firstAt: now, lastAt: now, times: 1 };
-    this.#waiting.push(...joined([entry, ...this.#waiting.splice(-1)]).toReversed());
+    this.#waiting.push(...mergeRepeats([entry, ...this.#waiting.splice(-1)]).toReversed());
     this.#next ??= this.#writing.then(() => {
       this.#next = undefined;
       return this.#write();
@@ -85,7 +85,7 @@ export class Audit {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     try {
-      while ((await this.#withStore((store) => store.gather())) === 'more');
+      while ((await this.#withStore((store) => store.compact())) === 'more');
     } catch (error) {
       // Nothing is lost: the next compaction picks the batches up.
       this.#logger.debug({ reason: messageOf(error) }, 'cannot compact the audit log');

@@ -2,10 +2,10 @@ import type { IndexFilter } from '@reeve/task-index';
 import { NOTICE_QUEUE } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
-import { LOOKING, type Right } from './rights.ts';
+import { READ_ONLY_RIGHTS, type Right } from './rights.ts';
 
 /** Name of a user who signed in with the full-access link. It is stored in the audit log. */
-export const LINK_NAME = 'the console';
+export const LINK_USER_NAME = 'the console';
 
 /** The authenticated client of a request. */
 export interface Caller {
@@ -22,7 +22,7 @@ export interface Caller {
 export function requireRight({ may }: Caller, right: Right): void {
   if (may.includes(right)) return;
   const advice = `Sign in with a full-access link, or create an API key with: reeve token create NAME --may ${right}`;
-  const isReadOnly = may.every((one) => LOOKING.includes(one));
+  const isReadOnly = may.every((one) => READ_ONLY_RIGHTS.includes(one));
   const subject = isReadOnly ? 'This API key is read-only and' : 'This API key';
   throw new ApiError({ code: 'not_allowed', advice }, `${subject} lacks the "${right}" right.`);
 }
@@ -47,7 +47,7 @@ export function requireQueue({ queues }: Caller, queue: string): void {
 }
 
 /** @throws ApiError `not_allowed` for the notification queue, whose messages Reeve signs as its own */
-export function requireOpenQueue(queue: string): void {
+export function rejectReservedQueue(queue: string): void {
   if (queue !== NOTICE_QUEUE) return;
   const advice = 'To call a webhook when a task finishes, set "notify" on the task.';
   throw new ApiError({ code: 'not_allowed', advice }, `Queue "${queue}" is reserved for Reeve's notifications.`);
@@ -58,7 +58,7 @@ export function requireOpenQueue(queue: string): void {
  *
  * @throws ApiError `not_allowed` for a text search without the "payloads" right, which would reveal payloads
  */
-export function within<T extends Pick<IndexFilter, 'queue' | 'text'>>(caller: Caller, filter: T): T {
+export function restrictFilter<T extends Pick<IndexFilter, 'queue' | 'text'>>(caller: Caller, filter: T): T {
   if (filter.text !== undefined) requireRight(caller, 'payloads');
   const { queues } = caller;
   if (queues === undefined) return filter;
@@ -66,7 +66,7 @@ export function within<T extends Pick<IndexFilter, 'queue' | 'text'>>(caller: Ca
 }
 
 /** Returns the name to record for a change. A link user may give any name; other callers are always named too. */
-export function authorOf({ name }: Caller, claimed?: string): string {
+export function formatAuthor({ name }: Caller, claimed?: string): string {
   if (claimed === undefined) return name;
-  return name === LINK_NAME ? claimed : `${claimed}, by ${name}`;
+  return name === LINK_USER_NAME ? claimed : `${claimed}, by ${name}`;
 }

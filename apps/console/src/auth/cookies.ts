@@ -1,25 +1,25 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { type Caller, LINK_NAME } from './caller.ts';
+import { type Caller, LINK_USER_NAME } from './caller.ts';
 import type { LinkKind } from './links/links.ts';
-import { LOOKING, RIGHTS } from './rights.ts';
+import { READ_ONLY_RIGHTS, RIGHTS } from './rights.ts';
 
 /** Lifetime of a session cookie. */
 const COOKIE_MS = 30 * 24 * 3_600_000;
 /** The callers for link sessions, by cookie claim. The names are stored in the audit log. */
 const LINK_CALLERS: Readonly<Record<LinkKind, Caller>> = {
-  read: { name: 'a visitor', may: LOOKING },
-  operate: { name: LINK_NAME, may: RIGHTS },
+  read: { name: 'a visitor', may: READ_ONLY_RIGHTS },
+  operate: { name: LINK_USER_NAME, may: RIGHTS },
 };
 
 /** An authenticated caller and its cookie claim. */
-export interface KeyHolder {
+export interface Principal {
   readonly caller: Caller;
   /** Identifies the caller in a cookie without revealing the key. Letters and digits only. */
   readonly claim: string;
 }
 
 /** Returns the caller for a link kind. */
-export function visitorBy(kind: string): KeyHolder | undefined {
+export function findLinkCaller(kind: string): Principal | undefined {
   return Object.hasOwn(LINK_CALLERS, kind) ? { caller: LINK_CALLERS[kind as LinkKind], claim: kind } : undefined;
 }
 
@@ -47,14 +47,14 @@ export class Cookies {
   }
 
   /** Returns a `Set-Cookie` header that starts a session. */
-  give({ claim, caller }: KeyHolder, now: number): string {
+  issue({ claim, caller }: Principal, now: number): string {
     const until = Math.min(now + COOKIE_MS, caller.expiresAt ?? Number.POSITIVE_INFINITY);
     const text = `${claim}.${until}`;
     return this.#header(`${text}.${this.#sign(`cookie ${text}`)}`, Math.floor((until - now) / 1_000));
   }
 
   /** Returns a `Set-Cookie` header that ends the session. */
-  take(): string {
+  clear(): string {
     return this.#header('', 0);
   }
 
@@ -63,7 +63,7 @@ export class Cookies {
   }
 
   /** Returns the claim of a valid, unexpired session cookie in a `Cookie` header. */
-  claimIn(cookies: string, now: number): { readonly claim: string; readonly until: number } | undefined {
+  readClaim(cookies: string, now: number): { readonly claim: string; readonly until: number } | undefined {
     const [claim = '', until = '', signature = ''] = readCookie(cookies, this.#name).split('.');
     const isValid = isSame(signature, this.#sign(`cookie ${claim}.${until}`)) && Number(until) > now;
     return isValid ? { claim, until: Number(until) } : undefined;

@@ -3,15 +3,15 @@ import { isIP } from 'node:net';
 import { ApiError } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
 import { type Caller, requireRight } from './caller.ts';
-import { type Cookies, type KeyHolder, visitorBy } from './cookies.ts';
-import { isLinkKey, type Opened } from './links/links.ts';
+import { type Cookies, findLinkCaller, type Principal } from './cookies.ts';
+import { isLinkKey, type Redemption } from './links/links.ts';
 import { ProxyLogin, type ProxyOptions } from './proxy-login.ts';
-import { LOOKING, RIGHTS, type Right } from './rights.ts';
+import { READ_ONLY_RIGHTS, RIGHTS, type Right } from './rights.ts';
 
 /** Host names that a web page cannot take over by DNS rebinding. */
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
 /** Wildcard listen addresses. */
-export const EVERYWHERE: ReadonlySet<string> = new Set(['*', '::', '0.0.0.0']);
+export const WILDCARD_HOSTS: ReadonlySet<string> = new Set(['*', '::', '0.0.0.0']);
 const BEARER = /^Bearer +(\S+)$/i;
 const WRONG_KEYS_MAX = 10;
 const MINUTE_MS = 60_000;
@@ -26,14 +26,14 @@ export interface Request {
 
 /** Looks up API keys by secret or by cookie claim. */
 interface Tokens {
-  holderOf(key: string, now: number): Promise<KeyHolder | undefined>;
-  holderBy(claim: string, now: number): Promise<KeyHolder | undefined>;
+  authenticateKey(key: string, now: number): Promise<Principal | undefined>;
+  authenticateClaim(claim: string, now: number): Promise<Principal | undefined>;
 }
 
 export interface GuardOptions {
   readonly cookies: Cookies;
   /** Single-use sign-in links. */
-  readonly links?: { open(key: string, now: number): Promise<Opened> };
+  readonly links?: { open(key: string, now: number): Promise<Redemption> };
   readonly tokens?: Tokens;
   /** The listen address. */
   readonly host: string;
@@ -75,7 +75,7 @@ export class Guard {
     // DNS rebinding needs a name, so an IP address is safe.
     if (isIP(address) === 0 || LOOPBACK.test(host) || host === '::1') return false;
     // Browsers must use the public URL. A client with an API key, such as Prometheus, may address an instance directly.
-    return BEARER.test(authorization) || (publicUrl === undefined && EVERYWHERE.has(host));
+    return BEARER.test(authorization) || (publicUrl === undefined && WILDCARD_HOSTS.has(host));
   }
 
   /** Guards against cross-site requests. @throws ApiError `other_origin` */
@@ -115,29 +115,29 @@ export class Guard {
   ): Promise<{ readonly caller: Caller; readonly cookie: string }> {
     this.checkOrigin(request);
     const holder = isLinkKey(key) ? await this.#openLink(key, now) : await this.#authenticateKey(key, now);
-    return { caller: holder.caller, cookie: this.#options.cookies.give(holder, now) };
+    return { caller: holder.caller, cookie: this.#options.cookies.issue(holder, now) };
   }
 
   /** A `Set-Cookie` header that ends the session. */
   get noCookie(): string {
-    return this.#options.cookies.take();
+    return this.#options.cookies.clear();
   }
 
-  async #openLink(key: string, now: number): Promise<KeyHolder> {
+  async #openLink(key: string, now: number): Promise<Principal> {
     const opened = (await this.#options.links?.open(key, now)) ?? { is: 'unknown' };
-    const holder = opened.is === 'open' ? visitorBy(opened.kind) : undefined;
+    const holder = opened.is === 'open' ? findLinkCaller(opened.kind) : undefined;
     if (holder !== undefined) return holder;
     if (opened.is === 'used') throw unauthenticated('This link has already been used. Each link signs in one browser.');
     if (opened.is === 'over') throw unauthenticated('This link has expired. Links are valid for 24 hours.');
     throw this.#invalidKeyError(now);
   }
 
-  async #authenticateKey(key: string, now: number): Promise<KeyHolder> {
+  async #authenticateKey(key: string, now: number): Promise<Principal> {
     if (isLinkKey(key)) {
       const advice = 'Create an API key with "reeve token create".';
       throw new ApiError({ code: 'no_key', advice }, 'This is the key of a sign-in link, not an API key.');
     }
-    const holder = await this.#options.tokens?.holderOf(key, now);
+    const holder = await this.#options.tokens?.authenticateKey(key, now);
     if (holder === undefined) throw this.#invalidKeyError(now);
     return holder;
   }
@@ -158,15 +158,15 @@ export class Guard {
     const { authorization, cookie = '' } = request.headers;
     const [, key] = BEARER.exec(authorization ?? '') ?? [];
     if (key !== undefined) return (await this.#authenticateKey(key, now)).caller;
-    const user = this.#proxyLogin?.personIn(request);
+    const user = this.#proxyLogin?.readUser(request);
     // A proxy may forward its own `Authorization` header.
     if (authorization !== undefined && user === undefined)
       throw unauthenticated('Unsupported authorization scheme. Use "Authorization: Bearer KEY".');
     // Browsers attach cookies automatically, so accept them only from the console's own pages.
     if (this.otherOrigin(request) !== undefined) throw unauthenticated('A cross-origin request requires an API key.');
     const { cookies, tokens } = this.#options;
-    const claimed = cookies.claimIn(cookie, now);
-    const holder = claimed && (visitorBy(claimed.claim) ?? (await tokens?.holderBy(claimed.claim, now)));
+    const claimed = cookies.readClaim(cookie, now);
+    const holder = claimed && (findLinkCaller(claimed.claim) ?? (await tokens?.authenticateClaim(claimed.claim, now)));
     const caller = claimed && holder && { ...holder.caller, expiresAt: claimed.until };
     const known = user === undefined ? caller : asProxyUser(user, caller);
     if (known === undefined) throw unauthenticated('No API key was sent, or the session has expired.');
@@ -188,8 +188,12 @@ export class Guard {
 
 /** A user authenticated by the proxy has read access. A session cookie adds its rights, under the user's name. */
 function asProxyUser(name: string, caller: Caller | undefined): Caller {
-  if (caller === undefined) return { name, may: LOOKING };
-  return { ...caller, name, may: RIGHTS.filter((right) => LOOKING.includes(right) || caller.may.includes(right)) };
+  if (caller === undefined) return { name, may: READ_ONLY_RIGHTS };
+  return {
+    ...caller,
+    name,
+    may: RIGHTS.filter((right) => READ_ONLY_RIGHTS.includes(right) || caller.may.includes(right)),
+  };
 }
 
 function unauthenticated(message: string): ApiError {

@@ -22,7 +22,7 @@ export class ProxyLogin {
   }
 
   /** Returns the user's name. The header is ignored unless the request comes from the proxy. */
-  personIn({ headers, ip = '' }: { readonly headers: IncomingHttpHeaders; readonly ip?: string }): string | undefined {
+  readUser({ headers, ip = '' }: { readonly headers: IncomingHttpHeaders; readonly ip?: string }): string | undefined {
     const value = headers[this.#header];
     if (typeof value !== 'string' || !this.#proxies.has(ip)) return undefined;
     // Node.js decodes headers as Latin-1, but proxies send UTF-8.

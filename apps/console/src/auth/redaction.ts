@@ -10,7 +10,7 @@ type TaskError = NonNullable<Status['error']>;
 const REDACTED_FIELDS = ['payload', 'result', 'log'];
 
 /** Redacts a task for the caller. */
-export function reportFor({ may }: Caller, report: TaskReport): object {
+export function redactTask({ may }: Caller, report: TaskReport): object {
   if (may.includes('payloads')) return report;
   const { spec, status, retry } = report;
   return {
@@ -23,7 +23,7 @@ export function reportFor({ may }: Caller, report: TaskReport): object {
 }
 
 /** Redacts the task of a schedule for the caller. */
-export function scheduleFor({ may }: Caller, report: ScheduleReport): ScheduleReport | object {
+export function redactSchedule({ may }: Caller, report: ScheduleReport): ScheduleReport | object {
   if (may.includes('payloads')) return report;
   const omitted = report.task.notify === undefined ? ['payload'] : ['payload', 'notify'];
   return { ...report, task: withoutInput(report.task), omitted };
@@ -32,7 +32,7 @@ export function scheduleFor({ may }: Caller, report: ScheduleReport): ScheduleRe
 type FleetSpec = StoredFleet['record']['revisions'][number]['spec'];
 
 /** Redacts a fleet's environment variables, which often contain passwords. */
-export function fleetSpecFor({ may }: Caller, spec: FleetSpec): object {
+export function redactFleetSpec({ may }: Caller, spec: FleetSpec): object {
   if (may.includes('payloads')) return spec;
   const { env: _, ...rest } = spec;
   return { ...rest, omitted: ['env'] };
@@ -48,7 +48,7 @@ function withoutInput({ work, notify: _, ...rest }: Pick<TaskSpec, 'work' | 'not
 }
 
 /** Removes the result and output from a task event. */
-export function withoutPayloads(change: TaskChange): TaskChange {
+export function redactChange(change: TaskChange): TaskChange {
   return change.kind === 'finished' ? { ...change, status: withoutOutput(change.status) } : change;
 }
 

@@ -13,4 +13,4 @@ export type Right = keyof typeof RIGHT_MEANINGS;
 
 export const RIGHTS = Object.keys(RIGHT_MEANINGS) as readonly Right[];
 /** The rights of a read-only link. */
-export const LOOKING: readonly Right[] = ['read', 'payloads'];
+export const READ_ONLY_RIGHTS: readonly Right[] = ['read', 'payloads'];

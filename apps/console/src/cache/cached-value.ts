@@ -3,7 +3,7 @@ import { withTimeout } from '@reeve/base/async';
 import { setTimeout } from '@reeve/base/timers';
 
 /** The last value that was read successfully. */
-export interface Kept<T> {
+export interface Cached<T> {
   readonly value: T;
   /** Start time of that read, in milliseconds since the epoch. */
   readonly at: number;
@@ -27,10 +27,10 @@ const RETRY_MS = 500;
 const WAIT_MS_MAX = 400;
 
 /** A cache of one value with single-flight refresh. It serves the stale value while refreshes fail. */
-export class KeptValue<T> {
+export class CachedValue<T> {
   readonly #options: CachedValueOptions<T>;
-  #cached: Kept<T> | undefined;
-  #away: Kept<T>['away'];
+  #cached: Cached<T> | undefined;
+  #away: Cached<T>['away'];
   #error: unknown;
   #reading: Promise<void> | undefined;
   #readAt = 0;
@@ -44,7 +44,7 @@ export class KeptValue<T> {
   }
 
   /** Rejects only if no read has ever succeeded. */
-  async get(): Promise<Kept<T>> {
+  async get(): Promise<Cached<T>> {
     this.#requestedAt = Date.now();
     const isStale = this.#requestedAt - this.#readAt > this.#options.ageMsMax;
     if (this.#reading === undefined && this.#timer === undefined && isStale) this.#reading = this.#read();

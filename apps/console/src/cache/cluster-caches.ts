@@ -12,11 +12,11 @@ import { keyLoadsOf, type TaskIndex } from '@reeve/task-index';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
 import { askMember, placesOf } from '../ensemble/query-member.ts';
-import { KeptValue } from './cached-value.ts';
-import { limitedKeysOf } from './limited-keys.ts';
+import { CachedValue } from './cached-value.ts';
+import { summarizeLimitedKeys } from './limited-keys.ts';
 
 /** Cluster membership, pauses and limits. */
-export interface Surroundings extends PausesAndLimits {
+export interface ClusterMembership extends PausesAndLimits {
   readonly workers: readonly WorkerSummary[];
   readonly masters: readonly MasterSummary[];
   readonly primary: PrimarySummary | undefined;
@@ -35,25 +35,25 @@ export interface Ensemble extends EnsembleView {
 }
 
 /** Maximum age of each cache. It bounds the coordinator reads, whatever the number of viewers. */
-const AGE_MS_MAX = { surroundings: 2_000, schedules: 5_000, fleets: 5_000, coordinators: 2_000, keys: 2_000 };
+const AGE_MS_MAX = { membership: 2_000, schedules: 5_000, fleets: 5_000, coordinators: 2_000, keys: 2_000 };
 /** A coordinator that takes longer to respond counts as unreachable. */
 const READ_MS_MAX = 3_000;
 
 /** Caches of cluster state other than tasks. Each is read only while it is requested. */
-export class Looks {
-  readonly surroundings: KeptValue<Surroundings>;
-  readonly schedules: KeptValue<readonly ScheduleReport[]>;
-  readonly fleets: KeptValue<Fleets>;
-  readonly limitedKeys: KeptValue<LimitedKeys>;
-  readonly coordinators: KeptValue<Ensemble>;
+export class ClusterCaches {
+  readonly membership: CachedValue<ClusterMembership>;
+  readonly schedules: CachedValue<readonly ScheduleReport[]>;
+  readonly fleets: CachedValue<Fleets>;
+  readonly limitedKeys: CachedValue<LimitedKeys>;
+  readonly coordinators: CachedValue<Ensemble>;
 
   /** @param index receives the workers' releases and supplies the concurrency keys of tasks */
   constructor(reeve: Reeve, { connect = '', tls }: Pick<ConnectOptions, 'connect' | 'tls'>, index: TaskIndex) {
     const { link, layout } = getSession(reeve);
     const deadline = { timeoutMs: READ_MS_MAX };
-    this.surroundings = new KeptValue({
+    this.membership = new CachedValue({
       keepWarm: true,
-      ageMsMax: AGE_MS_MAX.surroundings,
+      ageMsMax: AGE_MS_MAX.membership,
       read: () =>
         link.run(async (client, request) => {
           const membership = new MembershipReader(client, layout, request);
@@ -69,12 +69,12 @@ export class Looks {
           return { workers, masters, primary, ...pausesAndLimits, lateness };
         }, deadline),
     });
-    this.schedules = new KeptValue({
+    this.schedules = new CachedValue({
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.schedules,
       read: () => reeve.schedules.list(deadline),
     });
-    this.limitedKeys = new KeptValue({
+    this.limitedKeys = new CachedValue({
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.keys,
       read: async () => {
@@ -87,11 +87,11 @@ export class Looks {
             ]),
           deadline,
         );
-        return limitedKeysOf(keyLoadsOf(index.rows, Date.now()), limits);
+        return summarizeLimitedKeys(keyLoadsOf(index.rows, Date.now()), limits);
       },
     });
     let since: number | undefined;
-    this.coordinators = new KeptValue({
+    this.coordinators = new CachedValue({
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.coordinators,
       read: async () => {
@@ -100,7 +100,7 @@ export class Looks {
         return { ...view, ...(since !== undefined && { since }) };
       },
     });
-    this.fleets = new KeptValue({
+    this.fleets = new CachedValue({
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.fleets,
       read: () =>

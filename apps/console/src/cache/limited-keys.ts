@@ -10,7 +10,7 @@ type LimitedKey = LimitedKeys['keys'][number];
 type Family = LimitedKeys['families'][number];
 
 /** Summarizes running and ready tasks per limited concurrency key and per key family. */
-export function limitedKeysOf({ keys, uncounted }: KeyLoads, limits: KeyLimits): LimitedKeys {
+export function summarizeLimitedKeys({ keys, uncounted }: KeyLoads, limits: KeyLimits): LimitedKeys {
   const limited = [...keys, ...idleExceptions(keys, limits)].flatMap((load) => withLimit(load, limits));
   return {
     families: summarizeFamilies(keys, limits),

@@ -18,7 +18,7 @@ import { TaskReader } from './task-reader.ts';
 
 const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.2 };
 
-export interface FollowerOptions {
+export interface TaskWatcherOptions {
   readonly reeve: Reeve;
   readonly index: TaskIndex;
   readonly logger: Logger;
@@ -32,8 +32,8 @@ export interface FollowerOptions {
  * Keeps the task index in sync with the coordinator. Each time the watch is armed, it lists the buckets that changed
  * unobserved. Watch events that arrive during the listing take precedence over it.
  */
-export class TaskFollower {
-  readonly #options: FollowerOptions;
+export class TaskWatcher {
+  readonly #options: TaskWatcherOptions;
   readonly #reader: TaskReader;
   readonly #versions: BucketVersions;
   /** Buckets with missed changes. Cleared when a comparison completes. */
@@ -44,7 +44,7 @@ export class TaskFollower {
   #comparing: Promise<void> = Promise.resolve();
   #phase: 'comparing' | 'reading' | 'following' = 'comparing';
 
-  constructor(options: FollowerOptions) {
+  constructor(options: TaskWatcherOptions) {
     this.#options = options;
     const onAllRead = () => {
       if (this.#phase === 'reading') this.#phase = 'following';

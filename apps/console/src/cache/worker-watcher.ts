@@ -13,24 +13,24 @@ const backoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 5_000, jitter: 0.2
 const KINDS = { added: 'joined', changed: 'changed', removed: 'left' } as const;
 
 /** A worker event. After `armed`, all changes are reported, and earlier state must be reread. */
-export type WorkerNews = WorkerChange | { readonly kind: 'armed'; readonly at: number };
+export type WorkerEvent = WorkerChange | { readonly kind: 'armed'; readonly at: number };
 
-export interface WorkerFollowerOptions {
+export interface WorkerWatcherOptions {
   readonly reeve: Reeve;
   readonly logger: Logger;
-  readonly onNews: (news: WorkerNews) => void;
+  readonly onEvent: (news: WorkerEvent) => void;
 }
 
 /** Reports workers that join, change or leave, while there are subscribers. */
-export class WorkerFollower {
-  readonly #options: WorkerFollowerOptions;
+export class WorkerWatcher {
+  readonly #options: WorkerWatcherOptions;
   #stopping: AbortController | undefined;
   #failures = 0;
   /** The current rate-limit window. */
   #window = { startedAt: Number.NEGATIVE_INFINITY, count: 0 };
   #rearmTimer: NodeJS.Timeout | undefined;
 
-  constructor(options: WorkerFollowerOptions) {
+  constructor(options: WorkerWatcherOptions) {
     this.#options = options;
   }
 
@@ -83,7 +83,7 @@ export class WorkerFollower {
       else if (event.kind === 'ready') {
         isKnown = true;
         this.#failures = 0;
-        this.#options.onNews({ kind: 'armed', at: Date.now() });
+        this.#options.onEvent({ kind: 'armed', at: Date.now() });
       } else if (event.kind !== 'stale' && isKnown) this.#emit(event);
     });
     try {
@@ -102,13 +102,13 @@ export class WorkerFollower {
     if (this.#window.count === CHANGES_PER_SECOND) return this.#scheduleRearm(this.#window.startedAt + SECOND_MS - now);
     this.#window.count += 1;
     const announcement = event.kind === 'removed' ? {} : decodeWorkerAnnouncement(event.znode.data);
-    this.#options.onNews({ kind: KINDS[event.kind], workerId: event.name, at: Date.now(), ...announcement });
+    this.#options.onEvent({ kind: KINDS[event.kind], workerId: event.name, at: Date.now(), ...announcement });
   }
 
   #scheduleRearm(afterMs: number): void {
     this.#rearmTimer ??= setTimeout(() => {
       this.#rearmTimer = undefined;
-      this.#options.onNews({ kind: 'armed', at: Date.now() });
+      this.#options.onEvent({ kind: 'armed', at: Date.now() });
     }, afterMs);
   }
 }

@@ -12,7 +12,7 @@ type StepTask = ReturnType<typeof toStepTask>[number];
 /**
  * Returns a workflow's step tasks from the index. For a finished workflow, it first waits for the index to catch up.
  */
-export async function workflowParts(
+export async function listWorkflowTasks(
   index: TaskIndex,
   { task: { taskId, state, status }, parent }: { readonly task: TaskReport; readonly parent: TaskReport['taskId'] },
   signal: AbortSignal,

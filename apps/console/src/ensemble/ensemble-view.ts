@@ -1,7 +1,7 @@
 import type { LearnerView, MemberView } from './member-view.ts';
 
 /** A member with its replication status. */
-export interface StandingView extends MemberView {
+export interface MemberStatus extends MemberView {
   /** Transactions by which it lags the leader, if known. */
   readonly behind: number | undefined;
   /** Description of its problem, or an empty string. */
@@ -20,7 +20,7 @@ export interface EnsembleView {
   readonly epoch: number | undefined;
   /** Total and working voting members, if the leader reports them. */
   readonly participants: { readonly all: number; readonly working: number } | undefined;
-  readonly members: readonly StandingView[];
+  readonly members: readonly MemberStatus[];
 }
 
 /** A caught-up member counts as unhealthy beyond this lag or this silence. */
@@ -53,7 +53,7 @@ function findLeader(members: readonly MemberView[]): MemberView | undefined {
   return leaders.sort((a, b) => (b.epoch ?? 0) - (a.epoch ?? 0))[0];
 }
 
-function assessMember(member: MemberView, leader: MemberView | undefined): StandingView {
+function assessMember(member: MemberView, leader: MemberView | undefined): MemberStatus {
   const learner = leader?.leading?.learners.find(({ id }) => id === member.id);
   return {
     ...member,

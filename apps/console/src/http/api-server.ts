@@ -3,27 +3,27 @@ import type { Readable } from 'node:stream';
 import { type Logger, messageOf } from '@reeve/base';
 import { PAUSABLE_BYTES_MAX } from '@reeve/tasks';
 import fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
-import { ApiError, problemOf } from '../api/api-error.ts';
+import { ApiError, toProblemDetails } from '../api/api-error.ts';
 import { excerpt } from '../api/excerpt.ts';
-import { freshnessOf } from '../api/freshness.ts';
+import { parseFreshness } from '../api/freshness.ts';
 import { openApi } from '../api/openapi.ts';
 import { decodeUtf8, parseJson } from '../api/request-text.ts';
-import { type ApiRoute, type Asked, FoundAnswer, TextAnswer } from '../api/route.ts';
+import { type ApiRoute, ExistingResponse, type RequestContext, TextResponse } from '../api/route.ts';
 import { ROUTES } from '../api/routes/index.ts';
 import { withTags } from '../api/schemas/task-filter.ts';
-import { schemaOfTask, taskRequest } from '../api/schemas/task-request.ts';
-import { checked } from '../api/schemas/validate.ts';
-import { noteChange } from '../audit/audit-request.ts';
+import { pickTaskSchema, taskRequest } from '../api/schemas/task-request.ts';
+import { validate } from '../api/schemas/validate.ts';
+import { auditRequest } from '../audit/audit-request.ts';
 import { type Caller, requireAllQueues } from '../auth/caller.ts';
 import { withAllowedMethods } from './allowed-methods.ts';
-import { endWithKey } from './close-on-revocation.ts';
-import { Busy, BusyByName, RequestPlace } from './concurrency-limiter.ts';
-import { addOtherOrigins } from './cors.ts';
-import { addLive } from './events-route.ts';
+import { closeOnRevocation } from './close-on-revocation.ts';
+import { ConcurrencyLimiter, KeyedLimiter, RequestSlot } from './concurrency-limiter.ts';
+import { addCors } from './cors.ts';
+import { addEvents } from './events-route.ts';
 import { addMetrics } from './metrics-route.ts';
 import { addPages } from './page-routes.ts';
-import { hasJsonLines, limitArrival } from './request-timeout.ts';
-import type { ServerParts } from './server-options.ts';
+import { hasJsonLines, limitRequestTime } from './request-timeout.ts';
+import type { ServerOptions } from './server-options.ts';
 import { addSession } from './session-routes.ts';
 import { sendLines, sendText } from './streaming.ts';
 
@@ -39,13 +39,13 @@ const REQUESTS_AT_ONCE = 64;
 const WAITING_AT_ONCE = 800;
 
 /** Creates the HTTP server. The caller starts it listening. */
-export function createServer(parts: ServerParts): FastifyInstance {
+export function createServer(options: ServerOptions): FastifyInstance {
   const app = fastify({
     bodyLimit: BODY_BYTES_MAX,
     // Handler names are the longest path parameters.
     routerOptions: { maxParamLength: PAUSABLE_BYTES_MAX },
-    frameworkErrors: (error, _request, reply) => void refuse(reply, withoutAddress(error), parts.logger),
-    // This timeout would cut off long streams of JSON lines. `limitArrival` replaces it.
+    frameworkErrors: (error, _request, reply) => void sendProblem(reply, toRoutingError(error), options.logger),
+    // This timeout would cut off long streams of JSON lines. `limitRequestTime` replaces it.
     requestTimeout: 0,
     keepAliveTimeout: IDLE_MS_MAX,
     http: { headersTimeout: HEAD_MS_MAX, connectionsCheckingInterval: CHECK_MS },
@@ -53,42 +53,42 @@ export function createServer(parts: ServerParts): FastifyInstance {
     logger: false,
   });
   app.server.maxConnections = CONNECTIONS_MAX;
-  takeBodies(app);
-  app.setErrorHandler((error, _request, reply) => refuse(reply, error, parts.logger));
-  addOtherOrigins(app, parts.guard);
+  addBodyParsers(app);
+  app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, options.logger));
+  addCors(app, options.guard);
   app.addHook('onRequest', async (request, reply) => {
-    limitArrival(request.raw);
+    limitRequestTime(request.raw);
     reply.header('cache-control', 'no-store').header('x-content-type-options', 'nosniff');
-    if (request.url !== '/healthz') parts.guard.checkHost(request);
+    if (request.url !== '/healthz') options.guard.checkHost(request);
   });
-  withAllowedMethods(app, () => addRoutes(app, parts));
+  withAllowedMethods(app, () => addRoutes(app, options));
   return app;
 }
 
-function addRoutes(app: FastifyInstance, parts: ServerParts): void {
-  const working = new BusyByName('requests for one API key', REQUESTS_AT_ONCE);
-  const waiting = new Busy('long polls', WAITING_AT_ONCE);
-  for (const route of ROUTES) addRoute(app, route, { ...parts, working, waiting });
+function addRoutes(app: FastifyInstance, options: ServerOptions): void {
+  const working = new KeyedLimiter('requests for one API key', REQUESTS_AT_ONCE);
+  const waiting = new ConcurrencyLimiter('long polls', WAITING_AT_ONCE);
+  for (const route of ROUTES) addRoute(app, route, { ...options, working, waiting });
   app.get(
     '/api/v1/openapi.json',
-    { onRequest: async (request) => void (await parts.guard.admit(request, 'read', Date.now())) },
+    { onRequest: async (request) => void (await options.guard.admit(request, 'read', Date.now())) },
     () => openApi(),
   );
   app.get('/healthz', async (_request, reply) => {
-    const { away } = await parts.state.looks.surroundings.get().catch(() => ({ away: true }));
+    const { away } = await options.state.caches.membership.get().catch(() => ({ away: true }));
     return reply
       .code(away === undefined ? 200 : 503)
       .type('text/plain')
       .send(away === undefined ? 'ok\n' : 'away\n');
   });
-  addMetrics(app, parts);
-  addSession(app, parts);
-  addLive(app, parts);
+  addMetrics(app, options);
+  addSession(app, options);
+  addEvents(app, options);
   addPages(app);
 }
 
 /** Replaces Fastify's routing errors, which quote the whole URL. */
-function withoutAddress({ code }: FastifyError): ApiError {
+function toRoutingError({ code }: FastifyError): ApiError {
   const isLong = code === 'FST_ERR_MAX_PARAM_LENGTH';
   const message = isLong
     ? `A path segment is longer than ${PAUSABLE_BYTES_MAX} characters.`
@@ -97,7 +97,7 @@ function withoutAddress({ code }: FastifyError): ApiError {
 }
 
 /** Accepts only JSON and JSON lines. A browser cannot send either across origins without a preflight, which prevents CSRF. */
-function takeBodies(app: FastifyInstance): void {
+function addBodyParsers(app: FastifyInstance): void {
   app.removeAllContentTypeParsers();
   app.addHook('preParsing', async ({ headers: { 'content-encoding': encoding = 'identity' } }) => {
     if (encoding.toLowerCase() === 'identity') return;
@@ -110,17 +110,21 @@ function takeBodies(app: FastifyInstance): void {
   app.addContentTypeParser('application/x-ndjson', (_request, payload, done) => done(null, payload));
 }
 
-interface RouteParts extends ServerParts {
-  readonly working: BusyByName;
-  readonly waiting: Busy;
+interface RouteOptions extends ServerOptions {
+  readonly working: KeyedLimiter;
+  readonly waiting: ConcurrencyLimiter;
 }
 
 interface Admitted {
   readonly caller: Caller;
-  readonly place: RequestPlace;
+  readonly slot: RequestSlot;
 }
 
-function addRoute(app: FastifyInstance, route: ApiRoute, { state, guard, working, waiting, logger }: RouteParts): void {
+function addRoute(
+  app: FastifyInstance,
+  route: ApiRoute,
+  { state, guard, working, waiting, logger }: RouteOptions,
+): void {
   const admitted = new WeakMap<FastifyRequest, Admitted>();
   app.route({
     method: route.method,
@@ -129,42 +133,48 @@ function addRoute(app: FastifyInstance, route: ApiRoute, { state, guard, working
     onRequest: async (request, reply) => {
       const caller = await guard.admit(request, route.may, Date.now());
       if (route.enforcesQueues !== true) requireAllQueues(caller);
-      const place = new RequestPlace(working.of(caller.name), waiting);
-      admitted.set(request, { caller, place });
-      endWithKey(reply, () => guard.admit(request, route.may, Date.now()));
+      const slot = new RequestSlot(working.of(caller.name), waiting);
+      admitted.set(request, { caller, slot });
+      closeOnRevocation(reply, () => guard.admit(request, route.may, Date.now()));
       // The client may have disconnected during authentication.
-      if (reply.raw.closed) place.end();
-      else reply.raw.once('close', () => place.end());
+      if (reply.raw.closed) slot.end();
+      else reply.raw.once('close', () => slot.end());
     },
     handler: async (request, reply) => {
       const isLines = hasJsonLines(request);
-      const { caller, place } = admitted.get(request) as Admitted;
-      const whileWaiting: Asked<unknown, unknown>['whileWaiting'] = (wait) => place.whileWaiting(wait);
-      const asked = { ...askedOf({ request, reply }), state, caller, operationId: route.operationId, whileWaiting };
+      const { caller, slot } = admitted.get(request) as Admitted;
+      const whileWaiting: RequestContext<unknown, unknown>['whileWaiting'] = (wait) => slot.whileWaiting(wait);
+      const context = {
+        ...buildContext({ request, reply }),
+        state,
+        caller,
+        operationId: route.operationId,
+        whileWaiting,
+      };
       if (isLines && route.lines === undefined)
         throw new ApiError({ code: 'unsupported_media_type' }, 'This route accepts only application/json.');
       if (isLines && route.lines !== undefined) {
-        const lines = { ...asked, query: {}, body: undefined };
-        await noteChange(route, lines);
+        const lines = { ...context, query: {}, body: undefined };
+        await auditRequest(route, lines);
         return sendLines(reply, route.lines(request.body as Readable, lines), logger);
       }
-      const query = checked(route.query, withTags(request.query), Object.keys(route.query.shape));
-      const whole = { ...asked, query, body: bodyOf(route, request.body) };
-      const answer = await route.run(whole as Asked<never, never>);
-      await noteChange(route, whole);
-      if (answer instanceof TextAnswer) return sendText(reply, answer);
-      if (typeof answer === 'object' && answer !== null && Symbol.asyncIterator in answer)
-        return sendLines(reply, answer as AsyncIterable<object>, logger);
+      const query = validate(route.query, withTags(request.query), Object.keys(route.query.shape));
+      const whole = { ...context, query, body: parseBody(route, request.body) };
+      const response = await route.run(whole as RequestContext<never, never>);
+      await auditRequest(route, whole);
+      if (response instanceof TextResponse) return sendText(reply, response);
+      if (typeof response === 'object' && response !== null && Symbol.asyncIterator in response)
+        return sendLines(reply, response as AsyncIterable<object>, logger);
       const { status = 200, statusIfFound = status } = route;
-      if (answer instanceof FoundAnswer) return reply.code(statusIfFound).send(answer.answer);
-      if (status === 201 && typeof answer === 'object' && answer !== null && 'taskId' in answer)
-        reply.header('location', `/api/v1/tasks/${answer.taskId}`);
-      return reply.code(status).send(answer);
+      if (response instanceof ExistingResponse) return reply.code(statusIfFound).send(response.response);
+      if (status === 201 && typeof response === 'object' && response !== null && 'taskId' in response)
+        reply.header('location', `/api/v1/tasks/${response.taskId}`);
+      return reply.code(status).send(response);
     },
   });
 }
 
-function askedOf({ request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply }) {
+function buildContext({ request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply }) {
   const gone = new AbortController();
   // A bulk change adds a listener for each task in flight.
   setMaxListeners(0, gone.signal);
@@ -173,21 +183,21 @@ function askedOf({ request, reply }: { readonly request: FastifyRequest; readonl
   return {
     params: request.params as Readonly<Record<string, string>>,
     idempotencyKey: typeof idempotencyKey === 'string' ? idempotencyKey : undefined,
-    freshness: request.method === 'GET' ? freshnessOf(request.headers['cache-control']) : 'now',
+    freshness: request.method === 'GET' ? parseFreshness(request.headers['cache-control']) : 'now',
     signal: gone.signal,
   };
 }
 
-function bodyOf({ body }: ApiRoute, given: unknown = {}): unknown {
+function parseBody({ body }: ApiRoute, given: unknown = {}): unknown {
   if (body === undefined) return undefined;
   // Validate against one alternative of the union, so that the error names a field.
-  const schema = body === taskRequest ? schemaOfTask(given) : body;
+  const schema = body === taskRequest ? pickTaskSchema(given) : body;
   const names = 'shape' in schema ? Object.keys(schema.shape as object) : [];
-  return checked<unknown>(schema, given, names);
+  return validate<unknown>(schema, given, names);
 }
 
-function refuse(reply: FastifyReply, error: unknown, logger: Logger): FastifyReply {
-  const problem = problemOf(error);
+function sendProblem(reply: FastifyReply, error: unknown, logger: Logger): FastifyReply {
+  const problem = toProblemDetails(error);
   if (problem.status === 500) {
     logger.error(
       { event: 'console_request_failed', url: reply.request.url.split('?')[0], reason: messageOf(error) },

@@ -5,7 +5,7 @@ import { ApiError } from '../api/api-error.ts';
 const RECHECK_MS = 1_000;
 
 /** Closes a long response, such as a followed log or an event stream, when its key expires or is revoked. */
-export function endWithKey({ raw }: Pick<FastifyReply, 'raw'>, admit: () => Promise<unknown>): void {
+export function closeOnRevocation({ raw }: Pick<FastifyReply, 'raw'>, admit: () => Promise<unknown>): void {
   if (raw.closed) return;
   const recheck = () =>
     admit().catch((error: unknown) => {

@@ -3,7 +3,7 @@ import { ApiError } from '../api/api-error.ts';
 /**
  * Limits concurrent operations to protect the coordinators. Unlike a rate limit, it never slows a sequential client.
  */
-export class Busy {
+export class ConcurrencyLimiter {
   readonly #max: number;
   readonly #label: string;
   #count = 0;
@@ -43,26 +43,26 @@ export class Busy {
 }
 
 /** One limiter per name, so that a busy client cannot starve the others. */
-export class BusyByName {
+export class KeyedLimiter {
   readonly #max: number;
   readonly #label: string;
-  readonly #active = new Map<string, Busy>();
+  readonly #active = new Map<string, ConcurrencyLimiter>();
 
   constructor(label: string, max: number) {
     this.#label = label;
     this.#max = max;
   }
 
-  of(name: string): Busy {
+  of(name: string): ConcurrencyLimiter {
     for (const [known, limiter] of this.#active) if (limiter.isIdle) this.#active.delete(known);
-    const limiter = this.#active.get(name) ?? new Busy(this.#label, this.#max);
+    const limiter = this.#active.get(name) ?? new ConcurrencyLimiter(this.#label, this.#max);
     this.#active.set(name, limiter);
     return limiter;
   }
 }
 
 /** Acquires a slot in all limiters or in none. Returns the release function. @throws ApiError `too_many_requests` */
-export function enterEach(limiters: readonly Busy[]): () => void {
+export function acquireAll(limiters: readonly ConcurrencyLimiter[]): () => void {
   const releases: (() => void)[] = [];
   const releaseAll = () => {
     for (const end of releases) end();
@@ -77,14 +77,14 @@ export function enterEach(limiters: readonly Busy[]): () => void {
 }
 
 /** The slot of one request. The request gives it up while it waits, for example during a long poll. */
-export class RequestPlace {
-  readonly #working: Busy;
-  readonly #waiting: Busy;
+export class RequestSlot {
+  readonly #working: ConcurrencyLimiter;
+  readonly #waiting: ConcurrencyLimiter;
   #release: () => void;
   #isEnded = false;
 
   /** @throws ApiError `too_many_requests` */
-  constructor(working: Busy, waiting: Busy) {
+  constructor(working: ConcurrencyLimiter, waiting: ConcurrencyLimiter) {
     this.#working = working;
     this.#waiting = waiting;
     this.#release = working.acquire();

@@ -10,7 +10,7 @@ const PREFLIGHT_HEADERS = {
 const EXPOSED_HEADERS = 'location, retry-after, x-log-attempt, x-log-from, x-log-bytes, x-log-state';
 
 /** Adds CORS headers for the allowed origins. */
-export function addOtherOrigins(app: FastifyInstance, guard: Guard): void {
+export function addCors(app: FastifyInstance, guard: Guard): void {
   app.addHook('onRequest', async (request, { raw }) => {
     const origin = guard.otherOrigin(request);
     if (origin === undefined || !request.url.startsWith('/api/')) return;

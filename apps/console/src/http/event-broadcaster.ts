@@ -3,10 +3,10 @@ import type { Logger } from '@reeve/base';
 import { setInterval } from '@reeve/base/timers';
 import type { TaskChange, TaskId } from '@reeve/sdk';
 import type { Overview } from '../api/schemas/responses.ts';
-import { withoutPayloads } from '../auth/redaction.ts';
-import { WorkerFollower, type WorkerNews } from '../cache/worker-watcher.ts';
+import { redactChange } from '../auth/redaction.ts';
+import { type WorkerEvent, WorkerWatcher } from '../cache/worker-watcher.ts';
 import type { ConsoleState } from '../console-state.ts';
-import { changesOf } from '../overview/overview-changes.ts';
+import { diffOverviews } from '../overview/overview-changes.ts';
 
 /** Overview changes are batched for this long. */
 const TICK_MS = 500;
@@ -29,9 +29,9 @@ interface Subscriber {
 }
 
 /** Broadcasts server-sent events. Each event is serialized once for all subscribers. */
-export class Live {
+export class EventBroadcaster {
   readonly #state: ConsoleState;
-  readonly #workers: WorkerFollower;
+  readonly #workers: WorkerWatcher;
   readonly #subscribers = new Set<Subscriber>();
   #timer: NodeJS.Timeout | undefined;
   #version = -1;
@@ -43,10 +43,10 @@ export class Live {
 
   constructor(state: ConsoleState, logger: Logger) {
     this.#state = state;
-    this.#workers = new WorkerFollower({
+    this.#workers = new WorkerWatcher({
       reeve: state.reeve,
       logger,
-      onNews: (news) => this.#publishWorkerEvent(news),
+      onEvent: (news) => this.#publishWorkerEvent(news),
     });
   }
 
@@ -77,12 +77,12 @@ export class Live {
   }
 
   /** Sends a task event to the subscribers of that task. */
-  tell(change: TaskChange): void {
+  publish(change: TaskChange): void {
     if (this.#subscribers.size === 0) return;
     if (change.kind === 'armed') return this.#sendAll(eventText('armed', { at: change.at }));
     const concerned = [...this.#subscribers].filter(({ taskIds }) => taskIds.has(change.taskId));
     if (concerned.length === 0) return;
-    const [full, redacted] = [eventText('task', change), eventText('task', withoutPayloads(change))];
+    const [full, redacted] = [eventText('task', change), eventText('task', redactChange(change))];
     for (const subscriber of concerned) this.#send(subscriber, subscriber.seesPayloads ? full : redacted);
   }
 
@@ -107,7 +107,7 @@ export class Live {
     const overview = await this.#state.overview.get().catch(() => undefined);
     if (overview === undefined) return;
     const { value } = overview;
-    const changes = this.#lastOverview && changesOf(this.#lastOverview, value);
+    const changes = this.#lastOverview && diffOverviews(this.#lastOverview, value);
     this.#lastOverview = value;
     // Send an event even without changes: it prompts the pages to refresh their other data.
     const news = changes === undefined ? eventText('news', { at: value.at }) : eventText('changes', changes);
@@ -116,7 +116,7 @@ export class Live {
       this.#send(subscriber, this.#newcomers.delete(subscriber) ? all : news);
   }
 
-  #publishWorkerEvent(news: WorkerNews): void {
+  #publishWorkerEvent(news: WorkerEvent): void {
     const text = eventText(news.kind === 'armed' ? 'armed' : 'worker', news.kind === 'armed' ? { at: news.at } : news);
     for (const subscriber of this.#subscribersOf('workers')) this.#send(subscriber, text);
   }

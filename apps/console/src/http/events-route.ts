@@ -1,12 +1,12 @@
 import { taskIdOf } from '@reeve/sdk';
 import type { FastifyInstance } from 'fastify';
 import * as z from 'zod';
-import { checked } from '../api/schemas/validate.ts';
+import { validate } from '../api/schemas/validate.ts';
 import { requireAllQueues } from '../auth/caller.ts';
-import { endWithKey } from './close-on-revocation.ts';
-import { Busy, BusyByName, enterEach } from './concurrency-limiter.ts';
+import { closeOnRevocation } from './close-on-revocation.ts';
+import { acquireAll, ConcurrencyLimiter, KeyedLimiter } from './concurrency-limiter.ts';
 import { TOPICS, type Topic } from './event-broadcaster.ts';
-import type { ServerParts } from './server-options.ts';
+import type { ServerOptions } from './server-options.ts';
 
 /** Everyone who signed in with the same kind of link shares this limit. */
 const STREAMS_PER_KEY = 20;
@@ -27,17 +27,17 @@ const query = z.strictObject({
 });
 
 /** Serves `GET /events` as server-sent events, which need no client library and pass through proxies. */
-export function addLive(app: FastifyInstance, { guard, live }: ServerParts): void {
-  const perKey = new BusyByName('event streams for one API key', STREAMS_PER_KEY);
-  const all = new Busy('event streams', STREAMS_MAX);
+export function addEvents(app: FastifyInstance, { guard, live }: ServerOptions): void {
+  const perKey = new KeyedLimiter('event streams for one API key', STREAMS_PER_KEY);
+  const all = new ConcurrencyLimiter('event streams', STREAMS_MAX);
   app.get('/api/v1/events', async (request, reply) => {
     const caller = await guard.admit(request, 'read', Date.now());
     requireAllQueues(caller);
-    const { about: topics, task } = checked(query, request.query, Object.keys(query.shape));
+    const { about: topics, task } = validate(query, request.query, Object.keys(query.shape));
     const taskIds = new Set([task].flat().map(taskIdOf));
-    const release = enterEach([perKey.of(caller.name), all]);
+    const release = acquireAll([perKey.of(caller.name), all]);
     reply.hijack();
-    endWithKey(reply, () => guard.admit(request, 'read', Date.now()));
+    closeOnRevocation(reply, () => guard.admit(request, 'read', Date.now()));
     const seesPayloads = caller.may.includes('payloads');
     live.add({ response: reply.raw, taskIds, about: topics, seesPayloads }, release);
   });

@@ -2,12 +2,12 @@ import type { FastifyInstance } from 'fastify';
 import { Counter, collectDefaultMetrics, Gauge, Histogram, type Registry } from 'prom-client';
 import { requireAllQueues } from '../auth/caller.ts';
 import type { ConsoleState } from '../console-state.ts';
-import type { ServerParts } from './server-options.ts';
+import type { ServerOptions } from './server-options.ts';
 
 const BUCKETS_SECONDS = [0.005, 0.05, 0.25, 1, 5, 30];
 
 /** Serves `/metrics` to callers with the "read" right. */
-export function addMetrics(app: FastifyInstance, { state, guard, registry }: ServerParts): void {
+export function addMetrics(app: FastifyInstance, { state, guard, registry }: ServerOptions): void {
   collectDefaultMetrics({ register: registry });
   countRequests(app, registry);
   const refresh = overviewGauges(registry, state);

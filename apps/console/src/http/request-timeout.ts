@@ -4,7 +4,7 @@ import { setTimeout } from '@reeve/base/timers';
 const ARRIVAL_MS_MAX = 60_000;
 
 /** Closes a request whose body arrives too slowly. A stream of JSON lines only has an idle timeout. */
-export function limitArrival(request: IncomingMessage, msMax = ARRIVAL_MS_MAX): void {
+export function limitRequestTime(request: IncomingMessage, msMax = ARRIVAL_MS_MAX): void {
   if (request.complete) return;
   if (hasJsonLines(request)) {
     request.setTimeout(msMax);

@@ -2,12 +2,12 @@ import type { Logger } from '@reeve/base';
 import type { Registry } from 'prom-client';
 import type { Guard } from '../auth/guard.ts';
 import type { ConsoleState } from '../console-state.ts';
-import type { Live } from './event-broadcaster.ts';
+import type { EventBroadcaster } from './event-broadcaster.ts';
 
-export interface ServerParts {
+export interface ServerOptions {
   readonly state: ConsoleState;
   readonly guard: Guard;
-  readonly live: Live;
+  readonly live: EventBroadcaster;
   /** Registry served at `/metrics`. The server adds its own metrics. */
   readonly registry: Registry;
   readonly logger: Logger;

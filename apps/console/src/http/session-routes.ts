@@ -1,15 +1,15 @@
 import type { FastifyInstance } from 'fastify';
 import * as z from 'zod';
-import { checked } from '../api/schemas/validate.ts';
+import { validate } from '../api/schemas/validate.ts';
 import { requireAllQueues } from '../auth/caller.ts';
-import type { ServerParts } from './server-options.ts';
+import type { ServerOptions } from './server-options.ts';
 
 const body = z.strictObject({ key: z.string().min(1).max(200) });
 
 /** Exchanges a key for an HttpOnly session cookie, so that page scripts need not keep the key. */
-export function addSession(app: FastifyInstance, { guard }: ServerParts): void {
+export function addSession(app: FastifyInstance, { guard }: ServerOptions): void {
   app.post('/api/v1/session', async (request, reply) => {
-    const { key } = checked(body, request.body, ['key']);
+    const { key } = validate(body, request.body, ['key']);
     const { caller, cookie } = await guard.enter(request, key, Date.now());
     requireAllQueues(caller);
     return reply.header('set-cookie', cookie).send(caller);

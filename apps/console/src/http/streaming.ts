@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { type Logger, messageOf } from '@reeve/base';
 import type { FastifyReply } from 'fastify';
-import { problemOf } from '../api/api-error.ts';
-import type { TextAnswer } from '../api/route.ts';
+import { toProblemDetails } from '../api/api-error.ts';
+import type { TextResponse } from '../api/route.ts';
 
 /** Streams JSON lines with backpressure. An error becomes the last line. */
 export function sendLines(reply: FastifyReply, values: AsyncIterable<object>, logger: Logger): FastifyReply {
@@ -10,7 +10,7 @@ export function sendLines(reply: FastifyReply, values: AsyncIterable<object>, lo
 }
 
 /** Streams text. An error aborts the connection, so that the client can tell that the text is incomplete. */
-export function sendText(reply: FastifyReply, { headers, parts }: TextAnswer): FastifyReply {
+export function sendText(reply: FastifyReply, { headers, parts }: TextResponse): FastifyReply {
   return reply
     .headers(headers)
     .type('text/plain; charset=utf-8')
@@ -21,7 +21,7 @@ async function* serializeLines(values: AsyncIterable<object>, logger: Logger): A
   try {
     for await (const value of values) yield `${JSON.stringify(value)}\n`;
   } catch (error) {
-    const problem = problemOf(error);
+    const problem = toProblemDetails(error);
     if (problem.status === 500)
       logger.error({ event: 'console_request_failed', reason: messageOf(error) }, 'streaming response failed');
     yield `${JSON.stringify({ problem })}\n`;

@@ -58,7 +58,7 @@ export class AddressGuard {
    *
    * @throws AddressRefusedError
    */
-  async addressesOf({ hostname }: URL): Promise<readonly LookupAddress[]> {
+  async resolveAllowed({ hostname }: URL): Promise<readonly LookupAddress[]> {
     const host = hostname.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
     const family = isIP(host);
     const found = family === 0 ? await this.#resolve(host) : [{ address: host, family }];

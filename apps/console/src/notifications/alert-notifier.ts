@@ -5,10 +5,10 @@ import { newTaskId, type Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { buildNoticeTask, type NoticeEvent, newTaskParts } from '@reeve/tasks';
 import type { Overview, Problem } from '../api/schemas/responses.ts';
-import type { KeptValue } from '../cache/cached-value.ts';
+import type { CachedValue } from '../cache/cached-value.ts';
 import { deliver, type Message, type Sender } from './deliver.ts';
 import { NotifyStore, type NotifyTarget } from './notify-store.ts';
-import { eventOf, newsOf } from './problem-notification.ts';
+import { buildNotification, buildProblemEvent } from './problem-notification.ts';
 
 const POLL_MS = 5_000;
 const READ_MS_MAX = 3_000;
@@ -19,7 +19,7 @@ const backoff: Backoff = { baseMs: 2_000, factor: 2, ceilingMs: 30_000, jitter: 
 
 export interface AlertNotifierOptions {
   readonly reeve: Reeve;
-  readonly overview: KeptValue<Overview>;
+  readonly overview: CachedValue<Overview>;
   readonly sender: Sender;
   readonly logger: Logger;
 }
@@ -28,7 +28,7 @@ export interface AlertNotifierOptions {
  * Notifies the webhook targets of the overview's problems. Each notification is a task, created in the same transaction
  * that records what was reported. So only one console sends it, and a crash neither loses nor repeats it.
  */
-export class ProblemTeller {
+export class AlertNotifier {
   readonly #options: AlertNotifierOptions;
   readonly #stopping = new AbortController();
   readonly #timer: NodeJS.Timeout;
@@ -89,15 +89,15 @@ export class ProblemTeller {
     if (reading !== undefined) return;
     const { layout } = getSession(this.#options.reeve);
     await this.#withStore(async (store) => {
-      const { value: before, version } = await store.told();
+      const { value: before, version } = await store.reported();
       const now = Date.now();
-      const news = newsOf(problems, before, now);
+      const news = buildNotification(problems, before, now);
       if (news === undefined) return;
       const tasks = this.#targets.map(({ url }) =>
         buildNoticeTask({ to: url, event: news.event }, { taskId: newTaskId(), now }),
       );
-      await store.tell(
-        news.told,
+      await store.recordReported(
+        news.reported,
         version,
         tasks.flatMap((task) => newTaskParts(layout, task)),
       );
@@ -108,14 +108,14 @@ export class ProblemTeller {
   #reportOutage(since: number, began: readonly Problem[]): void {
     if (this.#outage !== undefined || Date.now() - since < OUTAGE_MS_MIN) return;
     this.#outage = began;
-    this.#sendDirectly(eventOf({ began, ended: [], open: began.length }, Date.now()));
+    this.#sendDirectly(buildProblemEvent({ began, ended: [], open: began.length }, Date.now()));
   }
 
   #reportRecovery(): void {
     const ended = this.#outage;
     if (ended === undefined) return;
     this.#outage = undefined;
-    this.#sendDirectly(eventOf({ began: [], ended, open: 0 }, Date.now()));
+    this.#sendDirectly(buildProblemEvent({ began: [], ended, open: 0 }, Date.now()));
   }
 
   #sendDirectly(event: NoticeEvent): void {

@@ -39,7 +39,7 @@ export interface Message {
 }
 
 /** Parses the payload of a notification task. @throws DoNotRetry */
-export function messageIn(payload: unknown): Pick<Message, 'to' | 'event'> {
+export function parseMessage(payload: unknown): Pick<Message, 'to' | 'event'> {
   const parsed = notice.safeParse(payload);
   if (parsed.success) return parsed.data;
   throw new DoNotRetry(`Invalid notification payload: ${z.prettifyError(parsed.error)}`);
@@ -60,7 +60,7 @@ export async function deliver(
       { code: 'not_taken', status: TOO_MANY_REQUESTS },
       `${url.host} has asked for a pause with Retry-After`,
     );
-  const addresses = await addressesOf(sender.guard, url);
+  const addresses = await resolveAllowed(sender.guard, url);
   const body = JSON.stringify({ ...event, ...(event.text !== undefined && { text: escapeChatText(event.text) }) });
   const timestamp = Math.floor(Date.now() / 1_000);
   const headers = signedHeaders({ id, timestamp, body }, await sender.secrets());
@@ -78,9 +78,9 @@ export async function deliver(
   );
 }
 
-async function addressesOf(guard: AddressGuard, url: URL) {
+async function resolveAllowed(guard: AddressGuard, url: URL) {
   try {
-    return await guard.addressesOf(url);
+    return await guard.resolveAllowed(url);
   } catch (error) {
     if (error instanceof AddressRefusedError) throw new DoNotRetry(error.message);
     throw error;

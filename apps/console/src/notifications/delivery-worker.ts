@@ -6,7 +6,7 @@ import type { RunningWorker } from '@reeve/execution/in-process-options';
 import type { ConnectOptions } from '@reeve/sdk';
 import type { TaskIndex } from '@reeve/task-index';
 import { NOTICE_HANDLER, NOTICE_QUEUE, NOTICE_RETRY } from '@reeve/tasks';
-import { deliver, messageIn, type Sender } from './deliver.ts';
+import { deliver, parseMessage, type Sender } from './deliver.ts';
 
 const POLL_MS = 500;
 /** Delay before another attempt to register the worker. */
@@ -20,7 +20,7 @@ interface DeliveryContext {
   readonly signal: AbortSignal;
 }
 
-export interface NoticeWorkerParts {
+export interface DeliveryWorkerOptions {
   readonly index: TaskIndex;
   readonly sender: Sender;
   readonly connection: Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls'>;
@@ -31,14 +31,14 @@ export interface NoticeWorkerParts {
  * Runs the webhook delivery tasks. It registers as a worker only once such a task exists, so clusters without webhooks
  * show no extra worker.
  */
-export class NoticeWorker {
-  readonly #options: NoticeWorkerParts;
+export class DeliveryWorker {
+  readonly #options: DeliveryWorkerOptions;
   readonly #timer: NodeJS.Timeout;
   #checkedVersion = -1;
   #notBefore = 0;
   #starting: Promise<RunningWorker | undefined> | undefined;
 
-  constructor(options: NoticeWorkerParts) {
+  constructor(options: DeliveryWorkerOptions) {
     this.#options = options;
     this.#timer = setInterval(() => this.#startIfNeeded(), POLL_MS);
   }
@@ -70,7 +70,7 @@ export class NoticeWorker {
     // Loaded lazily: most consoles never need it.
     const { runInProcess } = await import('@reeve/execution/in-process');
     const handler = async (payload: unknown, { taskId, attempt, signal }: DeliveryContext) => {
-      const message = { ...messageIn(payload), id: `msg_${taskId}`, signal };
+      const message = { ...parseMessage(payload), id: `msg_${taskId}`, signal };
       try {
         return await deliver(sender, message);
       } catch (error) {

@@ -1,12 +1,12 @@
 import type { Logger } from '@reeve/base';
 import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { KeptValue } from '../cache/cached-value.ts';
+import { CachedValue } from '../cache/cached-value.ts';
 import type { ConsoleState } from '../console-state.ts';
 import { AddressGuard } from './address-guard.ts';
-import { ProblemTeller } from './alert-notifier.ts';
+import { AlertNotifier } from './alert-notifier.ts';
 import type { Sender } from './deliver.ts';
-import { NoticeWorker, type NoticeWorkerParts } from './delivery-worker.ts';
+import { DeliveryWorker, type DeliveryWorkerOptions } from './delivery-worker.ts';
 import { NotifyStore, type Secrets } from './notify-store.ts';
 import { Throttles } from './retry-after.ts';
 
@@ -15,7 +15,7 @@ const SECRET_MS_MAX = 10_000;
 
 export interface NotifierOptions {
   readonly state: Pick<ConsoleState, 'reeve' | 'index' | 'overview'>;
-  readonly connection: NoticeWorkerParts['connection'];
+  readonly connection: DeliveryWorkerOptions['connection'];
   /** Private hosts or networks that webhooks may call. */
   readonly notifyTo: readonly string[];
   readonly logger: Logger;
@@ -29,8 +29,8 @@ export function startNotifier({ state, connection, notifyTo, logger }: NotifierO
     throttles: new Throttles(),
     secrets: cacheSecrets(reeve),
   };
-  const worker = new NoticeWorker({ index, sender, connection, logger });
-  const alerts = new ProblemTeller({ reeve, overview, sender, logger });
+  const worker = new DeliveryWorker({ index, sender, connection, logger });
+  const alerts = new AlertNotifier({ reeve, overview, sender, logger });
   return {
     stop: async () => {
       alerts.stop();
@@ -42,7 +42,7 @@ export function startNotifier({ state, connection, notifyTo, logger }: NotifierO
 function cacheSecrets(reeve: Reeve): Sender['secrets'] {
   const { link, layout } = getSession(reeve);
   const read = () => link.run((client) => new NotifyStore(client, layout.root).secrets());
-  const cache = new KeptValue<Secrets>({ ageMsMax: SECRET_MS_MAX, read });
+  const cache = new CachedValue<Secrets>({ ageMsMax: SECRET_MS_MAX, read });
   return async () => {
     const { secret, before } = (await cache.get()).value;
     return before === undefined || before.until < Date.now() ? [secret] : [secret, before.secret];

@@ -14,7 +14,7 @@ export interface NotifyTarget {
 }
 
 /** A problem that was reported and has not been reported as resolved. */
-export interface ToldProblem {
+export interface ReportedProblem {
   readonly key: string;
   readonly code: string;
   readonly message: string;
@@ -22,10 +22,10 @@ export interface ToldProblem {
 }
 
 /** The problems last reported to the targets. */
-export interface Told {
+export interface ReportedProblems {
   /** Time of the last notification, in milliseconds since the epoch. */
   readonly at: number;
-  readonly problems: readonly ToldProblem[];
+  readonly problems: readonly ReportedProblem[];
 }
 
 /** The signing secret and, after a rotation, the previous one. */
@@ -46,7 +46,7 @@ const target = z.object({
   createdAt: time,
   createdBy: z.string().exactOptional(),
 });
-const told = z.object({
+const reported = z.object({
   at: time,
   problems: z.array(z.object({ key: z.string(), code: z.string(), message: z.string(), since: time.exactOptional() })),
 });
@@ -111,9 +111,9 @@ export class NotifyStore {
   }
 
   /** Returns the reported problems and their znode version, creating the record on first use. */
-  async told(): Promise<{ readonly value: Told; readonly version: number }> {
+  async reported(): Promise<{ readonly value: ReportedProblems; readonly version: number }> {
     for (;;) {
-      const known = await this.#read('told', told);
+      const known = await this.#read('told', reported);
       if (known !== undefined) return known;
       await this.#create('told', { at: 0, problems: [] });
     }
@@ -122,7 +122,11 @@ export class NotifyStore {
   /**
    * Writes the reported problems and the notification tasks in one transaction. Refused if another console was first.
    */
-  async tell(next: Told, version: number, parts: readonly TransactionPart[]): Promise<'written' | 'refused'> {
+  async recordReported(
+    next: ReportedProblems,
+    version: number,
+    parts: readonly TransactionPart[],
+  ): Promise<'written' | 'refused'> {
     try {
       const record = { op: 'setData', path: `${this.#folder}/told`, data: encode(next), version } as const;
       await this.#client.multi([record, ...parts]);

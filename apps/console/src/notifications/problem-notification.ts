@@ -1,30 +1,37 @@
 import type { NoticeEvent } from '@reeve/tasks';
 import type { Problem } from '../api/schemas/responses.ts';
 import { TEXT_CHARACTERS_MAX } from './chat-text.ts';
-import type { Told, ToldProblem } from './notify-store.ts';
+import type { ReportedProblem, ReportedProblems } from './notify-store.ts';
 
 /** Minimum interval between notifications. */
 const INTERVAL_MS_MIN = 60_000;
 const PROBLEMS_MAX = 50;
 
 /** A notification and the state to record once it is sent. */
-export interface News {
+export interface ProblemNotification {
   readonly event: NoticeEvent;
-  readonly told: Told;
+  readonly reported: ReportedProblems;
 }
 
 /**
  * Builds a notification for new and resolved problems. Returns `undefined` if nothing changed or the last one was too
  * recent.
  */
-export function newsOf(problems: readonly Problem[], before: Told, now: number): News | undefined {
+export function buildNotification(
+  problems: readonly Problem[],
+  before: ReportedProblems,
+  now: number,
+): ProblemNotification | undefined {
   const open = new Map(problems.map((problem) => [identify(problemKey(problem)), problem]));
   const known = new Set(before.problems.map(({ key }) => identify(key)));
   const began = [...open].filter(([identity]) => !known.has(identity)).map(([, problem]) => problem);
   const ended = before.problems.filter(({ key }) => !open.has(identify(key)));
   if (began.length + ended.length === 0 || now - before.at < INTERVAL_MS_MIN) return undefined;
-  const told = [...open.values()].map((problem) => toReported(problemKey(problem), problem));
-  return { event: eventOf({ began, ended, open: open.size }, now), told: { at: now, problems: told } };
+  const reported = [...open.values()].map((problem) => toReported(problemKey(problem), problem));
+  return {
+    event: buildProblemEvent({ began, ended, open: open.size }, now),
+    reported: { at: now, problems: reported },
+  };
 }
 
 export interface Change {
@@ -34,7 +41,7 @@ export interface Change {
   readonly open: number;
 }
 
-export function eventOf({ began, ended, open }: Change, now: number): NoticeEvent {
+export function buildProblemEvent({ began, ended, open }: Change, now: number): NoticeEvent {
   const data = {
     began: began.slice(0, PROBLEMS_MAX).map(({ code, severity, message, since, advice }) => {
       return { code, severity, message, ...(since !== undefined && { since }), ...(advice && { advice }) };
@@ -60,7 +67,7 @@ function identify(key: string): string {
   return code === 'coordinator_missing' ? `${code} ${key.match(/\S+:#/g)}` : code;
 }
 
-function toReported(key: string, { code, message, since }: Problem): ToldProblem {
+function toReported(key: string, { code, message, since }: Problem): ReportedProblem {
   return { key, code, message, ...(since !== undefined && { since }) };
 }
 

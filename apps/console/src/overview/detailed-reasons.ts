@@ -3,7 +3,7 @@ import { explainTasks, getSession } from '@reeve/sdk/following';
 import type { OpenTasks, TaskKind } from '@reeve/task-index';
 import { TaskStore } from '@reeve/task-store';
 import type { WaitingReason } from '@reeve/tasks';
-import type { Surroundings } from '../cache/cluster-caches.ts';
+import type { ClusterMembership } from '../cache/cluster-caches.ts';
 import { explainKinds, type WaitingKind } from './waiting.ts';
 
 /** Reasons that can hide a cause unknown to the index: a concurrency limit, or slots held by parent tasks. */
@@ -16,22 +16,22 @@ const KINDS_MAX = 5;
 const READ_MS_MAX = 3_000;
 
 /** The waiting reason of the oldest task of each kind. */
-export type CloserReasons = ReadonlyMap<TaskKind, WaitingReason>;
+export type DetailedReasons = ReadonlyMap<TaskKind, WaitingReason>;
 
 /** Reads why tasks have waited long although a worker could run them, using the oldest task of each kind. */
-export async function lookClosely(
+export async function readDetailedReasons(
   reeve: Reeve,
   open: readonly OpenTasks[],
-  around: Surroundings,
-): Promise<CloserReasons> {
+  cluster: ClusterMembership,
+): Promise<DetailedReasons> {
   const now = Date.now();
-  const stuck = explainKinds(open, around, now)
+  const stuck = explainKinds(open, cluster, now)
     .filter(({ reason, readySince = now }) => GENERAL_REASONS.has(reason.code) && now - readySince >= WAITED_MS)
     .sort((a, b) => (a.readySince ?? now) - (b.readySince ?? now))
     .flatMap(({ kind, oldest }) => (oldest === undefined ? [] : [{ kind, oldest }]))
     .slice(0, KINDS_MAX);
-  const closer = new Map<TaskKind, WaitingReason>();
-  if (stuck.length === 0) return closer;
+  const detailed = new Map<TaskKind, WaitingReason>();
+  if (stuck.length === 0) return detailed;
   const { link, layout } = getSession(reeve);
   const reasons = await link.run(
     async (client, request) => {
@@ -45,9 +45,9 @@ export async function lookClosely(
   );
   for (const { kind, oldest } of stuck) {
     const reason = reasons.get(oldest);
-    if (reason !== undefined && isDetailed(reason)) closer.set(kind, reason);
+    if (reason !== undefined && isDetailed(reason)) detailed.set(kind, reason);
   }
-  return closer;
+  return detailed;
 }
 
 function isDetailed(reason: WaitingKind['reason']): reason is WaitingReason {
@@ -55,9 +55,12 @@ function isDetailed(reason: WaitingKind['reason']): reason is WaitingReason {
 }
 
 /** Replaces general waiting reasons with the detailed ones. */
-export function seenClosely(waiting: readonly WaitingKind[], closer: CloserReasons): readonly WaitingKind[] {
+export function withDetailedReasons(
+  waiting: readonly WaitingKind[],
+  detailed: DetailedReasons,
+): readonly WaitingKind[] {
   return waiting.map((tasks) => {
-    const reason = GENERAL_REASONS.has(tasks.reason.code) ? closer.get(tasks.kind) : undefined;
+    const reason = GENERAL_REASONS.has(tasks.reason.code) ? detailed.get(tasks.kind) : undefined;
     if (reason === undefined) return tasks;
     // Tasks of one kind can have different concurrency keys.
     const isFirstOfMany = reason.code === 'key_limited' && tasks.ready > 1;

@@ -11,7 +11,7 @@ export interface OverviewChanges {
 }
 
 /** Computes the delta. Returns `undefined` if only the time has changed. */
-export function changesOf(before: Overview, after: Overview): OverviewChanges | undefined {
+export function diffOverviews(before: Overview, after: Overview): OverviewChanges | undefined {
   const { at, queues: _, ...fields } = after;
   const old = before as Readonly<Record<string, unknown>>;
   const changed = Object.entries(fields).filter(([name, value]) => !isSame(value, old[name]));

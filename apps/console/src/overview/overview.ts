@@ -1,10 +1,10 @@
 import type { OpenTasks, Survey, TaskIndex } from '@reeve/task-index';
 import type { Overview, QueueSummary } from '../api/schemas/responses.ts';
-import type { Kept } from '../cache/cached-value.ts';
-import type { Ensemble, Surroundings } from '../cache/cluster-caches.ts';
-import { type CloserReasons, seenClosely } from './detailed-reasons.ts';
+import type { Cached } from '../cache/cached-value.ts';
+import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
+import { type DetailedReasons, withDetailedReasons } from './detailed-reasons.ts';
 import { longestFirst } from './overview-changes.ts';
-import { problemsOf, type ScheduleTold } from './problems.ts';
+import { findProblems, type ScheduleHealth } from './problems.ts';
 import { explainKinds, type WaitingKind } from './waiting.ts';
 
 const REASONS_MAX = 100;
@@ -12,26 +12,26 @@ const REASONS_MAX = 100;
 export interface OverviewSources {
   readonly index: TaskIndex;
   readonly survey: Survey;
-  readonly around: Kept<Surroundings>;
+  readonly cluster: Cached<ClusterMembership>;
   /** Missing until the first read. */
   readonly coordinators: Ensemble | undefined;
-  readonly schedules: readonly ScheduleTold[];
+  readonly schedules: readonly ScheduleHealth[];
   /** Waiting reasons that the index cannot determine. */
-  readonly closer: CloserReasons;
+  readonly detailed: DetailedReasons;
   readonly now: number;
 }
 
 /** Builds the overview from cached state, without I/O. */
-export function overviewOf(sources: OverviewSources): Overview {
-  const { index, around, coordinators, closer, now } = sources;
-  const { workers, masters, primary } = around.value;
+export function buildOverview(sources: OverviewSources): Overview {
+  const { index, cluster, coordinators, detailed, now } = sources;
+  const { workers, masters, primary } = cluster.value;
   const { counts, open } = sources.survey;
-  const waiting = seenClosely(explainKinds(open, around.value, now), closer);
+  const waiting = withDetailedReasons(explainKinds(open, cluster.value, now), detailed);
   const { rates } = index;
   const queues = summarizeQueues(open, sources);
   return {
     at: now,
-    ...(around.away && { away: around.away }),
+    ...(cluster.away && { away: cluster.away }),
     ...(primary && { primary: { ...primary } }),
     masters: masters.length,
     workers: workers.length,
@@ -40,7 +40,7 @@ export function overviewOf(sources: OverviewSources): Overview {
     tasks: counts,
     queues,
     reasons: summarizeReasons(waiting),
-    problems: problemsOf({ ...sources, waiting }),
+    problems: findProblems({ ...sources, waiting }),
     perMinute: {
       submitted: [...rates.perMinute('submitted', now)],
       succeeded: [...rates.perMinute('succeeded', now)],
@@ -54,8 +54,8 @@ function summarizeEnsemble({ status, participants, members }: Ensemble): Overvie
 }
 
 /** Summarizes the queues that have unfinished tasks or settings. */
-function summarizeQueues(open: readonly OpenTasks[], { index, around, now }: OverviewSources): QueueSummary[] {
-  const { limits, pauses, lateness } = around.value;
+function summarizeQueues(open: readonly OpenTasks[], { index, cluster, now }: OverviewSources): QueueSummary[] {
+  const { limits, pauses, lateness } = cluster.value;
   const configured = [...pauses.keys(), ...limits.keys(), ...lateness.keys()];
   const tallies = new Map<string, QueueTally>(configured.map((queue) => [queue, NO_TASKS]));
   for (const { kind, ready, delayed, running, readySince = Number.POSITIVE_INFINITY } of open) {

@@ -1,8 +1,8 @@
 import { type FailureGroup, failuresSince, type TaskIndex } from '@reeve/task-index';
 import type { Problem } from '../api/schemas/responses.ts';
-import { durationWord } from '../api/schemas/time-input.ts';
-import type { Kept } from '../cache/cached-value.ts';
-import type { Ensemble, Surroundings } from '../cache/cluster-caches.ts';
+import { formatDuration } from '../api/schemas/time-input.ts';
+import type { Cached } from '../cache/cached-value.ts';
+import type { ClusterMembership, Ensemble } from '../cache/cluster-caches.ts';
 import type { WaitingKind } from './waiting.ts';
 
 const MINUTE_MS = 60_000;
@@ -19,7 +19,7 @@ const LATE_MS = 5 * MINUTE_MS;
 const SHOWN = 4;
 
 /** The parts of a schedule report that can indicate a problem. */
-export interface ScheduleTold {
+export interface ScheduleHealth {
   readonly name: string;
   readonly paused?: { readonly since: number } | undefined;
   readonly reason?: { readonly code: string; readonly message: string };
@@ -27,17 +27,17 @@ export interface ScheduleTold {
 
 interface Sources {
   readonly index: TaskIndex;
-  readonly around: Kept<Surroundings>;
+  readonly cluster: Cached<ClusterMembership>;
   readonly coordinators: Ensemble | undefined;
-  readonly schedules: readonly ScheduleTold[];
+  readonly schedules: readonly ScheduleHealth[];
   readonly waiting: readonly WaitingKind[];
   readonly now: number;
 }
 
 /** Lists the problems that need an operator, most urgent first. */
-export function problemsOf(sources: Sources): Problem[] {
-  const { around, coordinators } = sources;
-  const away = around.away;
+export function findProblems(sources: Sources): Problem[] {
+  const { cluster, coordinators } = sources;
+  const away = cluster.away;
   if (away !== undefined) {
     const troubled = describeUnhealthy(coordinators);
     const advice = troubled === '' ? 'Run "reeve coordinator status" for details.' : `${troubled}.`;
@@ -56,8 +56,8 @@ export function problemsOf(sources: Sources): Problem[] {
   ];
 }
 
-function missingPrimary({ around }: Sources): readonly Problem[] {
-  if (around.value.primary !== undefined) return [];
+function missingPrimary({ cluster }: Sources): readonly Problem[] {
+  if (cluster.value.primary !== undefined) return [];
   const message = 'No primary master: tasks are not being assigned';
   return [
     {
@@ -174,8 +174,8 @@ function workFilter({ handler, command }: FailureGroup['work']): Record<string, 
   return { ...(handler !== undefined && { handler }), ...(command !== undefined && { command }) };
 }
 
-function highLatency({ waiting, around, now }: Sources): readonly Problem[] {
-  const { lateness } = around.value;
+function highLatency({ waiting, cluster, now }: Sources): readonly Problem[] {
+  const { lateness } = cluster.value;
   const oldest = new Map<string, { readonly since: number; readonly why: string }>();
   for (const { kind, reason, readySince = now } of waiting)
     if (
@@ -205,7 +205,7 @@ function highLatency({ waiting, around, now }: Sources): readonly Problem[] {
 /** The text changes at most once a minute, because each change is sent to every viewer. */
 function waitText(waitedMs: number, thresholdMs: number | undefined): string {
   if (thresholdMs === undefined) return `${Math.round(waitedMs / MINUTE_MS)} minutes`;
-  return `more than ${durationWord(thresholdMs)}, its configured threshold`;
+  return `more than ${formatDuration(thresholdMs)}, its configured threshold`;
 }
 
 function scheduleProblems({ schedules, now }: Sources): readonly Problem[] {
@@ -222,8 +222,8 @@ function scheduleProblems({ schedules, now }: Sources): readonly Problem[] {
 }
 
 /** Reports pauses and drains older than an hour, which may have been forgotten. */
-function longPauses({ around, now }: Sources): readonly Problem[] {
-  const { pauses, handlerPauses, workers } = around.value;
+function longPauses({ cluster, now }: Sources): readonly Problem[] {
+  const { pauses, handlerPauses, workers } = cluster.value;
   const drains = new Map(workers.flatMap(({ record, drain }) => (drain && record ? [[record.host, drain]] : [])));
   const held = [
     ...[...pauses].map(([queue, hold]) => ({ hold, what: `Queue ${queue} is paused`, page: '/queues' })),

@@ -1,7 +1,7 @@
 import { busyWorkers, findPausesAndLimits } from '@reeve/sdk/following';
 import type { OpenTasks, TaskKind } from '@reeve/task-index';
 import { explainWaiting, SPEC_DEFAULTS, type TaskSpec, type WaitingReason } from '@reeve/tasks';
-import type { Surroundings } from '../cache/cluster-caches.ts';
+import type { ClusterMembership } from '../cache/cluster-caches.ts';
 
 /** The ready tasks of one kind, with the reason why they wait. */
 export interface WaitingKind extends OpenTasks {
@@ -11,14 +11,18 @@ export interface WaitingKind extends OpenTasks {
 const NO_PRIMARY = { code: 'no_primary', message: 'no primary master; start one with "reeve master"' } as const;
 
 /** Explains why each kind of task waits. Tasks of one kind have the same requirements, so they share a reason. */
-export function explainKinds(open: readonly OpenTasks[], around: Surroundings, now: number): readonly WaitingKind[] {
-  const workers = busyWorkers(around.workers);
+export function explainKinds(
+  open: readonly OpenTasks[],
+  cluster: ClusterMembership,
+  now: number,
+): readonly WaitingKind[] {
+  const workers = busyWorkers(cluster.workers);
   return open
     .filter(({ ready }) => ready > 0)
     .map((tasks) => {
-      if (around.primary === undefined) return { ...tasks, reason: NO_PRIMARY };
+      if (cluster.primary === undefined) return { ...tasks, reason: NO_PRIMARY };
       const spec = toSampleSpec(tasks.kind);
-      return { ...tasks, reason: explainWaiting({ spec, ...findPausesAndLimits(around, spec) }, workers, now) };
+      return { ...tasks, reason: explainWaiting({ spec, ...findPausesAndLimits(cluster, spec) }, workers, now) };
     });
 }
 

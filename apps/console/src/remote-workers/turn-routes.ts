@@ -18,16 +18,16 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     operationId: 'registerWorker',
     summary: 'Registers a worker that speaks HTTP; it is given tasks from its first turn on',
     body: schemas.registration,
-    answer: schemas.registered,
+    response: schemas.registered,
     status: 201,
     headers: {
       'Idempotency-Key': 'Within the first lease, repeating the request to the same console returns the same worker.',
     },
-    run: async (asked) => {
-      const { state, caller, body } = asked;
+    run: async (context) => {
+      const { state, caller, body } = context;
       for (const queue of body.queues) requireQueue(caller, queue);
       const register = () => state.turnWorkers.register(body);
-      const key = scopedKey(asked);
+      const key = scopedKey(context);
       if (key === undefined) return register();
       return state.registrations.get(JSON.stringify([key, body]), register, body.leaseMs);
     },
@@ -41,7 +41,7 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     summary: 'A turn of a worker: says what it has and what has ended, and is told what to run and what to end',
     body: schemas.turnRequest,
     bodyBytesMax: TURN_BYTES_MAX,
-    answer: schemas.turnAnswer,
+    response: schemas.turnAnswer,
     run: ({ state, params, body, ...patience }) => state.turnWorkers.turn(idOf(params), body, patience),
   }),
   route({
@@ -52,7 +52,7 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     operationId: 'unregisterWorker',
     summary: 'A worker leaves: what it has goes to others at once',
     body: schemas.leaving,
-    answer: schemas.left,
+    response: schemas.left,
     run: async ({ state, params, body }) => {
       await state.turnWorkers.leave(idOf(params), body.lease);
       return { workerId: idOf(params) };

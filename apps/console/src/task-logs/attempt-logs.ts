@@ -6,7 +6,7 @@ const TIMEOUT_MS = 5_000;
 const WORKERS_MAX = 20;
 
 /** An attempt and the worker that runs or ran it. */
-export interface AttemptPlace {
+export interface AttemptLocation {
   readonly attempt: number;
   /** Missing if the task's history does not include the attempt. */
   readonly workerId?: string;
@@ -24,15 +24,15 @@ export interface LogPiece {
 }
 
 /** Returns the number of attempts that have started. */
-export function startedOf({ status, assignment, retry }: TaskReport): number {
+export function countStartedAttempts({ status, assignment, retry }: TaskReport): number {
   return status?.attempts ?? assignment?.attempt ?? retry?.attempts ?? 0;
 }
 
 /** Finds the worker of an attempt in the task's history. */
-export function placeOf(task: TaskReport, attempt: number): AttemptPlace {
+export function locateAttempt(task: TaskReport, attempt: number): AttemptLocation {
   const { status, assignment, attempts } = task;
   if (assignment?.attempt === attempt) return { attempt, workerId: assignment.workerId, state: 'running' };
-  if (status === undefined && attempt > startedOf(task)) return { attempt, state: 'waiting' };
+  if (status === undefined && attempt > countStartedAttempts(task)) return { attempt, state: 'waiting' };
   const past = attempts.find((one) => one.attempt === attempt);
   const { workerId, host } = past ?? {};
   return { attempt, state: 'over', ...(workerId !== undefined && { workerId }), ...(host !== undefined && { host }) };
@@ -58,7 +58,7 @@ export class AttemptLogs {
   }
 
   /** Reads a range starting at byte `from`. Returns `undefined` if no worker has the log. */
-  async read(location: AttemptPlace, from: number): Promise<LogPiece | undefined> {
+  async read(location: AttemptLocation, from: number): Promise<LogPiece | undefined> {
     const { attempt, workerId } = location;
     if (workerId === undefined) return undefined;
     const known = this.#source?.attempt === attempt ? [this.#source.address] : [];
@@ -74,7 +74,7 @@ export class AttemptLogs {
   }
 
   /** Tries the worker first, then others on its host: after a lost session it has a new id. */
-  async #addressesFor({ workerId, host }: AttemptPlace): Promise<readonly string[]> {
+  async #addressesFor({ workerId, host }: AttemptLocation): Promise<readonly string[]> {
     const workers = await this.#access.workers();
     const isItself = (worker: WorkerSummary) => worker.workerId === workerId;
     const others = workers.filter((worker) => !isItself(worker) && host !== undefined && worker.record?.host === host);

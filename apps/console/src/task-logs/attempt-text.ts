@@ -1,7 +1,7 @@
 import { sleep } from '@reeve/base/timers';
 import type { TaskHandle, TaskReport } from '@reeve/sdk';
-import { type AttemptLogs, type AttemptPlace, placeOf } from './attempt-logs.ts';
-import { keptLog } from './stored-log.ts';
+import { type AttemptLocation, type AttemptLogs, locateAttempt } from './attempt-logs.ts';
+import { readStoredLog } from './stored-log.ts';
 
 /** Poll interval by attempt state. */
 const POLL_MS = { running: 500, waiting: 1_000, over: 0 };
@@ -33,7 +33,7 @@ export interface LogSources {
  * Streams an attempt's output from its worker or, if the worker no longer has it, from the task record. Returns the
  * task's state before the last read, or `undefined` if aborted.
  */
-export async function* attemptText(
+export async function* streamAttemptLog(
   { task, logs }: LogSources,
   options: LogReadOptions,
 ): AsyncGenerator<LogPart, TaskReport | undefined> {
@@ -42,7 +42,7 @@ export async function* attemptText(
   for (let from = options.from ?? 0; !signal.aborted; ) {
     // Read the state first: if the attempt is over by now, the following log read is complete.
     const report = await task.describe();
-    const place = placeOf(report, attempt);
+    const place = locateAttempt(report, attempt);
     const next = place.state === 'waiting' ? from : yield* copy(logs, { place, from, signal });
     if (next === undefined && place.state === 'over') yield* readStored(report, attempt, from);
     from = next ?? from;
@@ -53,7 +53,7 @@ export async function* attemptText(
 }
 
 interface CopyOptions {
-  readonly place: AttemptPlace;
+  readonly place: AttemptLocation;
   readonly from: number;
   readonly signal: AbortSignal;
 }
@@ -77,7 +77,7 @@ async function* copy(
 
 /** Yields the part of the log stored in the task record. */
 function* readStored(report: TaskReport, attempt: number, from: number): Generator<LogPart> {
-  const found = keptLog(report);
+  const found = readStoredLog(report);
   if (found?.attempt !== attempt) return;
   const { bytes, part } = found;
   if (part === 'end') yield { kind: 'end_only' };

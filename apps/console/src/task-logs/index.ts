@@ -1,3 +1,3 @@
 /** Reads task output from workers or from task records. */
-export { AttemptLogs, placeOf, startedOf } from './attempt-logs.ts';
-export { attemptText, type LogPart, type LogSources } from './attempt-text.ts';
+export { AttemptLogs, countStartedAttempts, locateAttempt } from './attempt-logs.ts';
+export { type LogPart, type LogSources, streamAttemptLog } from './attempt-text.ts';

@@ -1,7 +1,7 @@
 import type { TaskReport } from '@reeve/sdk';
 
 /** The output stored in a task record. */
-export interface KeptLog {
+export interface StoredLog {
   readonly attempt: number;
   readonly bytes: Buffer;
   /** `end` if the output was truncated to its tail. */
@@ -9,7 +9,7 @@ export interface KeptLog {
 }
 
 /** Returns the stored output of the last finished attempt, if any. */
-export function keptLog({ status, retry }: Pick<TaskReport, 'status' | 'retry'>): KeptLog | undefined {
+export function readStoredLog({ status, retry }: Pick<TaskReport, 'status' | 'retry'>): StoredLog | undefined {
   const text =
     status === undefined
       ? (retry?.log ?? outputOf(retry?.lastError))

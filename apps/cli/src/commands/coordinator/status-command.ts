@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { askMember, type EnsembleView, ensembleView, placesOf, type StandingView } from '@reeve/console/ensemble';
+import { askMember, type EnsembleView, ensembleView, type MemberStatus, placesOf } from '@reeve/console/ensemble';
 import type { Command } from 'commander';
 import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
@@ -74,14 +74,14 @@ function formatSummary(
 }
 
 function columnsFor({ colors }: Pick<Output, 'colors'>) {
-  const paint = ({ problem }: StandingView) => (problem === '' ? String : colors.yellow);
+  const paint = ({ problem }: MemberStatus) => (problem === '' ? String : colors.yellow);
   return [
-    { head: 'COORDINATOR', text: ({ address }: StandingView) => address },
-    { head: 'ID', text: ({ id }: StandingView) => String(id ?? ''), align: 'right' },
-    { head: 'ROLE', text: ({ role, state }: StandingView) => role ?? (state === 'not_serving' ? 'looking' : '-') },
-    { head: 'EPOCH', text: ({ epoch }: StandingView) => String(epoch ?? ''), align: 'right' },
-    { head: 'ZXID', text: ({ zxid }: StandingView) => (zxid === undefined ? '' : zxidText(zxid)) },
-    { head: 'LAG', text: ({ behind }: StandingView) => String(behind ?? ''), align: 'right' },
-    { head: 'PROBLEM', text: ({ problem }: StandingView) => problem, paint },
+    { head: 'COORDINATOR', text: ({ address }: MemberStatus) => address },
+    { head: 'ID', text: ({ id }: MemberStatus) => String(id ?? ''), align: 'right' },
+    { head: 'ROLE', text: ({ role, state }: MemberStatus) => role ?? (state === 'not_serving' ? 'looking' : '-') },
+    { head: 'EPOCH', text: ({ epoch }: MemberStatus) => String(epoch ?? ''), align: 'right' },
+    { head: 'ZXID', text: ({ zxid }: MemberStatus) => (zxid === undefined ? '' : zxidText(zxid)) },
+    { head: 'LAG', text: ({ behind }: MemberStatus) => String(behind ?? ''), align: 'right' },
+    { head: 'PROBLEM', text: ({ problem }: MemberStatus) => problem, paint },
   ] as const;
 }

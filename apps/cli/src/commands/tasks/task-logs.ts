@@ -1,4 +1,11 @@
-import { AttemptLogs, attemptText, type LogPart, type LogSources, placeOf, startedOf } from '@reeve/console/task-logs';
+import {
+  AttemptLogs,
+  countStartedAttempts,
+  type LogPart,
+  type LogSources,
+  locateAttempt,
+  streamAttemptLog,
+} from '@reeve/console/task-logs';
 import type { TaskReport } from '@reeve/sdk';
 import { taskIdOf } from '@reeve/sdk/requests';
 import { CliError } from '../../cli-error.ts';
@@ -20,7 +27,7 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
   const taskId = taskIdOf(id);
   return withReeve(context, async (reeve) => {
     const task = reeve.task(taskId);
-    const started = startedOf(await task.describe({ signal }));
+    const started = countStartedAttempts(await task.describe({ signal }));
     if (raw.attempt !== undefined && raw.attempt > started) throw noSuchAttempt(taskId, started);
     const access = { workers: () => reeve.workers({ signal }), token: () => fleetToken(context) };
     const log = new TaskLogView(context, { task, logs: new AttemptLogs(access, taskId) });
@@ -28,7 +35,7 @@ export async function taskLogs(context: Context, id: string, raw: RawTaskLogs): 
       const report = await log.show(attempt, raw.follow === true ? 'to its end' : 'so far');
       if (report === undefined) return output.gone.aborted ? EXIT_CODES.ok : EXIT_CODES.interrupted;
       output.note(describeAttempt(report, attempt));
-      const isFinished = report.status !== undefined && attempt >= startedOf(report);
+      const isFinished = report.status !== undefined && attempt >= countStartedAttempts(report);
       if (raw.follow !== true || raw.attempt !== undefined || isFinished) return EXIT_CODES.ok;
     }
   });
@@ -48,7 +55,7 @@ class TaskLogView {
 
   /** Prints the log of an attempt. Returns the task report from before the last read, or undefined if interrupted. */
   async show(attempt: number, until: 'so far' | 'to its end'): Promise<TaskReport | undefined> {
-    const parts = attemptText(this.#sources, { attempt, until, signal: this.#context.signal });
+    const parts = streamAttemptLog(this.#sources, { attempt, until, signal: this.#context.signal });
     for (;;) {
       const next = await parts.next();
       if (next.done !== true) {
@@ -74,10 +81,10 @@ function noSuchAttempt(taskId: string, started: number): CliError {
 }
 
 function describeAttempt(report: TaskReport, attempt: number): string {
-  const { state, workerId } = placeOf(report, attempt);
+  const { state, workerId } = locateAttempt(report, attempt);
   if (state === 'waiting') return `Attempt ${attempt} has not started yet`;
   if (state === 'running') return `Attempt ${attempt} is running on ${workerId}. Pass --follow to stream its output.`;
-  if (attempt > startedOf(report)) return `The task finished (${report.state}) before an attempt started`;
+  if (attempt > countStartedAttempts(report)) return `The task finished (${report.state}) before an attempt started`;
   const past = report.attempts.find((one) => one.attempt === attempt);
   const how = past === undefined || past.code === 'succeeded' ? '' : `: ${past.message ?? past.code}`;
   if (report.status === undefined) return `Attempt ${attempt} finished${how}; the task ${describeNextAttempt(report)}`;

@@ -6,10 +6,10 @@ import { TaskStore } from '@reeve/task-store';
 import { isTaskId, newTaskId } from '@reeve/tasks';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
-import type { Asked } from '../route.ts';
+import type { RequestContext } from '../route.ts';
 import { IDEMPOTENCY_MS } from './idempotency-store.ts';
 
-type Context = Asked<unknown, unknown>;
+type Context = RequestContext<unknown, unknown>;
 
 const KEY = /^[ -~]{1,255}$/;
 

@@ -2,12 +2,12 @@ import { changeTasks } from '@reeve/sdk/changing';
 import { ChangeCount, chosenBy, stillFitting } from '@reeve/task-index';
 import { isQueueName, QUEUE_NAME_RULE, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
-import { authorOf, type Caller, requireOpenQueue, requireQueue, within } from '../../auth/caller.ts';
-import { searchOf } from '../../console-state.ts';
+import { type Caller, formatAuthor, rejectReservedQueue, requireQueue, restrictFilter } from '../../auth/caller.ts';
+import { describeSearchRange } from '../../console-state.ts';
 import { ApiError } from '../api-error.ts';
 import { KEY_HEADER, readFirstUse } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route } from '../route.ts';
-import * as answers from '../schemas/responses.ts';
+import * as responses from '../schemas/responses.ts';
 import { filter } from '../schemas/task-filter.ts';
 
 const RATE_MAX = 10_000;
@@ -46,28 +46,28 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       'With `dryRun`, returns a preview as JSON. Otherwise streams progress as JSON lines; closing the connection stops the change.',
     body: order,
     headers: KEY_HEADER,
-    answer: answers.changePreview,
-    lineAnswer: answers.changeLine,
+    response: responses.changePreview,
+    lineResponse: responses.changeLine,
     about: ({ body: { dryRun, upTo: _, ...rest } }) => (dryRun === true ? undefined : rest),
     run: async (context) => {
       const { state, caller, body, signal } = context;
       if (body.do === 'move') checkTarget(caller, body.to);
-      const { dryRun, limit, filter: asked, ...order } = body;
-      const filter = within(caller, asked);
+      const { dryRun, limit, filter: requested, ...order } = body;
+      const filter = restrictFilter(caller, requested);
       // A repeated request keeps its first cut-off, so a task that has failed again since then is not retried twice.
       const upTo = body.upTo ?? (dryRun === true ? Date.now() : await readFirstUse(context));
       const choice = { ...order, filter, upTo };
       const { index } = state;
       if (dryRun === true) {
         const { counts } = new ChangeCount(choice).add(index.rows);
-        return { ...counts, upTo: choice.upTo, ...searchOf(state, filter) };
+        return { ...counts, upTo: choice.upTo, ...describeSearchRange(state, filter) };
       }
       const chosen = chosenBy(choice);
       const tasks = {
         taskIds: index.ids(chosen, limit),
         stillFitting: async (taskIds: readonly TaskId[]) => stillFitting(index.rows, chosen, taskIds),
       };
-      return changeTasks(state.reeve, { ...order, ...tasks, by: authorOf(caller) }, { signal });
+      return changeTasks(state.reeve, { ...order, ...tasks, by: formatAuthor(caller) }, { signal });
     },
   }),
 ];
@@ -78,6 +78,6 @@ function checkTarget(caller: Caller, to: string | undefined): void {
     const advice = 'Add "to": "QUEUE".';
     throw new ApiError({ code: 'invalid_argument', advice }, 'A move requires a target queue.');
   }
-  requireOpenQueue(to);
+  rejectReservedQueue(to);
   requireQueue(caller, to);
 }

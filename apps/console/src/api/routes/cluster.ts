@@ -1,16 +1,16 @@
 import { latestOf } from '@reeve/fleets';
-import { fleetSpecFor } from '../../auth/redaction.ts';
+import { redactFleetSpec } from '../../auth/redaction.ts';
 import { type ApiRoute, route } from '../route.ts';
-import * as answers from '../schemas/responses.ts';
+import * as responses from '../schemas/responses.ts';
 
-export const OTHER_ROUTES: readonly ApiRoute[] = [
+export const CLUSTER_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'GET',
     path: '/overview',
     may: 'read',
     operationId: 'getOverview',
     summary: 'Get cluster health, queues and current problems',
-    answer: answers.overview,
+    response: responses.overview,
     run: async ({ state }) => (await state.overview.get()).value,
   }),
   route({
@@ -19,9 +19,9 @@ export const OTHER_ROUTES: readonly ApiRoute[] = [
     may: 'read',
     operationId: 'listWorkers',
     summary: 'List connected workers',
-    answer: answers.workers,
+    response: responses.workers,
     run: async ({ state }) => {
-      const { value, ...when } = await state.looks.surroundings.get();
+      const { value, ...when } = await state.caches.membership.get();
       return { workers: value.workers, ...when };
     },
   }),
@@ -31,9 +31,9 @@ export const OTHER_ROUTES: readonly ApiRoute[] = [
     may: 'read',
     operationId: 'listMasters',
     summary: 'List the primary and standby masters',
-    answer: answers.masters,
+    response: responses.masters,
     run: async ({ state }) => {
-      const { value, ...when } = await state.looks.surroundings.get();
+      const { value, ...when } = await state.caches.membership.get();
       return { masters: value.masters, ...when };
     },
   }),
@@ -43,8 +43,8 @@ export const OTHER_ROUTES: readonly ApiRoute[] = [
     may: 'read',
     operationId: 'listCoordinators',
     summary: 'List coordinators with their role, lag and data size',
-    answer: answers.coordinators,
-    run: async ({ state }) => (await state.looks.coordinators.get()).value,
+    response: responses.coordinators,
+    run: async ({ state }) => (await state.caches.coordinators.get()).value,
   }),
   route({
     method: 'GET',
@@ -52,13 +52,13 @@ export const OTHER_ROUTES: readonly ApiRoute[] = [
     may: 'read',
     operationId: 'listFleets',
     summary: 'List fleets and their hosts',
-    answer: answers.fleets,
+    response: responses.fleets,
     run: async ({ state, caller }) => {
-      const { fleets, hosts } = (await state.looks.fleets.get()).value;
+      const { fleets, hosts } = (await state.caches.fleets.get()).value;
       return {
         fleets: fleets.map((fleet) => {
           const { revision, at, spec } = latestOf(fleet.record);
-          return { name: fleet.name, revision, at, spec: fleetSpecFor(caller, spec), ...fleet.state };
+          return { name: fleet.name, revision, at, spec: redactFleetSpec(caller, spec), ...fleet.state };
         }),
         hosts,
       };

@@ -1,13 +1,13 @@
 import { getSession, limitKeys, readKeyLimits } from '@reeve/sdk/following';
 import { findKeyLimit, isLimitKey, toLimitSetting } from '@reeve/tasks';
 import * as z from 'zod';
-import { authorOf } from '../../auth/caller.ts';
+import { formatAuthor } from '../../auth/caller.ts';
 import { KEYS_SHOWN_MAX } from '../../cache/limited-keys.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import { type ApiRoute, route } from '../route.ts';
-import { limitSetting } from '../schemas/limit-field.ts';
-import * as answers from '../schemas/responses.ts';
+import { limitField } from '../schemas/limit-field.ts';
+import * as responses from '../schemas/responses.ts';
 
 const DEFAULT_LIMIT = 100;
 
@@ -27,9 +27,9 @@ export const KEY_ROUTES: readonly ApiRoute[] = [
         .default(DEFAULT_LIMIT)
         .describe('Maximum number of keys to return.'),
     }),
-    answer: answers.limitedKeys,
+    response: responses.limitedKeys,
     run: async ({ state, query: { limit } }) => {
-      const { value } = await state.looks.limitedKeys.get();
+      const { value } = await state.caches.limitedKeys.get();
       return { ...value, keys: value.keys.slice(0, limit) };
     },
   }),
@@ -40,25 +40,25 @@ export const KEY_ROUTES: readonly ApiRoute[] = [
     operationId: 'updateConcurrencyKey',
     summary: 'Set the limit of a concurrency key or of a key family',
     body: z.strictObject({
-      limit: limitSetting.meta({
+      limit: limitField.meta({
         description:
           'Maximum number of concurrent tasks per key. false removes the limit; a key then inherits the limit of its family.',
       }),
     }),
-    answer: answers.keyLimit,
+    response: responses.keyLimit,
     about: ({ params: { name }, body }) => ({ key: name, ...body }),
     run: async ({ state, caller, params: { name = '' }, body: { limit }, signal }) => {
       const setting = requireSetting(name);
       const { link, layout } = getSession(state.reeve);
       const limits = await link.run(
         async (client, request) => {
-          const change = { setting, limit: limit === false ? ('none' as const) : limit, by: authorOf(caller) };
+          const change = { setting, limit: limit === false ? ('none' as const) : limit, by: formatAuthor(caller) };
           await limitKeys(client, layout, { ...change, ...request });
           return readKeyLimits(client, layout, request);
         },
         { signal },
       );
-      state.looks.limitedKeys.expire();
+      state.caches.limitedKeys.expire();
       const effective = findKeyLimit(name.includes(':') ? name : `${name}:`, limits);
       return { key: name, ...(effective !== undefined && { limit: effective }) };
     },

@@ -1,11 +1,11 @@
 import { getSession, handlersOf, pauseTasks, readHandlerPauses, resumeTasks } from '@reeve/sdk/following';
 import * as z from 'zod';
-import { authorOf } from '../../auth/caller.ts';
+import { formatAuthor } from '../../auth/caller.ts';
 import { type ApiRoute, route } from '../route.ts';
-import { pausedSetting } from '../schemas/paused-field.ts';
-import * as answers from '../schemas/responses.ts';
+import { pausedField } from '../schemas/paused-field.ts';
+import * as responses from '../schemas/responses.ts';
 
-const settings = z.strictObject({ paused: pausedSetting });
+const settings = z.strictObject({ paused: pausedField });
 
 export const HANDLER_ROUTES: readonly ApiRoute[] = [
   route({
@@ -14,9 +14,9 @@ export const HANDLER_ROUTES: readonly ApiRoute[] = [
     may: 'read',
     operationId: 'listHandlers',
     summary: 'List loaded and paused handlers',
-    answer: answers.handlers,
+    response: responses.handlers,
     run: async ({ state }) => {
-      const { workers, handlerPauses } = (await state.looks.surroundings.get()).value;
+      const { workers, handlerPauses } = (await state.caches.membership.get()).value;
       return { handlers: handlersOf(workers, handlerPauses) };
     },
   }),
@@ -28,13 +28,13 @@ export const HANDLER_ROUTES: readonly ApiRoute[] = [
     summary: 'Pause or resume a handler',
     description: 'While a handler is paused, its running tasks continue and new tasks can be submitted.',
     body: settings,
-    answer: answers.handlerSettings,
+    response: responses.handlerSettings,
     about: ({ params: { name }, body }) => ({ handler: name, ...body }),
     run: async ({ state, caller, params: { name: handler = '' }, body: { paused }, signal }) => {
       const { link, layout } = getSession(state.reeve);
       const updated = await link.run(
         async (client, request) => {
-          const change = { of: { handler }, by: authorOf(caller), ...request };
+          const change = { of: { handler }, by: formatAuthor(caller), ...request };
           if (paused === false) await resumeTasks(client, layout, change);
           else await pauseTasks(client, layout, { ...change, reason: paused.reason });
           const pause = (await readHandlerPauses(client, layout, request)).get(handler);
@@ -42,7 +42,7 @@ export const HANDLER_ROUTES: readonly ApiRoute[] = [
         },
         { signal },
       );
-      state.looks.surroundings.expire();
+      state.caches.membership.expire();
       state.overview.expire();
       return updated;
     },

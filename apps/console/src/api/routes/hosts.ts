@@ -4,11 +4,11 @@ import { ReeveError } from '@reeve/sdk';
 import { getSession, MembershipReader } from '@reeve/sdk/following';
 import type { Layout } from '@reeve/tasks';
 import * as z from 'zod';
-import { authorOf } from '../../auth/caller.ts';
+import { formatAuthor } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import { type ApiRoute, route } from '../route.ts';
-import * as answers from '../schemas/responses.ts';
+import * as responses from '../schemas/responses.ts';
 
 const REASON_MAX = 500;
 const YEAR_MS = 366 * 24 * 3_600_000;
@@ -40,14 +40,14 @@ export const HOST_ROUTES: readonly ApiRoute[] = [
     summary: 'Drain or resume a host',
     description: 'Workers on a drained host finish their tasks and receive no new ones.',
     body: settings,
-    answer: answers.hostSettings,
+    response: responses.hostSettings,
     about: ({ params: { name }, body }) => ({ host: name, ...body }),
-    run: async ({ state, caller, params: { name: host = '' }, body: { drain: asked }, signal }) => {
-      const drain = asked === false ? undefined : buildDrain(asked, authorOf(caller));
+    run: async ({ state, caller, params: { name: host = '' }, body: { drain: requested }, signal }) => {
+      const drain = requested === false ? undefined : buildDrain(requested, formatAuthor(caller));
       const { link, layout } = getSession(state.reeve);
       await link.run((client, request) => drainHost({ client, layout, request }, host, drain), { signal });
-      state.looks.surroundings.expire();
-      state.looks.fleets.expire();
+      state.caches.membership.expire();
+      state.caches.fleets.expire();
       state.overview.expire();
       return { host, ...(drain && { drain }) };
     },

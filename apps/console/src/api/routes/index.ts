@@ -1,7 +1,7 @@
 import { TURN_ROUTES } from '../../remote-workers/turn-routes.ts';
 import type { ApiRoute } from '../route.ts';
 import { CHANGE_ROUTES } from './bulk-change.ts';
-import { OTHER_ROUTES } from './cluster.ts';
+import { CLUSTER_ROUTES } from './cluster.ts';
 import { KEY_ROUTES } from './concurrency-keys.ts';
 import { HANDLER_ROUTES } from './handlers.ts';
 import { HOST_ROUTES } from './hosts.ts';
@@ -14,7 +14,7 @@ import { WORKFLOW_ROUTES } from './workflows.ts';
 
 /** All operations except sessions, server-sent events and the OpenAPI document. */
 export const ROUTES: readonly ApiRoute[] = [
-  ...OTHER_ROUTES,
+  ...CLUSTER_ROUTES,
   ...SCHEDULE_ROUTES,
   ...QUEUE_ROUTES,
   ...KEY_ROUTES,

@@ -4,12 +4,12 @@ import { FleetStore } from '@reeve/fleets';
 import type { TaskReport } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import * as z from 'zod';
-import { AttemptLogs, placeOf, startedOf } from '../../task-logs/attempt-logs.ts';
-import { attemptText, type LogPart, type LogSources } from '../../task-logs/attempt-text.ts';
+import { AttemptLogs, countStartedAttempts, locateAttempt } from '../../task-logs/attempt-logs.ts';
+import { type LogPart, type LogSources, streamAttemptLog } from '../../task-logs/attempt-text.ts';
 import { ApiError } from '../api-error.ts';
-import { readFor, SHARED_HEADER } from '../freshness.ts';
-import { type ApiRoute, type Asked, route, TextAnswer } from '../route.ts';
-import { describe, idIn } from '../tasks/requested-task.ts';
+import { readShared, SHARED_HEADER } from '../freshness.ts';
+import { type ApiRoute, type RequestContext, route, TextResponse } from '../route.ts';
+import { parseTaskId, readRequestedTask } from '../tasks/requested-task.ts';
 
 const LOG_TOKEN_BYTES = 32;
 
@@ -41,46 +41,49 @@ export const LOG_ROUTES: readonly ApiRoute[] = [
       'The headers `X-Log-Attempt`, `X-Log-State`, `X-Log-From` and `X-Log-Bytes` describe the returned range.',
     query,
     headers: SHARED_HEADER,
-    answer: z.string(),
+    response: z.string(),
     contentType: 'text/plain',
-    run: async (asked) => {
-      const report = await describe(asked);
-      const { attempt: wanted, from } = asked.query;
-      const started = startedOf(report);
+    run: async (context) => {
+      const report = await readRequestedTask(context);
+      const { attempt: wanted, from } = context.query;
+      const started = countStartedAttempts(report);
       if (wanted !== undefined && wanted > started) throw noSuchAttempt(started);
       const attempt = wanted ?? Math.max(1, started);
-      const parts = readOutput(asked, { attempt, from });
-      const headers = { 'x-log-attempt': attempt, 'x-log-state': placeOf(report, attempt).state };
+      const parts = readOutput(context, { attempt, from });
+      const headers = { 'x-log-attempt': attempt, 'x-log-state': locateAttempt(report, attempt).state };
       // Send the headers of a followed log without waiting for the first output.
-      if (follows(asked)) return new TextAnswer(headers, upTo(asked.query.to, parts));
+      if (follows(context)) return new TextResponse(headers, upTo(context.query.to, parts));
       const first = await parts.next();
       const { from: at, total } = first.done === true ? { from: 0, total: 0 } : first.value;
       const range = { 'x-log-from': at, 'x-log-bytes': total };
-      return new TextAnswer({ ...headers, ...range }, upTo(asked.query.to, parts, first));
+      return new TextResponse({ ...headers, ...range }, upTo(context.query.to, parts, first));
     },
   }),
 ];
 
 type Text = Extract<LogPart, { readonly kind: 'text' }>;
-type LogRequest = Asked<z.infer<typeof query>, undefined>;
+type LogRequest = RequestContext<z.infer<typeof query>, undefined>;
 
 function follows({ query: { follow } }: LogRequest): boolean {
   return follow !== undefined && follow !== 'false';
 }
 
-function buildSources(asked: LogRequest): LogSources {
-  const { state, params } = asked;
+function buildSources(context: LogRequest): LogSources {
+  const { state, params } = context;
   const { link, layout } = getSession(state.reeve);
   const token = () =>
-    readFor(asked, 'token for logs', (options) =>
+    readShared(context, 'token for logs', (options) =>
       link.run(
         (client) => new FleetStore(client, layout.root).ensureToken(randomBytes(LOG_TOKEN_BYTES).toString('hex')),
         options,
       ),
     );
-  const workers = () => readFor(asked, 'workers', (options) => state.reeve.workers(options));
-  const taskId = idIn(params.id);
-  return { task: { taskId, describe: () => describe(asked) }, logs: new AttemptLogs({ workers, token }, taskId) };
+  const workers = () => readShared(context, 'workers', (options) => state.reeve.workers(options));
+  const taskId = parseTaskId(params.id);
+  return {
+    task: { taskId, describe: () => readRequestedTask(context) },
+    logs: new AttemptLogs({ workers, token }, taskId),
+  };
 }
 
 function noSuchAttempt(started: number): ApiError {
@@ -90,18 +93,18 @@ function noSuchAttempt(started: number): ApiError {
 
 /** Yields the output attempt by attempt. */
 async function* readOutput(
-  asked: LogRequest,
+  context: LogRequest,
   { attempt: first, from }: { readonly attempt: number; readonly from: number | undefined },
 ): AsyncGenerator<Text, void> {
-  const { query: wanted, signal, whileWaiting } = asked;
+  const { query: wanted, signal, whileWaiting } = context;
   const wait = (ms: number) => whileWaiting(() => sleep(ms, { signal }).catch(() => undefined));
-  const sources = buildSources(asked);
+  const sources = buildSources(context);
   for (let attempt = first; ; attempt += 1) {
     const start = attempt === first && from !== undefined ? { from } : {};
-    const until = follows(asked) ? 'to its end' : 'so far';
-    const report = yield* onlyText(attemptText(sources, { attempt, until, signal, wait, ...start }));
-    const isFinished = report?.status !== undefined && attempt >= startedOf(report);
-    if (report === undefined || !follows(asked) || wanted.attempt !== undefined || isFinished) return;
+    const until = follows(context) ? 'to its end' : 'so far';
+    const report = yield* onlyText(streamAttemptLog(sources, { attempt, until, signal, wait, ...start }));
+    const isFinished = report?.status !== undefined && attempt >= countStartedAttempts(report);
+    if (report === undefined || !follows(context) || wanted.attempt !== undefined || isFinished) return;
   }
 }
 

@@ -12,13 +12,13 @@ import {
 } from '@reeve/sdk/following';
 import { isQueueName, type Layout, QUEUE_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
-import { authorOf, requireQueue } from '../../auth/caller.ts';
+import { formatAuthor, requireQueue } from '../../auth/caller.ts';
 import { ApiError } from '../api-error.ts';
 import { excerpt } from '../excerpt.ts';
 import { type ApiRoute, route } from '../route.ts';
-import { limitSetting } from '../schemas/limit-field.ts';
-import { pausedSetting } from '../schemas/paused-field.ts';
-import * as answers from '../schemas/responses.ts';
+import { limitField } from '../schemas/limit-field.ts';
+import { pausedField } from '../schemas/paused-field.ts';
+import * as responses from '../schemas/responses.ts';
 
 /** Ten years, the limit for all durations. */
 const LATE_MS_MAX = 3650 * 24 * 3_600_000;
@@ -26,10 +26,8 @@ const LATE_RULE = 'must be a positive number of milliseconds, or false';
 
 const settings = z
   .strictObject({
-    paused: pausedSetting.optional(),
-    limit: limitSetting
-      .optional()
-      .meta({ description: 'Maximum number of concurrent tasks. false removes the limit.' }),
+    paused: pausedField.optional(),
+    limit: limitField.optional().meta({ description: 'Maximum number of concurrent tasks. false removes the limit.' }),
     lateMs: z
       .union([z.int().min(1).max(LATE_MS_MAX), z.literal(false)], LATE_RULE)
       .optional()
@@ -51,7 +49,7 @@ export const QUEUE_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'listQueues',
     summary: 'List queues that have unfinished tasks or settings',
-    answer: answers.queues,
+    response: responses.queues,
     run: async ({ state, caller }) => {
       const { queues } = (await state.overview.get()).value;
       return { queues: queues.filter(({ queue }) => caller.queues?.includes(queue) ?? true) };
@@ -66,7 +64,7 @@ export const QUEUE_ROUTES: readonly ApiRoute[] = [
     summary: 'Pause or resume a queue, or set its concurrency limit or latency threshold',
     description: 'While a queue is paused, its running tasks continue and new tasks can be submitted.',
     body: settings,
-    answer: answers.queueSettings,
+    response: responses.queueSettings,
     about: ({ params: { name }, body }) => ({ queue: name, ...body }),
     run: async ({ state, caller, params: { name: queue = '' }, body, signal }) => {
       if (!isQueueName(queue))
@@ -76,12 +74,12 @@ export const QUEUE_ROUTES: readonly ApiRoute[] = [
         );
       requireQueue(caller, queue);
       const { link, layout } = getSession(state.reeve);
-      const by = authorOf(caller);
+      const by = formatAuthor(caller);
       const updated = await link.run(
         (client, request) => changeQueue({ client, layout }, { queue, by, ...request }, body),
         { signal },
       );
-      state.looks.surroundings.expire();
+      state.caches.membership.expire();
       state.overview.expire();
       return updated;
     },

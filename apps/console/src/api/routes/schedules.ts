@@ -1,13 +1,13 @@
 import type { ScheduleRequest, TaskRequest } from '@reeve/sdk';
 import * as z from 'zod';
 import { requireRight } from '../../auth/caller.ts';
-import { scheduleFor } from '../../auth/redaction.ts';
+import { redactSchedule } from '../../auth/redaction.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route } from '../route.ts';
-import * as answers from '../schemas/responses.ts';
+import * as responses from '../schemas/responses.ts';
 import { taskRequest } from '../schemas/task-request.ts';
-import { workOf } from '../tasks/audit-details.ts';
-import { checkSubmit } from '../tasks/authorize-submit.ts';
+import { summarizeSubmission } from '../tasks/audit-details.ts';
+import { authorizeSubmit } from '../tasks/authorize-submit.ts';
 
 const scheduleName = (params: Readonly<Record<string, string>>) => params.name ?? '';
 
@@ -71,10 +71,10 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     may: 'read',
     operationId: 'listSchedules',
     summary: 'List schedules with their next and recent runs',
-    answer: answers.schedules,
+    response: responses.schedules,
     run: async ({ state, caller }) => {
-      const { value } = await state.looks.schedules.get();
-      return { schedules: value.map((report) => scheduleFor(caller, report)) };
+      const { value } = await state.caches.schedules.get();
+      return { schedules: value.map((report) => redactSchedule(caller, report)) };
     },
   }),
   route({
@@ -83,9 +83,9 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     may: 'read',
     operationId: 'getSchedule',
     summary: 'Get a schedule',
-    answer: answers.schedule,
+    response: responses.schedule,
     run: async ({ state, caller, params, signal }) =>
-      scheduleFor(caller, await state.reeve.schedules.get(scheduleName(params), { signal })),
+      redactSchedule(caller, await state.reeve.schedules.get(scheduleName(params), { signal })),
   }),
   route({
     method: 'GET',
@@ -97,7 +97,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     query: z.strictObject({
       count: z.coerce.number().int().min(1).max(TICKS_MAX).default(10).describe('Number of run times to return.'),
     }),
-    answer: answers.nextTicks,
+    response: responses.nextTicks,
     run: async ({ state, params, query: { count }, signal }) => {
       const name = scheduleName(params);
       return { name, next: await state.reeve.schedules.next(name, { count, signal }) };
@@ -110,11 +110,11 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     operationId: 'runSchedule',
     summary: 'Run a schedule now',
     body: z.strictObject({}),
-    answer: answers.submitted,
+    response: responses.submitted,
     headers: KEY_HEADER,
-    run: (asked) => {
-      const { state, params, signal } = asked;
-      return runOnce(asked, (id) => state.reeve.schedules.run(scheduleName(params), { signal, ...(id && { id }) }));
+    run: (context) => {
+      const { state, params, signal } = context;
+      return runOnce(context, (id) => state.reeve.schedules.run(scheduleName(params), { signal, ...(id && { id }) }));
     },
   }),
   route({
@@ -125,7 +125,7 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     summary: 'Submit the past runs of a schedule',
     description: 'Idempotent: repeating a backfill submits no duplicates.',
     body: backfillRequest,
-    answer: answers.backfill,
+    response: responses.backfill,
     about: ({ params: { name }, body: { dryRun, ...rest } }) =>
       dryRun === true ? undefined : { schedule: name, ...rest },
     run: async ({ state, params, body: { dryRun, ...rest }, signal }) => {
@@ -146,11 +146,11 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     operationId: 'pauseSchedule',
     summary: 'Pause a schedule',
     body: z.strictObject({ reason: z.string().optional().describe('Reason shown to other operators.') }),
-    answer: answers.schedule,
+    response: responses.schedule,
     run: async ({ state, caller, params, body: { reason }, signal }) => {
       const report = await state.reeve.schedules.pause(scheduleName(params), { signal, ...(reason && { reason }) });
-      state.looks.schedules.expire();
-      return scheduleFor(caller, report);
+      state.caches.schedules.expire();
+      return redactSchedule(caller, report);
     },
   }),
   route({
@@ -162,11 +162,11 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     body: z.strictObject({
       missed: z.literal('submit').optional().describe('Submit the runs missed during the pause.'),
     }),
-    answer: answers.schedule,
+    response: responses.schedule,
     run: async ({ state, caller, params, body: { missed }, signal }) => {
       const report = await state.reeve.schedules.resume(scheduleName(params), { signal, missed });
-      state.looks.schedules.expire();
-      return scheduleFor(caller, report);
+      state.caches.schedules.expire();
+      return redactSchedule(caller, report);
     },
   }),
   route({
@@ -177,15 +177,15 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     summary: 'Create or replace a schedule',
     description: 'Also requires the rights needed to submit the task.',
     body: schedule,
-    answer: answers.schedule,
-    about: ({ params: { name }, body: { task } }) => ({ schedule: name, ...workOf(task) }),
-    run: async (asked) => {
-      const { state, caller, params, body, signal } = asked;
+    response: responses.schedule,
+    about: ({ params: { name }, body: { task } }) => ({ schedule: name, ...summarizeSubmission(task) }),
+    run: async (context) => {
+      const { state, caller, params, body, signal } = context;
       requireRight(caller, 'submit');
-      await checkSubmit(asked, body.task as TaskRequest);
+      await authorizeSubmit(context, body.task as TaskRequest);
       const report = await state.reeve.schedules.put(scheduleName(params), body as ScheduleRequest, { signal });
-      state.looks.schedules.expire();
-      return scheduleFor(caller, report);
+      state.caches.schedules.expire();
+      return redactSchedule(caller, report);
     },
   }),
   route({
@@ -195,10 +195,10 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     operationId: 'deleteSchedule',
     summary: 'Delete a schedule',
     description: 'Tasks that the schedule has submitted are kept.',
-    answer: answers.deleted,
+    response: responses.deleted,
     run: async ({ state, params, signal }) => {
       await state.reeve.schedules.delete(scheduleName(params), { signal });
-      state.looks.schedules.expire();
+      state.caches.schedules.expire();
       return { name: scheduleName(params), done: 'deleted' };
     },
   }),

@@ -3,23 +3,23 @@ import { SubmittedTask } from '@reeve/sdk/following';
 import { failuresSince, GROUP_KEYS, type GroupKey, groupTasks } from '@reeve/task-index';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from '@reeve/tasks';
 import * as z from 'zod';
-import { authorOf, within } from '../../auth/caller.ts';
-import { reportFor } from '../../auth/redaction.ts';
-import { readingOf, searchOf } from '../../console-state.ts';
+import { formatAuthor, restrictFilter } from '../../auth/caller.ts';
+import { redactTask } from '../../auth/redaction.ts';
+import { describeLoading, describeSearchRange } from '../../console-state.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, keyLines, requireSame, runOnce } from '../idempotency/idempotency-key.ts';
-import { type ApiRoute, type Asked, FoundAnswer, route } from '../route.ts';
+import { type ApiRoute, ExistingResponse, type RequestContext, route } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
-import * as answers from '../schemas/responses.ts';
+import * as responses from '../schemas/responses.ts';
 import { filterFields } from '../schemas/task-filter.ts';
 import { taskRequest } from '../schemas/task-request.ts';
-import { spanIn } from '../schemas/time-input.ts';
-import { workOf } from '../tasks/audit-details.ts';
-import { checkSubmit } from '../tasks/authorize-submit.ts';
-import { describe, idIn, taskToChange } from '../tasks/requested-task.ts';
+import { parseTime } from '../schemas/time-input.ts';
+import { summarizeSubmission } from '../tasks/audit-details.ts';
+import { authorizeSubmit } from '../tasks/authorize-submit.ts';
+import { openRequestedTask, parseTaskId, readRequestedTask } from '../tasks/requested-task.ts';
 import { submitLines } from '../tasks/submit-lines.ts';
-import { submit, submitByKey, submittedAnswer } from '../tasks/submit-task.ts';
-import { OMITTED, summaryOf } from '../tasks/task-summary.ts';
+import { submit, submitByKey, toSubmitResponse } from '../tasks/submit-task.ts';
+import { OMITTED, toTaskSummary } from '../tasks/task-summary.ts';
 
 const PAGE_DEFAULT = 50;
 const PAGE_MAX = 1_000;
@@ -32,7 +32,7 @@ const limit = z.coerce.number().int().min(1).max(PAGE_MAX).default(PAGE_DEFAULT)
 
 const ids = z
   .union([z.string(), z.array(z.string()).max(IDS_MAX)])
-  .transform((given) => [given].flat().map(idIn))
+  .transform((given) => [given].flat().map(parseTaskId))
   .optional()
   .meta({ description: 'Return only these task ids. Other filters are ignored.' });
 
@@ -40,8 +40,8 @@ const ids = z
 const cursor = z
   .string()
   .transform((text) => {
-    const time = spanIn(text, { now: Date.now(), clocks: 'utc' })?.from;
-    return time === undefined ? idIn(text) : newTaskId(time, new Uint8Array(TASK_ID_RANDOM_BYTES));
+    const time = parseTime(text, { now: Date.now(), clocks: 'utc' })?.from;
+    return time === undefined ? parseTaskId(text) : newTaskId(time, new Uint8Array(TASK_ID_RANDOM_BYTES));
   })
   .optional()
   .meta({ description: 'Return tasks before this cursor (the "next" of the previous page) or before this time.' });
@@ -64,16 +64,16 @@ const READ_ROUTES: readonly ApiRoute[] = [
     operationId: 'listTasks',
     summary: 'List tasks, newest first',
     query: z.strictObject({ ...filterFields, id: ids, limit, before: cursor }),
-    answer: answers.taskPage,
+    response: responses.taskPage,
     run: async ({ state, caller, query: { id, limit: size, before, ...filter } }) => {
       if (id !== undefined) {
         const found = id.map((taskId) => state.index.get(taskId)).filter((task) => task !== undefined);
         const visible = found.filter(({ kind }) => caller.queues?.includes(kind?.queue ?? '') ?? true);
-        return { tasks: visible.map(summaryOf), omitted: OMITTED, ...readingOf(state) };
+        return { tasks: visible.map(toTaskSummary), omitted: OMITTED, ...describeLoading(state) };
       }
-      const { tasks, next } = state.index.page(within(caller, filter), { limit: size, before });
-      const found = { tasks: tasks.map(summaryOf), ...(next && { next }), omitted: OMITTED };
-      return { ...found, ...readingOf(state), ...searchOf(state, filter) };
+      const { tasks, next } = state.index.page(restrictFilter(caller, filter), { limit: size, before });
+      const found = { tasks: tasks.map(toTaskSummary), ...(next && { next }), omitted: OMITTED };
+      return { ...found, ...describeLoading(state), ...describeSearchRange(state, filter) };
     },
   }),
   route({
@@ -89,11 +89,11 @@ const READ_ROUTES: readonly ApiRoute[] = [
         .default(['state'])
         .describe(`Comma-separated fields to group by: ${GROUP_KEYS.join(', ')}. Default: state.`),
     }),
-    answer: answers.taskGroups,
+    response: responses.taskGroups,
     run: async ({ state, caller, query: { by, ...filter } }) => ({
-      ...groupTasks(state.index.rows, within(caller, filter), by),
-      ...readingOf(state),
-      ...searchOf(state, filter),
+      ...groupTasks(state.index.rows, restrictFilter(caller, filter), by),
+      ...describeLoading(state),
+      ...describeSearchRange(state, filter),
     }),
   }),
   route({
@@ -105,9 +105,9 @@ const READ_ROUTES: readonly ApiRoute[] = [
     summary: 'List failures by cause, most frequent first',
     description: 'Covers the last 24 hours unless `finishedSince` is given.',
     query: z.strictObject(filterFields),
-    answer: answers.failures,
-    run: async ({ state, caller, query: { finishedSince, ...asked } }) => {
-      const filter = within(caller, asked);
+    response: responses.failures,
+    run: async ({ state, caller, query: { finishedSince, ...requested } }) => {
+      const filter = restrictFilter(caller, requested);
       const now = Date.now();
       const since = finishedSince ?? now - DAY_MS;
       const causes = failuresSince(state.index.rows, { since, now, filter }).map(({ cause, work, ...rest }) => ({
@@ -115,7 +115,7 @@ const READ_ROUTES: readonly ApiRoute[] = [
         ...work,
         ...rest,
       }));
-      return { since, at: now, causes, ...readingOf(state), ...searchOf(state, filter) };
+      return { since, at: now, causes, ...describeLoading(state), ...describeSearchRange(state, filter) };
     },
   }),
   route({
@@ -135,14 +135,14 @@ const READ_ROUTES: readonly ApiRoute[] = [
         .describe('Long polling: wait up to this long for the task to finish.'),
     }),
     headers: SHARED_HEADER,
-    answer: answers.taskReport,
-    run: async (asked) => {
-      const { caller, query, whileWaiting } = asked;
+    response: responses.taskReport,
+    run: async (context) => {
+      const { caller, query, whileWaiting } = context;
       // Read first, so that an unknown task fails without waiting.
-      const report = await describe(asked);
-      if (query.waitMs === 0 || report.status !== undefined) return reportFor(caller, report);
-      await whileWaiting(() => waitFor(asked, query.waitMs));
-      return reportFor(caller, await describe({ ...asked, freshness: 'now' }));
+      const report = await readRequestedTask(context);
+      if (query.waitMs === 0 || report.status !== undefined) return redactTask(caller, report);
+      await whileWaiting(() => waitFor(context, query.waitMs));
+      return redactTask(caller, await readRequestedTask({ ...context, freshness: 'now' }));
     },
   }),
 ];
@@ -158,20 +158,20 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     description:
       'To submit a batch, send one task per line as `application/x-ndjson`. The response then has status 200 and one line per task.',
     body: taskRequest,
-    answer: answers.submitted,
-    lineAnswer: answers.batchLine,
+    response: responses.submitted,
+    lineResponse: responses.batchLine,
     status: 201,
-    about: ({ body }) => workOf(body),
+    about: ({ body }) => summarizeSubmission(body),
     headers: KEY_HEADER,
-    run: (asked) => submitByKey(asked, asked.body as TaskRequest),
-    lines: (input, asked) => {
-      const { state, caller, signal } = asked;
-      const withKey = keyLines(asked);
+    run: (context) => submitByKey(context, context.body as TaskRequest),
+    lines: (input, context) => {
+      const { state, caller, signal } = context;
+      const withKey = keyLines(context);
       const prepare = async (request: TaskRequest, line: number) => {
-        await checkSubmit(asked, request);
+        await authorizeSubmit(context, request);
         return withKey(request, line);
       };
-      const checkDuplicate = (request: TaskRequest, taskId: TaskId) => requireSame(asked, request, taskId);
+      const checkDuplicate = (request: TaskRequest, taskId: TaskId) => requireSame(context, request, taskId);
       return submitLines({ reeve: state.reeve, signal, caller, prepare, checkDuplicate }, input);
     },
   }),
@@ -184,13 +184,13 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     summary: 'Submit a task with a client-generated id',
     description: 'Idempotent: repeating the request returns status 200 and creates no second task.',
     body: taskRequest,
-    answer: answers.submitted,
+    response: responses.submitted,
     status: 201,
     statusIfFound: 200,
-    about: ({ body }) => workOf(body),
-    run: async (asked) => {
-      const task = await submit(asked, { ...(asked.body as TaskRequest), id: idIn(asked.params.id) });
-      return SubmittedTask.hasMade(task) ? submittedAnswer(task) : new FoundAnswer(submittedAnswer(task));
+    about: ({ body }) => summarizeSubmission(body),
+    run: async (context) => {
+      const task = await submit(context, { ...(context.body as TaskRequest), id: parseTaskId(context.params.id) });
+      return SubmittedTask.hasMade(task) ? toSubmitResponse(task) : new ExistingResponse(toSubmitResponse(task));
     },
   }),
   route({
@@ -201,12 +201,12 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     operationId: 'cancelTask',
     summary: 'Request cancellation of a task',
     body: z.strictObject({ reason: z.string().optional().describe('Cancellation reason.'), by: authorField }),
-    answer: answers.changed,
-    run: async (asked) => {
-      const { caller, body, signal } = asked;
-      const task = await taskToChange(asked);
+    response: responses.changed,
+    run: async (context) => {
+      const { caller, body, signal } = context;
+      const task = await openRequestedTask(context);
       const { reason } = body;
-      await task.cancel({ by: authorOf(caller, body.by), signal, ...(reason !== undefined && { reason }) });
+      await task.cancel({ by: formatAuthor(caller, body.by), signal, ...(reason !== undefined && { reason }) });
       return { taskId: task.taskId, done: 'cancelled' };
     },
   }),
@@ -219,10 +219,10 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     summary: 'Run a delayed task now',
     description: 'Skips the remaining delay or retry backoff.',
     body: z.strictObject({}),
-    answer: answers.changed,
-    run: async (asked) => {
-      const task = await taskToChange(asked);
-      await task.start({ signal: asked.signal });
+    response: responses.changed,
+    run: async (context) => {
+      const task = await openRequestedTask(context);
+      await task.start({ signal: context.signal });
       return { taskId: task.taskId, done: 'started' };
     },
   }),
@@ -235,11 +235,11 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
     summary: 'Retry a finished task from its first attempt',
     body: z.strictObject({ by: authorField }),
     headers: KEY_HEADER,
-    answer: answers.changed,
-    run: async (asked) => {
-      const task = await taskToChange(asked);
-      return runOnce(asked, async () => {
-        await task.retry({ signal: asked.signal, by: authorOf(asked.caller, asked.body.by) });
+    response: responses.changed,
+    run: async (context) => {
+      const task = await openRequestedTask(context);
+      return runOnce(context, async () => {
+        await task.retry({ signal: context.signal, by: formatAuthor(context.caller, context.body.by) });
         return { taskId: task.taskId, done: 'retried' };
       });
     },
@@ -249,9 +249,9 @@ const WRITE_ROUTES: readonly ApiRoute[] = [
 export const TASK_ROUTES = [...READ_ROUTES, ...WRITE_ROUTES];
 
 /** Resolves when the task finishes or the timeout expires. */
-async function waitFor(asked: Asked<unknown, unknown>, timeoutMs: number): Promise<void> {
+async function waitFor(context: RequestContext<unknown, unknown>, timeoutMs: number): Promise<void> {
   try {
-    await asked.state.reeve.task(idIn(asked.params.id)).finished({ timeoutMs, signal: asked.signal });
+    await context.state.reeve.task(parseTaskId(context.params.id)).finished({ timeoutMs, signal: context.signal });
   } catch (error) {
     if (!(error instanceof ReeveError) || error.code !== 'deadline_exceeded') throw error;
   }

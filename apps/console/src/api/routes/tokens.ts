@@ -1,14 +1,14 @@
 import { codeOf } from '@reeve/base';
 import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
-import { authorOf, requireRight } from '../../auth/caller.ts';
+import { formatAuthor, requireRight } from '../../auth/caller.ts';
 import { RIGHTS } from '../../auth/rights.ts';
-import { hashOf, isTokenName, newKey, TOKEN_NAME_RULE, type Token } from '../../auth/tokens/token-store.ts';
-import { readFor, SHARED_HEADER } from '../freshness.ts';
+import { hashKey, isTokenName, newKey, TOKEN_NAME_RULE, type Token } from '../../auth/tokens/token-store.ts';
+import { readShared, SHARED_HEADER } from '../freshness.ts';
 import { deriveApiKey, KEY_HEADER } from '../idempotency/idempotency-key.ts';
 import { IDEMPOTENCY_MS } from '../idempotency/idempotency-store.ts';
 import { type ApiRoute, route } from '../route.ts';
-import * as answers from '../schemas/responses.ts';
+import * as responses from '../schemas/responses.ts';
 
 const YEARS_MAX_MS = 10 * 365 * 24 * 3_600_000;
 const QUEUES_MAX = 100;
@@ -37,7 +37,7 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     may: 'admin',
     operationId: 'listTokens',
     summary: 'List API keys, without their secrets',
-    answer: answers.tokens,
+    response: responses.tokens,
     run: async ({ state }) => ({ tokens: (await state.tokens.list()).map(withoutHash) }),
   }),
   route({
@@ -47,8 +47,8 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     operationId: 'getAuditLog',
     summary: 'List recent changes made over HTTP, newest first',
     headers: SHARED_HEADER,
-    answer: answers.audit,
-    run: async (asked) => ({ entries: await readFor(asked, 'audit', () => asked.state.audit.read()) }),
+    response: responses.audit,
+    run: async (context) => ({ entries: await readShared(context, 'audit', () => context.state.audit.read()) }),
   }),
   route({
     method: 'POST',
@@ -58,27 +58,27 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     summary: 'Create an API key',
     description: 'Only a hash of the secret is stored. Save the `key` of the response.',
     body: newToken,
-    answer: answers.newToken,
+    response: responses.newToken,
     status: 201,
     about: ({ body }) => body,
     headers: KEY_HEADER,
-    run: async (asked) => {
-      const { state, caller } = asked;
-      const { expiresInMs, queues, ...rest } = asked.body;
+    run: async (context) => {
+      const { state, caller } = context;
+      const { expiresInMs, queues, ...rest } = context.body;
       // Prevent privilege escalation.
       for (const right of rest.may) requireRight(caller, right);
       const createdAt = Date.now();
-      const key = deriveApiKey(asked, createdAt) ?? newKey();
+      const key = deriveApiKey(context, createdAt) ?? newKey();
       const limits = { ...(queues && { queues }), ...(expiresInMs && { expiresAt: createdAt + expiresInMs }) };
-      const wanted = { ...rest, ...limits, key, createdAt, createdBy: authorOf(caller) };
+      const wanted = { ...rest, ...limits, key, createdAt, createdBy: formatAuthor(caller) };
       try {
         return { ...withoutHash(await state.tokens.change((store) => store.create(wanted))), key };
       } catch (error) {
         if (codeOf(error) !== 'token_exists') throw error;
         const known = (await state.tokens.change((store) => store.list())).find(({ name }) => name === rest.name);
         const knownKey =
-          known && createdAt - known.createdAt <= IDEMPOTENCY_MS ? deriveApiKey(asked, known.createdAt) : undefined;
-        if (knownKey === undefined || known?.hash !== hashOf(knownKey)) throw error;
+          known && createdAt - known.createdAt <= IDEMPOTENCY_MS ? deriveApiKey(context, known.createdAt) : undefined;
+        if (knownKey === undefined || known?.hash !== hashKey(knownKey)) throw error;
         return { ...withoutHash(known), key: knownKey };
       }
     },
@@ -90,7 +90,7 @@ export const TOKEN_ROUTES: readonly ApiRoute[] = [
     operationId: 'revokeToken',
     summary: 'Revoke an API key',
     description: 'Takes effect on all consoles within one second.',
-    answer: answers.revoked,
+    response: responses.revoked,
     run: async ({ state, params: { name = '' } }) => {
       await state.tokens.change((store) => store.revoke(name));
       return { name, done: 'revoked' };

@@ -3,20 +3,20 @@ import { buildWorkflowReport } from '@reeve/sdk/following';
 import { checkedWorkflow } from '@reeve/sdk/requests';
 import { SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
 import * as z from 'zod';
-import { authorOf, within } from '../../auth/caller.ts';
-import { reportFor } from '../../auth/redaction.ts';
+import { formatAuthor, restrictFilter } from '../../auth/caller.ts';
+import { redactTask } from '../../auth/redaction.ts';
 import { workflowRuns } from '../../cache/workflow-runs.ts';
-import { workflowParts } from '../../cache/workflow-tasks.ts';
-import { readingOf } from '../../console-state.ts';
+import { listWorkflowTasks } from '../../cache/workflow-tasks.ts';
+import { describeLoading } from '../../console-state.ts';
 import { SHARED_HEADER } from '../freshness.ts';
 import { KEY_HEADER, runOnce } from '../idempotency/idempotency-key.ts';
 import { type ApiRoute, route } from '../route.ts';
 import { authorField } from '../schemas/author-field.ts';
-import * as answers from '../schemas/responses.ts';
+import * as responses from '../schemas/responses.ts';
 import { taskOptions } from '../schemas/task-request.ts';
-import { describe, taskToChange } from '../tasks/requested-task.ts';
+import { openRequestedTask, readRequestedTask } from '../tasks/requested-task.ts';
 import { submitByKey } from '../tasks/submit-task.ts';
-import { summaryOf } from '../tasks/task-summary.ts';
+import { toTaskSummary } from '../tasks/task-summary.ts';
 
 /** Retry options belong to the steps, not to the workflow. */
 const { retries: _, backoffMs: __, backoffMaxMs: ___, repeat: ____, ...options } = taskOptions;
@@ -46,12 +46,12 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     enforcesQueues: true,
     operationId: 'listWorkflows',
     summary: 'List workflows with their latest run',
-    answer: answers.workflows,
+    response: responses.workflows,
     run: async ({ state, caller }) => {
-      const found = workflowRuns(state.index, within(caller, {}));
+      const found = workflowRuns(state.index, restrictFilter(caller, {}));
       return {
-        workflows: found.map(({ latest, ...rest }) => ({ ...rest, latest: summaryOf(latest) })),
-        ...readingOf(state),
+        workflows: found.map(({ latest, ...rest }) => ({ ...rest, latest: toTaskSummary(latest) })),
+        ...describeLoading(state),
       };
     },
   }),
@@ -64,14 +64,14 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     summary: 'Submit a workflow',
     description: 'Also requires the rights needed to submit each step.',
     body: request,
-    answer: answers.submitted,
+    response: responses.submitted,
     status: 201,
     about: ({ body: { name, queue = SPEC_DEFAULTS.queue } }) => ({ workflow: name, queue }),
     headers: KEY_HEADER,
-    run: async (asked) => {
-      const { name, workflow, input, ...rest } = asked.body;
+    run: async (context) => {
+      const { name, workflow, input, ...rest } = context.body;
       const payload = { workflow: await checkedWorkflow(name, workflow), ...(input !== undefined && { input }) };
-      return submitByKey(asked, { ...rest, handler: workflowHandler(name), payload } as TaskRequest);
+      return submitByKey(context, { ...rest, handler: workflowHandler(name), payload } as TaskRequest);
     },
   }),
   route({
@@ -82,12 +82,14 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
     operationId: 'getWorkflow',
     summary: 'Get a workflow run and the status of its steps',
     headers: SHARED_HEADER,
-    answer: answers.workflowReport,
-    run: async (asked) => {
-      const { state, caller, signal } = asked;
-      const task = await describe(asked);
-      const report = await buildWorkflowReport(task, (parent) => workflowParts(state.index, { task, parent }, signal));
-      return { ...report, task: reportFor(caller, task), ...readingOf(state) };
+    response: responses.workflowReport,
+    run: async (context) => {
+      const { state, caller, signal } = context;
+      const task = await readRequestedTask(context);
+      const report = await buildWorkflowReport(task, (parent) =>
+        listWorkflowTasks(state.index, { task, parent }, signal),
+      );
+      return { ...report, task: redactTask(caller, task), ...describeLoading(state) };
     },
   }),
   route({
@@ -102,14 +104,14 @@ export const WORKFLOW_ROUTES: readonly ApiRoute[] = [
       from: z.string().optional().meta({ description: 'Step to rerun, even if it succeeded.' }),
       by: authorField,
     }),
-    answer: answers.changed,
+    response: responses.changed,
     headers: KEY_HEADER,
     about: ({ params, body: { from } }) => ({ ...params, ...(from !== undefined && { from }) }),
-    run: async (asked) => {
-      const { state, caller, body, signal } = asked;
-      const { taskId } = await taskToChange(asked);
-      return runOnce(asked, async () => {
-        await state.reeve.workflows.retry(taskId, { from: body.from, signal, by: authorOf(caller, body.by) });
+    run: async (context) => {
+      const { state, caller, body, signal } = context;
+      const { taskId } = await openRequestedTask(context);
+      return runOnce(context, async () => {
+        await state.reeve.workflows.retry(taskId, { from: body.from, signal, by: formatAuthor(caller, body.by) });
         return { taskId, done: 'retried' };
       });
     },

@@ -3,7 +3,7 @@ import * as z from 'zod';
 const REASON_MAX = 500;
 const RULE = 'must be {"reason": "disk full"}, {} or false';
 
-export const pausedSetting = z
+export const pausedField = z
   .union(
     [
       z.literal(false),

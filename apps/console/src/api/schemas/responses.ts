@@ -520,7 +520,7 @@ export const tokens = z.object({ tokens: z.array(token) }).meta({ id: 'TokenList
 export const newToken = token
   .extend({ key: z.string().describe('The secret. It is not stored.') })
   .meta({ id: 'CreatedToken' });
-export type NewTokenAnswer = z.infer<typeof newToken>;
+export type CreatedToken = z.infer<typeof newToken>;
 export const deleted = z.object({ name: z.string(), done: z.literal('deleted') }).meta({ id: 'DeletedSchedule' });
 export const revoked = z.object({ name: z.string(), done: z.literal('revoked') }).meta({ id: 'RevokedToken' });
 
@@ -538,7 +538,7 @@ export const audit = z
     ),
   })
   .meta({ id: 'AuditLog' });
-export type AuditAnswer = z.infer<typeof audit>;
+export type AuditLog = z.infer<typeof audit>;
 
 export const problemDetails = z
   .looseObject({

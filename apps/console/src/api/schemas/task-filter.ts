@@ -1,8 +1,8 @@
 import type { IndexFilter } from '@reeve/task-index';
 import * as z from 'zod';
-import { idIn } from '../tasks/requested-task.ts';
+import { parseTaskId } from '../tasks/requested-task.ts';
 import { taskState } from './responses.ts';
-import { spanIn, TIME_FORMS } from './time-input.ts';
+import { parseTime, TIME_FORMS } from './time-input.ts';
 
 const NAMES_MAX = 100;
 /** Maximum number of search terms. Each one is matched against every task. */
@@ -15,14 +15,14 @@ function oneOrMany<T extends z.ZodType<string>>(value: T, rule?: string) {
 
 const name = oneOrMany(z.string().min(1).max(256));
 const names = name.optional();
-const ids = name.transform((all) => all.map(idIn)).optional();
+const ids = name.transform((all) => all.map(parseTaskId)).optional();
 const TAG = 'tag.';
 
 /** A timestamp in milliseconds since the epoch, or as text. Text without a zone is UTC. */
 const time = z
   .union([z.int().min(0), z.string()])
   .transform((given, context) => {
-    const ms = typeof given === 'number' ? given : spanIn(given, { now: Date.now(), clocks: 'utc' })?.from;
+    const ms = typeof given === 'number' ? given : parseTime(given, { now: Date.now(), clocks: 'utc' })?.from;
     if (ms !== undefined) return ms;
     const message = `must be a time such as ${TIME_FORMS}, or milliseconds since the epoch`;
     context.issues.push({ code: 'custom', message, input: given });

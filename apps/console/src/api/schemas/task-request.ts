@@ -66,7 +66,7 @@ export const taskRequest = z
   .meta({ id: 'TaskRequest' });
 
 /** Picks the alternative that the client means, so that an error can name the offending field. */
-export function schemaOfTask(value: unknown): typeof handlerTask | typeof commandTask {
+export function pickTaskSchema(value: unknown): typeof handlerTask | typeof commandTask {
   const isCommand = typeof value === 'object' && value !== null && ('argv' in value || 'shell' in value);
   return isCommand ? commandTask : handlerTask;
 }

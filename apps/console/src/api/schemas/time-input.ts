@@ -11,7 +11,7 @@ const DATE = new RegExp(String.raw`^(\d{4}-\d\d-\d\d)(?:[T ]${CLOCK}( ?Z| ?[+-]\
 const DAY_AND_CLOCK = new RegExp(`^(?:(today|yesterday) )?${CLOCK}$`, 'i');
 
 /** Time zone for times that do not name one. */
-export type Clocks = 'local' | 'utc';
+export type TimeZoneChoice = 'local' | 'utc';
 
 /** The interval that a time denotes: an instant, or a whole second, minute or day. `to` is exclusive. */
 export interface Span {
@@ -23,32 +23,32 @@ export interface Span {
 export const TIME_FORMS = '30m, 2h or 7d ago, 02:47, yesterday 14:00, 2026-01-31, 2026-01-31T08:00:00Z';
 
 /** Parses a time as people type it. Returns `undefined` for invalid text. */
-export function spanIn(text: string, { now, clocks }: { readonly now: number; readonly clocks: Clocks }) {
+export function parseTime(text: string, { now, clocks }: { readonly now: number; readonly clocks: TimeZoneChoice }) {
   const span = matchSpan(text.trim(), now, clocks);
   return span !== undefined && span.to <= TIME_MAX ? span : undefined;
 }
 
 /** Whether the text is a relative time such as `2h ago`. */
-export function isAgo(text: string): boolean {
-  return durationIn(text.trim().replace(AGO, '')) !== undefined;
+export function isRelativeTime(text: string): boolean {
+  return parseDuration(text.trim().replace(AGO, '')) !== undefined;
 }
 
 /** Parses a duration such as `30s` or `2h` to milliseconds. Returns `undefined` for invalid text. */
-export function durationIn(text: string): number | undefined {
+export function parseDuration(text: string): number | undefined {
   const [, amount, unit] = DURATION.exec(text.trim()) ?? [];
   return amount === undefined ? undefined : Number(amount) * UNITS[unit as keyof typeof UNITS];
 }
 
 /** Formats a duration in the largest unit that divides it. */
-export function durationWord(ms: number): string {
+export function formatDuration(ms: number): string {
   const [unit, size] = Object.entries(UNITS).findLast(([, one]) => ms % one === 0) ?? ['s', UNITS.s];
   return `${Math.ceil(ms / size)}${unit}`;
 }
 
-function matchSpan(text: string, now: number, clocks: Clocks): Span | undefined {
+function matchSpan(text: string, now: number, clocks: TimeZoneChoice): Span | undefined {
   // Four digits are a year rather than a timestamp, and a bare year is not accepted.
   if (/^\d+$/.test(text) && text.length !== 4) return { from: Number(text), to: Number(text) };
-  const agoMs = durationIn(text.replace(AGO, ''));
+  const agoMs = parseDuration(text.replace(AGO, ''));
   if (agoMs !== undefined) {
     const at = Math.max(0, now - agoMs);
     return { from: at, to: at };
@@ -67,7 +67,7 @@ function matchSpan(text: string, now: number, clocks: Clocks): Span | undefined 
   return isFuture ? clockSpan(resolveDay(now, clocks, 'yesterday'), typed, clocks) : found;
 }
 
-function daySpan(date: string, clocks: Clocks): Span | undefined {
+function daySpan(date: string, clocks: TimeZoneChoice): Span | undefined {
   const [from, to] = [date, addDays(date, 1)].map((day) => toTimestamp(day, '00:00', clocks === 'utc' ? 'Z' : ''));
   return from === undefined || to === undefined ? undefined : { from, to };
 }
@@ -79,7 +79,7 @@ interface Clock {
   readonly zone: string;
 }
 
-function clockSpan(date: string, { time, seconds, zone }: Clock, clocks: Clocks): Span | undefined {
+function clockSpan(date: string, { time, seconds, zone }: Clock, clocks: TimeZoneChoice): Span | undefined {
   const where = zone === '' && clocks === 'utc' ? 'Z' : zone.trim().replace(/^(?=\d)/, '+');
   const from = toTimestamp(date, `${time.padStart(5, '0')}${seconds}`, where);
   return from === undefined ? undefined : { from, to: from + (seconds === '' ? UNITS.m : UNITS.s) };
@@ -91,7 +91,7 @@ function toTimestamp(date: string, time: string, zone: string): number | undefin
   return Number.isNaN(at) || addDays(date, 0) !== date ? undefined : at;
 }
 
-function resolveDay(now: number, clocks: Clocks, day: string): string {
+function resolveDay(now: number, clocks: TimeZoneChoice, day: string): string {
   const offsetMs = clocks === 'utc' ? 0 : new Date(now).getTimezoneOffset() * UNITS.m;
   const today = new Date(now - offsetMs).toISOString().slice(0, 10);
   return day.toLowerCase() === 'yesterday' ? addDays(today, -1) : today;

@@ -8,7 +8,7 @@ type Issue = z.core.$ZodIssue;
 const REASON_MAX = 400;
 
 /** Validates input against a schema. @throws ApiError `invalid_argument`, naming the field and suggesting a spelling */
-export function checked<T>(schema: z.ZodType<T>, value: unknown, names: readonly string[]): T {
+export function validate<T>(schema: z.ZodType<T>, value: unknown, names: readonly string[]): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   const issue = pickIssue(parsed.error.issues);

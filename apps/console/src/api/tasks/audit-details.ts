@@ -2,7 +2,7 @@ import type * as z from 'zod';
 import type { taskRequest } from '../schemas/task-request.ts';
 
 /** Summarizes a submission for the audit log, which merges consecutive identical entries. */
-export function workOf(body: z.infer<typeof taskRequest> | undefined): Record<string, unknown> {
+export function summarizeSubmission(body: z.infer<typeof taskRequest> | undefined): Record<string, unknown> {
   if (body === undefined) return { tasks: 'batch' };
   const { queue = 'default' } = body;
   return 'handler' in body

@@ -4,22 +4,22 @@ import { getSession } from '@reeve/sdk/following';
 import { buildSpec, listStepRequests, type StepRequest } from '@reeve/sdk/requests';
 import { readKeys, TaskStore } from '@reeve/task-store';
 import { parseWorkflowName, SPEC_DEFAULTS } from '@reeve/tasks';
-import { type Caller, requireAllQueues, requireOpenQueue, requireQueue, requireRight } from '../../auth/caller.ts';
-import type { Asked } from '../route.ts';
+import { type Caller, rejectReservedQueue, requireAllQueues, requireQueue, requireRight } from '../../auth/caller.ts';
+import type { RequestContext } from '../route.ts';
 
-type SubmitContext = Pick<Asked<unknown, unknown>, 'state' | 'caller' | 'signal'>;
+type SubmitContext = Pick<RequestContext<unknown, unknown>, 'state' | 'caller' | 'signal'>;
 
 /** Maximum depth to which nested workflows are inspected. */
 const DEPTH_MAX = 8;
 
 /** @throws ApiError `not_allowed` if the caller may not submit this task */
-export async function checkSubmit(asked: SubmitContext, request: TaskRequest, depth = 0): Promise<void> {
-  const { caller } = asked;
+export async function authorizeSubmit(context: SubmitContext, request: TaskRequest, depth = 0): Promise<void> {
+  const { caller } = context;
   if ('argv' in request || 'shell' in request) requireRight(caller, 'commands');
   const { queue = SPEC_DEFAULTS.queue } = request;
-  requireOpenQueue(queue);
+  rejectReservedQueue(queue);
   requireQueue(caller, queue);
-  if (caller.queues !== undefined) await checkReplaced(asked, request);
+  if (caller.queues !== undefined) await checkReplaced(context, request);
   const name = 'handler' in request ? parseWorkflowName(request.handler) : undefined;
   if (name === undefined) return;
   // Submitting a workflow requires the rights to submit each of its steps.
@@ -28,7 +28,7 @@ export async function checkSubmit(asked: SubmitContext, request: TaskRequest, de
   for (const { request: step, hasDynamicUniqueKey } of steps ?? []) {
     // A key that is computed later could replace a task in any queue.
     if (hasDynamicUniqueKey && buildSpec(step, 0).unique?.ifTaken === 'replace') requireAllQueues(caller);
-    await checkSubmit(asked, step, depth + 1);
+    await authorizeSubmit(context, step, depth + 1);
   }
 }
 

@@ -1,12 +1,12 @@
 import type { Readable } from 'node:stream';
 import { codeOf, eachLimited } from '@reeve/base';
 import { checkTask, newTaskId, type Reeve, type TaskHandle, type TaskId, type TaskRequest } from '@reeve/sdk';
-import { authorOf, type Caller } from '../../auth/caller.ts';
-import { ApiError, problemOf } from '../api-error.ts';
+import { type Caller, formatAuthor } from '../../auth/caller.ts';
+import { ApiError, toProblemDetails } from '../api-error.ts';
 import { decodeUtf8, parseJson } from '../request-text.ts';
 import type { ProblemDetails } from '../schemas/responses.ts';
-import { schemaOfTask } from '../schemas/task-request.ts';
-import { checked } from '../schemas/validate.ts';
+import { pickTaskSchema } from '../schemas/task-request.ts';
+import { validate } from '../schemas/validate.ts';
 
 /** Maximum line size. A task has at most 256 KiB, and every character may be escaped. */
 const LINE_BYTES_MAX = 2 * 1024 * 1024;
@@ -16,7 +16,7 @@ const CONFLICT_CODES: ReadonlySet<string | undefined> = new Set(['task_exists', 
 const NEWLINE = 0x0a;
 
 /** The response to one line. */
-export type LineAnswer =
+export type LineResponse =
   | { readonly line: number; readonly taskId: string; readonly joined?: true }
   | { readonly line: number; readonly problem: ProblemDetails };
 
@@ -42,17 +42,17 @@ interface BatchOptions {
  * are read. An invalid or rejected line gets a problem and does not stop the others. After a fatal error, the last
  * result names the first unprocessed line.
  */
-export async function* submitLines(options: BatchOptions, input: Readable): AsyncGenerator<LineAnswer> {
+export async function* submitLines(options: BatchOptions, input: Readable): AsyncGenerator<LineResponse> {
   let answered = 0;
   try {
-    for await (const texts of linesOf(input)) {
+    for await (const texts of readLines(input)) {
       yield* await submitChunk(options, texts, answered + 1);
       answered += texts.length;
     }
   } catch (error) {
     // Drain the input: some clients read the response only after sending the whole request.
     input.resume();
-    yield { line: answered + 1, problem: problemOf(error) };
+    yield { line: answered + 1, problem: toProblemDetails(error) };
   }
 }
 
@@ -60,8 +60,8 @@ async function submitChunk(
   options: BatchOptions,
   texts: readonly Buffer[],
   first: number,
-): Promise<readonly LineAnswer[]> {
-  const rejected: LineAnswer[] = [];
+): Promise<readonly LineResponse[]> {
+  const rejected: LineResponse[] = [];
   const [plain, named]: [ParsedLine[], ParsedLine[]] = [[], []];
   for (const [at, bytes] of texts.entries()) {
     const line = first + at;
@@ -74,7 +74,7 @@ async function submitChunk(
       if (request.id === undefined && request.unique === undefined) plain.push({ line, request, isKeyed });
       else named.push({ line, request: { ...request, id: request.id ?? newTaskId() }, isKeyed });
     } catch (error) {
-      rejected.push({ line, problem: problemOf(error) });
+      rejected.push({ line, problem: toProblemDetails(error) });
     }
   }
   const submitted = await Promise.all([submitTogether(options, plain), submitNamed(options, named)]);
@@ -84,53 +84,53 @@ async function submitChunk(
 async function submitTogether(
   { reeve, caller, signal, checkDuplicate }: BatchOptions,
   lines: readonly ParsedLine[],
-): Promise<readonly LineAnswer[]> {
+): Promise<readonly LineResponse[]> {
   const requests = lines.map(({ request }) => request);
-  const handles = await reeve.submitAll(requests, { signal, by: authorOf(caller) });
-  const answers: LineAnswer[] = [];
+  const handles = await reeve.submitAll(requests, { signal, by: formatAuthor(caller) });
+  const responses: LineResponse[] = [];
   await eachLimited([...lines.entries()], IN_FLIGHT, async ([at, { line, request, isKeyed }]) => {
     const { taskId, joined } = handles[at] as TaskHandle;
     try {
       if (joined && isKeyed) await checkDuplicate(request, taskId);
-      answers.push({ line, taskId, ...(joined && { joined }) });
+      responses.push({ line, taskId, ...(joined && { joined }) });
     } catch (error) {
       if (!CONFLICT_CODES.has(codeOf(error))) throw error;
-      answers.push({ line, problem: problemOf(error) });
+      responses.push({ line, problem: toProblemDetails(error) });
     }
   });
-  return answers;
+  return responses;
 }
 
 /** Submits tasks whose id or deduplication key may conflict. Each has an id, so resubmitting one is safe. */
-async function submitNamed(options: BatchOptions, lines: readonly ParsedLine[]): Promise<readonly LineAnswer[]> {
+async function submitNamed(options: BatchOptions, lines: readonly ParsedLine[]): Promise<readonly LineResponse[]> {
   try {
     return await submitTogether(options, lines);
   } catch (error) {
     if (!CONFLICT_CODES.has(codeOf(error))) throw error;
   }
-  const answers: LineAnswer[] = [];
+  const responses: LineResponse[] = [];
   await eachLimited(lines, IN_FLIGHT, async (one) => {
     try {
-      answers.push(...(await submitTogether(options, [one])));
+      responses.push(...(await submitTogether(options, [one])));
     } catch (error) {
       if (!CONFLICT_CODES.has(codeOf(error))) throw error;
-      answers.push({ line: one.line, problem: problemOf(error) });
+      responses.push({ line: one.line, problem: toProblemDetails(error) });
     }
   });
-  return answers;
+  return responses;
 }
 
 /** @throws ApiError or ReeveError for an invalid line */
 function parseTask(text: string): TaskRequest {
   const value = parseJson(text, 'The line');
-  const schema = schemaOfTask(value);
-  const request = checked<unknown>(schema, value, Object.keys(schema.shape)) as TaskRequest;
+  const schema = pickTaskSchema(value);
+  const request = validate<unknown>(schema, value, Object.keys(schema.shape)) as TaskRequest;
   checkTask(request);
   return request;
 }
 
 /** Yields the complete lines of each chunk, undecoded, so that an encoding error affects only its own line. */
-async function* linesOf(input: Readable): AsyncGenerator<readonly Buffer[]> {
+async function* readLines(input: Readable): AsyncGenerator<readonly Buffer[]> {
   let rest = Buffer.alloc(0);
   // Destroying the request would close the connection and lose the response in flight.
   for await (const chunk of input.iterator({ destroyOnReturn: false })) {

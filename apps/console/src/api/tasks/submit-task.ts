@@ -1,25 +1,25 @@
 import type { TaskHandle, TaskRequest } from '@reeve/sdk';
-import { authorOf } from '../../auth/caller.ts';
+import { formatAuthor } from '../../auth/caller.ts';
 import { requireSame, withKey } from '../idempotency/idempotency-key.ts';
-import type { Asked } from '../route.ts';
-import { checkSubmit } from './authorize-submit.ts';
+import type { RequestContext } from '../route.ts';
+import { authorizeSubmit } from './authorize-submit.ts';
 
 /** Submits a task after checking the caller's rights. */
-export async function submit(asked: Asked<unknown, unknown>, request: TaskRequest): Promise<TaskHandle> {
-  const { state, caller, signal } = asked;
-  await checkSubmit(asked, request);
-  const [task] = await state.reeve.submitAll([request], { signal, by: authorOf(caller) });
+export async function submit(context: RequestContext<unknown, unknown>, request: TaskRequest): Promise<TaskHandle> {
+  const { state, caller, signal } = context;
+  await authorizeSubmit(context, request);
+  const [task] = await state.reeve.submitAll([request], { signal, by: formatAuthor(caller) });
   return task as TaskHandle;
 }
 
 /** Submits a task, at most once per `Idempotency-Key`. */
-export async function submitByKey(asked: Asked<unknown, unknown>, given: TaskRequest) {
-  const request = withKey(asked, given);
-  const answer = submittedAnswer(await submit(asked, request));
-  if (answer.joined === true && given.unique === undefined) await requireSame(asked, request, answer.taskId);
-  return answer;
+export async function submitByKey(context: RequestContext<unknown, unknown>, given: TaskRequest) {
+  const request = withKey(context, given);
+  const response = toSubmitResponse(await submit(context, request));
+  if (response.joined === true && given.unique === undefined) await requireSame(context, request, response.taskId);
+  return response;
 }
 
-export function submittedAnswer({ taskId, joined }: TaskHandle) {
+export function toSubmitResponse({ taskId, joined }: TaskHandle) {
   return { taskId, ...(joined && { joined }) };
 }

@@ -5,7 +5,7 @@ import type { TaskSummary } from '../schemas/responses.ts';
 export const OMITTED = ['payload', 'result'];
 
 /** Converts an index entry to the shape of the SDK's task report. */
-export function summaryOf({
+export function toTaskSummary({
   taskId,
   state,
   submittedAt,

@@ -5,7 +5,7 @@ import { setInterval, sleep } from '@reeve/base/timers';
 import { type Reeve, ReeveError } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
 import { LinkStore } from './link-store.ts';
-import { type Link, type LinkKey, newLinkKey, type Opened, openLink, withLinks } from './links.ts';
+import { type Link, type LinkKey, newLinkKey, type Redemption, redeemLink, withLinks } from './links.ts';
 
 /** Interval at which the console re-creates its announcement if it is missing. */
 const ANNOUNCE_MS = 10_000;
@@ -41,12 +41,12 @@ export class ConsoleLinks {
   }
 
   /** Redeems a single-use link. */
-  async open(key: string, now: number): Promise<Opened> {
+  async open(key: string, now: number): Promise<Redemption> {
     const opening = { key, now, request: randomUUID() };
-    const { opened, links } = openLink(this.#localLinks, opening);
+    const { opened, links } = redeemLink(this.#localLinks, opening);
     this.#localLinks = links;
     if (opened.is !== 'unknown') return opened;
-    const found = openLink(await this.#readLinks(), opening).opened;
+    const found = redeemLink(await this.#readLinks(), opening).opened;
     return found.is === 'open' ? this.#withStore((store) => store.open(opening)) : found;
   }
 

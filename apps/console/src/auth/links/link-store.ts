@@ -2,10 +2,18 @@ import { codeOf } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import { ensurePath } from '@reeve/recipes';
 import * as z from 'zod';
-import { type Link, type LinkKey, linksSchema, type Opened, type Opening, openLink, withLinks } from './links.ts';
+import {
+  type Link,
+  type LinkKey,
+  linksSchema,
+  type RedeemRequest,
+  type Redemption,
+  redeemLink,
+  withLinks,
+} from './links.ts';
 
 /** A running console. */
-export interface ConsolePlace {
+export interface ConsoleAddress {
   readonly url: string;
   readonly host: string;
 }
@@ -37,10 +45,10 @@ export class LinkStore {
   }
 
   /** Redeems a link atomically across all consoles. */
-  async open(opening: Opening): Promise<Opened> {
-    let opened: Opened = { is: 'unknown' };
+  async open(opening: RedeemRequest): Promise<Redemption> {
+    let opened: Redemption = { is: 'unknown' };
     await this.#change((known) => {
-      const result = openLink(known, opening);
+      const result = redeemLink(known, opening);
       opened = result.opened;
       return result.links;
     });
@@ -48,14 +56,14 @@ export class LinkStore {
   }
 
   /** Announces a console. Does not create the parent, because the namespace may have been deleted. */
-  async announce(name: string, address: ConsolePlace): Promise<void> {
+  async announce(name: string, address: ConsoleAddress): Promise<void> {
     const path = `${this.#path}/${name}`;
     if ((await this.#client.exists(path)) !== undefined) return;
     await this.#client.create(path, Buffer.from(JSON.stringify(address)), { mode: 'ephemeral' });
   }
 
   /** Returns the running consoles, newest first. */
-  async consoles(): Promise<readonly ConsolePlace[]> {
+  async consoles(): Promise<readonly ConsoleAddress[]> {
     const [folder] = await this.#client.multiRead([{ op: 'getChildren', path: this.#path }]);
     const names = folder !== undefined && 'children' in folder ? folder.children : [];
     if (names.length === 0) return [];

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { hashOf } from '../tokens/token-store.ts';
+import { hashKey } from '../tokens/token-store.ts';
 
 /** Lifetime of an unused link. */
 export const LINK_MS = 24 * 3_600_000;
@@ -31,7 +31,9 @@ export interface LinkKey extends Pick<Link, 'kind'> {
 }
 
 /** The result of redeeming a link. */
-export type Opened = { readonly is: 'open'; readonly kind: LinkKind } | { readonly is: 'used' | 'over' | 'unknown' };
+export type Redemption =
+  | { readonly is: 'open'; readonly kind: LinkKind }
+  | { readonly is: 'used' | 'over' | 'unknown' };
 
 export function newLinkKey(kind: LinkKind): LinkKey {
   return { kind, key: `link_${randomBytes(KEY_BYTES).toString('base64url')}` };
@@ -49,12 +51,12 @@ export function linkTo(url: string, { key }: LinkKey): string {
 /** Adds links. Idempotent. */
 export function withLinks(links: readonly Link[], keys: readonly LinkKey[], now: number): readonly Link[] {
   const hashes = new Set(links.map(({ hash }) => hash));
-  const added = keys.map(({ key, kind }) => ({ hash: hashOf(key), kind, expiresAt: now + LINK_MS }));
+  const added = keys.map(({ key, kind }) => ({ hash: hashKey(key), kind, expiresAt: now + LINK_MS }));
   return [...added.filter(({ hash }) => !hashes.has(hash)), ...links].slice(0, LINKS_MAX);
 }
 
 /** A request to redeem a link. */
-export interface Opening {
+export interface RedeemRequest {
   readonly key: string;
   /** Request id, so that a retry after a lost reply still succeeds. */
   readonly request: string;
@@ -62,11 +64,11 @@ export interface Opening {
 }
 
 /** Redeems a link. Returns the result and the updated links. */
-export function openLink(
+export function redeemLink(
   links: readonly Link[],
-  { key, request, now }: Opening,
-): { readonly opened: Opened; readonly links: readonly Link[] } {
-  const wanted = hashOf(key);
+  { key, request, now }: RedeemRequest,
+): { readonly opened: Redemption; readonly links: readonly Link[] } {
+  const wanted = hashKey(key);
   const found = links.find(({ hash }) => hash === wanted);
   if (found === undefined) return { opened: { is: 'unknown' }, links };
   const { kind, usedBy, expiresAt } = found;

@@ -2,9 +2,9 @@ import { type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { Reeve } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
-import { KeptValue } from '../../cache/cached-value.ts';
-import type { KeyHolder } from '../cookies.ts';
-import { hashOf, type Token, TokenStore } from './token-store.ts';
+import { CachedValue } from '../../cache/cached-value.ts';
+import type { Principal } from '../cookies.ts';
+import { hashKey, type Token, TokenStore } from './token-store.ts';
 
 /** A revocation takes effect within this time. */
 const AGE_MS_MAX = 1_000;
@@ -19,10 +19,10 @@ const EXPIRED_MS = 30 * 24 * 3_600_000;
 const USED_MS = 15 * 60_000;
 
 /** Authenticates API keys from a cache. Cached keys keep working while no coordinator is reachable. */
-export class TokenHolders {
+export class TokenAuthenticator {
   readonly #reeve: Reeve;
   readonly #logger: Logger;
-  readonly #tokens: KeptValue<readonly Token[]>;
+  readonly #tokens: CachedValue<readonly Token[]>;
   /** Hashes of the expired tokens whose removal was attempted. */
   readonly #removed = new Set<string>();
   /** When the last use was written, by hash. */
@@ -31,7 +31,7 @@ export class TokenHolders {
   constructor(reeve: Reeve, logger: Logger) {
     this.#reeve = reeve;
     this.#logger = logger;
-    this.#tokens = new KeptValue({
+    this.#tokens = new CachedValue({
       keepWarm: true,
       ageMsMax: AGE_MS_MAX,
       read: async () => {
@@ -61,12 +61,12 @@ export class TokenHolders {
   }
 
   /** Authenticates an API key. */
-  holderOf(key: string, now: number): Promise<KeyHolder | undefined> {
-    return this.holderBy(hashOf(key), now);
+  authenticateKey(key: string, now: number): Promise<Principal | undefined> {
+    return this.authenticateClaim(hashKey(key), now);
   }
 
   /** Authenticates a cookie claim, which is the hash of an API key. */
-  async holderBy(hash: string, now: number): Promise<KeyHolder | undefined> {
+  async authenticateClaim(hash: string, now: number): Promise<Principal | undefined> {
     const token = await this.#find(hash);
     if (token === undefined || (token.expiresAt ?? Number.POSITIVE_INFINITY) <= now) return undefined;
     this.#recordUse(token, now);
@@ -93,7 +93,7 @@ export class TokenHolders {
     if (this.#removed.has(hash)) return;
     this.#removed.add(hash);
     try {
-      const isRemoved = await this.#withStore((store) => store.removeOver(name, before));
+      const isRemoved = await this.#withStore((store) => store.removeExpired(name, before));
       if (isRemoved)
         this.#logger.info(
           { event: 'console_token_removed', token: name },

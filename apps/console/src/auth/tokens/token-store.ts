@@ -62,7 +62,7 @@ export function newKey(): string {
   return `reeve_${randomBytes(KEY_BYTES).toString('base64url')}`;
 }
 
-export function hashOf(key: string): string {
+export function hashKey(key: string): string {
   return createHash('sha256').update(key).digest('hex');
 }
 
@@ -82,7 +82,7 @@ export class TokenStore {
    * @throws TokenError `token_exists`
    */
   async create({ name, key, ...grant }: NewToken): Promise<Token> {
-    const token: Token = { name, hash: hashOf(key), createdAt: Date.now(), ...grant };
+    const token: Token = { name, hash: hashKey(key), createdAt: Date.now(), ...grant };
     const path = this.#path(name);
     try {
       await createUnder(this.#client, path, { data: encode(token), mode: 'persistent' });
@@ -126,7 +126,7 @@ export class TokenStore {
   }
 
   /** Removes a token that expired before `before`, unless it was re-created. Returns whether it was removed. */
-  async removeOver(name: string, before: number): Promise<boolean> {
+  async removeExpired(name: string, before: number): Promise<boolean> {
     const path = this.#path(name);
     try {
       const { data, stat } = await this.#client.getData(path);

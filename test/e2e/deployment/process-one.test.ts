@@ -20,7 +20,18 @@ trap 'echo stopped; exit' TERM
 while :; do sleep 0.02; done`;
 
 (isPermitted ? test : test.skip)(
-  'as process 1 of a container, reeve leaves no zombies, shows no password, and stops as elsewhere',
+  'as PID 1, reeve reads standard input',
+  () => {
+    const argv = [...options, ...reeve('submit', '--from', '-', '--json')];
+    const { status, stderr } = spawnSync(unshare, argv, { input: '{}\n', encoding: 'utf8' });
+    // An empty input would be valid, so this error shows that the line was read.
+    expect([status, JSON.parse(stderr)]).toMatchObject([2, { error: { code: 'input_invalid' } }]);
+  },
+  60_000,
+);
+
+(isPermitted ? test : test.skip)(
+  'as PID 1, reeve reaps zombies, hides its password and stops on SIGTERM',
   async () => {
     const { address } = await startReeveCoordinator({ tickMs: 500 });
     const command = [

@@ -39,7 +39,8 @@ export function diagnose(connect: string, { members, reason }: Findings): Diagno
     };
   }
   if (reachable.some(({ state }) => state === 'serving')) {
-    const advice = 'Try again. If the problem persists, check its log for connection limits or a slow disk.';
+    const advice =
+      'Try again. If the problem persists, check its log for a slow disk or the connection limit (maxClientCnxns).';
     return {
       cause: 'too_busy',
       message: `The coordinator at ${connect} did not open a session in time: ${reason}`,
@@ -59,7 +60,14 @@ function adviceFor(reason: string): string {
   if (reason.startsWith('TLS')) return `The server is reachable, but ${reason}.`;
   const [, name] = /\b(?:ENOTFOUND|EAI_AGAIN) (\S+)/.exec(reason) ?? [];
   if (name !== undefined) return `Cannot resolve host name "${name}". Check --connect or REEVE_CONNECT.`;
-  if (/closed the connection|ECONNRESET|frame/.test(reason)) {
+  if (/closed the connection|ECONNRESET|EPIPE/.test(reason)) {
+    // A coordinator at its connection limit also closes the diagnostic connection, so the causes look the same.
+    return (
+      'The server closed the connection. It may have reached its connection limit (maxClientCnxns per client address, ' +
+      'maxCnxns in total); its log would say so. Otherwise check the port, --tls and --tls-cert.'
+    );
+  }
+  if (reason.includes('frame')) {
     return 'The server accepted the connection but did not respond as a coordinator. Check the port, --tls and --tls-cert.';
   }
   return 'Start one with "reeve up" or "reeve coordinator", or set its address with --connect or REEVE_CONNECT.';

@@ -1,6 +1,7 @@
 import { CodedError, codeOf, withoutPasswords } from '@reeve/base';
 import { type Command, CommanderError } from 'commander';
 import { buildProgram } from './build-program.ts';
+import { addChrootHint } from './chroot.ts';
 import { type CliError, interrupted, usageError } from './cli-error.ts';
 import type { Act, Work } from './commands/action.ts';
 import { COMPLETE } from './completion/scripts.ts';
@@ -27,7 +28,8 @@ export async function run(argv: readonly string[], { version, stop }: RunOptions
     try {
       exitCode = (await work(context)) ?? EXIT_CODES.ok;
     } catch (error) {
-      throw await addRoleHint(error, context.settings.root, command.name());
+      const explained = await addChrootHint(error, context);
+      throw await addRoleHint(explained, context.settings.root, command.name());
     }
   };
   let options: ReadonlyMap<string, string | undefined> = new Map();

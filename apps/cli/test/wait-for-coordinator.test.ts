@@ -11,21 +11,23 @@ const LOOKING = { state: 'not_serving', role: undefined } as const;
 const GONE = { state: 'unreachable', role: undefined } as const;
 const REFUSED = 'connect ECONNREFUSED 127.0.0.1:1';
 
-describe('where there is no session, the cause is', () => {
+describe('diagnose()', () => {
   test.each<[Findings['members'], string, string, RegExp]>([
     [[GONE], REFUSED, 'nobody_answers', /^Start one with "reeve up"/],
-    [[GONE], 'getaddrinfo ENOTFOUND nohost', 'nobody_answers', /the name "nohost"/],
-    [[GONE], 'TLS failed: certificate has expired', 'nobody_answers', /^One is there, but TLS failed/],
-    [[GONE], 'the server closed the connection', 'nobody_answers', /^Something answers there/],
-    [[LOOKING, GONE, GONE], REFUSED, 'no_quorum', /^Most members/],
+    [[GONE], 'getaddrinfo ENOTFOUND nohost', 'nobody_answers', /host name "nohost"/],
+    [[GONE], 'TLS failed: certificate has expired', 'nobody_answers', /^The server is reachable, but TLS failed/],
+    [[GONE], 'the server closed the connection', 'nobody_answers', /maxClientCnxns.*--tls/],
+    [[GONE], 'read ECONNRESET', 'nobody_answers', /maxClientCnxns/],
+    [[GONE], 'write EPIPE', 'nobody_answers', /maxClientCnxns/],
+    [[LOOKING, GONE, GONE], REFUSED, 'no_quorum', /^A majority/],
     [[GONE, READ_ONLY], REFUSED, 'no_writes', /disk is full/],
-    [[LOOKING, SERVING], 'the server closed the connection', 'too_busy', /^Try again/],
-  ])('of %j with "%s": %s', (members, reason, cause, advice) => {
+    [[LOOKING, SERVING], 'the server closed the connection', 'too_busy', /^Try again.*maxClientCnxns/],
+  ])('explains %j and "%s" as %s', (members, reason, cause, advice) => {
     expect(diagnose('a:1', { members, reason })).toMatchObject({ cause, advice: expect.stringMatching(advice) });
   });
 });
 
-/** A member without a quorum, as its clients see it: it says so, and closes every other connection. */
+/** A member without a quorum: it answers srvr and closes all other connections. */
 async function memberWithoutQuorum(): Promise<string> {
   const answer = (socket: Socket) => {
     socket.on('error', () => undefined);
@@ -40,28 +42,28 @@ async function memberWithoutQuorum(): Promise<string> {
   return `127.0.0.1:${(server.address() as { port: number }).port}`;
 }
 
-describe('coordinators that have no quorum', () => {
-  test('are no reason to start another', async () => {
+describe('withConnectionDiagnosis() without a quorum', () => {
+  test('reports the missing quorum instead of suggesting a new coordinator', async () => {
     const servers = await memberWithoutQuorum();
     const reaching = withConnectionDiagnosis({ connect: servers, tls: undefined }, () =>
       connect({ servers, sessionTimeoutMs: 200 }),
     );
     await expect(reaching).rejects.toMatchObject({
       code: 'unreachable',
-      message: `the coordinators at ${servers} have no quorum`,
+      message: `The coordinators at ${servers} have no quorum`,
     });
   });
 
-  test('are asked again by whoever has the patience', async () => {
+  test('retries the connection until the election timeout', async () => {
     const servers = await memberWithoutQuorum();
-    const told: string[] = [];
+    const causes: string[] = [];
     let tries = 0;
     const start = async () => {
       tries += 1;
       return tries === 3 ? 'a session' : connect({ servers, sessionTimeoutMs: 200 });
     };
-    const election = { waitMs: 60_000, onWait: ({ cause }: { readonly cause: string }) => told.push(cause) };
+    const election = { waitMs: 60_000, onWait: ({ cause }: { readonly cause: string }) => causes.push(cause) };
     expect(await withConnectionDiagnosis({ connect: servers, tls: undefined, election }, start)).toBe('a session');
-    expect(told).toEqual(['no_quorum']);
+    expect(causes).toEqual(['no_quorum']);
   });
 });

@@ -1,6 +1,7 @@
 import type { Logger } from '@reeve/base';
 import type { MasterCount } from '@reeve/master';
 import type { Command } from 'commander';
+import { ensureChroot } from '../../chroot.ts';
 import { type Context, checkNamespace } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { duration, sessionDuration } from '../../input/duration.ts';
@@ -82,6 +83,7 @@ export function addMaster(program: Command, act: Act): void {
 async function master(context: Context, raw: RawMaster): Promise<ExitCode> {
   const { connect, root, auth, tls, logLevel } = context.settings;
   await checkNamespace(context);
+  await ensureChroot(context);
   const { runMaster } = await import('@reeve/master');
   const logger = await createLogger({ name: raw.name ?? 'master', level: logLevel });
   const options = {

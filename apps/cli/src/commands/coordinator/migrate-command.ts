@@ -1,6 +1,7 @@
 import type { AuthInfo, Client, ClientOptions } from '@reeve/client';
 import type { MigrateOptions } from '@reeve/migration';
 import type { Command } from 'commander';
+import { splitChroot } from '../../chroot.ts';
 import { CliError, interrupted, quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -194,7 +195,7 @@ async function toMigrateOptions(
   const readOrigins = async (dataDirectory: string) => {
     const { readOrigins: read } = await import('@reeve/archive');
     const { lastZxid, get } = await read({ dataDirectory, logDirectory: fromLogDir ?? dataDirectory, logger });
-    const root = parseChroot(raw.from);
+    const root = splitChroot(raw.from).chroot;
     return { lastZxid, get: (path: string) => get(path === '/' && root !== '' ? root : root + path) };
   };
   return {
@@ -212,13 +213,7 @@ async function toMigrateOptions(
 }
 
 function isChrooted(servers: string): boolean {
-  return parseChroot(servers) !== '';
-}
-
-/** Returns the chroot suffix of a connect string, or an empty string. */
-function parseChroot(servers: string): string {
-  const slash = servers.indexOf('/');
-  return slash < 0 ? '' : servers.slice(slash).replace(/\/$/, '');
+  return splitChroot(servers).chroot !== '';
 }
 
 function checkedPath(path: string): string {

@@ -1,16 +1,21 @@
 import { Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
-import { requestOf, type SubmitLine } from '../src/commands/tasks/submit-command.ts';
+import { Command } from 'commander';
+import { addSubmit, requestOf, requireFileOnly, type SubmitLine } from '../src/commands/tasks/submit-command.ts';
 
 const line = (parts: Partial<SubmitLine>): SubmitLine => ({ raw: {}, words: [], command: undefined, ...parts });
 const stdin = (text = '') => Readable.from([text]);
 
-describe('a command line', () => {
+describe('submit', () => {
   test.each<[Partial<SubmitLine>, object]>([
     [{ words: ['resize'] }, { handler: 'resize', payload: null }],
     [
       { words: ['resize'], raw: { payload: '{"w":1}' } },
       { handler: 'resize', payload: { w: 1 } },
+    ],
+    [
+      { words: ['a'], raw: { backoffMax: 5 } },
+      { handler: 'a', backoffMaxMs: 5 },
     ],
     [{ command: ['ls', '-l'] }, { argv: ['ls', '-l'] }],
     [
@@ -58,7 +63,7 @@ describe('a command line', () => {
       { words: ['a'], raw: { once: true } },
       { handler: 'a', repeat: 'once' },
     ],
-  ])('%j asks for one task', async (parts, request) => {
+  ])('builds one request from %j', async (parts, request) => {
     expect(await requestOf(line(parts), stdin())).toEqual({
       ...('handler' in request ? { payload: null } : {}),
       ...request,
@@ -72,21 +77,34 @@ describe('a command line', () => {
   });
 
   test.each<[Partial<SubmitLine>, string]>([
-    [{}, 'nothing to submit'],
-    [{ words: ['a', 'b'] }, '"b" is one word too many'],
-    [{ words: ['a'], command: ['ls'] }, 'there is a command as well'],
-    [{ command: [] }, 'no command after "--"'],
-    [{ command: ['ls'], raw: { payload: '1' } }, '--payload is for handlers'],
-    [{ words: ['a'], raw: { cwd: '/' } }, '--cwd is for commands'],
-    [{ words: ['a'], raw: { once: true, retries: 1 } }, 'contradict'],
-    [{ words: ['a'], raw: { uniqueFor: 5 } }, 'there is no unique key'],
-    [{ words: ['a'], raw: { unique: 'k', uniqueWithin: 5 } }, '--unique-within is for'],
+    [{}, 'Nothing to submit'],
+    [{ words: ['a', 'b'] }, 'Unexpected argument "b"'],
+    [{ words: ['a'], command: ['ls'] }, 'Cannot submit both'],
+    [{ command: [] }, 'Missing command after "--"'],
+    [{ command: ['ls'], raw: { payload: '1' } }, '--payload applies only to handlers'],
+    [{ words: ['a'], raw: { cwd: '/' } }, '--cwd applies only to commands'],
+    [{ words: ['a'], raw: { once: true, retries: 1 } }, 'cannot be combined'],
+    [{ words: ['a'], raw: { uniqueFor: 5 } }, 'require a deduplication key'],
+    [{ words: ['a'], raw: { unique: 'k', uniqueWithin: 5 } }, '--unique-within requires'],
     [{ words: ['a'], raw: { payload: '{a}' } }, '--payload is not JSON'],
     [{ words: ['a'], raw: { payload: '-' } }, 'standard input is not JSON'],
-  ])('%j is refused: %s', async (parts, message) => {
+  ])('rejects %j: %s', async (parts, message) => {
     await expect(requestOf(line(parts), stdin())).rejects.toMatchObject({
       code: 'usage',
       message: expect.stringContaining(message),
     });
   });
+});
+
+test('--from rejects every flag that it would otherwise ignore', () => {
+  const program = new Command();
+  addSubmit(program, async () => {}, undefined);
+  const applies = /^--(from|wait|wait-timeout|connect|root|namespace|json|log-level|auth|tls.*)$/;
+  const perTask = program.commands[0]?.options.filter(({ long = '' }) => !applies.test(long)) ?? [];
+  expect(perTask.map(({ long }) => long)).toContain('--tag');
+  for (const option of perTask) {
+    const raw = { from: 'tasks.ndjson', [option.attributeName()]: 'set' };
+    expect(() => requireFileOnly(line({ raw }))).toThrow(`${option.long} cannot be combined with --from`);
+  }
+  expect(requireFileOnly(line({ raw: { from: 'tasks.ndjson', wait: true } }))).toBe('tasks.ndjson');
 });

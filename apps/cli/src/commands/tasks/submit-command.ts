@@ -12,9 +12,8 @@ import { type Act, examples } from '../action.ts';
 import { awaitTask } from './await-task.ts';
 import { overElections } from './election-wait.ts';
 import { idOf } from './submitted-id.ts';
-import { type RawTaskOptions, submitOptionsOf, withOwnTimeAndId, withTaskOptions } from './task-options.ts';
-import { UNIQUE_OPTIONS } from './unique-options.ts';
-import { type RawWork, withWork } from './work-options.ts';
+import { type RawTaskOptions, submitFlags, submitOptionsOf } from './task-options.ts';
+import { type RawWork, withWork, workFlags } from './work-options.ts';
 
 /** Parsed options of `reeve submit`. */
 interface RawSubmit extends RawTaskOptions, RawWork {
@@ -54,7 +53,8 @@ export function addSubmit(program: Command, act: Act, command: readonly string[]
     .option('--from <file>', 'Submit one task per line of an NDJSON file, or - for standard input')
     .option('-w, --wait', 'Wait for the task and print its result; exits with 1 unless it succeeds')
     .option('--wait-timeout <duration>', 'Like --wait, but exits with 124 after this time', duration);
-  withSettings(withOwnTimeAndId(withTaskOptions(submitCommand)))
+  for (const option of submitFlags()) submitCommand.addOption(option);
+  withSettings(submitCommand)
     .addHelpText('after', help)
     .action((words: readonly string[], raw: RawSubmit, self: Command) =>
       act(self, (context) => submit(context, { raw, words, command })),
@@ -65,7 +65,8 @@ async function submit(context: Context, line: SubmitLine): Promise<ExitCode> {
   const { raw } = line;
   const isWaiting = raw.wait === true || raw.waitTimeout !== undefined;
   const wait = isWaiting ? { signal: context.signal, timeoutMs: raw.waitTimeout } : undefined;
-  if (raw.from !== undefined) return (await import('./submit-from.ts')).submitFrom(context, fileOf(line), wait);
+  if (raw.from !== undefined)
+    return (await import('./submit-from.ts')).submitFrom(context, requireFileOnly(line), wait);
   const request = await requestOf(line, process.stdin);
   return withReeve(
     context,
@@ -108,20 +109,17 @@ export async function requestOf({ raw, words, command }: SubmitLine, stdin: Read
 }
 
 /** Returns the `--from` file. Per-task options belong in its lines. */
-function fileOf({ raw, words, command }: SubmitLine): string {
+export function requireFileOnly({ raw, words, command }: SubmitLine): string {
   if (words.length > 0 || command !== undefined)
     throw usageError('--from cannot be combined with a handler or command');
-  const single = ['payload', 'shell', 'cwd', 'env', 'id', 'queue', 'priority', 'delay', 'timeout'] as const;
-  refuse(
-    raw,
-    [...single, 'retries', 'backoff', 'once', 'key', 'on', 'memory', 'notify', 'retryOf', ...UNIQUE_OPTIONS],
-    'cannot be combined with --from; set it in each line of the file',
-  );
+  const perTask = [...workFlags(), ...submitFlags()].find((option) => option.attributeName() in raw);
+  if (perTask !== undefined) {
+    throw usageError(`${perTask.long} cannot be combined with --from`, 'Set it in each line of the file.');
+  }
   return raw.from ?? '-';
 }
 
-function refuse(raw: RawSubmit, names: readonly (keyof RawSubmit)[], why: string): void {
+function refuse(raw: RawSubmit, names: readonly (keyof RawWork)[], why: string): void {
   const name = names.find((option) => raw[option] !== undefined);
-  if (name !== undefined)
-    throw usageError(`--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)} ${why}`);
+  if (name !== undefined) throw usageError(`--${name} ${why}`);
 }

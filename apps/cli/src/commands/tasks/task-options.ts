@@ -1,15 +1,15 @@
 import type { SubmitOptions } from '@reeve/sdk';
 import { MEMORY_MB_MAX, PRIORITY_MAX, RETRIES_MAX } from '@reeve/tasks/task';
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import { nameOption } from '../../completion/name-kinds.ts';
 import { duration } from '../../input/duration.ts';
 import { memoryWithin } from '../../input/memory.ts';
 import { wholeNumber } from '../../input/numbers.ts';
 import { addOnce, addTag, type Pairs } from '../../input/pairs.ts';
-import { type RawUnique, uniqueOptionsOf, withUniqueOptions } from './unique-options.ts';
+import { type RawUnique, toUniqueOptions, uniqueFlags } from './unique-options.ts';
 
-/** When, where and how often, as commander gives it. */
+/** Parsed task flags. */
 export interface RawTaskOptions extends RawUnique {
   readonly id?: string;
   readonly queue?: string;
@@ -18,6 +18,7 @@ export interface RawTaskOptions extends RawUnique {
   readonly timeout?: number;
   readonly retries?: number;
   readonly backoff?: number;
+  readonly backoffMax?: number;
   readonly once?: true;
   readonly key?: readonly string[];
   readonly on?: Pairs;
@@ -27,65 +28,122 @@ export interface RawTaskOptions extends RawUnique {
   readonly retryOf?: string;
 }
 
-/** Adds the options that say where and how often a task runs. */
-export function withTaskOptions(command: Command): Command {
-  const told = command
-    .addOption(nameOption('task_queue', '-q, --queue <name>', 'Queue to submit to (default: "default")'))
-    .option(
+/** How the command line sets one task option. */
+interface TaskFlags<Value> {
+  readonly flags: () => readonly Option[];
+  readonly value: (raw: RawTaskOptions) => Value | undefined;
+  /** The option describes a single submit, so a schedule has no flag for it. */
+  readonly submitOnly?: true;
+}
+
+function flag<T>(names: string, description: string, parse?: (text: string, previous: T) => T): () => Option[] {
+  return () => [parse === undefined ? new Option(names, description) : new Option(names, description).argParser(parse)];
+}
+
+/** The flags of each task option. It is separate from the SDK's table of schemas so that `--help` does not load zod. */
+const TASK_FLAGS = {
+  queue: {
+    flags: () => [nameOption('task_queue', '-q, --queue <name>', 'Queue to submit to (default: "default")')],
+    value: (raw) => raw.queue,
+  },
+  priority: {
+    flags: flag(
       '--priority <number>',
       `Priority from ${-PRIORITY_MAX} to ${PRIORITY_MAX}; higher goes first (default: 0)`,
       wholeNumber({ min: -PRIORITY_MAX, max: PRIORITY_MAX }),
-    )
-    .option('--timeout <duration>', 'Timeout per attempt (default: none)', duration)
-    .option(
+    ),
+    value: (raw) => raw.priority,
+  },
+  delayMs: {
+    flags: flag('--delay <duration>', 'Delay before the task can start, such as 30s', duration),
+    value: (raw) => raw.delay,
+    submitOnly: true,
+  },
+  timeoutMs: {
+    flags: flag('--timeout <duration>', 'Timeout per attempt (default: none)', duration),
+    value: (raw) => raw.timeout,
+  },
+  retries: {
+    flags: flag(
       '--retries <number>',
       'Number of retries after a failure (default: 0)',
       wholeNumber({ min: 0, max: RETRIES_MAX }),
-    )
-    .option('--backoff <duration>', 'Delay before the first retry; doubles each time, up to 1m (default: 1s)', duration)
-    .option('--on <name=value>', 'Run only on workers with this label, such as zone=a (repeatable)', addOnce)
-    .option(
+    ),
+    value: (raw) => raw.retries,
+  },
+  backoffMs: {
+    flags: flag('--backoff <duration>', 'Delay before the first retry; doubles each time (default: 1s)', duration),
+    value: (raw) => raw.backoff,
+  },
+  backoffMaxMs: {
+    flags: flag('--backoff-max <duration>', 'Maximum delay between retries (default: 1m)', duration),
+    value: (raw) => raw.backoffMax,
+  },
+  repeat: {
+    flags: flag('--once', 'Run at most once; the task ends as "lost" if its worker dies'),
+    value: (raw) => (raw.once === true ? 'once' : undefined),
+  },
+  on: {
+    flags: flag('--on <name=value>', 'Run only on workers with this label, such as zone=a (repeatable)', addOnce),
+    value: (raw) => raw.on,
+  },
+  memoryMb: {
+    flags: flag(
       '--memory <amount>',
       'Run only on workers that offer this much memory per task, such as 2G',
       memoryWithin({ min: 1, max: MEMORY_MB_MAX }),
-    )
-    .option('--tag <name=value>', 'Searchable tag, such as customer=42 (repeatable)', addTag)
-    .option('--notify <url>', 'Signed webhook to call when the task finishes; requires a running console')
-    .option('--once', 'Run at most once; the task ends as "lost" if its worker dies')
-    .option(
+    ),
+    value: (raw) => raw.memory,
+  },
+  tags: {
+    flags: flag('--tag <name=value>', 'Searchable tag, such as customer=42 (repeatable)', addTag),
+    value: (raw) => raw.tag,
+  },
+  notify: {
+    flags: flag('--notify <url>', 'Signed webhook to call when the task finishes; requires a running console'),
+    value: (raw) => raw.notify,
+  },
+  keys: {
+    flags: flag(
       '--key <family:value>',
       'Concurrency key; tasks with the same "serial:…" key run one at a time (repeatable, up to 4)',
-      (key: string, before: readonly string[] = []) => [...before, key],
-    );
-  return withUniqueOptions(told);
+      (key, before: readonly string[] = []) => [...before, key],
+    ),
+    value: (raw) => raw.key,
+  },
+  unique: { flags: uniqueFlags, value: toUniqueOptions },
+  id: {
+    flags: flag('--id <id>', 'Task id (UUIDv7); submitting the same id again has no effect'),
+    value: (raw) => raw.id,
+    submitOnly: true,
+  },
+  retryOf: {
+    flags: () => [nameOption('task', '--retry-of <id>', 'Mark the task as an edited rerun of this task')],
+    value: (raw) => raw.retryOf,
+    submitOnly: true,
+  },
+  // The CLI starts no spans, so there is no trace to continue.
+  trace: { flags: () => [], value: () => undefined },
+} satisfies { readonly [Name in keyof Required<SubmitOptions>]: TaskFlags<SubmitOptions[Name]> };
+
+const allFlags: readonly (readonly [string, TaskFlags<unknown>])[] = Object.entries(TASK_FLAGS);
+
+/** Creates the flags of all task options. */
+export function submitFlags(): readonly Option[] {
+  return allFlags.flatMap(([, { flags }]) => flags());
 }
 
-/** Adds the options of a task that is submitted once. */
-export function withOwnTimeAndId(command: Command): Command {
-  return command
-    .option('--delay <duration>', 'Delay before the task can start, such as 30s', duration)
-    .option('--id <id>', 'Task id (UUIDv7); submitting the same id again has no effect')
-    .addOption(nameOption('task', '--retry-of <id>', 'Mark the task as an edited rerun of this task'));
+/** Adds the flags of the task options that a schedule can set. */
+export function withTaskOptions(command: Command): Command {
+  for (const [, { flags, submitOnly }] of allFlags) {
+    if (submitOnly !== true) for (const option of flags()) command.addOption(option);
+  }
+  return command;
 }
 
-/** What the options mean to the SDK. */
+/** Converts the parsed flags to the SDK's options. @throws CliError `usage` */
 export function submitOptionsOf(raw: RawTaskOptions): SubmitOptions {
   if (raw.once === true && (raw.retries ?? 0) > 0) throw usageError('--once cannot be combined with --retries');
-  return {
-    ...(raw.id === undefined ? {} : { id: raw.id }),
-    ...(raw.queue === undefined ? {} : { queue: raw.queue }),
-    ...(raw.priority === undefined ? {} : { priority: raw.priority }),
-    ...(raw.delay === undefined ? {} : { delayMs: raw.delay }),
-    ...(raw.timeout === undefined ? {} : { timeoutMs: raw.timeout }),
-    ...(raw.retries === undefined ? {} : { retries: raw.retries }),
-    ...(raw.backoff === undefined ? {} : { backoffMs: raw.backoff }),
-    ...(raw.key === undefined ? {} : { keys: raw.key }),
-    ...uniqueOptionsOf(raw),
-    ...(raw.on === undefined ? {} : { on: raw.on }),
-    ...(raw.memory === undefined ? {} : { memoryMb: raw.memory }),
-    ...(raw.tag === undefined ? {} : { tags: raw.tag }),
-    ...(raw.notify === undefined ? {} : { notify: raw.notify }),
-    ...(raw.retryOf === undefined ? {} : { retryOf: raw.retryOf }),
-    ...(raw.once === true ? { repeat: 'once' } : {}),
-  };
+  const values = allFlags.map(([name, { value }]) => [name, value(raw)] as const);
+  return Object.fromEntries(values.filter(([, value]) => value !== undefined));
 }

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { addPair, type Pairs } from '../../input/pairs.ts';
 
 /** Parsed options that describe the work, apart from the handler name or command. */
@@ -9,11 +9,17 @@ export interface RawWork {
   readonly env?: Pairs;
 }
 
-/** Adds `--payload`, `--shell`, `--cwd` and `--env`. */
+/** Creates `--payload`, `--shell`, `--cwd` and `--env`. */
+export function workFlags(): readonly Option[] {
+  return [
+    new Option('-p, --payload <json>', 'Handler payload: JSON, @FILE, or - for standard input'),
+    new Option('--shell <line>', 'Run this line with /bin/sh; arguments after "--" become $0, $1, …'),
+    new Option('--cwd <directory>', 'Working directory of the command on the worker'),
+    new Option('--env <name=value>', 'Environment variable for the command (repeatable)').argParser(addPair),
+  ];
+}
+
 export function withWork(command: Command): Command {
-  return command
-    .option('-p, --payload <json>', 'Handler payload: JSON, @FILE, or - for standard input')
-    .option('--shell <line>', 'Run this line with /bin/sh; arguments after "--" become $0, $1, …')
-    .option('--cwd <directory>', 'Working directory of the command on the worker')
-    .option('--env <name=value>', 'Environment variable for the command (repeatable)', addPair);
+  for (const option of workFlags()) command.addOption(option);
+  return command;
 }

@@ -10,37 +10,46 @@ export interface UnpackLimits {
 
 const RELEASE_LIMITS: UnpackLimits = { bytesMax: 512 * 1024 * 1024, entriesMax: 50_000 };
 
-/** Why an archive is rejected, if it is. */
-type Problem = string | undefined;
+/** Checks the entries of a release archive one by one. The CLI runs the same check before uploading. */
+export class ReleaseCheck {
+  /** Why the archive is rejected, if it is. */
+  problem: string | undefined;
+  /** The unpacked size so far. */
+  bytes = 0;
+  #entries = 0;
+  readonly #limits: UnpackLimits;
+
+  constructor(limits: UnpackLimits = RELEASE_LIMITS) {
+    this.#limits = limits;
+  }
+
+  /** Returns whether the archive is still acceptable. */
+  add(entry: ReadEntry): boolean {
+    const { bytesMax, entriesMax } = this.#limits;
+    this.bytes += entry.size;
+    this.#entries += 1;
+    this.problem ??= checkEntry(entry);
+    if (this.bytes > bytesMax) this.problem ??= `it contains more than ${formatBytes(bytesMax)}`;
+    if (this.#entries > entriesMax) this.problem ??= `it contains more than ${entriesMax} files`;
+    return this.problem === undefined;
+  }
+}
 
 /**
  * Unpacks a release atomically: `directory` only appears once it is complete.
  *
  * @throws if the archive is invalid or exceeds the limits
  */
-export async function unpack(
-  archive: string,
-  directory: string,
-  { bytesMax, entriesMax }: UnpackLimits = RELEASE_LIMITS,
-): Promise<void> {
+export async function unpack(archive: string, directory: string, limits?: UnpackLimits): Promise<void> {
   const temporary = `${directory}.unfinished`;
   rmSync(temporary, { recursive: true, force: true });
   mkdirSync(temporary, { recursive: true });
-  let problem: Problem;
-  let bytes = 0;
-  let entries = 0;
-  const filter = (_path: string, entry: unknown) => {
-    bytes += (entry as ReadEntry).size;
-    entries += 1;
-    problem ??= checkEntry(entry as ReadEntry);
-    if (bytes > bytesMax) problem ??= `it contains more than ${formatBytes(bytesMax)}`;
-    if (entries > entriesMax) problem ??= `it contains more than ${entriesMax} files`;
-    return problem === undefined;
-  };
+  const check = new ReleaseCheck(limits);
+  const filter = (_path: string, entry: unknown) => check.add(entry as ReadEntry);
   try {
     // As root, tar would restore the packer's uid, which may belong to another user on this host.
     await x({ file: archive, cwd: temporary, strict: true, preservePaths: false, preserveOwner: false, filter });
-    if (problem !== undefined) throw new RangeError(problem);
+    if (check.problem !== undefined) throw new RangeError(check.problem);
     rmSync(directory, { recursive: true, force: true });
     renameSync(temporary, directory);
   } finally {
@@ -49,7 +58,7 @@ export async function unpack(
 }
 
 /** Allows only files, directories, and links that stay inside the release. */
-function checkEntry({ path, type, linkpath }: ReadEntry): Problem {
+function checkEntry({ path, type, linkpath }: ReadEntry): string | undefined {
   if (escapesRoot(path)) return `"${path}" is outside the release`;
   if (type === 'File' || type === 'OldFile' || type === 'Directory') return undefined;
   // A hard link's target is relative to the archive root; a symbolic link's is relative to its directory.

@@ -11,54 +11,54 @@ const read = (lines: string) => readFleets(`fleet: f\n${lines}`, 'f.yaml');
 
 test.each<[string, string, object]>([
   [
-    'one handler as a text',
+    'a single handler as a string',
     'handlers: a.js\nrelease: .\ncheck: b',
     { handlers: ['a.js'], check: 'b', slots: 4, queues: ['default'] },
   ],
   [
-    'memory and durations as people write them',
+    'memory sizes and durations with units',
     'commands: true\nmemoryMb: 2G\nstop: {drainMs: 1h}',
     { memoryMb: 2_048, drainMs: 3_600_000 },
   ],
   [
-    'values of variables as they stand there',
+    'environment values that look like numbers or booleans',
     'commands: true\nenv: {PORT: 8080, ON: yes}',
     { env: { PORT: '8080', ON: 'yes' } },
   ],
   [
-    'a share of failures',
+    'a failure percentage',
     'commands: true\nroll: {failuresMax: 50 %}',
     { roll: expect.objectContaining({ failuresMax: 0.5 }) },
   ],
-  ['a known release, in capitals', `handlers: a.js\nrelease: sha256:${digest.toUpperCase()}`, { release: digest }],
+  ['an upper-case release digest', `handlers: a.js\nrelease: sha256:${digest.toUpperCase()}`, { release: digest }],
   [
     'a scale',
     'commands: true\nscale: {min: 0, max: 5}',
     { count: 0, scale: { min: 0, max: 5, clearWithinMs: 60_000 } },
   ],
-])('a file of fleets may have %s', (_, lines, spec) => {
+])('readFleets() accepts %s', (_, lines, spec) => {
   expect(read(lines)).toMatchObject([{ name: 'f', spec }]);
 });
 
 test.each([
-  ['hanlders: a.js', /"hanlders" is not known; did you mean "handlers"/],
+  ['hanlders: a.js', /unknown field "hanlders"; did you mean "handlers"/],
   ['handlers: []', /has nothing to run/],
-  ['commands: true\ncheck: ready', /has a "check", which is a handler, and no "handlers"/],
-  ['handlers: ../a.js\nrelease: .', /has the handlers \.\.\/a\.js, which are not in the release/],
-  ['handlers: a.js\nrelease: sha256:abc', /is no SHA-256: that has 64 hexadecimal digits/],
-  ['handlers: a.js\nrelease: https://example.org/a.tgz', /no "sha256" that says what it is/],
-  ['commands: true\nqueues: [a b]', /"queues.0": a queue has letters, digits/],
+  ['commands: true\ncheck: ready', /sets "check" without "handlers"/],
+  ['handlers: ../a.js\nrelease: .', /\.\.\/a\.js, which is outside the release/],
+  ['handlers: a.js\nrelease: sha256:abc', /invalid release digest .* expected 64 hexadecimal digits/],
+  ['handlers: a.js\nrelease: https://example.org/a.tgz', /no "sha256" to verify it/],
+  ['commands: true\nqueues: [a b]', /"queues.0": expected a queue name of letters, digits/],
   ['commands: true\ncount: 1\nperHost: 1', /both "count" and "perHost"/],
-  ['commands: true\nscale: {min: 3, max: 2}', /"min" is above its "max"/],
-  ['commands: true\nroll: {failuresMax: 150%}', /say it like 50%/],
-  ['commands: true\nroll: {healthyMs: 10m}', /no worker can be healthy/],
-  ['commands: true\nsecrets: {KEY: {file: key}}', /as each host has it, from \//],
-  ['commands: true\n---\nfleet: f\ncommands: true', /has the fleet f twice/],
-])('a file of fleets with %j is refused with the reason', (lines, reason) => {
+  ['commands: true\nscale: {min: 3, max: 2}', /"scale.min" higher than "scale.max"/],
+  ['commands: true\nroll: {failuresMax: 150%}', /such as 50%/],
+  ['commands: true\nroll: {healthyMs: 10m}', /"roll.healthyMs" lower than/],
+  ['commands: true\nsecrets: {KEY: {file: key}}', /expected an absolute path/],
+  ['commands: true\n---\nfleet: f\ncommands: true', /defines fleet f twice/],
+])('readFleets() rejects %j', (lines, reason) => {
   expect(() => read(lines)).toThrow(reason);
 });
 
-test('a release without its handlers is refused before anything is shipped, as a folder and as an archive', async () => {
+test('packRelease() rejects a directory or archive that lacks a handler file', async () => {
   const folder = temporaryDirectory();
   mkdirSync(join(folder, 'dist'));
   writeFileSync(join(folder, 'dist', 'handlers.js'), '');
@@ -66,15 +66,17 @@ test('a release without its handlers is refused before anything is shipped, as a
   await create({ file: archive, cwd: folder, gzip: true }, ['dist']);
   for (const place of [folder, archive]) {
     await expect(packRelease(place, ['handlers.js'])).rejects.toMatchObject({
-      message: `the release ${place} has no file handlers.js`,
-      facts: { advice: 'Perhaps you mean dist/handlers.js.' },
+      message: `Release ${place} does not contain handlers.js`,
+      facts: { advice: 'Did you mean dist/handlers.js?' },
     });
     (await packRelease(place, ['./dist/handlers.js'])).remove();
   }
-  await expect(packRelease(join(folder, 'dist', 'handlers.js'))).rejects.toThrow(/is no folder and no \.tar\.gz/);
+  await expect(packRelease(join(folder, 'dist', 'handlers.js'))).rejects.toThrow(
+    /is neither a directory nor a \.tar\.gz/,
+  );
 });
 
-test('the same files give the same release, whenever they were written', async () => {
+test('packRelease() gives the same digest regardless of write order and time', async () => {
   const digests = [];
   for (const [first, second] of [
     ['a', 'b'],

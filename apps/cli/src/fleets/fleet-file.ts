@@ -119,7 +119,7 @@ function findReleaseConflict({ handlers = [], check, commands, release, sha256 }
 }
 
 function isInside(file: string): boolean {
-  return !isAbsolute(file) && !posix.normalize(file).startsWith('..');
+  return !isAbsolute(file) && !posix.normalize(file).startsWith('../');
 }
 
 function findSizeConflict({

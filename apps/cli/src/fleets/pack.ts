@@ -1,102 +1,116 @@
 import { createHash } from 'node:crypto';
-import { createReadStream, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { createReadStream, existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, posix, relative } from 'node:path';
+import { join, posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { messageOf } from '@reeve/base';
-import type { ReadEntry } from 'tar';
+import { ReleaseCheck } from '@reeve/agent/unpack';
+import { CodedError, messageOf } from '@reeve/base';
+import { create, list, type ReadEntry } from 'tar';
 import { usageError } from '../cli-error.ts';
 import { parseRequirements, type ReleaseRequirements } from './release-dependencies.ts';
+import { findLikelySecrets, IGNORE_FILE, listReleaseFiles } from './release-files.ts';
 
 const MANIFEST = 'package.json';
 
-/** An archive that is ready to be shipped. */
-export interface PackedRelease {
-  readonly file: string;
-  /** Its SHA-256. */
+/** Names that tar would read as another archive to include (`@name`) or as a Windows path. */
+const AMBIGUOUS_NAME = /^(@|\\|[a-z]:)/i;
+
+/** What a release contains, for the operator to review before it is uploaded. */
+export interface ReleaseSummary {
+  /** The SHA-256 of the archive. */
   readonly digest: string;
+  readonly files: number;
+  /** The size of the archive. */
   readonly bytes: number;
-  /** What its `package.json` asks of hosts, where it has one. */
-  readonly needs?: ReleaseRequirements | undefined;
-  /** Removes what was made for it. */
+  readonly unpackedBytes: number;
+  readonly likelySecrets: readonly string[];
+  /** Sockets, pipes and devices that were left out. */
+  readonly skipped: readonly string[];
+}
+
+/** An archive that is ready to upload. */
+export interface PackedRelease extends ReleaseSummary {
+  readonly file: string;
+  /** The host requirements in its `package.json`, if it has one. */
+  readonly needs: ReleaseRequirements | undefined;
+  /** Deletes the archive if it is a temporary one. */
   remove(): void;
 }
 
 /**
- * Packs a folder; a `.tar.gz` is taken as it is. The same files give the same archive, whenever and by whom they were
- * written.
+ * Packs a directory, or takes a `.tar.gz` as it is. The same files always give the same archive, regardless of their
+ * owner and timestamps.
  *
- * @param handlers the files that must be in it
+ * @param handlers files that the release must contain
+ * @throws CliError `usage` if the release cannot be read or the agents would reject it
  */
-export async function packRelease(place: string, handlers: readonly string[] = []): Promise<PackedRelease> {
-  if (!existsSync(place)) throw usageError(`the release ${place} is not there`, 'Build it first.');
-  if (!statSync(place).isDirectory()) {
-    const { files, manifest } = await lookInto(place);
-    requireFiles(place, { handlers, files });
-    return { ...(await described(place, () => undefined)), needs: parseRequirements(manifest) };
+export async function packRelease(source: string, handlers: readonly string[] = []): Promise<PackedRelease> {
+  if (!existsSync(source)) throw usageError(`Release ${source} does not exist`, 'Build it first.');
+  if (!statSync(source).isDirectory()) {
+    return { ...(await inspect(source, { source, handlers })), skipped: [], remove: () => {} };
   }
   const directory = mkdtempSync(join(tmpdir(), 'reeve-release-'));
   const remove = () => rmSync(directory, { recursive: true, force: true });
   try {
-    const { create } = await import('tar');
     const file = join(directory, 'release.tar.gz');
-    const files = filesIn(place);
-    if (files.length === 0) throw usageError(`the release ${place} is empty`);
-    requireFiles(place, { handlers, files });
-    const same = { portable: true, noDirRecurse: true, mtime: new Date(0), gzip: { level: 6 } };
-    await create({ ...same, file, cwd: place }, [...files]);
-    const manifest = files.includes(MANIFEST) ? readFileSync(join(place, MANIFEST), 'utf8') : '';
-    return { ...(await described(file, remove)), needs: parseRequirements(manifest) };
+    const { entries, skipped } = listReleaseFiles(source);
+    if (entries.length === 0) throw usageError(`Release ${source} is empty`, `Build it, or check its ${IGNORE_FILE}.`);
+    const reproducible = { portable: true, noDirRecurse: true, mtime: new Date(0), gzip: { level: 6 } };
+    const names = entries.map((name) => (AMBIGUOUS_NAME.test(name) ? `./${name}` : name));
+    await create({ ...reproducible, file, cwd: source }, names);
+    return { ...(await inspect(file, { source, handlers })), skipped, remove };
   } catch (error) {
     remove();
-    throw error;
+    throw error instanceof CodedError ? error : usageError(`Cannot pack release ${source}: ${messageOf(error)}`);
   }
 }
 
-/** Otherwise each worker would find out for itself. */
-function requireFiles(
-  place: string,
-  { handlers, files }: { readonly handlers: readonly string[]; readonly files: readonly string[] },
-): void {
-  const names = new Set(files.map((file) => posix.normalize(file)));
-  const missing = handlers.find((file) => !names.has(posix.normalize(file)));
-  if (missing === undefined) return;
-  const elsewhere = files.find((file) => posix.basename(file) === posix.basename(missing));
-  const advice = elsewhere === undefined ? undefined : `Perhaps you mean ${posix.normalize(elsewhere)}.`;
-  throw usageError(`the release ${place} has no file ${missing}`, advice);
+interface Expected {
+  /** The path that the user gave, for messages. */
+  readonly source: string;
+  readonly handlers: readonly string[];
 }
 
-/** The files of an archive, and the text of its `package.json`. */
-async function lookInto(file: string): Promise<{ readonly files: readonly string[]; readonly manifest: string }> {
-  const { list } = await import('tar');
-  const files: string[] = [];
+/** Runs the checks that each agent and worker would otherwise fail in the middle of the rollout. */
+async function inspect(file: string, expected: Expected): Promise<Omit<PackedRelease, 'skipped' | 'remove'>> {
+  const { source } = expected;
+  const check = new ReleaseCheck();
+  const paths: string[] = [];
   const manifest: Buffer[] = [];
   const onReadEntry = (entry: ReadEntry) => {
-    files.push(entry.path);
-    if (posix.normalize(entry.path) === MANIFEST) entry.on('data', (chunk: Buffer) => manifest.push(chunk));
+    check.add(entry);
+    const path = posix.normalize(entry.path);
+    if (entry.type !== 'Directory') paths.push(path);
+    if (path === MANIFEST) entry.on('data', (chunk: Buffer) => manifest.push(chunk));
   };
   try {
     await list({ file, strict: true, onReadEntry });
   } catch (error) {
-    throw usageError(`the release ${file} is no folder and no .tar.gz: ${messageOf(error)}`);
+    throw usageError(`Release ${source} is neither a directory nor a .tar.gz archive: ${messageOf(error)}`);
   }
-  return { files, manifest: Buffer.concat(manifest).toString() };
-}
-
-async function described(file: string, remove: () => void): Promise<PackedRelease> {
+  if (check.problem !== undefined) {
+    const advice = `Remove the affected files, or list them in ${IGNORE_FILE} in the release directory.`;
+    throw usageError(`Agents would reject release ${source}: ${check.problem}`, advice);
+  }
+  requireHandlers(paths, expected);
   const hash = createHash('sha256');
-  try {
-    await pipeline(createReadStream(file), hash);
-  } catch (error) {
-    throw usageError(`cannot read ${file}: ${messageOf(error)}`);
-  }
-  return { file, digest: hash.digest('hex'), bytes: statSync(file).size, remove };
+  await pipeline(createReadStream(file), hash);
+  return {
+    file,
+    digest: hash.digest('hex'),
+    files: paths.length,
+    bytes: statSync(file).size,
+    unpackedBytes: check.bytes,
+    likelySecrets: findLikelySecrets(paths),
+    // TextDecoder drops a byte order mark, as npm does.
+    needs: parseRequirements(new TextDecoder().decode(Buffer.concat(manifest))),
+  };
 }
 
-/** All files and links below a folder, in the order of their names. */
-function filesIn(folder: string): readonly string[] {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => !entry.isDirectory())
-    .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
-    .toSorted();
+function requireHandlers(paths: readonly string[], { source, handlers }: Expected): void {
+  const missing = handlers.find((file) => !paths.includes(posix.normalize(file)));
+  if (missing === undefined) return;
+  const elsewhere = paths.find((path) => posix.basename(path) === posix.basename(missing));
+  const advice = elsewhere === undefined ? `Check the path and ${IGNORE_FILE}.` : `Did you mean ${elsewhere}?`;
+  throw usageError(`Release ${source} does not contain ${missing}`, advice);
 }

@@ -14,13 +14,14 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { resolveAuthor, retryOnConflict, withFleets } from '../../fleets/fleet-access.ts';
 import { type FleetFile, readFleets } from '../../fleets/fleet-file.ts';
 import { followRollout } from '../../fleets/follow-rollout.ts';
-import { type PackedRelease, packRelease } from '../../fleets/pack.ts';
+import { type PackedRelease, packRelease, type ReleaseSummary } from '../../fleets/pack.ts';
 import { findUnmetRequirement, type ReleaseRequirements } from '../../fleets/release-dependencies.ts';
+import { IGNORE_FILE } from '../../fleets/release-files.ts';
 import { uploadRelease } from '../../fleets/upload-release.ts';
 import { nameOfInput } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { readText } from '../../input/text-input.ts';
-import { count } from '../../output/format.ts';
+import { count, formatBytes } from '../../output/format.ts';
 
 /** Parsed options of `reeve fleet apply`. */
 export interface RawApply {
@@ -83,6 +84,7 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
     change = describeChange(before, spec);
     if (change === undefined) return 'written';
     if (release?.needs !== undefined) requireCompatibleHosts({ name, spec }, release.needs, await store.hosts());
+    if (release !== undefined && !isUploaded) output.note(describeRelease(name, release));
     if (raw.dryRun === true) return 'written';
     if (release !== undefined && !isUploaded) {
       await uploadRelease(store, release);
@@ -94,8 +96,33 @@ async function apply({ context, store, raw }: ApplyContext, { name, spec, releas
   });
   const { revision, text } = change ?? { revision: undefined, text: 'unchanged' };
   const result = change === undefined ? 'unchanged' : raw.dryRun === true ? 'planned' : 'applied';
-  await output.show({ name, result, ...(revision !== undefined && { revision }) }, () => `${name}  ${text}`);
+  await output.show({ name, result, revision, release: release && toSummary(release) }, () => `${name}  ${text}`);
   return change !== undefined;
+}
+
+function toSummary({ digest, files, bytes, unpackedBytes, likelySecrets, skipped }: PackedRelease): ReleaseSummary {
+  return { digest, files, bytes, unpackedBytes, likelySecrets, skipped };
+}
+
+function describeRelease(name: string, release: ReleaseSummary): string {
+  const { digest, files, bytes, unpackedBytes, likelySecrets, skipped } = release;
+  const size = `${formatBytes(unpackedBytes)} (${formatBytes(bytes)} compressed)`;
+  const lines = [`${name}  release ${digest.slice(0, 12)}: ${count(files, 'file')}, ${size}`];
+  if (skipped.length > 0) lines.push(`${name}  skipped sockets, pipes and devices: ${listSome(skipped)}`);
+  if (likelySecrets.length > 0) {
+    lines.push(
+      `${name}  warning: the release includes likely secrets: ${listSome(likelySecrets)}`,
+      `${name}  To exclude them, list them in ${IGNORE_FILE} in the release directory.`,
+    );
+  }
+  return lines.join('\n');
+}
+
+const LISTED_MAX = 10;
+
+function listSome(paths: readonly string[]): string {
+  const more = paths.length > LISTED_MAX ? ` and ${paths.length - LISTED_MAX} more` : '';
+  return paths.slice(0, LISTED_MAX).join(', ') + more;
 }
 
 /** Fails early; otherwise the rollout would fail host by host. @throws CliError `refused` */

@@ -31,8 +31,8 @@ importers:
         specifier: 30.5.2
         version: 30.5.2
       '@opentelemetry/api':
-        specifier: 1.10.0
-        version: 1.10.0
+        specifier: 1.1.0
+        version: 1.1.0
       '@swc/core':
         specifier: 1.16.22
         version: 1.16.22
@@ -72,6 +72,9 @@ importers:
       handlebars:
         specifier: 4.7.10
         version: 4.7.10
+      ignore:
+        specifier: 7.0.18
+        version: 7.0.18
       jest:
         specifier: 30.5.2
         version: 30.5.2(@types/node@20.19.43)
@@ -240,6 +243,9 @@ importers:
       handlebars:
         specifier: 4.7.10
         version: 4.7.10
+      ignore:
+        specifier: 7.0.18
+        version: 7.0.18
       node-forge:
         specifier: 1.4.3
         version: 1.4.3
@@ -711,8 +717,8 @@ importers:
   packages/scheduling/sdk:
     dependencies:
       '@opentelemetry/api':
-        specifier: 1.10.0
-        version: 1.10.0
+        specifier: 1.1.0
+        version: 1.1.0
       '@reeve/access':
         specifier: workspace:*
         version: link:../access
@@ -1492,6 +1498,10 @@ packages:
 
   '@oazapfts/runtime@1.2.0':
     resolution: {integrity: sha512-fi7dp7dNayyh/vzqhf0ZdoPfC7tJvYfjaE8MBL1yR+iIsH7cFoqHt+DV70VU49OMCqLc7wQa+yVJcSmIRnV4wA==}
+
+  '@opentelemetry/api@1.1.0':
+    resolution: {integrity: sha512-hf+3bwuBwtXsugA2ULBc95qxrOqP2pOekLz34BJhcAKawt94vfeNyUKpYc0lZQ/3sCP6LqRa7UAdHA7i5UODzQ==}
+    engines: {node: '>=8.0.0'}
 
   '@opentelemetry/api@1.10.0':
     resolution: {integrity: sha512-lMkyes8iHrG+mk6WH7X70MdCLI2RS0FwNBY1PyQ8UemaijE2m5mv5A0Niy3HtbYTFrgkUEQjFMXmSAk2hQDuPQ==}
@@ -2747,6 +2757,10 @@ packages:
   human-signals@2.1.0:
     resolution: {integrity: sha512-B4FFZ6q/T2jhhksgkbEW3HBvWIfDW85snkQgawt07S7J5QXTk6BkNV+0yAeZrM5QpMAdYlocGoljn0sJ/WQkFw==}
     engines: {node: '>=10.17.0'}
+
+  ignore@7.0.18:
+    resolution: {integrity: sha512-bI/oTzsM5+A0ZoAToYlhqkGAsbmxf8P2umUxhZXW12h2OzBYmy5BqRITFzd7FIzbS7fK15X4t6JmyzXgzdel+g==}
+    engines: {node: '>= 4'}
 
   ignore@7.0.5:
     resolution: {integrity: sha512-Hs59xBNfUIunMFgWAbGX5cq6893IbWg4KnrjbYwX3tx0ztorVgTDA6B2sxf8ejHJ4wz8BqGUMYlnzNBer5NvGg==}
@@ -4231,6 +4245,8 @@ snapshots:
 
   '@oazapfts/runtime@1.2.0': {}
 
+  '@opentelemetry/api@1.1.0': {}
+
   '@opentelemetry/api@1.10.0': {}
 
   '@opentelemetry/context-async-hooks@2.12.2(@opentelemetry/api@1.10.0)':
@@ -5211,6 +5227,8 @@ snapshots:
   html-escaper@2.0.2: {}
 
   human-signals@2.1.0: {}
+
+  ignore@7.0.18: {}
 
   ignore@7.0.5: {}
 

@@ -48,6 +48,22 @@ export const resize = handler({ run: async ({ width }: { width: number }, { atte
     expect(JSON.parse(printed)).toMatchObject({ status: { outcome: 'succeeded', result: { width: 120, attempt: 1 } } });
   });
 
+  test('validates a config value against its schema', async () => {
+    await user.succeed('npx', 'reeve', 'config', 'set', 'limits/customer/atOnce=2');
+    const invalid = await user.run('npx', 'reeve', 'config', 'set', 'limits/customer/atOnce=many', '--json');
+    expect(JSON.parse(invalid.stderr)).toMatchObject({ error: { code: 'value_invalid' } });
+  });
+
+  test.each(['1.1.0', '1.9.0'])('traces through the OpenTelemetry API %s of an application', async (version) => {
+    const registered = `const context = { traceId: '1'.repeat(32), spanId: '1'.repeat(16), traceFlags: 1 };
+const span = { spanContext: () => context, setAttribute() {}, end() {} };
+const tracer = { startSpan: (name) => (console.log('span', name), span) };
+globalThis[Symbol.for('opentelemetry.js.api.1')] = { version: '${version}', trace: { getTracer: () => tracer } };
+const { connect } = await import('reeve');`;
+    user.write('traced.mjs', program(registered));
+    expect(await user.succeed('node', 'traced.mjs')).toContain('span submit default');
+  });
+
   const program = (head: string) => `${head}
 const reeve = await connect();
 const task = await reeve.submitCommand(['echo', 'from a program']);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { type BuildOptions, build, type Metafile } from 'esbuild';
 import { LIBRARY, OUT, PROGRAMS, ROOT, RUNNERS } from './entries.ts';
+import { PackageError } from './package-error.ts';
 import { PROJECT } from './project.ts';
 
 /** Lets CommonJS libraries within an ES module ask for Node's own modules. */
@@ -43,7 +44,29 @@ export async function bundle(): Promise<readonly Metafile[]> {
       outExtension: { '.js': '.cjs' },
     }),
   ]);
-  return built.map(({ metafile }) => metafile);
+  const metafiles = built.map(({ metafile }) => metafile);
+  for (const metafile of metafiles) checkDynamicImports(metafile);
+  return metafiles;
+}
+
+/**
+ * In the bundle, a dynamic import of a CommonJS module has only a default export. Node.js also detects named exports, so
+ * code that uses them passes the tests from source and fails for users.
+ */
+function checkDynamicImports({ inputs }: Metafile): void {
+  for (const [file, { imports }] of Object.entries(inputs)) {
+    if (file.includes('node_modules/')) continue;
+    for (const { kind, path, original } of imports) {
+      if (kind !== 'dynamic-import' || inputs[path]?.format !== 'cjs') continue;
+      const lines = readFileSync(`${ROOT}/${file}`, 'utf8').split('\n');
+      const uses = lines.filter((line) => line.includes(`import('${original}')`));
+      if (uses.every((line) => /\{ default: \w+ \} = await import/.test(line))) continue;
+      throw new PackageError(
+        `${file} imports the CommonJS module "${original}" dynamically. Use only its default export, or re-export ` +
+          'the names from a local module and import that.',
+      );
+    }
+  }
 }
 
 /** What users install beside the package. */

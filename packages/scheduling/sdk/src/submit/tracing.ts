@@ -2,7 +2,7 @@ import { codeOf, messageOf } from '@reeve/base';
 import { SPEC_DEFAULTS, TRACE_CHARACTERS_MAX, type TraceContext } from '@reeve/tasks/task';
 
 /** The API of OpenTelemetry, and nothing of its SDK. */
-type Api = typeof import('@opentelemetry/api');
+type Api = typeof import('./opentelemetry.ts');
 type Span = ReturnType<ReturnType<Api['trace']['getTracer']>['startSpan']>;
 
 /** Where each copy of the API finds the SDK that a program has started. */
@@ -12,7 +12,7 @@ const SYSTEM = { 'messaging.system': 'reeve' };
 
 /** The API, where the program traces: all others do not even load it. */
 export function tracing(): Promise<Api> | undefined {
-  return REGISTRY in globalThis ? import('@opentelemetry/api') : undefined;
+  return REGISTRY in globalThis ? import('./opentelemetry.ts') : undefined;
 }
 
 /** What is submitted together. */

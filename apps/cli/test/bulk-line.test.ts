@@ -3,7 +3,7 @@ import { parseBulkLine } from '../src/input/bulk-line.ts';
 
 const place = { source: 'tasks.ndjson', line: 3 };
 
-describe('a line of a file of tasks', () => {
+describe('parseBulkLine()', () => {
   test.each([
     ['{"handler":"resize","payload":{"w":1}}', { handler: 'resize', payload: { w: 1 } }],
     ['{"argv":["ls","-l"],"cwd":"/tmp"}', { argv: ['ls', '-l'], cwd: '/tmp' }],
@@ -23,26 +23,26 @@ describe('a line of a file of tasks', () => {
     ],
     ['{"handler":"h","once":true}', { handler: 'h', repeat: 'once' }],
     ['{"handler":"h","once":false}', { handler: 'h' }],
-  ])('%s is a task', (text, task) => {
+  ])('parses %s', (text, task) => {
     expect(parseBulkLine(text, place)).toEqual(task);
   });
 
   test.each([
     ['{"handler":', 'line 3 is not JSON'],
-    ['[1]', 'line 3 is no JSON object'],
-    ['{"payload":1}', 'line 3 has neither "handler" nor "argv" nor "shell"'],
-    ['{"handler":"h","quue":"q"}', 'line 3 is wrong: "quue" is not known; did you mean "queue"?'],
-    ['{"handler":7}', 'line 3 is wrong: "handler"'],
-    ['{"handler":"h","delay":"soon"}', 'line 3 is wrong: "delay": "soon" is not a duration'],
-    ['{"handler":"h","delay":8700000000000000}', 'line 3 is wrong: "delay"'],
-    ['{"handler":"h","timeout":-1}', 'line 3 is wrong: "timeout"'],
-    ['{"handler":"h","unique":7}', 'line 3 is wrong: "unique": must be a key, or an object with one'],
-    ['{"handler":"h","unique":{"key":"k","for":"5m"}}', 'line 3 is wrong: "unique": "for" is not known'],
-    ['{"handler":"h","on":{"rack":7}}', 'line 3 is wrong: "on.rack": must be text: put it in quotes'],
-    ['{"handler":"h","memory":"much"}', 'line 3 is wrong: "memory": "much" is no amount of memory'],
-    ['{"argv":"ls"}', 'line 3 is wrong: "argv"'],
+    ['[1]', 'line 3 is not a JSON object'],
+    ['{"payload":1}', 'line 3 must have "handler", "argv" or "shell"'],
+    ['{"handler":"h","quue":"q"}', 'line 3 is invalid: unknown field "quue"; did you mean "queue"?'],
+    ['{"handler":7}', 'line 3 is invalid: "handler"'],
+    ['{"handler":"h","delay":"soon"}', 'line 3 is invalid: "delay": Invalid duration "soon"'],
+    ['{"handler":"h","delay":8700000000000000}', 'line 3 is invalid: "delay"'],
+    ['{"handler":"h","timeout":-1}', 'line 3 is invalid: "timeout"'],
+    ['{"handler":"h","unique":7}', 'line 3 is invalid: "unique": must be a key, or an object with one'],
+    ['{"handler":"h","unique":{"key":"k","for":"5m"}}', 'line 3 is invalid: "unique": unknown field "for"'],
+    ['{"handler":"h","on":{"rack":7}}', 'line 3 is invalid: "on.rack": must be text: put it in quotes'],
+    ['{"handler":"h","memory":"much"}', 'line 3 is invalid: "memory": Invalid memory size "much"'],
+    ['{"argv":"ls"}', 'line 3 is invalid: "argv"'],
     ['{"handler":"h","payload":12345678901234567890}', 'line 3 holds the number 12345678901234567890'],
-  ])('%s is refused with its number and the reason', (text, message) => {
+  ])('rejects %s with the line number and the reason', (text, message) => {
     expect(() => parseBulkLine(text, place)).toThrow(`tasks.ndjson: ${message}`);
   });
 });

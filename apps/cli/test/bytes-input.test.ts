@@ -2,14 +2,14 @@ import { PassThrough } from 'node:stream';
 import { expect, test } from '@jest/globals';
 import { readBytes } from '../src/input/bytes-input.ts';
 
-test('what is read from standard input is called off at Ctrl-C', async () => {
+test('readBytes() stops reading standard input on Ctrl-C', async () => {
   const stop = new AbortController();
   const read = readBytes('-', new PassThrough(), stop.signal);
   stop.abort();
   await expect(read).rejects.toMatchObject({ code: 'interrupted' });
 });
 
-test('standard input is read to its end, whatever its bytes are', async () => {
+test('readBytes() reads binary standard input to its end', async () => {
   const stdin = new PassThrough();
   stdin.write(Buffer.from([0, 255]));
   stdin.end('x');

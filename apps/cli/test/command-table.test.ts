@@ -3,7 +3,7 @@ import { buildProgram } from '../src/build-program.ts';
 
 const built = (line: string) => buildProgram(line.split(' '), { act: async () => {}, version: '1.2.3' });
 
-describe('what stands behind "--"', () => {
+describe('arguments after "--"', () => {
   test.each([
     'submit -- ls -l',
     'lock --timeout 5s nightly -- ls -l',
@@ -11,12 +11,12 @@ describe('what stands behind "--"', () => {
     'queue take mail -- ls -l',
     'config --root /r exec limits -- ls -l',
     'znode create /a --ephemeral -- ls -l',
-  ])('is the command line of the user in "%s"', async (line) => {
+  ])('are a user command in "%s"', async (line) => {
     expect((await built(line)).own).toEqual(line.split(' -- ')[0]?.split(' '));
   });
 
   test.each(['queue put mail -- -5', 'config set -- a=b', 'tasks get -- -x', 'znode set /a -- lock'])(
-    'are arguments of the command in "%s"',
+    'are operands of the Reeve command in "%s"',
     async (line) => expect((await built(line)).own).toEqual(line.split(' ')),
   );
 });

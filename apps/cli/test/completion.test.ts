@@ -3,10 +3,10 @@ import fc from 'fast-check';
 import { bashReplies, readBashLine } from '../src/completion/bash-line.ts';
 import { completionReply } from '../src/completion/complete.ts';
 
-/** `COMP_WORDBREAKS` unless somebody has changed it. */
+/** The default `COMP_WORDBREAKS`. */
 const BREAKS = ' \t\n"\'><=;|&(:';
 
-describe('what can stand at the end of a line', () => {
+describe('completionReply()', () => {
   test.each([
     ['reeve ta', 'words', ['tasks']],
     ['reeve console ', 'words', ['link']],
@@ -38,21 +38,21 @@ describe('what can stand at the end of a line', () => {
     expect(await completionReply(['bash', line, BREAKS], new AbortController().signal)).toEqual([mode, ...replies]);
   });
 
-  test('has what it is beside it, for shells that show it', async () => {
+  test('includes descriptions for shells that show them', async () => {
     const answer = await completionReply(['fish', 'tasks', ''], new AbortController().signal);
-    expect(answer).toContain('list\tLists tasks, the newest first.');
+    expect(answer).toContain('list\tList tasks, newest first.');
   });
 });
 
-describe('a name in bash', () => {
+describe('bashReplies()', () => {
   const name = `it's $HOME: "a" \`b\`!`;
   test.each([
     ['reeve x it', [`it\\'s\\ \\$HOME:\\ \\"a\\"\\ \\\`b\\\`\\!`]],
     ["reeve x it\\'s\\ \\$HOME:\\ ", ['\\ \\"a\\"\\ \\`b\\`\\!']],
-    // No backslash helps there.
+    // The name cannot be escaped inside these quotes.
     ["reeve x 'it", []],
     ['reeve x "it', []],
-  ])('is written so that %s goes on to it', (line, replies) => {
+  ])('escapes the completion of %s', (line, replies) => {
     expect(bashReplies(readBashLine(line, BREAKS), [name, 'other'])).toEqual(replies);
   });
 
@@ -62,12 +62,12 @@ describe('a name in bash', () => {
     ['reeve x --queue=ma', ['mail']],
     ['reeve x a:b', ['b:c']],
     ['reeve x "a:"b', ['a:b:c']],
-  ])('takes the place of what bash replaces in %s', (line, replies) => {
+  ])('returns only the part that bash replaces in %s', (line, replies) => {
     const names = ['my queue', 'ab c: d', '--queue=mail', 'a:b:c'];
     expect(bashReplies(readBashLine(line, BREAKS), names)).toEqual(replies);
   });
 
-  test('is read again as it was, wherever the cursor stood', () => {
+  test('round-trips any name from any cursor position', () => {
     const names = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => !/\p{Cc}/u.test(text));
     fc.assert(
       fc.property(names, fc.nat(), (text, at) => {

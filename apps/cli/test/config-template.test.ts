@@ -12,7 +12,7 @@ function open(template: string | Buffer) {
   return openTemplate(file);
 }
 
-describe('a template', () => {
+describe('openTemplate()', () => {
   test.each([
     ['port {{web.port}}; {{web.off}} {{web.none}}.', 'port 80; false .'],
     ['{{web.[a key]}} {{#with web}}{{"a key"}}{{/with}}', 'x x'],
@@ -26,21 +26,24 @@ describe('a template', () => {
     ['{{#web.tls}}some{{web.tls.cert}}{{/web.tls}}', ''],
     ['{{#each web.tls}}some{{else}}none{{/each}}', 'none'],
     ['{{#unless web.tls}}none{{/unless}}', 'none'],
-  ])('%s gives "%s"', async (template, text) => expect((await open(template))(document)).toBe(text));
+  ])('renders %s as "%s"', async (template, text) => expect((await open(template))(document)).toBe(text));
 
-  test('is text, however an editor has saved it', async () => {
+  test('accepts a byte order mark and CRLF line endings', async () => {
     expect((await open('\uFEFF{{web.port}}\r\n'))(document)).toBe('80\r\n');
   });
 
   test.each(['port\n{{web.missing}}', '\n{{web.tls.missing}}', '\n{{missing}}', '\n{{#with web}}{{missing}}{{/with}}'])(
-    '%j is not filled, as it prints a key that is not there',
+    'fails to render %j, which prints a missing key',
     async (template) => {
       const fill = await open(template);
-      expect(() => fill(document)).toThrow(/missing, which line 2 of .*page.hbs prints/);
+      expect(() => fill(document)).toThrow(/missing \(line 2 of .*page.hbs\)/);
     },
   );
 
-  test.each(['{{#if web.a}} never closed', '{{#a}}{{/b}}', '{{', '{{> a b c}}'])('%s is none', async (text) => {
-    await expect(open(text)).rejects.toMatchObject({ code: 'usage', message: expect.stringContaining('page.hbs') });
-  });
+  test.each(['{{#if web.a}} never closed', '{{#a}}{{/b}}', '{{', '{{> a b c}}'])(
+    'rejects the invalid template %s',
+    async (text) => {
+      await expect(open(text)).rejects.toMatchObject({ code: 'usage', message: expect.stringContaining('page.hbs') });
+    },
+  );
 });

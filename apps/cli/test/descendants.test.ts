@@ -10,7 +10,7 @@ const LIST = `
    20     1
 `;
 
-test('what a process has started is found, and what that has started', () => {
+test('parseDescendants() finds children and grandchildren', () => {
   expect(parseDescendants(LIST, 10)).toEqual([11, 12, 120]);
   expect(parseDescendants(LIST, 20)).toEqual([]);
   expect(parseDescendants('', 1)).toEqual([]);

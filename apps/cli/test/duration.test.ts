@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { formatDuration, parseDuration, sessionDuration } from '../src/input/duration.ts';
 
-describe('a duration', () => {
+describe('durations', () => {
   test.each([
     ['0', 0],
     ['500ms', 500],
@@ -11,28 +11,25 @@ describe('a duration', () => {
     ['2h', 7_200_000],
     ['1d', 86_400_000],
     ['1h30m', 5_400_000],
-  ])('%s is %d milliseconds', (text, ms) => {
+  ])('parses %s as %d ms', (text, ms) => {
     expect(parseDuration(text)).toBe(ms);
   });
 
-  test.each(['', '5', 'five minutes', '5 m', '-1s', '10s!', 's', '1h30'])(
-    '%j is refused, with an example of how to say it',
-    (text) => {
-      expect(() => parseDuration(text)).toThrow(
-        expect.objectContaining({
-          code: 'usage',
-          facts: expect.objectContaining({ advice: expect.stringContaining('10s') }),
-        }),
-      );
-    },
-  );
-
-  test('longer than ten years is refused', () => {
-    expect(() => parseDuration('4000d')).toThrow('longer than ten years');
+  test.each(['', '5', 'five minutes', '5 m', '-1s', '10s!', 's', '1h30'])('rejects %j with a valid example', (text) => {
+    expect(() => parseDuration(text)).toThrow(
+      expect.objectContaining({
+        code: 'usage',
+        facts: expect.objectContaining({ advice: expect.stringContaining('10s') }),
+      }),
+    );
   });
 
-  test.each(['0', '1ms', '99ms'])('of %s is too short for a session', (text) => {
-    expect(() => sessionDuration(text)).toThrow('too short for a session');
+  test('rejects more than ten years', () => {
+    expect(() => parseDuration('4000d')).toThrow('maximum of ten years');
+  });
+
+  test.each(['0', '1ms', '99ms'])('rejects %s as a session timeout', (text) => {
+    expect(() => sessionDuration(text)).toThrow('is too short');
     expect(sessionDuration('100ms')).toBe(100);
   });
 
@@ -45,7 +42,7 @@ describe('a duration', () => {
     [3_599_600, '1h 00m'],
     [19_200_000, '5h 20m'],
     [273_600_000, '3d 4h'],
-  ])('of %d milliseconds reads %s', (ms, text) => {
+  ])('formats %d ms as %s', (ms, text) => {
     expect(formatDuration(ms)).toBe(text);
   });
 });

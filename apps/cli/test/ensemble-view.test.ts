@@ -27,17 +27,17 @@ const follower = (id: number, zxid = '0x300000010') =>
 const looking = (id: number) => memberView(`m${id}:1`, NOT_SERVING, NOT_SERVING);
 const gone = (id: number) => memberView(`m${id}:1`, undefined, undefined);
 
-describe('an ensemble', () => {
-  test('is whole when everybody who votes has caught up', () => {
+describe('ensembleView()', () => {
+  test('is healthy when all voting members have caught up', () => {
     const view = ensembleView([leader(), follower(2), follower(3)]);
     expect(view).toMatchObject({ status: 'whole', leader: 'a:1', epoch: 3, participants: { all: 3, working: 3 } });
     expect(formatEnsemble(view, output).split('\n')).toEqual([
-      'whole: a:1 leads epoch 3, 3 of 3 participants at work',
+      'healthy: leader a:1, epoch 3, 3 of 3 voting members active',
       '',
-      'COORDINATOR  ID  ROLE      EPOCH  ZXID         BEHIND  PROBLEM',
-      'a:1           1  leader        3  0x300000010       0',
-      'm2:1          2  follower      3  0x300000010       0',
-      'm3:1          3  follower      3  0x300000010       0',
+      'COORDINATOR  ID  ROLE      EPOCH  ZXID         LAG  PROBLEM',
+      'a:1           1  leader        3  0x300000010    0',
+      'm2:1          2  follower      3  0x300000010    0',
+      'm3:1          3  follower      3  0x300000010    0',
     ]);
   });
 
@@ -46,27 +46,32 @@ describe('an ensemble', () => {
   const joining = learner('catching_up acked=0x0 behind=16 silent=5ms');
 
   test.each<[string, MemberView[], string, string]>([
-    ['one does not answer', [leader({ 2: learner() }), follower(2), gone(3)], 'degraded', 'does not answer'],
-    ['one follows nobody', [leader({ 2: learner() }), follower(2), looking(3)], 'degraded', 'follows nobody'],
-    ['one is slow', [leader({ 2: learner(), 3: late }), follower(2), follower(3)], 'degraded', 'is slow'],
-    ['one is silent', [leader({ 2: learner(), 3: silent }), follower(3)], 'degraded', 'was not heard of for 4s'],
-    ['one catches up', [leader({ 2: learner(), 3: joining }), follower(3)], 'degraded', 'is catching up'],
-    ['one that was not asked is missing', [leader({ 2: learner() })], 'degraded', ''],
-    ['all are looking', [looking(1), looking(2), gone(3)], 'no_quorum', 'follows nobody'],
-    ['nobody answers', [gone(1)], 'no_quorum', 'does not answer'],
-  ])('says so when %s', (_, members, status, problem) => {
+    ['a member is unreachable', [leader({ 2: learner() }), follower(2), gone(3)], 'degraded', 'is unreachable'],
+    ['a member has no leader', [leader({ 2: learner() }), follower(2), looking(3)], 'degraded', 'has no leader'],
+    ['a member lags', [leader({ 2: learner(), 3: late }), follower(2), follower(3)], 'degraded', 'is lagging'],
+    [
+      'a member misses heartbeats',
+      [leader({ 2: learner(), 3: silent }), follower(3)],
+      'degraded',
+      'has been silent for 4s',
+    ],
+    ['a member is catching up', [leader({ 2: learner(), 3: joining }), follower(3)], 'degraded', 'is catching up'],
+    ['an unlisted member is missing', [leader({ 2: learner() })], 'degraded', ''],
+    ['all are looking', [looking(1), looking(2), gone(3)], 'no_quorum', 'has no leader'],
+    ['no member is reachable', [gone(1)], 'no_quorum', 'is unreachable'],
+  ])('reports the problem when %s', (_, members, status, problem) => {
     const view = ensembleView(members);
     expect(view.status).toBe(status);
     expect(view.members.map((member) => member.problem)).toContain(problem);
   });
 
-  test('of two leaders has the one of the later epoch', () => {
+  test('picks the leader with the later epoch', () => {
     const old = memberView('b:1', srvr('leader', '0x200000001'), mntr({}));
     const view = ensembleView([old, leader()]);
-    expect([view.leader, view.members[0]?.problem]).toEqual(['a:1', 'leads an epoch that is over']);
+    expect([view.leader, view.members[0]?.problem]).toEqual(['a:1', 'is a stale leader']);
   });
 
-  test('that tells by srvr alone is known less well', () => {
+  test('works with srvr alone', () => {
     const no = 'mntr is not executed because it is not in the whitelist.\n';
     const members = [
       memberView('a:1', srvr('leader', '0x300000010'), no),
@@ -77,13 +82,13 @@ describe('an ensemble', () => {
     expect(view.members[1]).toMatchObject({ behind: 4, id: undefined });
   });
 
-  test('may be one that is alone', () => {
+  test('accepts a standalone server', () => {
     expect(ensembleView([memberView('a:1', srvr('standalone', '0x5'), mntr({}))]).status).toBe('whole');
   });
 });
 
-describe('a connect string', () => {
-  test('names places, with the usual port where it names none', () => {
+describe('connect strings', () => {
+  test('default to port 2181', () => {
     expect(placesOf('a:1,b , [::1]:3/reeve')).toEqual([
       { host: 'a', port: 1 },
       { host: 'b', port: 2181 },

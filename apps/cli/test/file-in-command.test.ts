@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from '@jest/globals';
 import { fileInCommand } from '../src/processes/file-in-command.ts';
 
-/** Every character that means something to a shell. */
+/** Contains every shell metacharacter. */
 const PATH = `/my "app's" $HOME/\`id\` * \\ {}; (o).json`;
 
 function printed(command: string): string {
@@ -10,7 +10,7 @@ function printed(command: string): string {
   return execFileSync('/bin/sh', ['-c', fileInCommand(command, 'FILE')], { env, encoding: 'utf8' });
 }
 
-describe('a command for a file', () => {
+describe('fileInCommand()', () => {
   test.each([
     ['printf "<%s>" {}', `<${PATH}>`],
     ['printf "<%s>" "{}"', `<${PATH}>`],
@@ -19,7 +19,7 @@ describe('a command for a file', () => {
     ['printf "<%s>" --file={} "in {}."', `<--file=${PATH}><in ${PATH}.>`],
     ['printf "<%s>" "$(printf "[%s]" {})" {}', `<[${PATH}]><${PATH}>`],
     ['(printf "<%s>" {}) && printf "<%s>" "a \\" {}"', `<${PATH}><a " ${PATH}>`],
-  ])('%s gets its path as it is', (command, expected) => {
+  ])('passes the path unchanged in %s', (command, expected) => {
     expect(printed(command)).toBe(expected);
   });
 });

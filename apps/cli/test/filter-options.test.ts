@@ -16,6 +16,6 @@ test.each([
   ],
   [['--tag', 'constructor=1', '--tag', 'constructor=2'], { tag: { constructor: ['1', '2'] } }],
   [['--since', '2026-01-31T08:00:00Z'], { since: Date.UTC(2026, 0, 31, 8) }],
-])('%j chooses tasks by %j', async (words, filter) => {
+])('toFilter() turns %j into %j', async (words, filter) => {
   expect(await given(...words)).toEqual(filter);
 });

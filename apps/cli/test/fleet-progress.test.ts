@@ -17,13 +17,13 @@ function hostWith(drain?: StoredHost['drain']): StoredHost {
   return { host: 'h7', agent, ...(drain && { drain }) };
 }
 
-describe('how many workers a fleet with two on each host wants', () => {
+describe('rolloutProgress() of a fleet with two workers per host', () => {
   test.each([
-    { host: 'takes workers', drain: undefined, wanted: 2 },
-    { host: 'is drained for good', drain: { since: NOW }, wanted: 0 },
+    { host: 'is active', drain: undefined, wanted: 2 },
+    { host: 'is drained indefinitely', drain: { since: NOW }, wanted: 0 },
     { host: 'is drained for another hour', drain: { since: NOW, until: NOW + HOUR_MS }, wanted: 0 },
-    { host: 'was drained for an hour that is over', drain: { since: NOW - HOUR_MS, until: NOW }, wanted: 2 },
-  ])('of a host that $host: $wanted', ({ drain, wanted }) => {
+    { host: 'has an expired drain', drain: { since: NOW - HOUR_MS, until: NOW }, wanted: 2 },
+  ])('wants $wanted on a host that $host', ({ drain, wanted }) => {
     expect(rolloutProgress(fleet, [hostWith(drain)], NOW).wanted).toBe(wanted);
   });
 });

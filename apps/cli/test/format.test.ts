@@ -13,18 +13,18 @@ const spec = (work: TaskSpec['work']): TaskSpec => ({
   submittedAt: 0,
 });
 
-describe('what a task runs', () => {
+describe('describeWork()', () => {
   test.each<[TaskSpec['work'], string]>([
     [{ kind: 'handler', handler: 'resize', payload: { w: 1 } }, 'resize {"w":1}'],
     [{ kind: 'handler', handler: 'resize', payload: null }, 'resize'],
     [{ kind: 'command', argv: ['ls', '-l', 'a b', "it's"] }, `ls -l 'a b' 'it'\\''s'`],
     [{ kind: 'command', argv: ['x'], shell: 'echo $0 | wc' }, 'echo $0 | wc'],
-  ])('%j reads %s', (work, text) => {
+  ])('formats %j as %s', (work, text) => {
     expect(describeWork(spec(work))).toBe(text);
   });
 });
 
-describe('what came of a task', () => {
+describe('describeStatus()', () => {
   const status: TaskStatus = { outcome: 'succeeded', attempts: 1, startedAt: 1_000, finishedAt: 3_500 };
   test.each<[TaskStatus, string]>([
     [status, 'took 2.5 s'],
@@ -34,21 +34,24 @@ describe('what came of a task', () => {
       'worker_lost: gone',
     ],
     [{ outcome: 'cancelled', attempts: 0, finishedAt: 1 }, ''],
-  ])('%j reads %s', (given, text) => {
+  ])('formats %j as %s', (given, text) => {
     expect(describeStatus(given)).toBe(text);
   });
 });
 
-test('a moment is told by the clock and by its distance', () => {
+test('formatTime() shows the absolute and the relative time', () => {
   const at = new Date(2026, 1, 3, 4, 5, 6).getTime();
   expect(formatTime(at, at + 90_000)).toBe('2026-02-03 04:05:06 (1m 30s ago)');
   expect(formatTime(at, at - 5_000)).toBe('2026-02-03 04:05:06 (in 5.0 s)');
 });
 
-test.each([0, 7, 999, 1_000, 65_536, 100_000, 1_234_567, 12_345_678_901])('%d has its thousands apart', (number) => {
-  expect(withThousands(number)).toBe(number.toLocaleString('en'));
-});
+test.each([0, 7, 999, 1_000, 65_536, 100_000, 1_234_567, 12_345_678_901])(
+  'withThousands(%d) matches toLocaleString()',
+  (number) => {
+    expect(withThousands(number)).toBe(number.toLocaleString('en'));
+  },
+);
 
-test('a count has its noun in the right number, and thousands apart', () => {
+test('count() pluralizes the noun and groups digits', () => {
   expect([count(1, 'task'), count(0, 'task'), count(12_345, 'task')]).toEqual(['1 task', '0 tasks', '12,345 tasks']);
 });

@@ -4,7 +4,7 @@ import { readJson } from '@reeve/base';
 import fc from 'fast-check';
 import { parseAssignments } from '../src/commands/config/assignments.ts';
 
-describe('JSON that is given to a command', () => {
+describe('readJson()', () => {
   test.each([
     ['{"price": 12.50}', { price: 12.5 }],
     ['[1e3, 0, -0.0, 1.0E-2, 9007199254740992, 1000000000000000000000000]', [1000, 0, -0, 0.01, 2 ** 53, 1e24]],
@@ -12,7 +12,7 @@ describe('JSON that is given to a command', () => {
     ['0.1000000000000000055511151231257827', 0.1],
     ['"12345678901234567890 \\" 1e999"', '12345678901234567890 " 1e999'],
     ['{"1e999\\\\": [1]}', { '1e999\\': [1] }],
-  ])('%s is taken', (json, value) => expect(readJson(json)).toEqual({ value }));
+  ])('accepts %s', (json, value) => expect(readJson(json)).toEqual({ value }));
 
   test.each([
     ['{"id": 12345678901234567890}', 'holds the number 12345678901234567890, which would become 12345678901234567000'],
@@ -22,11 +22,11 @@ describe('JSON that is given to a command', () => {
     ['1e-999', 'holds the number 1e-999'],
     ['{1}', 'is not JSON'],
     [`${'['.repeat(1_001)}${']'.repeat(1_001)}`, 'is nested more than 1000 levels deep'],
-  ])('%.40s is refused: %s', (json, problem) => {
+  ])('rejects %.40s: %s', (json, problem) => {
     expect(readJson(json)).toMatchObject({ problem: expect.stringContaining(problem) });
   });
 
-  test('is taken whenever a program has written it', () => {
+  test('accepts any output of JSON.stringify()', () => {
     fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         const json = JSON.stringify(value);
@@ -37,8 +37,8 @@ describe('JSON that is given to a command', () => {
   });
 });
 
-describe('a value of config set', () => {
-  const taken = async (text: string, form: 'json' | 'text' = 'json') =>
+describe('config set', () => {
+  const parse = async (text: string, form: 'json' | 'text' = 'json') =>
     (await parseAssignments([`build/tag=${text}`], { form, stdin: Readable.from([]) }))['build/tag'];
 
   test.each([
@@ -50,20 +50,20 @@ describe('a value of config set', () => {
     ['1.10.2', '1.10.2'],
     ['007', '007'],
     ['"1.10"', '1.10'],
-  ])('%s is %j', async (text, value) => expect(await taken(text)).toEqual(value));
+  ])('parses %s as %j', async (text, value) => expect(await parse(text)).toEqual(value));
 
   test.each(['1.10', '6063e25', '12345678901234567890', '5.0', '-0', '1e3', '{"id": 12345678901234567890}'])(
-    '%s is refused, as it would come back as another text, unless it is to be text',
+    'rejects %s, which would not round-trip, unless --text is set',
     async (text) => {
-      await expect(taken(text)).rejects.toMatchObject({
+      await expect(parse(text)).rejects.toMatchObject({
         code: 'usage',
         message: expect.stringMatching(/build\/tag/),
       });
-      expect(await taken(text, 'text')).toBe(text);
+      expect(await parse(text, 'text')).toBe(text);
     },
   );
 
-  test('from standard input can be that of two keys', async () => {
+  test('can use standard input for two keys', async () => {
     const stdin = Readable.from([Buffer.from('{"max": 5}')]);
     expect(await parseAssignments(['a=-', 'b=-'], { form: 'json', stdin })).toEqual({ a: { max: 5 }, b: { max: 5 } });
   });

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { buildProgram } from '../src/build-program.ts';
 import { findOwnOptions } from '../src/misplaced-options.ts';
 
-async function optionsOf(line: string) {
+async function findOptions(line: string) {
   return findOwnOptions(await buildProgram(line.split(' '), { act: async () => {}, version: '1.2.3' }));
 }
 
@@ -18,7 +18,7 @@ test.each([
   'worker --queues a b --json',
   'status --jsn --json',
   'znode get --json /a',
-])('"%s" asks Reeve for JSON', async (line) => expect((await optionsOf(line)).has('--json')).toBe(true));
+])('findOwnOptions() finds --json in "%s"', async (line) => expect((await findOptions(line)).has('--json')).toBe(true));
 
 test.each([
   'lock nightly -- curl --json {}',
@@ -29,12 +29,14 @@ test.each([
   'config set a=b -m --json',
   'config set -- --json',
   'znode set /a -- --json',
-])('the --json of "%s" is not for Reeve', async (line) => expect((await optionsOf(line)).has('--json')).toBe(false));
+])('findOwnOptions() ignores --json in "%s"', async (line) =>
+  expect((await findOptions(line)).has('--json')).toBe(false),
+);
 
 test.each([
   ['status --log-level debug', 'debug'],
   ['status --log-level=debug', 'debug'],
   ['submit debug', undefined],
 ])('the log level of "%s" is %s', async (line, level) => {
-  expect((await optionsOf(line)).get('--log-level')).toBe(level);
+  expect((await findOptions(line)).get('--log-level')).toBe(level);
 });

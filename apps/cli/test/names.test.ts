@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { addQueues, plainName, queueName } from '../src/input/names.ts';
 
-describe('the queues of a worker', () => {
+describe('addQueues()', () => {
   test.each([
     [['a'], ['a']],
     [['a,b'], ['a', 'b']],
@@ -14,21 +14,21 @@ describe('the queues of a worker', () => {
       ['a', 'b'],
     ],
     [['a, b ,a'], ['a', 'b']],
-  ])('%j are %j', (words, queues) => {
+  ])('parses %j as %j', (words, queues) => {
     expect(words.reduce<readonly string[]>((before, word) => addQueues(word, before), [])).toEqual(queues);
   });
 
-  test.each(['', ' ', ',', 'my queue', 'a,b/c', 'ü'])('%j is refused', (word) => {
-    expect(() => addQueues(word)).toThrow('is not a queue');
+  test.each(['', ' ', ',', 'my queue', 'a,b/c', 'ü'])('rejects %j', (word) => {
+    expect(() => addQueues(word)).toThrow('Invalid queue name');
   });
 });
 
-test.each(['', 'a,b', 'my queue', 'a'.repeat(129)])('%j names no queue', (text) => {
-  expect(() => queueName(text)).toThrow('is not a queue');
+test.each(['', 'a,b', 'my queue', 'a'.repeat(129)])('queueName() rejects %j', (text) => {
+  expect(() => queueName(text)).toThrow('Invalid queue name');
   expect(queueName('a.b_c-1')).toBe('a.b_c-1');
 });
 
-test.each(['', '  ', 'a\nb'])('%j is no name for a process', (text) => {
-  expect(() => plainName(text)).toThrow('is not a name');
+test.each(['', '  ', 'a\nb'])('plainName() rejects %j', (text) => {
+  expect(() => plainName(text)).toThrow('Invalid name');
   expect(plainName('Master 1')).toBe('Master 1');
 });

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { buildProgram } from '../src/build-program.ts';
 import { type RawSettings, resolveSettings } from '../src/settings.ts';
 
-/** The settings that a command gets by this line. */
+/** Resolves the settings of a command line. */
 async function settingsBy(line: string, env: Readonly<Record<string, string>> = {}) {
   let raw: RawSettings | undefined;
   const act = async (command: { optsWithGlobals(): RawSettings }) => {
@@ -24,18 +24,18 @@ test.each([
   ['tasks list --namespace=images -n 5', 'images'],
   ['tasks list -n 5', 'default'],
   ['-n images tasks list -n 5', 'images'],
-])('"%s" works in %s', async (line, namespace) => {
+])('"%s" selects namespace %s', async (line, namespace) => {
   expect((await settingsBy(line)).place.namespace).toBe(namespace);
 });
 
-test('the namespace lies below the root, and the environment may name both', async () => {
+test('the root and the namespace can come from the environment', async () => {
   const env = { REEVE_ROOT: '/shop', REEVE_NAMESPACE: 'images' };
   expect((await settingsBy('status', env)).root).toBe('/shop/namespaces/images');
   expect((await settingsBy('-n default status', env)).root).toBe('/shop');
   expect((await settingsBy('status', { ...env, REEVE_NAMESPACE: '' })).root).toBe('/shop');
 });
 
-test('a name that cannot be one is refused with the rule', async () => {
+test('an invalid namespace name is rejected with the naming rule', async () => {
   await expect(settingsBy('-n a/b status')).rejects.toMatchObject({
     code: 'usage',
     facts: { advice: expect.stringContaining('letters') },

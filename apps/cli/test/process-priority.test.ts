@@ -24,19 +24,19 @@ test.each([
   ['127.0.0.1:2181', undefined, 7, 7],
   ['127.0.0.1:2181', 0, 0, 0],
   ['b.example:2181', 12, 0, 12],
-  // Somebody has given it more than others have.
+  // The process was started with a raised priority.
   ['b.example:2181', undefined, -5, -5],
   ['127.0.0.1:2181', 0, -5, -5],
-])('a worker of %s that is told %s goes from %i to %i', (connect, told, before, after) => {
+])('connected to %s with --nice %s, the nice value changes from %i to %i', (connect, nice, before, after) => {
   priority = before;
-  lowerProcessPriority(connect, told);
+  lowerProcessPriority(connect, nice);
   expect(priority).toBe(after);
 });
 
-test('where it is forbidden, only a worker that was told to step back fails', () => {
+test('a forbidden priority change is an error only with --nice', () => {
   jest.spyOn(os, 'setPriority').mockImplementation(() => {
     throw new RangeError('EPERM');
   });
   lowerProcessPriority('127.0.0.1:2181');
-  expect(() => lowerProcessPriority('127.0.0.1:2181', 3)).toThrow('--nice 3: this process may not change its priority');
+  expect(() => lowerProcessPriority('127.0.0.1:2181', 3)).toThrow('Cannot apply --nice 3');
 });

@@ -12,9 +12,9 @@ function errorStream(isTTY: boolean) {
 test.each([
   ['a terminal', { isTTY: true, TERM: 'xterm', format: 'text', isShown: true }],
   ['a pipe', { isTTY: false, TERM: 'xterm', format: 'text', isShown: false }],
-  ['a terminal that cannot go back in a line', { isTTY: true, TERM: 'dumb', format: 'text', isShown: false }],
-  ['a terminal, while a program reads the output', { isTTY: true, TERM: 'xterm', format: 'json', isShown: false }],
-] as const)('on %s, bars are drawn or nothing at all', (_, { isTTY, TERM, format, isShown }) => {
+  ['a dumb terminal', { isTTY: true, TERM: 'dumb', format: 'text', isShown: false }],
+  ['a terminal with --json', { isTTY: true, TERM: 'xterm', format: 'json', isShown: false }],
+] as const)('progress bars on %s', (_, { isTTY, TERM, format, isShown }) => {
   const stderr = errorStream(isTTY);
   const stream = barStream({ format }, { stderr, env: { TERM } });
   const all = showProgress({ label: 'submitted', total: 10, stream });

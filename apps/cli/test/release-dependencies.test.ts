@@ -18,15 +18,15 @@ test.each<[object, RegExp | undefined]>([
   [{ os: ['darwin'] }, /^runs linux, not darwin$/],
   [{ os: ['!linux'] }, /^runs linux, not !linux$/],
   [{ os: ['!win32'], cpu: ['any'] }, undefined],
-  [{ cpu: ['arm64'] }, /^has a processor x64, not arm64$/],
-])('of a host with Node 22.11 on Linux, a release with %j misses %p', (manifest, lack) => {
+  [{ cpu: ['arm64'] }, /^has CPU x64, not arm64$/],
+])('on Node.js 22.11 and Linux, a release with %j lacks %p', (manifest, lack) => {
   const needs = parseRequirements(JSON.stringify(manifest));
   const found = needs && findUnmetRequirement(needs, host);
   if (lack === undefined) expect(found).toBeUndefined();
   else expect(found).toMatch(lack);
 });
 
-test('what a release asks for is found in a folder and in an archive', async () => {
+test('packRelease() reads the requirements from a directory and from an archive', async () => {
   const folder = temporaryDirectory();
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ engines: { node: '>=22' } }));
   const archive = join(temporaryDirectory(), 'release.tar.gz');

@@ -7,7 +7,7 @@ import { formatReport, toReport } from '../src/report-error.ts';
 
 const colors = colorsFor({ isTTY: false, env: {} });
 
-describe('a failure', () => {
+describe('error reports', () => {
   test.each([
     [usageError('nothing to submit', 'Name a handler.'), 2, 'usage'],
     [interrupted(), 130, 'interrupted'],
@@ -20,16 +20,16 @@ describe('a failure', () => {
     [new CodedError({ code: 'port_in_use' }, 'in use'), 5, 'port_in_use'],
     [new CodedError({ code: 'config_invalid' }, 'wrong'), 2, 'config_invalid'],
     [new TypeError('x is undefined'), 1, 'internal_error'],
-  ])('%s ends with exit code %d and says %s', (error, exitCode, code) => {
+  ])('%s has exit code %d and code %s', (error, exitCode, code) => {
     expect(toReport(error)).toMatchObject({ exitCode, code, message: error.message });
   });
 
-  test('is told in one line, with advice in two, and without a stack', () => {
+  test('print the message and the advice without a stack trace', () => {
     expect(formatReport(toReport(usageError('wrong')), colors)).toBe('reeve: wrong');
     expect(formatReport(toReport(usageError('wrong', 'Do it right.')), colors)).toBe('reeve: wrong\nDo it right.');
   });
 
-  test('that nobody foresaw asks to be reported', () => {
-    expect(formatReport(toReport(new TypeError('x')), colors)).toContain('please report it');
+  test('ask the user to report an unexpected error', () => {
+    expect(formatReport(toReport(new TypeError('x')), colors)).toContain('Please report it');
   });
 });

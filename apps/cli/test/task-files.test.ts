@@ -10,7 +10,7 @@ import { openRepeatable } from '../src/input/repeatable-input.ts';
 
 const { signal } = new AbortController();
 
-/** What `--from` makes of a file or of standard input: how many tasks it counts, and then reads. */
+/** Counts and then reads the tasks of a file or of standard input, as `--from` does. */
 async function readAll(file: string, text = '') {
   const input = await openRepeatable(file, { stdin: Readable.from([Buffer.from(text)]), signal });
   try {
@@ -23,17 +23,17 @@ async function readAll(file: string, text = '') {
   }
 }
 
-function fileOf(bytes: string | Buffer): string {
+function writeTasks(bytes: string | Buffer): string {
   const file = join(temporaryDirectory(), 'tasks.ndjson');
   writeFileSync(file, bytes);
   return file;
 }
 
-describe('a file of tasks is read a second time, after all of it was checked,', () => {
+describe('--from validates and then reads its input', () => {
   const text = '{"handler":"a"}\n\n{"handler":"b"}\r\n';
   const expected = { count: 2, tasks: [{ handler: 'a' }, { handler: 'b' }] };
 
-  test('from the disk', async () => expect(await readAll(fileOf(text))).toEqual(expected));
+  test('from a file', async () => expect(await readAll(writeTasks(text))).toEqual(expected));
 
   test('from standard input', async () => expect(await readAll('-', text)).toEqual(expected));
 
@@ -45,8 +45,8 @@ describe('a file of tasks is read a second time, after all of it was checked,', 
   });
 });
 
-describe('a file of tasks is refused before the first one is submitted', () => {
-  test('with the number and the fault of each wrong line', async () => {
+describe('--from rejects invalid input before submitting', () => {
+  test('with the number and the problem of each invalid line', async () => {
     const lines = [
       '{"argv":["true"]}',
       '{"argv":["true"],"priority":5000}',
@@ -70,13 +70,13 @@ describe('a file of tasks is refused before the first one is submitted', () => {
     ]);
   });
 
-  test('and names no more lines than a person reads', async () => {
+  test('and lists at most 20 lines', async () => {
     const failure = await readAll('-', '{}\n'.repeat(50)).catch((error: Error) => error.message.split('\n'));
     expect(failure).toHaveLength(21);
-    expect(failure).toContain('and 30 more wrong lines');
+    expect(failure).toContain('and 30 more invalid lines');
   });
 
-  test('when it is not there', async () => {
+  test('when the file does not exist', async () => {
     await expect(readAll('/no/such/file')).rejects.toMatchObject({
       code: 'usage',
       message: expect.stringContaining('/no/such/file'),

@@ -9,16 +9,16 @@ import { plainText, terminalJson } from '../src/output/terminal-text.ts';
 const CONTROL = /(?![\n\t])\p{Cc}/u;
 const colors = colorsFor({ isTTY: true, env: {} });
 
-/** An output, and what it has written. */
+/** An output with accessors for what it has written. */
 function outputTo(reader: 'terminal' | 'program') {
   const isTTY = reader === 'terminal';
   const stdout = Object.assign(new PassThrough(), { isTTY });
   const stderr = Object.assign(new PassThrough(), { isTTY });
   const output = new Output({ stdout, stderr, format: 'text', colors, columns: undefined });
-  return { output, said: () => String(stdout.read() ?? ''), remarked: () => String(stderr.read() ?? '') };
+  return { output, readStdout: () => String(stdout.read() ?? ''), readStderr: () => String(stderr.read() ?? '') };
 }
 
-describe('text that others wrote', () => {
+describe('untrusted text', () => {
   test.each([
     ['\u001b[2J\u001b[H wiped', '\\u001b[2J\\u001b[H wiped'],
     ['\u009b2J', '\\u009b2J'],
@@ -27,19 +27,19 @@ describe('text that others wrote', () => {
     ['a\u202etxt.exe', 'a\\u202etxt.exe'],
     ['a\u2028b', 'a\\u2028b'],
     ['a\tb\nc äöü 漢字 👩‍💻', 'a\tb\nc äöü 漢字 👩‍💻'],
-  ])('%j is shown as %j', (text, shown) => {
+  ])('%j is escaped as %j', (text, shown) => {
     expect(plainText(text)).toBe(shown);
   });
 
-  test('is never obeyed in a line, where only our own colours are', async () => {
-    const { output, said, remarked } = outputTo('terminal');
+  test("is escaped in lines and notices, while Reeve's own colors are kept", async () => {
+    const { output, readStdout, readStderr } = outputTo('terminal');
     await output.line(`${colors.red('failed')} \u001b[32msucceeded`);
     output.note('\u001b]0;title\u0007');
-    expect(said()).toBe('\u001b[31mfailed\u001b[39m \\u001b[32msucceeded\n');
-    expect(remarked()).toBe('\\u001b]0;title\\u0007\n');
+    expect(readStdout()).toBe('\u001b[31mfailed\u001b[39m \\u001b[32msucceeded\n');
+    expect(readStderr()).toBe('\\u001b]0;title\\u0007\n');
   });
 
-  test('is the same value in JSON', () => {
+  test('keeps its value in JSON', () => {
     const binary = fc.string({ unit: 'binary' });
     fc.assert(
       fc.property(fc.dictionary(binary, binary), (value) => {
@@ -52,36 +52,36 @@ describe('text that others wrote', () => {
   });
 });
 
-describe('data', () => {
+describe('raw data', () => {
   const data = Buffer.from('\u001b[2Jfour\r\n\u00004');
 
-  test('reaches a program byte by byte', async () => {
-    const { output, said, remarked } = outputTo('program');
+  test('is written to a pipe unchanged', async () => {
+    const { output, readStdout, readStderr } = outputTo('program');
     await output.bytes(data);
     output.errorBytes(data);
-    expect([said(), remarked()]).toEqual([data.toString(), data.toString()]);
+    expect([readStdout(), readStderr()]).toEqual([data.toString(), data.toString()]);
   });
 
-  test('reaches a terminal as text, in lines of its own', async () => {
-    const { output, said } = outputTo('terminal');
+  test('is escaped and ends with a newline on a terminal', async () => {
+    const { output, readStdout } = outputTo('terminal');
     await output.bytes(data);
-    expect(said()).toBe('\\u001b[2Jfour\n\\u00004\n');
+    expect(readStdout()).toBe('\\u001b[2Jfour\n\\u00004\n');
   });
 });
 
-describe('the log of a task, cut anywhere', () => {
+describe('a task log split at any byte', () => {
   const log = Buffer.from('äö\r\n\u001b[2J50 %\r100 %');
   test.each([
     ['program', log.toString()],
     ['terminal', 'äö\n\\u001b[2J50 %\\u000d100 %\n'],
   ] as const)('reaches a %s as %j', async (reader, shown) => {
     for (let cut = 0; cut <= log.length; cut += 1) {
-      const { output, said } = outputTo(reader);
+      const { output, readStdout } = outputTo(reader);
       const printer = new LogPrinter(output, 'task');
       await printer.print(1, log.subarray(0, cut));
       await printer.print(1, log.subarray(cut));
       await printer.end(1);
-      expect(said()).toBe(shown);
+      expect(readStdout()).toBe(shown);
     }
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { textLines } from '../src/input/text-lines.ts';
 
-async function linesIn(...chunks: readonly Buffer[]): Promise<readonly string[]> {
+async function readLines(...chunks: readonly Buffer[]): Promise<readonly string[]> {
   const stream = (async function* () {
     yield* chunks;
   })();
@@ -11,29 +11,29 @@ async function linesIn(...chunks: readonly Buffer[]): Promise<readonly string[]>
   return lines;
 }
 
-const bytesOf = (...parts: readonly (string | readonly number[])[]) =>
+const toBytes = (...parts: readonly (string | readonly number[])[]) =>
   Buffer.concat(parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : Buffer.from(part))));
 const utf16 = (text: string) => Buffer.from(text, 'utf16le');
 
-describe('lines of a text', () => {
+describe('textLines()', () => {
   test.each([
-    ['UTF-8', bytesOf('é\nb\n')],
-    ['no line feed at the end', bytesOf('é\nb')],
-    ['lines of Windows', bytesOf('é\r\nb\r\n')],
-    ['lines of old Macintoshes', bytesOf('é\rb\r')],
-    ['a byte order mark', bytesOf([0xef, 0xbb, 0xbf], 'é\nb')],
-    ['UTF-16 of PowerShell', bytesOf([0xff, 0xfe], [...utf16('é\r\nb\r\n')])],
-    ['UTF-16 the other way round', bytesOf([0xfe, 0xff], [...utf16('é\nb').swap16()])],
-  ])('are the same with %s, however it is cut', async (_form, bytes) => {
-    expect(await linesIn(bytes)).toEqual(['é', 'b']);
-    expect(await linesIn(...[...bytes].map((byte) => Buffer.from([byte])))).toEqual(['é', 'b']);
+    ['UTF-8', toBytes('é\nb\n')],
+    ['no line feed at the end', toBytes('é\nb')],
+    ['CRLF line endings', toBytes('é\r\nb\r\n')],
+    ['CR line endings', toBytes('é\rb\r')],
+    ['a byte order mark', toBytes([0xef, 0xbb, 0xbf], 'é\nb')],
+    ['UTF-16 of PowerShell', toBytes([0xff, 0xfe], [...utf16('é\r\nb\r\n')])],
+    ['big-endian UTF-16', toBytes([0xfe, 0xff], [...utf16('é\nb').swap16()])],
+  ])('reads %s, split at any byte', async (_form, bytes) => {
+    expect(await readLines(bytes)).toEqual(['é', 'b']);
+    expect(await readLines(...[...bytes].map((byte) => Buffer.from([byte])))).toEqual(['é', 'b']);
   });
 
-  test('do not end where only typesetters see an end', async () => {
-    expect(await linesIn(Buffer.from('a\u2028b\u0085c\n'))).toEqual(['a\u2028b\u0085c']);
+  test('does not split at Unicode line separators', async () => {
+    expect(await readLines(Buffer.from('a\u2028b\u0085c\n'))).toEqual(['a\u2028b\u0085c']);
   });
 
-  test('are what was written, whatever that is', async () => {
+  test('round-trips any lines', async () => {
     const line = fc.string({ unit: 'binary' }).map((text) => text.replaceAll(/[\r\n\0\uFEFF]/g, ''));
     await fc.assert(
       fc.asyncProperty(fc.array(line), fc.integer({ min: 1, max: 9 }), async (lines, size) => {
@@ -41,19 +41,19 @@ describe('lines of a text', () => {
         const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
           bytes.subarray(at * size, (at + 1) * size),
         );
-        expect(await linesIn(...chunks)).toEqual(lines);
+        expect(await readLines(...chunks)).toEqual(lines);
       }),
       { seed: 16, numRuns: 100 },
     );
   });
 
   test.each([
-    ['of Windows-1252', bytesOf('a\n', [0x4d, 0xfc, 0x0a]), 'line 2 is not UTF-8, but perhaps Windows-1252'],
-    ['that are none', bytesOf('a\n\n', [0, 0xff]), 'line 3 is no text'],
-    ['of UTF-32', bytesOf([0xff, 0xfe, 0, 0, 97, 0, 0, 0]), 'UTF-32'],
-    ['of UTF-16 with half a character', bytesOf([0xff, 0xfe, 97, 0, 98]), 'UTF-16LE'],
-  ])('%s are refused', async (_form, bytes, message) => {
-    await expect(linesIn(bytes)).rejects.toMatchObject({
+    ['of Windows-1252', toBytes('a\n', [0x4d, 0xfc, 0x0a]), 'line 2 is not UTF-8, but perhaps Windows-1252'],
+    ['of binary data', toBytes('a\n\n', [0, 0xff]), 'line 3 is no text'],
+    ['of UTF-32', toBytes([0xff, 0xfe, 0, 0, 97, 0, 0, 0]), 'UTF-32'],
+    ['of UTF-16 with half a character', toBytes([0xff, 0xfe, 97, 0, 98]), 'UTF-16LE'],
+  ])('rejects lines %s', async (_form, bytes, message) => {
+    await expect(readLines(bytes)).rejects.toMatchObject({
       code: 'text_unreadable',
       message: expect.stringContaining(message),
     });

@@ -11,7 +11,7 @@ const colors = colorsFor({ isTTY: false, env: {} });
 const output = { colors, width: undefined };
 const now = new Date(2026, 1, 3, 4, 5, 6).getTime();
 
-describe('a table', () => {
+describe('renderTable()', () => {
   const columns: readonly Column<readonly [string, string, string]>[] = [
     { head: 'NAME', text: ([name]) => name },
     { head: 'SIZE', text: ([, size]) => size, align: 'right' },
@@ -22,7 +22,7 @@ describe('a table', () => {
     ['longer', '1000', 'a note of several\nlines and many words'],
   ] as const;
 
-  test('has headings, and one line for each row', () => {
+  test('prints a header and one line per row', () => {
     expect(renderTable(columns, rows, output).split('\n')).toEqual([
       'NAME    SIZE  NOTE',
       'a          1  short',
@@ -30,7 +30,7 @@ describe('a table', () => {
     ]);
   });
 
-  test('with a long text has one long line, not many', () => {
+  test('does not widen a column for one very long cell', () => {
     const long = 'x'.repeat(1_000);
     expect(
       renderTable(
@@ -44,7 +44,7 @@ describe('a table', () => {
     ).toEqual(['NAME  SIZE  NOTE', 'a        1  short', `${long}     2  note`]);
   });
 
-  test('counts the columns that characters take, and tears none of them apart', () => {
+  test('measures display width and does not split wide characters', () => {
     const words = [
       ['漢字', '1', 'first'],
       ['ab', '2', '漢字漢字漢字漢字漢字'],
@@ -56,7 +56,7 @@ describe('a table', () => {
     ]);
   });
 
-  test('is cut to the width of the terminal in its last column', () => {
+  test('truncates the last column to the terminal width', () => {
     expect(renderTable(columns, rows, { colors, width: 30 }).split('\n')).toEqual([
       'NAME    SIZE  NOTE',
       'a          1  short',
@@ -65,7 +65,7 @@ describe('a table', () => {
   });
 });
 
-describe('the colours', () => {
+describe('colorsFor()', () => {
   test.each<[boolean, Record<string, string>, boolean]>([
     [true, {}, true],
     [false, {}, false],
@@ -74,12 +74,12 @@ describe('the colours', () => {
     [false, { FORCE_COLOR: '1' }, true],
     [true, { TERM: 'dumb' }, false],
     [true, { NO_COLOR: '1', FORCE_COLOR: '1' }, false],
-  ])('on a terminal: %p, with %j: %p', (isTTY, env, expected) => {
+  ])('with isTTY %p and %j enables color: %p', (isTTY, env, expected) => {
     expect(colorsFor({ isTTY, env }).isColorSupported).toBe(expected);
   });
 });
 
-describe('the overview', () => {
+describe('formatOverview()', () => {
   const overview: Overview = {
     primary: { masterId: 'm1', host: 'box', pid: 1, since: now - 90_000, epoch: 3 },
     masters: 2,
@@ -92,12 +92,12 @@ describe('the overview', () => {
     reasons: [{ code: 'slots_busy', message: 'all 4 slots are busy', tasks: 200 }],
   };
 
-  test('says who decides, who works, what waits and why', () => {
+  test('shows the primary, workers, tasks and waiting reasons', () => {
     expect(formatOverview(overview, output, now).split('\n')).toEqual([
       'primary  m1, epoch 3, for 1m 30s',
       'masters  2',
       'workers  1, 4 of 4 slots busy',
-      'tasks    1,200 waiting  4 running  7 succeeded  1 failed  oldest for 5.0 s',
+      'tasks    1,200 waiting  4 running  7 succeeded  1 failed  oldest waiting 5.0 s',
       'waiting  200 ×  all 4 slots are busy',
       '',
       'QUEUE    WAITING  RUNNING',
@@ -105,13 +105,13 @@ describe('the overview', () => {
     ]);
   });
 
-  test('marks what is estimated', () => {
+  test('marks estimated counts', () => {
     expect(formatOverview({ ...overview, counts: 'estimated' }, output, now)).toContain(
       '1,200 waiting  4 running  ~7 succeeded  ~1 failed',
     );
   });
 
-  test('of nothing is short', () => {
+  test('is short for an empty cluster', () => {
     const { primary: _primary, oldestWaitingSince: _since, ...rest } = overview;
     const tasks = { waiting: 0, running: 0, succeeded: 0, failed: 0, cancelled: 0, lost: 0, expired: 0 };
     const nothing = { ...rest, masters: 0, workers: 0, slots: 0, tasks, queues: [], reasons: [] };
@@ -124,7 +124,7 @@ describe('the overview', () => {
   });
 });
 
-describe('a task', () => {
+describe('formatReport()', () => {
   const report: TaskReport = {
     taskId: '01a1f9e9-b8ed-7347-b153-56354a4d05b1' as TaskId,
     state: 'failed',
@@ -155,14 +155,14 @@ describe('a task', () => {
     },
   };
 
-  test('is shown with what was asked and what came of it', () => {
+  test('shows the spec and the outcome', () => {
     expect(formatReport(report, output, now).split('\n')).toEqual([
       'task       01a1f9e9-b8ed-7347-b153-56354a4d05b1',
       'state      failed  command_failed: "make" exited with code 2, took 2.0 s, 3 attempts',
       'command    make all',
       'queue      builds, priority 5',
       'submitted  2026-02-03 04:04:06 (1m 00s ago)',
-      'policy     3 attempts, 1.0 s apart at first, 1m 00s each',
+      'policy     3 attempts, initial backoff 1.0 s, timeout 1m 00s',
       'attempts   3',
       'finished   2026-02-03 04:04:56 (10.0 s ago)',
       'worker     w1',
@@ -182,7 +182,7 @@ describe('a task', () => {
     ).toEqual(['error code  E_SYNC', 'caused by   Error: refused (ECONNREFUSED)', '              no route']);
   });
 
-  test('says on which machine and with which release it ran, also when these are gone', () => {
+  test('shows the host and release of each attempt', () => {
     const place = { workerId: 'images-2', host: 'h7', release: '4f2a' };
     const past = { attempt: 1, workerId: 'h8-1', host: 'h8', endedAt: now - 60_000, code: 'worker_lost' };
     const last = { ...past, ...place, attempt: 2, startedAt: now - 12_000, endedAt: now - 10_000, code: 'timed_out' };
@@ -195,7 +195,7 @@ describe('a task', () => {
     ]);
   });
 
-  test('that waits says why, and what earlier attempts left behind', () => {
+  test('shows the waiting reason and the last error', () => {
     const { status: _status, ...rest } = report;
     const lastError = { code: 'handler_failed', message: 'no luck' };
     const retry = { attempts: 2, workersLost: 1, notBefore: now + 5_000, lastError };
@@ -205,11 +205,11 @@ describe('a task', () => {
     );
     expect(lines).toContain('state      waiting  attempt 3 starts soon');
     expect(lines).toContain('cancel     requested');
-    expect(lines).toContain('attempts   2, 1 ended with their worker, the last failed: no luck');
+    expect(lines).toContain('attempts   2, 1 lost with their worker, last error: no luck');
   });
 });
 
-describe('the result of the demo', () => {
+describe('the demo result', () => {
   const result: DemoResult = {
     evidence: {
       asked: 600,
@@ -226,27 +226,27 @@ describe('the result of the demo', () => {
     tookMs: 21_000,
   };
 
-  test('says what was counted and how long recovery took, with its bound', () => {
+  test('shows the counts and the recovery times with their bound', () => {
     expect(renderResult(result, output).split('\n')).toEqual([
       'tasks done      600 of 600',
       'lost            0',
       'finished twice  0',
       'wrong results   0  (tasks: 10 lines, 20 words; computed directly: 10 lines, 20 words)',
-      'attempts        605 started; 5 because a kill had ended the one before',
-      'fences broken   0',
-      'fail-over       2,050 ms  (bound: 2,300 ms, time-out + 300 ms)',
-      'reassignment    2,400 ms  (bound: 2,300 ms, time-out + 300 ms)  of 3 tasks',
-      'coordinator     away for 700 ms',
+      'attempts        605 started, 5 of them retries after a kill',
+      'fencing errors  0',
+      'failover        2,050 ms  (bound: 2,300 ms, timeout + 300 ms)',
+      'reassignment    2,400 ms  (bound: 2,300 ms, timeout + 300 ms)  of 3 tasks',
+      'coordinator     unavailable for 700 ms',
       '',
-      'Nothing was lost, and nothing was done twice. (21.0 s)',
+      'No task was lost, and none finished twice. (21.0 s)',
     ]);
   });
 
   test.each([{ done: 599 }, { lost: 1 }, { finishedTwice: 1 }, { wrong: 1 }, { fencesBroken: 1 }])(
-    'with %j is no success',
+    'fails verification with %j',
     (different) => {
       const evidence = { ...result.evidence, ...different };
-      expect(renderResult({ ...result, evidence }, output)).toContain('Something is different');
+      expect(renderResult({ ...result, evidence }, output)).toContain('Verification failed');
     },
   );
 });

@@ -12,7 +12,7 @@ async function* linesOf(...lines: readonly string[]) {
 
 const read = (...lines: readonly string[]) => readExport(linesOf(...lines), 'shop.jsonl');
 
-test('data of any kind comes back from JSON as it was, and text stays readable', () => {
+test('znode data round-trips through JSON, and text stays readable', () => {
   const roundTrip = (data: Buffer | null) => fromDataText(JSON.parse(JSON.stringify(toDataText(data))));
   const comesBack = (data: Buffer) => roundTrip(data)?.equals(data) === true;
   fc.assert(fc.property(fc.uint8Array(), (bytes) => comesBack(Buffer.from(bytes))));
@@ -24,7 +24,7 @@ test('data of any kind comes back from JSON as it was, and text stays readable',
   ]);
 });
 
-test('an export comes back as it was written', async () => {
+test('an export round-trips', async () => {
   const acl = [parseAcl('world:anyone:r'), parseAcl('digest:me:x/=+:rwcda')];
   const znodes = [
     { path: '', data: null, acl: undefined },
@@ -42,25 +42,25 @@ test('an export comes back as it was written', async () => {
 const rootLine = znodeLine({ path: '', data: null, acl: undefined });
 
 test.each([
-  ['what is not JSON', ['nonsense'], /line 1 is not JSON/],
-  ['something else', ['{"kind":"else"}'], /shop\.jsonl is no export of znodes/],
-  ['nothing', [], /is empty/],
-  ['one without its end', [head, rootLine], /is cut off/],
-  ['one without its middle', [head, endLine(1)], /has 0 of its 1 znodes/],
-  ['one with a znode without data', [head, '{"path":"/a"}', endLine(1)], /line 2/],
-  ['one with a path that is none', [head, '{"path":"no/slash","data":null}', endLine(1)], /line 2: path/],
-  ['one with bytes that are none', [head, '{"path":"/a","base64":"?"}', endLine(1)], /line 2/],
-  ['one with rights that are none', [head, '{"path":"/a","data":"","acl":["all"]}', endLine(1)], /"all" is no entry/],
-  ['one that goes on behind its end', [head, endLine(0), rootLine], /something behind the end/],
-] as const)('%s is no export', async (_, lines, says) => {
+  ['invalid JSON', ['nonsense'], /line 1 is not valid JSON/],
+  ['another format', ['{"kind":"else"}'], /shop\.jsonl is not a znode export/],
+  ['an empty file', [], /is empty/],
+  ['a missing end marker', [head, rootLine], /is truncated/],
+  ['missing znodes', [head, endLine(1)], /found 0 of 1 znodes/],
+  ['a znode without data', [head, '{"path":"/a"}', endLine(1)], /line 2/],
+  ['an invalid path', [head, '{"path":"no/slash","data":null}', endLine(1)], /line 2: path/],
+  ['invalid base64', [head, '{"path":"/a","base64":"?"}', endLine(1)], /line 2/],
+  ['an invalid ACL', [head, '{"path":"/a","data":"","acl":["all"]}', endLine(1)], /Invalid ACL entry "all"/],
+  ['data after the end marker', [head, endLine(0), rootLine], /after the end marker/],
+] as const)('readExport() rejects %s', async (_, lines, says) => {
   await expect(read(...lines)).rejects.toThrow(says);
 });
 
-test('data on one line is quoted, and cut where it is long', () => {
+test('dataLine() quotes and truncates data', () => {
   expect([dataLine(Buffer.from('a\nb')), dataLine(null), dataLine(Buffer.from([1, 0xff]))]).toEqual([
     '"a\\nb"',
     '(null)',
-    '(2 bytes that are not text)',
+    '(2 bytes of binary data)',
   ]);
   expect(dataLine(Buffer.from('x'.repeat(100)), 10)).toBe('"xxxxxxxx…');
 });

@@ -27,8 +27,8 @@ interface Serving {
 }
 
 async function serve(...words: readonly string[]): Promise<Serving> {
-  const child = await startProcess(reeve('coordinator', ...words, '--port', '0'), { ready: /listens on/ });
-  return { process: child, servers: /listens on (\S+),/.exec(child.stdout)?.[1] ?? '' };
+  const child = await startProcess(reeve('coordinator', ...words, '--port', '0'), { ready: /listening on/ });
+  return { process: child, servers: /listening on (\S+),/.exec(child.stdout)?.[1] ?? '' };
 }
 
 async function client(servers: string): Promise<Client> {
@@ -70,8 +70,8 @@ describe('a backup of a coordinator under load', () => {
     // Small files and many snapshots: they come and go while they are read.
     const lines = ['tickTime=500', 'clientPort=0', `dataDir=${data}`, 'snapCount=2000', 'preAllocSize=64'];
     writeFileSync(config, [...lines, 'autopurge.snapRetainCount=3', 'clientPortAddress=127.0.0.1', ''].join('\n'));
-    const served = await startProcess(reeve('coordinator', '--config', config), { ready: /listens on/ });
-    const writer = await client(/listens on (\S+),/.exec(served.stdout)?.[1] ?? '');
+    const served = await startProcess(reeve('coordinator', '--config', config), { ready: /listening on/ });
+    const writer = await client(/listening on (\S+),/.exec(served.stdout)?.[1] ?? '');
     const hammering = hammer(writer);
     await eventually(() => readdirSync(data).some((name) => /^snapshot\.[0-9a-f]+$/.test(name)), {
       what: 'a snapshot is there',

@@ -58,7 +58,7 @@ describe('a coordinator', () => {
   test('keeps its data below a long path although there is no temporary directory, as in some containers', async () => {
     const dataDir = join(temporaryDirectory(), 'd'.repeat(120));
     const words = ['coordinator', '--data-dir', dataDir, '--port', '0'];
-    await startProcess(reeve(...words), { env: { TMPDIR: '/not/there' }, ready: /listens on/ });
+    await startProcess(reeve(...words), { env: { TMPDIR: '/not/there' }, ready: /listening on/ });
   });
 
   test('goes on without an admin server whose port is in use, and says so', async () => {

@@ -82,7 +82,7 @@ class Terminal {
     'the machine that leads can be lost as well',
     async () => {
       const { printed } = await terminal.type('npx reeve coordinator status');
-      const [, leader] = /whole: (\S+):2281 leads/.exec(printed) ?? [];
+      const [, leader] = /healthy: leader (\S+):2281,/.exec(printed) ?? [];
       const lines = `ssh root@${leader} poweroff; npx reeve submit greet --payload '{"name": "Eve"}' --wait`;
       expect(await terminal.type(lines)).toMatchObject({ code: 0, printed: expect.stringMatching(/^"hello Eve, /) });
     },

@@ -81,14 +81,14 @@ export function withFilter(command: Command): Command {
 export async function toFilter(raw: RawFilter): Promise<IndexFilter | undefined> {
   const given = FILTER_OPTIONS.filter((name) => raw[name] !== undefined);
   if (given.length === 0) return undefined;
-  const [{ parseTime, TIME_FORMS }, { taskIdOf }] = await Promise.all([
+  const [{ parseTime: parseSpan, TIME_FORMS }, { taskIdOf }] = await Promise.all([
     import('@reeve/console/moment'),
     import('@reeve/sdk/requests'),
   ]);
   const parseTime = (name: 'since' | 'until' | 'finishedSince') => {
     const text = raw[name];
     if (text === undefined) return {};
-    const span = parseTime(text, { now: Date.now(), clocks: 'local' });
+    const span = parseSpan(text, { now: Date.now(), clocks: 'local' });
     if (span === undefined) throw usageError(`Invalid time ${quote(text)}`, `Examples: ${TIME_FORMS}.`);
     return { [name]: span.from };
   };

@@ -35,7 +35,15 @@ import { type Call, Request } from './request.ts';
 import { Session } from './session.ts';
 import { isFinal, type SessionState } from './session-state.ts';
 import { waitPatiently } from './stall-timers.ts';
-import { readResult, transactionResults, type WriteContext, wireCreate, wirePart, wireRead } from './transaction.ts';
+import {
+  encodedBytes,
+  readResult,
+  transactionResults,
+  type WriteContext,
+  wireCreate,
+  wirePart,
+  wireRead,
+} from './transaction.ts';
 import { WatchHandle } from './watch-handle.ts';
 import type { ArmingRead, OneShotKind } from './watch-registry.ts';
 
@@ -134,6 +142,11 @@ export class Client implements Coordination {
     const body = parts.map((part) => wirePart(part, this.#writeContext));
     const finish = (results: ReplyOf<'multi'>) => transactionResults(parts, results, this.#chroot);
     return this.#request({ op: 'multi', body, path: parts[0]?.path, finish }, options);
+  }
+
+  /** The encoded size of one operation of a `multi`, with the chroot and the ACL that the client adds. */
+  partBytes(part: TransactionPart): number {
+    return encodedBytes(wirePart(part, this.#writeContext));
   }
 
   multiRead(parts: readonly ReadPart[], options: RequestOptions = {}): Promise<readonly ReadResult[]> {

@@ -135,6 +135,8 @@ export interface Coordination {
    * `facts.failedPart`.
    */
   multi(parts: readonly TransactionPart[], options?: RequestOptions): Promise<readonly TransactionResult[]>;
+  /** The encoded size of one operation of a `multi`, with the chroot and the ACL that the client adds. */
+  partBytes?(part: TransactionPart): number;
   /** Performs several reads in one request. */
   multiRead(parts: readonly ReadPart[], options?: RequestOptions): Promise<readonly ReadResult[]>;
   /** Adds a persistent watch and resolves once the server has registered it. `listener` receives events in order. */

@@ -120,3 +120,23 @@ export function readResult(result: MultiResult): ReadResult {
       return { ok: false, code: result.op === 'error' ? errorName(result.err) : 'system_error' };
   }
 }
+
+/** Each operation starts with its type, a done flag and an error code. */
+const PART_HEADER_BYTES = 9;
+const INT_BYTES = 4;
+const LONG_BYTES = 8;
+
+/** The size of an operation on the wire. */
+export function encodedBytes(part: MultiPart): number {
+  // Every operation ends with a version or with flags.
+  let bytes = PART_HEADER_BYTES + stringBytes(part.path) + INT_BYTES;
+  if ('data' in part) bytes += INT_BYTES + (part.data?.length ?? 0);
+  if ('ttl' in part) bytes += LONG_BYTES;
+  if (!('acl' in part)) return bytes;
+  for (const { id } of part.acl ?? []) bytes += INT_BYTES + stringBytes(id.scheme) + stringBytes(id.id);
+  return bytes + INT_BYTES;
+}
+
+function stringBytes(text: string | null): number {
+  return INT_BYTES + Buffer.byteLength(text ?? '');
+}

@@ -5,6 +5,7 @@ import {
   initialise,
   PrimaryStore,
   sweepKeys,
+  TaskChangesStore,
   TaskStore,
   type TaskStoreError,
   UniqueStore,
@@ -43,6 +44,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
   let client: Client;
   let layout: Layout;
   let store: TaskStore;
+  let changes: TaskChangesStore;
   let nth = 0;
 
   async function open(): Promise<Client> {
@@ -60,6 +62,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
     nth += 1;
     layout = new Layout(`/tasks-store/${nth}`);
     store = new TaskStore(client, layout);
+    changes = new TaskChangesStore(client, layout);
     await initialise(client, layout);
   }
 
@@ -125,7 +128,6 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       const nowhere = new TaskStore(client, new Layout('/tasks-store/nowhere'));
       const [taskId = '' as TaskId] = newIds(1);
       await expect(nowhere.submit([{ taskId, spec: specOf() }])).rejects.toMatchObject({ code: 'not_initialised' });
-      await expect(nowhere.cancel([taskId])).rejects.toMatchObject({ code: 'not_initialised' });
     });
 
     test('is refused for an id that would lie in no bucket', async () => {
@@ -133,7 +135,6 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       const taskId = 'my-task' as TaskId;
       const invalid = { code: 'task_id_invalid', facts: { taskId } };
       await expect(store.submit([{ taskId, spec: specOf() }])).rejects.toMatchObject(invalid);
-      await expect(store.cancel([taskId])).rejects.toMatchObject(invalid);
       expect(await store.describe(taskId)).toBeUndefined();
     });
 
@@ -305,8 +306,8 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
     test('relays the wish to cancel to the worker, once', async () => {
       await freshRoot();
       const { primary, worker, ids } = await assigned(1);
-      await store.cancel(ids);
-      await store.cancel(ids);
+      await changes.cancel(ids);
+      await changes.cancel(ids);
       const keys = ids.map((taskId) => ({ taskId, workerId: 'w' }));
       await primary.relayCancels(keys);
       await primary.relayCancels(keys);
@@ -319,7 +320,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       await freshRoot();
       const primary = await takeOver();
       const ids = await submitted(2);
-      await store.cancel(ids);
+      await changes.cancel(ids);
       const status = { ...succeeded, outcome: 'cancelled' as const };
       await primary.endWaiting(ids.map((taskId) => ({ taskId, status, wish: 'there' })));
       expect(await store.describe(ids[1] as TaskId)).toMatchObject({ state: 'cancelled' });
@@ -336,7 +337,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
         cluster.apply({ type: 'created', path: layout.status(taskId) });
         return cluster.task(taskId) as TaskView;
       });
-      await store.redrive(ids[0] as TaskId);
+      await changes.redrive(ids[0] as TaskId);
       await primary.sweep(views);
       expect(await store.describe(ids[0] as TaskId)).toMatchObject({ state: 'waiting' });
       expect(await store.describe(ids[1] as TaskId)).toBeUndefined();
@@ -377,7 +378,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       await worker.finish([final(taskId)]);
       const next = await submitUnique();
       expect(next.outcome).toEqual({ kind: 'submitted' });
-      await expect(store.redrive(taskId)).rejects.toMatchObject({ code: 'key_taken' });
+      await expect(changes.redrive(taskId)).rejects.toMatchObject({ code: 'key_taken' });
       await client.delete(layout.task(next.taskId));
       await sweepKeys({ client, layout, store: primary, bucket: 'ab', isGone: () => true, now: 0 });
       expect(await client.exists(layout.unique(unique.hash))).toBeUndefined();
@@ -396,14 +397,14 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       const { worker, ids } = await assigned(2);
       const [a, b] = ids as [TaskId, TaskId];
       await worker.finish([{ kind: 'retry', taskId: a, record: { attempts: 1, workersLost: 0, notBefore: 0 } }]);
-      expect(await code(store.redrive(a))).toBe('task_not_finished');
-      expect(await code(store.redrive(b))).toBe('task_not_finished');
+      expect(await code(changes.redrive(a))).toBe('task_not_finished');
+      expect(await code(changes.redrive(b))).toBe('task_not_finished');
       await client.create(layout.status(a), null);
-      expect(await code(store.redrive(a))).toBe('done');
+      expect(await code(changes.redrive(a))).toBe('done');
       const found = await store.describe(a);
       expect(found).toMatchObject({ state: 'waiting' });
       expect(found).not.toHaveProperty('retry');
-      expect(await code(store.redrive(newIds(1)[0] as TaskId))).toBe('task_unknown');
+      expect(await code(changes.redrive(newIds(1)[0] as TaskId))).toBe('task_unknown');
     });
 
     test('succeeds although the primary removes what is left of earlier attempts at the same moment', async () => {
@@ -419,7 +420,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
         await client.delete(layout.retry(taskId));
         return late.multi(...write);
       };
-      expect(await code(new TaskStore(late, layout).redrive(taskId))).toBe('done');
+      expect(await code(new TaskChangesStore(late, layout).redrive(taskId))).toBe('done');
       expect(await store.describe(taskId)).toMatchObject({ state: 'waiting' });
     });
   });

@@ -87,7 +87,7 @@ describe('tasks that are given together', () => {
     const { stage, worker } = await open();
     const { taskIds } = await given({ stage, worker });
     const [first, second] = taskIds as [TaskId, TaskId];
-    await stage.store.cancel([first]);
+    await stage.changes.cancel([first]);
     await eventually(async () => (await worker.assignment(first))?.cancel, { what: 'the worker is told' });
     expect((await worker.assignment(second))?.cancel).toBeUndefined();
   });

@@ -66,7 +66,7 @@ describe('a primary', () => {
     const first = await fleet.worker('first', { announces: 'starts', slots: 2 });
     const [begun, unbegun] = [await fleet.submit({ repeat: 'once' }), await fleet.submit({ repeat: 'once' })];
     await first.has(begun, unbegun);
-    expect(await first.store.announceStart(begun)).toBe('announced');
+    expect(await first.announceStart(begun)).toBe('announced');
     const second = await fleet.worker('second');
     await first.leave();
     await second.has(unbegun);
@@ -80,11 +80,11 @@ describe('a primary', () => {
     const worker = await fleet.worker('w', { announces: 'starts' });
     const taskId = await fleet.submit({ repeat: 'once' });
     await worker.has(taskId);
-    await fleet.store.cancel([taskId]);
+    await fleet.changes.cancel([taskId]);
     await eventually(async () => (await worker.assignment(taskId))?.cancel === 'requested', { what: 'the wish' });
-    expect(await worker.store.announceStart(taskId)).toBe('withheld');
+    expect(await worker.announceStart(taskId)).toBe('withheld');
     await worker.end(taskId, { outcome: 'cancelled' });
-    expect(await worker.store.announceStart(taskId)).toBe('withheld');
+    expect(await worker.announceStart(taskId)).toBe('withheld');
   });
 
   const HOUR_MS = 3_600_000;
@@ -152,7 +152,7 @@ describe('a primary', () => {
     const running = await fleet.submit();
     const waiting = await fleet.submit({ queue: 'nobody' });
     await worker.has(running);
-    await fleet.store.cancel([running, waiting]);
+    await fleet.changes.cancel([running, waiting]);
     expect(await fleet.stands(waiting, 'cancelled')).toMatchObject({ status: { attempts: 0 } });
     await eventually(async () => (await worker.assignment(running))?.cancel, { what: 'the worker is told' });
     await worker.end(running, { outcome: 'cancelled' });
@@ -205,7 +205,7 @@ describe('a primary', () => {
     // As a worker of an earlier release does, which does not say whose child it was.
     await worker.end(old);
     const cancelled = await fleet.submit({ parent, queue: 'nobody' });
-    await fleet.store.cancel([cancelled]);
+    await fleet.changes.cancel([cancelled]);
     const leaving = await fleet.worker('leaving', { queues: ['leaving'] });
     const lost = await Promise.all([1, 2].map(() => fleet.submit({ parent, queue: 'leaving', repeat: 'once' })));
     await leaving.has(...lost);

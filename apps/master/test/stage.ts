@@ -1,7 +1,7 @@
 import { type Client, connect } from '@reeve/client';
 import { type MasterOptions, type RunningMaster, runMaster } from '@reeve/master';
 import { type Coordinator, coordinatorConfig, createServer } from '@reeve/server';
-import { TaskStore, WorkerStore } from '@reeve/task-store';
+import { TaskChangesStore, TaskStore, WorkerStore } from '@reeve/task-store';
 import {
   type Assignment,
   type Completion,
@@ -80,6 +80,11 @@ export class StageWorker {
     return found?.kind === 'found' ? found.value : undefined;
   }
 
+  async announceStart(taskId: TaskId) {
+    const [found] = await this.store.readAssignments([taskId]);
+    return this.store.announceStart({ taskId, fence: found?.kind === 'found' ? found.czxid : 0 });
+  }
+
   async end(taskId: TaskId, different: Partial<TaskStatus> = {}): Promise<void> {
     const status: TaskStatus = { outcome: 'succeeded', attempts: 1, finishedAt: Date.now(), ...different };
     const ending: Completion = { kind: 'final', taskId, status };
@@ -92,6 +97,7 @@ export class Stage {
   readonly layout: Layout;
   readonly client: Client;
   readonly store: TaskStore;
+  readonly changes: TaskChangesStore;
   readonly #coordinator: RestartableCoordinator;
 
   private constructor(coordinator: RestartableCoordinator, client: Client, root: string) {
@@ -99,6 +105,7 @@ export class Stage {
     this.client = client;
     this.layout = new Layout(root);
     this.store = new TaskStore(client, this.layout);
+    this.changes = new TaskChangesStore(client, this.layout);
   }
 
   static async open(coordinator: RestartableCoordinator, root: string): Promise<Stage> {

@@ -35,6 +35,7 @@ export const STATUS: Readonly<Record<ApiErrorCode | ReeveErrorCode, number>> = {
   task_duplicate: 409,
   task_finished: 409,
   task_not_finished: 409,
+  task_deadlock: 409,
   key_taken: 409,
   task_failed: 409,
   task_cancelled: 409,

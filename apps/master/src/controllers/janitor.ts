@@ -68,12 +68,16 @@ export class Janitor {
     const { state, store, clock, retention } = this.#parts;
     const tasks = state.finishedTasks.take(clock.now(), retention, SWEEP_TASKS_MAX);
     if (tasks.length === 0) return 0;
-    const statuses = await store.readStatuses(tasks.map(({ view }) => view.taskId));
+    // Otherwise a task could be retried and finish again, and be deleted for the age of its earlier status.
+    const taskIds = tasks.map(({ view }) => view.taskId);
+    state.lock(taskIds);
+    const statuses = await store.readStatuses(taskIds);
     const overdue = tasks.filter((task, i) => {
       const status = statuses[i];
       return status !== undefined && state.finishedTasks.settle(task, status) === 'delete';
     });
     await this.#delete(overdue.map(({ view }) => view));
+    state.unlock(taskIds);
     return tasks.length;
   }
 

@@ -91,20 +91,36 @@ export class NoticeController implements Controller {
   async #tell(taskIds: readonly TaskId[]): Promise<void> {
     const { client, layout, store } = this.#parts;
     const tasks = new TaskStore(client, layout);
-    const [specs, statuses] = await Promise.all([tasks.readSpecs(taskIds), tasks.readStatuses(taskIds)]);
+    // In this order, an unchanged version of the spec proves that the status belongs to the same run.
+    const specs = await tasks.readSpecs(taskIds);
+    const statuses = await tasks.readStatuses(taskIds);
     const over = taskIds.flatMap((taskId, at) => {
       this.#forget(taskId);
       const [spec, status] = [specs[at], statuses[at]];
       if (spec?.kind !== 'found' || status?.kind !== 'missing')
-        return [{ taskId, parts: this.#partsOf(taskId, spec, status) }];
+        return [{ taskId, guard: this.#guard(taskId, spec), parts: this.#partsOf(taskId, spec, status) }];
       // Somebody has it run again: its end is still to come, if it has not come since it was read.
       this.#await(taskId);
       return [];
     });
-    const refusals = await store.write({ items: over, partsOf: ({ parts }) => parts });
-    // The task that tells of it is there already.
-    const left = over.filter((_, at) => (refusals[at]?.part ?? 0) > 0);
-    await store.write({ items: left, partsOf: ({ taskId }) => [this.#unmark(taskId)] });
+    const refusals = await store.write({ items: over, partsOf: ({ guard, parts }) => [guard, ...parts] });
+    const refusedAt = (part: number) => over.filter((_, at) => refusals[at]?.part === part);
+    // The notification task exists already.
+    const duplicates = refusedAt(2);
+    const again = await store.write({
+      items: duplicates,
+      partsOf: ({ taskId, guard }) => [guard, this.#unmark(taskId)],
+    });
+    // The task was retried or deleted after it was read.
+    for (const { taskId } of [...refusedAt(0), ...duplicates.filter((_, at) => again[at]?.part === 0)])
+      this.#await(taskId);
+  }
+
+  /** A manual retry keeps the mark for its own run, so the mark is removed only while the task is unchanged. */
+  #guard(taskId: TaskId, spec: RecordResult<TaskSpec> | undefined): TransactionPart {
+    const { layout } = this.#parts;
+    if (spec?.kind !== 'found') return { op: 'check', path: layout.notices };
+    return { op: 'check', path: layout.task(taskId), version: spec.version };
   }
 
   #partsOf(

@@ -33,6 +33,7 @@ import { limitState, Scheduler, type TermReport, type TermSurvey } from '../sche
 import { type InTurn, LeaderRebalancer, type WardenParts } from './leader-rebalancer.ts';
 import type { PrimaryCount } from './master-count.ts';
 import { MastersFollower } from './masters-follower.ts';
+import { STABLE_TERM_MS, TermHealth } from './term-health.ts';
 
 /** `primary`: it decides now. `backup`: it follows. `away`: it is out of touch, and decides nothing. */
 export type MasterRole = 'primary' | 'backup' | 'away';
@@ -98,6 +99,8 @@ export class MasterSession {
   #role: MasterRole = 'away';
   #settling: 'no' | 'yes' | 'yes, and again' = 'no';
   #failures = 0;
+  readonly #health = new TermHealth();
+  #stableTimer: NodeJS.Timeout | undefined;
   #retry: NodeJS.Timeout | undefined;
   #isStopped = false;
   #end: () => void = () => {};
@@ -148,6 +151,9 @@ export class MasterSession {
     });
     this.#stopListening = client.onSession(({ to }) => {
       if (isFinal(to)) return this.#sessionOver(to);
+      // Apache ZooKeeper answers an oversized request by closing the connection.
+      if (to === 'suspended' && this.#term !== undefined)
+        this.#countFailure('the connection to the coordinator was lost');
       if (to === 'suspended') this.#endTerm('connection lost');
       this.#settle();
     });
@@ -243,13 +249,14 @@ export class MasterSession {
     if (isFinal(this.#client.state) || this.#isStopped) return;
     const facts = { ...factsOf(error), state: this.#client.state };
     this.#settings.logger.warn({ event: 'task_tree_not_followed', ...facts }, 'cannot follow the task tree; retrying');
+    if (this.#election?.state === 'leading' && this.#client.state === 'connected') this.#countFailure(messageOf(error));
     this.#tryLater();
   }
 
   #tryLater(): void {
     this.#failures += 1;
     clearTimeout(this.#retry);
-    const waitMs = backoffMs(retryBackoff, this.#failures, this.#settings.random);
+    const waitMs = backoffMs(retryBackoff, Math.max(this.#failures, this.#health.failures), this.#settings.random);
     this.#retry = setTimeout(() => this.#settle(), waitMs);
   }
 
@@ -274,7 +281,12 @@ export class MasterSession {
     const candidatePath = this.#election?.candidate?.path;
     if (candidatePath === undefined) return;
     const startedAt = this.#settings.clock.now();
-    const takeOver = { layout: this.#layout, record: this.#record(), candidatePath };
+    const failing = this.#health.failure;
+    const takeOver = {
+      layout: this.#layout,
+      record: { ...this.#record(), ...(failing && { failing }) },
+      candidatePath,
+    };
     const store = await PrimaryStore.takeOver(this.#client, takeOver);
     const takenOverAt = this.#settings.clock.now();
     const batches = await readBatches(this.#client, this.#layout);
@@ -329,6 +341,7 @@ export class MasterSession {
     });
     this.#term = term;
     this.#fleets = fleets;
+    this.#stableTimer = setTimeout(() => this.#termIsStable(), STABLE_TERM_MS);
     const tookMs = this.#settings.clock.now() - startedAt;
     const facts = { epoch: store.epoch, ...state.counts, tookMs };
     this.#settings.logger.info({ event: 'primary_elected', ...facts }, 'elected as primary; assigning tasks');
@@ -340,6 +353,7 @@ export class MasterSession {
     const term = this.#term;
     if (term === undefined) return;
     this.#term = undefined;
+    clearTimeout(this.#stableTimer);
     this.#cluster.ignore();
     term.stop();
     this.#settings.logger.info({ event: 'primary_ended', epoch: term.epoch, reason }, 'stopped assigning tasks');
@@ -349,8 +363,32 @@ export class MasterSession {
   #termFailed(term: Scheduler, reason: unknown): void {
     if (term !== this.#term) return;
     this.#endTerm(codeOf(reason) ?? messageOf(reason));
-    if (codeOf(reason) === 'deposed') this.#standAgain();
-    else this.#tryLater();
+    if (codeOf(reason) === 'deposed') return this.#standAgain();
+    this.#settings.logger.error(
+      { event: 'primary_failed', ...factsOf(reason), epoch: term.epoch },
+      'the primary failed; starting a new term',
+    );
+    this.#countFailure(messageOf(reason));
+    this.#tryLater();
+  }
+
+  #countFailure(reason: string): void {
+    this.#health.failed(reason);
+    const { failure } = this.#health;
+    if (failure === undefined) return;
+    this.#settings.logger.error(
+      { event: 'primary_failing', ...failure },
+      'the primary keeps failing; tasks may not be assigned',
+    );
+  }
+
+  /** The published failure can only be withdrawn by writing the fence, which begins a new term. */
+  #termIsStable(): void {
+    const wasFailing = this.#health.failure !== undefined;
+    this.#health.reset();
+    if (!wasFailing) return;
+    this.#endTerm('recovered');
+    this.#settle();
   }
 
   /** Another is to go first. */

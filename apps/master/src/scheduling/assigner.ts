@@ -1,5 +1,6 @@
 import type { Clock, Logger } from '@reeve/base';
-import type { ClusterState, Decision, SchedulerState, WorkerView } from '@reeve/scheduler';
+import { chunk } from '@reeve/base';
+import type { ClusterState, Decision, GivenBatch, SchedulerState, WorkerView } from '@reeve/scheduler';
 import { type BatchStore, type PrimaryStore, type SpecCache, sortDecisions } from '@reeve/task-store';
 import type { Refusal, TaskId } from '@reeve/tasks';
 import type { MastersFollower } from '../election/masters-follower.ts';
@@ -25,6 +26,7 @@ export interface AssignerParts {
 /** Writes who is to run what: a znode for each task, or one for many where a worker ends hundreds in a second. */
 export class Assigner {
   readonly #parts: AssignerParts;
+  readonly #dissolving = new Set<GivenBatch>();
   isTidying = false;
 
   constructor(parts: AssignerParts) {
@@ -40,7 +42,8 @@ export class Assigner {
     const { masters } = this.#parts;
     if (!masters.knowBatches) return this.#assignEach(decisions);
     const { single, together } = sortDecisions(decisions);
-    await Promise.all([this.#assignEach(single), ...together.map((some) => this.#assignTogether(some))]);
+    const groups = together.flatMap((some) => chunk(some, this.#parts.batches.tasksMax(some[0] as Decision)));
+    await Promise.all([this.#assignEach(single), ...groups.map((some) => this.#assignTogether(some))]);
   }
 
   /** Gives what workers have by a batch assignments of its own, so that each can be moved and cancelled. */
@@ -56,13 +59,24 @@ export class Assigner {
     this.isTidying = false;
   }
 
-  async #dissolve(old: Parameters<BatchStore['remove']>[0]): Promise<void> {
+  async #dissolve(candidates: readonly GivenBatch[]): Promise<void> {
+    const { cluster, batches, state } = this.#parts;
+    const old = candidates.filter((batch) => !this.#dissolving.has(batch));
     if (old.length === 0) return;
-    const { cluster, batches } = this.#parts;
-    const refused = await batches.dissolve(old, (batch) => cluster.batches.leftOf(batch));
-    // Their worker is gone, and its folder with it: the tasks wait again.
-    if (refused.length > 0) await batches.remove(refused);
-    for (const batch of old) cluster.forget(batch);
+    // A task may finish and be retried before the write lands. It then has the new assignment and must get no other.
+    const taskIds = old.flatMap((batch) => cluster.batches.leftOf(batch));
+    state.lock(taskIds);
+    for (const batch of old) this.#dissolving.add(batch);
+    const results = await batches.dissolve(old, (batch) => cluster.batches.leftOf(batch));
+    const isKept = (batch: GivenBatch) =>
+      results.get(batch) === 'too_large' && cluster.workers.get(batch.workerId)?.alive;
+    const ended = old.filter((batch) => !isKept(batch));
+    // The worker of such a batch is gone, so its tasks wait again.
+    const abandoned = ended.filter((batch) => results.get(batch) !== 'dissolved');
+    if (abandoned.length > 0) await batches.remove(abandoned);
+    for (const batch of ended) cluster.forget(batch);
+    for (const batch of old) this.#dissolving.delete(batch);
+    state.unlock(taskIds);
   }
 
   async #assignEach(decisions: readonly Decision[]): Promise<void> {

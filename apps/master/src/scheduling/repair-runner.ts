@@ -1,5 +1,6 @@
 import type { Clock, Logger } from '@reeve/base';
 import type { Repair, SchedulerState, TaskRecords, TaskView } from '@reeve/scheduler';
+import { isCancelled } from '@reeve/scheduler';
 import {
   type AssignmentKey,
   cancellationField,
@@ -84,13 +85,25 @@ export class RepairRunner {
     if (ends.length > 0) await this.#end(ends, []);
   }
 
-  async #endWaiting(chores: readonly ChoreOf<'end_waiting'>[]): Promise<void> {
+  /** A cancelled workflow that has begun is assigned once more, to clean up. Only its spec tells that it is a workflow. */
+  async #excludeBegunWorkflows(repairs: readonly ChoreOf<'end_waiting'>[]): Promise<readonly ChoreOf<'end_waiting'>[]> {
+    const { state, store } = this.#parts;
+    const unread = repairs.flatMap(({ view: { retried, pending } }) =>
+      retried && pending && !pending.requirements ? [pending] : [],
+    );
+    const records = await store.readTasks(unread);
+    for (const [at, task] of unread.entries()) state.learnCancelled(task, records[at] as TaskRecords);
+    return repairs.filter(({ view }) => view.phase === 'waiting' && isCancelled(view));
+  }
+
+  async #endWaiting(candidates: readonly ChoreOf<'end_waiting'>[]): Promise<void> {
+    const chores = candidates.length === 0 ? [] : await this.#excludeBegunWorkflows(candidates);
     if (chores.length === 0) return;
     const { store, clock, logger } = this.#parts;
     const taskIds = chores.map(({ view }) => view.taskId);
     const cancellations = await store.readCancellations(taskIds);
     const retried = chores.filter(({ view }) => view.retried).map(({ view }) => view.taskId);
-    const histories = new Map((await store.readHistories(retried)).map((history, i) => [retried[i], history]));
+    const retries = new Map((await store.readRetries(retried)).map((record, i) => [retried[i], record]));
     const finishedAt = clock.now();
     const ends = chores.map(({ view }, i): WaitingCompletion => {
       const cancellation = cancellations[i];
@@ -100,9 +113,8 @@ export class RepairRunner {
         return { taskId: view.taskId, status, wish: 'there' };
       }
       const error = { code: 'cancelled', message: `cancelled while it waited${describeCanceller(cancellation ?? {})}` };
-      const history = histories.get(view.taskId);
+      const { history, attempts = 0 } = retries.get(view.taskId) ?? {};
       const known = { ...cancellationField(cancellation), ...(history && { history }) };
-      const attempts = view.pending?.attempts ?? 0;
       return {
         taskId: view.taskId,
         status: { outcome: 'cancelled', error, attempts, finishedAt, ...known },
@@ -152,8 +164,8 @@ export class RepairRunner {
     if (unstarted.length > 0) await store.takeBack(unstarted);
     const begun = keys.flatMap((key, i) => (neverStarted(found[i]) ? [] : [{ ...key, found: found[i] }]));
     const later = begun.filter((one) => one.found?.kind === 'found' && one.found.value.attempt > 1);
-    const histories = await store.readHistories(later.map(({ taskId }) => taskId));
-    const endings = begun.flatMap((one) => endingOf(one, histories[later.indexOf(one)], now));
+    const retries = await store.readRetries(later.map(({ taskId }) => taskId));
+    const endings = begun.flatMap((one) => endingOf(one, retries[later.indexOf(one)]?.history, now));
     const counted = this.#countedAs(chores);
     const refusals = await store.end(endings);
     const written = endings.filter((_, i) => refusals[i] === undefined);

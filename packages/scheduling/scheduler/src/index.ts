@@ -3,7 +3,7 @@ export { PendingTask, type Stage } from './backlog/pending-task.ts';
 export type { ReadyQueue } from './backlog/ready-queue.ts';
 export { ClusterState, type ClusterStateListener, type Folder } from './cluster/cluster-state.ts';
 export type { GivenBatch } from './cluster/open-batches.ts';
-export { type Phase, TaskView } from './cluster/task-view.ts';
+export { isCancelled, type Phase, TaskView } from './cluster/task-view.ts';
 export type { WorkerView } from './cluster/worker-view.ts';
 export type { QueueLimits } from './placement/concurrency-counts.ts';
 export type { Decision, Plan, PlanLimits } from './placement/placement.ts';

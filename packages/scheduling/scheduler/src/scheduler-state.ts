@@ -10,7 +10,8 @@ import type {
   TaskSpec,
   WorkerRecord,
 } from '@reeve/tasks';
-import { PendingTask } from './backlog/pending-task.ts';
+import { hasSerialKey } from '@reeve/tasks';
+import { PendingTask, type StoredSpec } from './backlog/pending-task.ts';
 import { TaskBacklog } from './backlog/task-backlog.ts';
 import type { ClusterState, ClusterStateListener } from './cluster/cluster-state.ts';
 import { isCancelled, type Phase, type TaskView } from './cluster/task-view.ts';
@@ -57,8 +58,10 @@ export class SchedulerState implements ClusterStateListener {
   readonly #care = new Set<TaskView>();
   /** Views whose chore did not settle the matter: `sweep` looks at them again. */
   readonly #later = new Set<TaskView>();
-  /** Chores under way. */
-  readonly #inHand = new Set<TaskView>();
+  /** How many operations of the primary have locked each task; see `lock`. */
+  readonly #locks = new Map<TaskId, number>();
+  /** Views that may need a repair once they are unlocked. */
+  readonly #blocked = new Set<TaskView>();
   /** Assigned tasks whose worker was told of the wish to cancel. */
   readonly #relayed = new Set<TaskView>();
   /** Living workers whose record is to be read. */
@@ -70,6 +73,7 @@ export class SchedulerState implements ClusterStateListener {
   readonly submitted = new QueueTally();
   /** What this primary itself submits at the moment. */
   readonly #submitting = new Map<TaskId, TaskSpec>();
+  #arrivals = 0;
   #now: number;
   #room: Plan['room'] = 'none';
 
@@ -147,6 +151,7 @@ export class SchedulerState implements ClusterStateListener {
         workers: this.#workerLoads.all(),
         rooms: this.#taskLoads.rooms(),
         roomOfKey: (key: string) => this.#taskLoads.roomOfKey(key),
+        isNext: (task: PendingTask, key: string) => this.#backlog.serialOrder.isNext(task, key),
       };
       const decided = plan(input, limits, now);
       if (this.#taskLoads.isCounting)
@@ -184,7 +189,9 @@ export class SchedulerState implements ClusterStateListener {
     const view = this.#cluster.task(task.taskId);
     // Otherwise the task has finished meanwhile, and this is of another time.
     if (view?.pending !== task) return;
-    if (spec?.kind === 'found') this.#backlog.learnSpec(task, spec.value);
+    if (spec?.kind === 'found') this.#backlog.learnSpec(task, spec);
+    // It may have lost its worker meanwhile.
+    if (view.phase === 'waiting') this.#backlog.serialOrder.add(task);
     this.#taskLoads.learned(view);
   }
 
@@ -196,10 +203,11 @@ export class SchedulerState implements ClusterStateListener {
     task.unreserve();
     // The mark was gone, and that another took its place would have been seen before: some worker was given it.
     if (part > 0) task.unstarted = undefined;
-    task.stage = 'away';
-    task.notBefore = Math.max(task.notBefore, until);
+    this.#backlog.leave(task);
+    // A delay would let later tasks of a serial key pass.
+    if (!hasSerialKey(task)) task.notBefore = Math.max(task.notBefore, until);
     if (task.spec === 'outdated') this.#readAnew(view);
-    else if (isPlannable(view)) this.#backlog.enter(task, this.#now);
+    else if (view.phase === 'waiting') this.#waits(view);
     // Somebody may have wished it cancelled meanwhile.
     this.#consider(view);
     this.#counted(view);
@@ -207,7 +215,8 @@ export class SchedulerState implements ClusterStateListener {
 
   /** This primary is about to submit these tasks: they need not be read. Call `endSubmit` when they are written, or not. */
   beginSubmit(tasks: readonly NewTask[]): void {
-    for (const { taskId, spec } of tasks) this.#submitting.set(taskId, spec);
+    // The order of serial tasks depends on the zxid, which only a read tells.
+    for (const { taskId, spec } of tasks) if (!hasSerialKey(spec)) this.#submitting.set(taskId, spec);
   }
 
   /** The write is over, and its events were taken. */
@@ -221,7 +230,7 @@ export class SchedulerState implements ClusterStateListener {
    */
   takeUnread(countMax: number, lookahead: number): readonly PendingTask[] {
     if (this.#backlog.unread === 0) return NONE;
-    if (this.#room === 'none' && this.#isEnough(lookahead)) return NONE;
+    if (this.#room === 'none' && !this.#backlog.serialOrder.awaitsReads && this.#isEnough(lookahead)) return NONE;
     return this.#backlog.takeUnread(countMax);
   }
 
@@ -234,17 +243,17 @@ export class SchedulerState implements ClusterStateListener {
       this.#backlog.leave(task);
       return 'set aside';
     }
-    if (spec?.kind === 'found') this.#learnSpec(task, spec.value);
+    if (spec?.kind === 'found') this.#learnSpec(task, spec);
     if (retry !== undefined) task.learnRetry(retry.kind === 'found' ? retry.value : undefined);
     this.#backlog.enter(task, this.#now);
     return 'learned';
   }
 
-  #learnSpec(task: PendingTask, spec: TaskSpec): void {
+  #learnSpec(task: PendingTask, spec: StoredSpec): void {
     this.#backlog.learnSpec(task, spec);
     if (task.arrival === 'to_count') {
       task.arrival = 'earlier';
-      this.submitted.add(spec.queue);
+      this.submitted.add(spec.value.queue);
     }
     if (task.keys.length > 0) this.#taskLoads.keysSeen(this.#cluster.tasks());
   }
@@ -270,26 +279,55 @@ export class SchedulerState implements ClusterStateListener {
     for (const worker of this.#cluster.workers.values()) if (worker.alive) this.#newcomers.add(worker);
   }
 
-  /** Chores to be done now, at most `countMax`; each is in hand until `done` is called. */
-  takeChores(countMax: number): readonly Repair[] {
-    if (this.#care.size === 0) return NONE;
-    const chores: Repair[] = [];
-    for (const view of this.#care) {
-      if (chores.length >= countMax) break;
-      this.#care.delete(view);
-      const chore = this.#inHand.has(view) ? undefined : this.#choreOf(view);
-      if (chore === undefined) continue;
-      this.#inHand.add(view);
-      chores.push(chore);
-    }
-    return chores;
+  /**
+   * Keeps tasks from being assigned or repaired until `unlock`. Clients may retry, delete or resubmit a task while an
+   * operation of the primary is in flight; the lock ensures that the operation cannot hit a new attempt.
+   */
+  lock(taskIds: readonly TaskId[]): void {
+    for (const taskId of taskIds) this.#locks.set(taskId, (this.#locks.get(taskId) ?? 0) + 1);
   }
 
-  /** A chore was carried out, or refused because the task has changed. */
+  unlock(taskIds: readonly TaskId[]): void {
+    for (const taskId of taskIds) {
+      const locks = (this.#locks.get(taskId) ?? 1) - 1;
+      if (locks > 0) this.#locks.set(taskId, locks);
+      else this.#locks.delete(taskId);
+      const view = this.#cluster.task(taskId);
+      if (view?.phase === 'waiting') this.#waits(view);
+    }
+    for (const view of this.#blocked) this.#care.add(view);
+    this.#blocked.clear();
+  }
+
+  /** At most `countMax` repairs. Their tasks are locked until `done` is called. */
+  takeChores(countMax: number): readonly Repair[] {
+    if (this.#care.size === 0) return NONE;
+    const repairs: Repair[] = [];
+    for (const view of this.#care) {
+      if (repairs.length >= countMax) break;
+      this.#care.delete(view);
+      const repair = this.#choreOf(view);
+      if (repair === undefined) continue;
+      if (this.#locks.has(view.taskId)) this.#blocked.add(view);
+      else repairs.push(repair);
+    }
+    this.lock(repairs.map(({ view }) => view.taskId));
+    return repairs;
+  }
+
+  /** A repair was carried out, or was refused because the task had changed. */
   done({ kind, view }: Repair): void {
-    this.#inHand.delete(view);
-    if (kind === 'relay_cancel' && view.phase === 'assigned') this.#relayed.add(view);
+    // A task that is still in a batch has no assignment that could carry the cancellation.
+    const isRelayed =
+      kind === 'relay_cancel' && view.phase === 'assigned' && this.#cluster.batches.of([view.taskId]).length === 0;
+    if (isRelayed) this.#relayed.add(view);
     else if (this.#needsCare(view)) this.#later.add(view);
+    this.unlock([view.taskId]);
+  }
+
+  /** Takes the spec of a cancelled task, which tells whether it is a workflow that must still clean up. */
+  learnCancelled(task: PendingTask, { spec }: TaskRecords): void {
+    if (spec?.kind === 'found' && this.#cluster.task(task.taskId)?.pending === task) this.#learnSpec(task, spec);
   }
 
   /** Looks again at all that might have been overlooked: level-triggered, whatever events there were. */
@@ -326,9 +364,9 @@ export class SchedulerState implements ClusterStateListener {
     if (phase === 'finished' || phase === 'absent') this.finishedTasks.release(view);
     switch (phase) {
       case 'waiting':
-        if (before === 'absent') pendingTaskOf(view).arrival = 'to_count';
+        if (before === 'absent') this.#arrived(pendingTaskOf(view));
         if (before === 'assigned' && view.pending?.spec === 'outdated') return this.#readAnew(view);
-        return this.#waits(view, before);
+        return this.#waits(view);
       case 'assigned':
         return this.#isAssigned(view);
       case 'finished':
@@ -349,10 +387,10 @@ export class SchedulerState implements ClusterStateListener {
   }
 
   #readAnew(view: TaskView): void {
-    const { arrival = 'earlier' } = view.pending ?? {};
+    const { arrival = 'earlier', arrivedAs = 0 } = view.pending ?? {};
     this.#forget(view);
-    pendingTaskOf(view).arrival = arrival;
-    this.#waits(view, 'absent');
+    Object.assign(pendingTaskOf(view), { arrival, arrivedAs });
+    this.#waits(view);
   }
 
   retryWritten(view: TaskView): void {
@@ -396,9 +434,10 @@ export class SchedulerState implements ClusterStateListener {
   #unpark(): void {
     const freed = this.#taskLoads.takeFreed();
     const isHeld = (queue: string) => this.#taskLoads.isHeld(queue);
-    for (const key of freed === 'all' ? [...this.#backlog.parkedKeys] : freed) {
+    for (const key of freed === 'all' ? this.#backlog.parkedKeys : freed) {
       this.#backlog.unpark(key, { countMax: this.#taskLoads.roomOfKey(key), isHeld, now: this.#now });
     }
+    this.#backlog.unparkSerial((key) => this.#taskLoads.roomOfKey(key) > 0, this.#now);
   }
 
   #isEnough(lookahead: number): boolean {
@@ -411,17 +450,26 @@ export class SchedulerState implements ClusterStateListener {
     view.pending = undefined;
     this.#consider(view);
     if (view.phase === 'finished') this.finishedTasks.find(view, this.#now);
-    if (view.phase === 'waiting') this.#waits(view, 'absent');
+    if (view.phase === 'waiting') this.#waits(view);
     if (view.phase === 'assigned') this.#inherited.push(pendingTaskOf(view));
   }
 
-  #waits(view: TaskView, before: Phase): void {
+  #arrived(task: PendingTask): void {
+    this.#arrivals += 1;
+    task.arrival = 'to_count';
+    task.arrivedAs = this.#arrivals;
+  }
+
+  /** Puts a waiting task where its current state says, whichever change led here. */
+  #waits(view: TaskView): void {
     const task = pendingTaskOf(view);
     const own = this.#submitting.get(view.taskId);
-    if (own !== undefined) this.#learnSpec(task, own);
-    if (!isCancelled(view)) {
-      if (before !== 'waiting') this.#backlog.enter(task, this.#now);
-    } else if (task.stage !== 'reserved') this.#backlog.leave(task);
+    if (own !== undefined) this.#learnSpec(task, { value: own, czxid: 0 });
+    if (task.stage === 'reserved') return;
+    if (isCancelled(view)) return this.#backlog.leave(task);
+    if (task.stage !== 'away' && task.stage !== 'locked') return;
+    if (this.#locks.has(view.taskId)) this.#backlog.lock(task);
+    else this.#backlog.enter(task, this.#now);
   }
 
   #isAssigned(view: TaskView): void {
@@ -491,10 +539,6 @@ export class SchedulerState implements ClusterStateListener {
 }
 
 const NONE: readonly never[] = [];
-
-function isPlannable(view: TaskView): boolean {
-  return view.phase === 'waiting' && !isCancelled(view);
-}
 
 function pendingTaskOf(view: TaskView): PendingTask {
   if (view.pending !== undefined) return view.pending;

@@ -10,6 +10,7 @@ export class FakeTree {
   readonly cluster = new ClusterState(this.layout);
   readonly specs = new Map<TaskId, TaskSpec>();
   readonly retries = new Map<TaskId, RetryRecord>();
+  readonly #zxids = new Map<TaskId, number>();
   #state: SchedulerState | undefined;
 
   /** What a primary knows that takes over now, or took over. */
@@ -39,7 +40,8 @@ export class FakeTree {
     if (view !== undefined) this.state.learnWorker(view, workerOf(different));
   }
 
-  submit(taskId: TaskId, different: Partial<TaskSpec> = {}): void {
+  submit(taskId: TaskId, different: Partial<TaskSpec> = {}, zxid = this.#zxids.size + 1): void {
+    this.#zxids.set(taskId, zxid);
     this.specs.set(taskId, specOf(different));
     this.created(this.layout.task(taskId));
   }
@@ -62,12 +64,12 @@ export class FakeTree {
   /** Reads all that waits to be read. */
   read(): void {
     const { state } = this;
-    for (const task of state.takeUnread(10_000, 100_000)) state.learnTask(task, this.#readingOf(task));
+    for (const task of state.takeUnread(10_000, 100_000)) state.learnTask(task, this.recordsOf(task));
   }
 
   /** Reads what an earlier term has assigned, where that counts for a limit. */
   count(): void {
-    for (const task of this.state.takeUncounted(10_000)) this.state.learnQueue(task, this.#readingOf(task));
+    for (const task of this.state.takeUncounted(10_000)) this.state.learnQueue(task, this.recordsOf(task));
   }
 
   /** Reads, plans, and says who was given what. */
@@ -80,16 +82,16 @@ export class FakeTree {
     return given;
   }
 
-  #readingOf({ taskId, requirements, retryUnread }: PendingTask) {
+  recordsOf({ taskId, requirements, retryUnread }: PendingTask) {
     const spec = this.specs.get(taskId);
     const retry = this.retries.get(taskId);
     return {
-      ...(requirements === undefined && spec && { spec: found(spec) }),
+      ...(requirements === undefined && spec && { spec: found(spec, this.#zxids.get(taskId)) }),
       ...(retryUnread && retry && { retry: found(retry) }),
     };
   }
 }
 
-function found<T>(value: T) {
-  return { kind: 'found' as const, value, czxid: 1, ctime: 1, version: 0 };
+function found<T>(value: T, czxid = 1) {
+  return { kind: 'found' as const, value, czxid, ctime: 1, version: 0 };
 }

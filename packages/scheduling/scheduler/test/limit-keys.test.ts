@@ -44,9 +44,10 @@ describe('a key', () => {
   /** Task 1 has the only place of the key; 2 and 3 wait for it, 2 in another queue than 3. */
   function twoQueues(): FakeTree {
     const tree = new FakeTree();
+    tree.state.limitKeys(new Map([['file', { atOnce: 1 }]]));
     tree.worker('a', { queues: ['a'], slots: 1 });
     tree.worker('b', { queues: ['b'] });
-    for (const [n, queue] of ['b', 'a', 'b'].entries()) tree.submit(idOf(n + 1), { queue, keys: ['serial:x'] });
+    for (const [n, queue] of ['b', 'a', 'b'].entries()) tree.submit(idOf(n + 1), { queue, keys: ['file:x'] });
     expect(tree.plan(10)).toEqual({ b: [idOf(1)] });
     tree.assign(idOf(1), 'b');
     return tree;
@@ -109,7 +110,10 @@ class Model {
   readonly waiting = new Map<TaskId, readonly string[]>();
   readonly running = new Map<TaskId, readonly string[]>();
 
-  hasRoom(keys: readonly string[]): boolean {
+  mayStart(taskId: TaskId): boolean {
+    const keys = this.waiting.get(taskId) ?? [];
+    const earlier = [...this.waiting].filter(([other]) => other < taskId).flatMap(([, otherKeys]) => otherKeys);
+    if (keys.some((key) => key.startsWith('serial:') && earlier.includes(key))) return false;
     const running = [...this.running.values()].flat();
     return keys.every((key) => {
       const limit = findKeyLimit(key, twoEach);
@@ -153,13 +157,13 @@ test('no limit is ever exceeded, and no task that may start waits while a slot i
         tree.count();
         for (const taskId of tree.plan(100).w ?? []) {
           const keys = model.waiting.get(taskId) as readonly string[];
-          expect(model.hasRoom(keys)).toBe(true);
+          expect(model.mayStart(taskId)).toBe(true);
           model.waiting.delete(taskId);
           model.running.set(taskId, keys);
           tree.assign(taskId, 'w');
         }
         if (model.running.size < 4)
-          expect([...model.waiting.values()].filter((keys) => model.hasRoom(keys))).toEqual([]);
+          expect([...model.waiting.keys()].filter((taskId) => model.mayStart(taskId))).toEqual([]);
       }
     }),
     { seed: 7, numRuns: 300 },

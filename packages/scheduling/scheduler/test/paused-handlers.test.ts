@@ -34,7 +34,8 @@ describe('a paused handler', () => {
 
   test('keeps no place under a key from others', () => {
     const tree = treeWith(9);
-    const keys = ['serial:x'];
+    tree.state.limitKeys(new Map([['file', { atOnce: 1 }]]));
+    const keys = ['file:x'];
     tree.submit(idOf(1), { keys });
     tree.submit(idOf(2), { ...resize, keys });
     tree.submit(idOf(3), { keys });

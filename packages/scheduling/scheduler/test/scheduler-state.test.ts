@@ -287,7 +287,8 @@ describe('reading ahead', () => {
   test('leaves out what the primary submits itself, whose keys count all the same', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 9 });
-    const tasks = [1, 2, 3].map((n) => ({ taskId: idOf(n), spec: specOf({ keys: ['serial:x'] }) }));
+    tree.state.limitKeys(new Map([['file', { atOnce: 1 }]]));
+    const tasks = [1, 2, 3].map((n) => ({ taskId: idOf(n), spec: specOf({ keys: ['file:x'] }) }));
     tree.state.beginSubmit(tasks);
     for (const { taskId } of tasks.slice(0, 2)) tree.created(tree.layout.task(taskId));
     tree.state.endSubmit(tasks);

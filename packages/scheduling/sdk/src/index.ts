@@ -8,6 +8,7 @@ export type {
   NamespaceBounds,
   Outcome,
   PastAttempt,
+  PrimaryFailure,
   Progress,
   Retried,
   TaskError,

@@ -23,6 +23,8 @@ export type ReeveErrorCode =
   | 'task_finished'
   /** The task has no final status, so it cannot be run again. */
   | 'task_not_finished'
+  /** A task waits for another one that cannot finish before it: itself, or a task with the same serial key. */
+  | 'task_deadlock'
   /** The final status of an awaited task is not `succeeded`; `facts.status` has it. */
   | 'task_failed'
   | 'task_cancelled'

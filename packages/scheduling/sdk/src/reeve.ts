@@ -85,7 +85,12 @@ export class Reeve {
       list: (options) => this.list(options),
     });
     this.namespaces = new Namespaces(link, namespaceAt(layout.root)?.root ?? layout.root);
-    this.#handles = { link, layout, finalStatuses: new FinalStatuses(link, layout) };
+    this.#handles = {
+      link,
+      layout,
+      finalStatuses: new FinalStatuses(link, layout),
+      caller: () => currentTask(ownTask),
+    };
   }
 
   /**

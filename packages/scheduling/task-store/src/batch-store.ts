@@ -1,5 +1,5 @@
 import { eachLimited } from '@reeve/base';
-import type { Coordination, RequestOptions } from '@reeve/client';
+import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import type { Decision, GivenBatch } from '@reeve/scheduler';
 import type { Layout } from '@reeve/tasks';
 import {
@@ -11,7 +11,7 @@ import {
   FIRST_ATTEMPT,
   type TaskId,
 } from '@reeve/tasks';
-import { REQUESTS_IN_FLIGHT } from './multi-write.ts';
+import { countFitting, ITEM_BYTES_MAX, measureParts, REQUESTS_IN_FLIGHT } from './multi-write.ts';
 import type { PrimaryStore } from './primary-store.ts';
 import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 
@@ -30,6 +30,9 @@ export interface SortedDecisions {
   /** By worker. */
   readonly together: readonly (readonly Decision[])[];
 }
+
+/** `too_large` happens to a batch that was made before the ACLs grew; it fits again when enough of its tasks have ended. */
+export type DissolveResult = 'dissolved' | 'refused' | 'too_large';
 
 /** What a primary reads and writes of batches; each write is fenced. */
 export class BatchStore {
@@ -72,26 +75,39 @@ export class BatchStore {
     return refusal === undefined ? batch : 'refused';
   }
 
-  /** Removes batches, and gives what is left of them assignments of their own. Says which of them were refused. */
+  /** The most tasks of one batch: the multi that dissolves it creates an assignment for each, with its ACL. */
+  tasksMax({ workerId, taskId }: Pick<Decision, 'workerId' | 'taskId'>): number {
+    return countFitting(
+      this.#client,
+      this.#assignSingly({ workerId, name: `${this.#primary.epoch}-${this.#given}` }, [taskId]),
+    );
+  }
+
+  /** Replaces batches with single assignments of their remaining tasks. */
   async dissolve(
     batches: readonly GivenBatch[],
     leftOf: (batch: GivenBatch) => readonly TaskId[],
-  ): Promise<readonly GivenBatch[]> {
-    const partsOf = (batch: GivenBatch) => {
-      const { workerId, name } = batch;
-      const data = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable', batch: name });
-      const own = leftOf(batch).map((taskId) => {
-        return { op: 'create' as const, path: this.#layout.assignment(workerId, taskId), data };
-      });
-      return [{ op: 'delete' as const, path: this.#layout.batch(workerId, name) }, ...own];
-    };
-    const refused: GivenBatch[] = [];
-    // Each by itself: one that shares a write is sent again when another is refused, with what was left of it before.
+  ): Promise<ReadonlyMap<GivenBatch, DissolveResult>> {
+    const results = new Map<GivenBatch, DissolveResult>();
+    // One multi per batch: a shared multi is sent again when another item is refused, with an outdated list of tasks.
     await eachLimited(batches, REQUESTS_IN_FLIGHT, async (batch) => {
-      const [refusal] = await this.#primary.write({ items: [batch], partsOf });
-      if (refusal !== undefined) refused.push(batch);
+      const remove = { op: 'delete', path: this.#layout.batch(batch.workerId, batch.name) } as const;
+      const parts = [remove, ...this.#assignSingly(batch, leftOf(batch))];
+      if (measureParts(this.#client, parts) > ITEM_BYTES_MAX) results.set(batch, 'too_large');
+      else {
+        const [refusal] = await this.#primary.write({ items: [batch], partsOf: () => parts });
+        results.set(batch, refusal === undefined ? 'dissolved' : 'refused');
+      }
     });
-    return refused;
+    return results;
+  }
+
+  #assignSingly(
+    { workerId, name }: Pick<GivenBatch, 'workerId' | 'name'>,
+    taskIds: readonly TaskId[],
+  ): readonly TransactionPart[] {
+    const data = encodeAssignment({ ...FIRST_ATTEMPT, batch: name });
+    return taskIds.map((taskId) => ({ op: 'create', path: this.#layout.assignment(workerId, taskId), data }));
   }
 
   /** Removes batches: what is left of them is nobody's. */

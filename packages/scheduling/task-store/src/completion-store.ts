@@ -168,6 +168,8 @@ async function removeLeftovers(target: Target, refusals: Refusals): Promise<void
   if (items.length === 0) return;
   const { client, layout, prefix, options } = target;
   const partsOf = ({ ending, workerId }: OwnedCompletion) => [
+    // Without the status, the assignment may belong to a new run.
+    { op: 'check' as const, path: layout.status(ending.taskId) },
     { op: 'delete' as const, path: layout.assignment(workerId, ending.taskId) },
   ];
   await writeMulti(client, { items, partsOf, ...(prefix && { prefix }) }, options);

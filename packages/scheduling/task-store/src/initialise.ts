@@ -1,6 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { BUCKET_FOLDERS, buckets, Layout, namespaceAt } from '@reeve/tasks';
-import { failedMultiPart } from './multi-write.ts';
+import { failedMultiPart, takeFitting } from './multi-write.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
 /** Makes the folders below the root where they are missing. Idempotent; many masters may do it at once. */
@@ -48,8 +48,8 @@ function withBuckets(folder: string): readonly string[] {
 }
 
 /**
- * Makes all of these, parents first, in one write: of several that begin at once, one does it, and the others have nothing
- * left to do. A refusal means that somebody has made one of them meanwhile, so this comes to an end.
+ * Creates the znodes in order, with as few multis as their size allows. A refusal means that a concurrent caller has
+ * created one of them, so every round makes progress.
  */
 async function createMissing(
   client: Coordination,
@@ -57,10 +57,11 @@ async function createMissing(
   options: RequestOptions | undefined = undefined,
 ): Promise<void> {
   for (let missing = paths; missing.length > 0; missing = await missingOf(client, missing, options)) {
-    const parts = missing.map((path) => ({ op: 'create' as const, path, data: null }));
+    const creates = missing.map((path) => ({ op: 'create' as const, path, data: null }));
+    const parts = takeFitting(client, creates);
     try {
       await client.multi(parts, options);
-      return;
+      if (parts.length === missing.length) return;
     } catch (error) {
       const facts = failedMultiPart(error);
       if (facts === undefined) throw error;

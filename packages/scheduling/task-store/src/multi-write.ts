@@ -4,8 +4,10 @@ import type { Refusal } from '@reeve/tasks';
 
 /** The most items that one multi carries. */
 const BATCH_ITEMS_MAX = 500;
-/** The most bytes of paths and data that one multi carries: half the packet limit of 1 MB. */
-const BATCH_BYTES_MAX = 512 * 1024;
+/** The target size of one multi: half of the 1 MB request limit. */
+export const MULTI_BYTES_TARGET = 512 * 1024;
+/** The largest item that can be written at all, with room for a fence. */
+export const ITEM_BYTES_MAX = 1_000_000;
 /** How many multis or multiReads of one call are under way together. */
 export const REQUESTS_IN_FLIGHT = 4;
 
@@ -18,6 +20,8 @@ export interface MultiWrite<T> {
   partsOf(item: T): readonly TransactionPart[];
   /** Opens every multi, such as a fence; when it is refused, the whole batch fails with the engine's error. */
   readonly prefix?: readonly TransactionPart[];
+  /** Sends one multi at a time, so that the items commit in order even when the connection breaks. */
+  readonly ordered?: boolean;
 }
 
 type Written = { readonly index: number; readonly parts: readonly TransactionPart[] };
@@ -35,7 +39,7 @@ export async function writeMulti<T>(
 ): Promise<readonly (Refusal | undefined)[]> {
   const refusals: Refusals = new Array(batch.items.length).fill(undefined);
   const prefix = batch.prefix ?? [];
-  await eachLimited(chunksOf(batch), REQUESTS_IN_FLIGHT, (chunk) =>
+  await eachLimited(splitIntoMultis(client, batch), batch.ordered ? 1 : REQUESTS_IN_FLIGHT, (chunk) =>
     writeChunk({ client, prefix, options, refusals }, chunk),
   );
   return refusals;
@@ -95,13 +99,13 @@ export function failedMultiPart(error: unknown): { readonly code: string; readon
 }
 
 /** The items in portions that one multi may carry, each made when it is asked for. */
-function* chunksOf<T>({ items, partsOf }: MultiWrite<T>): Generator<readonly Written[]> {
+function* splitIntoMultis<T>(client: Coordination, { items, partsOf }: MultiWrite<T>): Generator<readonly Written[]> {
   let chunk: Written[] = [];
   let bytes = 0;
   for (let index = 0; index < items.length; index += 1) {
     const parts = partsOf(items[index] as T);
-    const size = sizeOf(parts);
-    if (chunk.length > 0 && (chunk.length === BATCH_ITEMS_MAX || bytes + size > BATCH_BYTES_MAX)) {
+    const size = measureParts(client, parts);
+    if (chunk.length > 0 && (chunk.length === BATCH_ITEMS_MAX || bytes + size > MULTI_BYTES_TARGET)) {
       yield chunk;
       chunk = [];
       bytes = 0;
@@ -112,14 +116,32 @@ function* chunksOf<T>({ items, partsOf }: MultiWrite<T>): Generator<readonly Wri
   if (chunk.length > 0) yield chunk;
 }
 
-// Headers, versions and the access list of a part, generously.
+/** The encoded size of operations. ACLs dominate it where many identities have roles. */
+export function measureParts(client: Coordination, parts: readonly TransactionPart[]): number {
+  let bytes = 0;
+  for (const part of parts) bytes += client.partBytes?.(part) ?? estimateBytes(part);
+  return bytes;
+}
+
+/** Headers, version and the open ACL. */
 const PART_OVERHEAD_BYTES = 64;
 
-function sizeOf(parts: readonly TransactionPart[]): number {
+/** For an application's own implementation of `Coordination`, which may not report sizes. */
+function estimateBytes(part: TransactionPart): number {
+  return PART_OVERHEAD_BYTES + Buffer.byteLength(part.path) + (('data' in part && part.data?.length) || 0);
+}
+
+/** How many operations of about the size of `parts` fit into one multi; at least 1. */
+export function countFitting(client: Coordination, parts: readonly TransactionPart[]): number {
+  return Math.max(1, Math.floor(MULTI_BYTES_TARGET / measureParts(client, parts)));
+}
+
+/** The longest prefix of `parts` that fits into one multi; at least one operation. */
+export function takeFitting(client: Coordination, parts: readonly TransactionPart[]): readonly TransactionPart[] {
   let bytes = 0;
-  for (const part of parts) {
-    bytes += PART_OVERHEAD_BYTES + part.path.length;
-    if ('data' in part && part.data !== null && part.data !== undefined) bytes += part.data.length;
-  }
-  return bytes;
+  const end = parts.findIndex((part) => {
+    bytes += measureParts(client, [part]);
+    return bytes > MULTI_BYTES_TARGET;
+  });
+  return end < 0 ? parts : parts.slice(0, Math.max(1, end));
 }

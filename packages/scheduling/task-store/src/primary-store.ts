@@ -6,8 +6,8 @@ import type {
   Cancellation,
   CancellationRequest,
   Layout,
-  PastAttempt,
   PrimaryRecord,
+  RetryRecord,
   TaskId,
   TaskSpec,
   TaskStatus,
@@ -161,15 +161,31 @@ export class PrimaryStore {
       const data = encodeAssignment({ ...read.value, cancel: 'requested', ...cancellationField(wishes[i]) });
       open.push({ key, path: this.#layout.assignment(key.workerId, key.taskId), data, version: read.version });
     }
-    const partsOf = ({ path, data, version }: Relay) => [{ op: 'setData' as const, path, data, version }];
+    const partsOf = ({ key, path, data, version }: Relay): TransactionPart[] => [
+      // A manual retry deletes the request with the run that it was meant for.
+      { op: 'check', path: this.#layout.cancel(key.taskId) },
+      { op: 'setData', path, data, version },
+    ];
     const refusals = await this.write({ items: open, partsOf }, options);
     return open.filter((_, i) => refusals[i]?.code === 'bad_version').map(({ key }) => key);
   }
 
-  /** Removes what has outlived a task: assignments, retry records, checkpoints and wishes of one that is finished or gone. */
+  /** Deletes the assignments, retry records, checkpoints and cancellation requests of tasks that are finished or deleted. */
   async tidy(views: readonly TaskView[], options?: RequestOptions): Promise<void> {
-    const paths = views.flatMap((view) => leftovers(this.#layout, view));
-    await this.write({ items: paths, partsOf: (path) => [{ op: 'delete' as const, path }] }, options);
+    const layout = this.#layout;
+    const items = views.flatMap((view): TransactionPart[][] => {
+      if (view.phase !== 'finished' && view.phase !== 'absent') return [];
+      // Once a manual retry has deleted the status, these paths belong to the new run.
+      const guard = view.finished ? [{ op: 'check' as const, path: layout.status(view.taskId) }] : [];
+      return leftovers(layout, view).map((path) => [...guard, { op: 'delete', path }]);
+    });
+    await this.write({ items, partsOf: (parts) => parts }, options);
+  }
+
+  /** Requests the cancellation of tasks. A request that exists already stays. */
+  async requestCancels(taskIds: readonly TaskId[], options?: RequestOptions): Promise<void> {
+    const partsOf = (taskId: TaskId) => [{ op: 'create' as const, path: this.#layout.cancel(taskId), data: null }];
+    await this.write({ items: taskIds, partsOf }, options);
   }
 
   /** Deletes finished tasks with all that belongs to them. One that is no longer finished stays. */
@@ -231,15 +247,15 @@ export class PrimaryStore {
     return results.map((result) => toRecordResult('assignment', result, decodeAssignment));
   }
 
-  /** What is remembered of the attempts of tasks that are over. */
-  async readHistories(
+  /** The retry record of each task; undefined where it is missing or unreadable. */
+  async readRetries(
     taskIds: readonly TaskId[],
     options?: RequestOptions,
-  ): Promise<readonly (readonly PastAttempt[] | undefined)[]> {
+  ): Promise<readonly (RetryRecord | undefined)[]> {
     const paths = taskIds.map((taskId) => this.#layout.retry(taskId));
     return (await readAll(this.#client, paths, options)).map((result) => {
       const retry = toRecordResult('retry', result, decodeRetry);
-      return retry.kind === 'found' ? retry.value.history : undefined;
+      return retry.kind === 'found' ? retry.value : undefined;
     });
   }
 

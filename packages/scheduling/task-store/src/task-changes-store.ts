@@ -1,13 +1,37 @@
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
-import type { Layout, TaskId } from '@reeve/tasks';
-import { changedSpec, decodeRetry, dueRetry } from '@reeve/tasks';
-import { writeMulti } from './multi-write.ts';
-import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import {
+  type Cancellation,
+  changedSpec,
+  decodeRetry,
+  dueRetry,
+  encodeCancellation,
+  type Layout,
+  noticeMark,
+  type Retried,
+  type SpecChange,
+  type TaskId,
+  withRetried,
+} from '@reeve/tasks';
+import { existAll, readAll, toRecordResult } from './read-records.ts';
+import {
+  changeRuns,
+  type GuardedOptions,
+  isSameRun,
+  type RunChange,
+  type RunWrite,
+  type TaskRun,
+} from './run-guard.ts';
+import { TaskStoreError } from './task-store-error.ts';
+import { reclaimParts } from './unique-store.ts';
 
-/** Which of the tasks were changed; the others had changed before. */
+/** The tasks that a call changed. It did not apply to the others. */
 export type ChangedTasks = readonly TaskId[];
 
-/** What people change of tasks that others have submitted: where and when they run, and that they are there at all. */
+export interface RedriveOptions extends GuardedOptions {
+  readonly retried?: Retried;
+}
+
+/** Changes submitted tasks. Every write is conditional on the run that it was planned for; see `RunGuard`. */
 export class TaskChangesStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
@@ -17,78 +41,144 @@ export class TaskChangesStore {
     this.#layout = layout;
   }
 
-  /**
-   * Puts tasks that wait into another queue. One that was tried before stays. Where one is assigned meanwhile, its children stay
-   * the same: they are known by the version of its znode, less its moves.
-   */
-  async move(taskIds: readonly TaskId[], queue: string, options?: RequestOptions): Promise<ChangedTasks> {
+  /** Requests the cancellation of unfinished tasks. A waiting task ends at once, a running one when its handler stops. */
+  async cancel(
+    taskIds: readonly TaskId[],
+    { by, reason, ...options }: GuardedOptions & Cancellation = {},
+  ): Promise<ChangedTasks> {
     const layout = this.#layout;
-    const tried = await existAll(
-      this.#client,
-      taskIds.flatMap((taskId) => [layout.retry(taskId), layout.status(taskId)]),
-      options,
-    );
-    const fresh = taskIds.filter((_, at) => tried[2 * at] !== true && tried[2 * at + 1] !== true);
-    const specs = await readAll(
-      this.#client,
-      fresh.map((taskId) => layout.task(taskId)),
-      options,
-    );
-    const items = fresh.flatMap((taskId, at) => {
-      const there = specs[at];
-      if (there === undefined || !('data' in there) || toSpecResult(there).kind !== 'found') return [];
-      return [{ taskId, version: there.stat.version, data: changedSpec(there.data, { queue }) }];
-    });
-    const partsOf = ({ taskId, version, data }: (typeof items)[number]): TransactionPart[] => [
-      { op: 'setData', path: layout.task(taskId), data, version },
-    ];
-    const refusals = await writeMulti(this.#client, { items, partsOf }, options);
-    return items.filter((_, at) => refusals[at] === undefined).map(({ taskId }) => taskId);
+    const request = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
+    const data = by === undefined && reason === undefined ? null : encodeCancellation(request);
+    const plan: RunChange['plan'] = async (runs) => {
+      const existing = await this.#findExisting(runs, ['cancel', 'status'], options);
+      return runs.flatMap((run): RunWrite[] => {
+        const { taskId, znode } = run;
+        if (existing.has(layout.status(taskId))) return [];
+        const check = { op: 'check', path: layout.task(taskId), version: znode.stat.version } as const;
+        const create = { op: 'create', path: layout.cancel(taskId), data } as const;
+        return [{ run, parts: existing.has(create.path) ? [check] : [check, create] }];
+      });
+    };
+    const changed = await this.#change(taskIds, { plan, isDone: isRunOver }, options);
+    // The plan skips a task that has finished, which is what a request with a lost reply may have caused.
+    return [...new Set([...changed, ...(options.guard?.inDoubt.keys() ?? [])])];
   }
 
   /**
-   * Has tasks that wait for their time, or for their next attempt, start as soon as a worker is free. Its specification is
-   * written in any case: that is what has the primary look at a task again.
+   * Starts a new run of a finished task.
+   *
+   * @throws TaskStoreError `task_unknown`, `task_not_finished`, `key_taken`
    */
-  async start(taskIds: readonly TaskId[], options?: RequestOptions): Promise<ChangedTasks> {
-    const layout = this.#layout;
-    const paths = taskIds.flatMap((taskId) => [layout.task(taskId), layout.retry(taskId)]);
-    const found = await readAll(this.#client, paths, options);
-    const items = taskIds.flatMap((taskId, at) => {
-      const [spec, retry] = [found[2 * at], found[2 * at + 1]];
-      if (spec === undefined || !('data' in spec) || toSpecResult(spec).kind !== 'found') return [];
-      const parts: TransactionPart[] = [];
-      if (retry !== undefined && 'data' in retry && toRecordResult('retry', retry, decodeRetry).kind === 'found') {
-        const { version } = retry.stat;
-        parts.push({ op: 'setData', path: layout.retry(taskId), data: dueRetry(retry.data), version });
-      }
-      const data = changedSpec(spec.data, { notBefore: 0 });
-      parts.push({ op: 'setData', path: layout.task(taskId), data, version: spec.stat.version });
-      return [{ taskId, parts }];
-    });
-    const refusals = await writeMulti(this.#client, { items, partsOf: ({ parts }) => parts }, options);
-    return items.filter((_, at) => refusals[at] === undefined).map(({ taskId }) => taskId);
+  async redrive(taskId: TaskId, { retried, ...options }: RedriveOptions = {}): Promise<void> {
+    const plan: RunChange['plan'] = (runs) => Promise.all(runs.map((run) => this.#planRedrive(run, retried, options)));
+    const changed = await this.#change([taskId], { plan, isDone: isRunOver }, options);
+    if (changed.length === 0) throw new TaskStoreError({ code: 'task_unknown', taskId });
   }
 
-  /** Deletes finished tasks with all that belongs to them. One that is not finished any more stays. */
-  async remove(taskIds: readonly TaskId[], options?: RequestOptions): Promise<ChangedTasks> {
+  async #planRedrive(run: TaskRun, retried: Retried | undefined, options: RequestOptions): Promise<RunWrite> {
+    const { taskId, znode, spec } = run;
     const layout = this.#layout;
-    const leftBy = (taskId: TaskId) => [
-      layout.task(taskId),
-      layout.retry(taskId),
-      layout.cancel(taskId),
-      layout.checkpoint(taskId),
+    const existing = await this.#findExisting([run], ['status', 'notice', ...LEFTOVERS], options);
+    if (!existing.has(layout.status(taskId))) throw new TaskStoreError({ code: 'task_not_finished', taskId });
+    const claim = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
+    // The new run needs a notice mark too. The mark of the last run serves, unless the primary removes it first.
+    const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
+    const parts: TransactionPart[] = [
+      { op: 'setData', path: layout.task(taskId), data: withRetried(znode.data, retried), version: znode.stat.version },
+      ...claim,
+      ...marks.map((mark) => (existing.has(mark.path) ? { op: 'check' as const, path: mark.path } : mark)),
+      ...this.#deleteEnd(taskId, existing),
     ];
-    const paths = taskIds.map(leftBy);
-    const left = await existAll(this.#client, paths.flat(), options);
-    const items = taskIds.map((taskId, at) => ({
-      taskId,
-      // The status goes last: without it the task would be taken for one that waits.
-      paths: [...(paths[at] ?? []).filter((_, part) => left[4 * at + part] === true), layout.status(taskId)],
-    }));
-    const partsOf = (item: (typeof items)[number]): TransactionPart[] =>
-      item.paths.map((path) => ({ op: 'delete', path }));
-    const refusals = await writeMulti(this.#client, { items, partsOf }, options);
-    return taskIds.filter((_, at) => refusals[at] === undefined);
+    return { run, parts };
   }
+
+  /**
+   * Moves tasks that were never attempted to another queue. A task that is assigned meanwhile keeps the ids of its
+   * children, because a move does not count as a run.
+   */
+  move(taskIds: readonly TaskId[], queue: string, options?: GuardedOptions): Promise<ChangedTasks> {
+    const layout = this.#layout;
+    const plan: RunChange['plan'] = async (runs) => {
+      const existing = await this.#findExisting(runs, ['retry', 'status'], options);
+      return runs
+        .filter(
+          ({ taskId, spec }) => spec && !existing.has(layout.retry(taskId)) && !existing.has(layout.status(taskId)),
+        )
+        .map((run) => ({ run, parts: [this.#rewriteSpec(run, { queue })] }));
+    };
+    const isDone: RunChange['isDone'] = (before, now) =>
+      isRunOver(before, now) || now?.spec?.queue === queue || now?.spec?.queue !== before.spec?.queue;
+    return this.#change(taskIds, { plan, isDone }, options);
+  }
+
+  /** Ends the delay or the retry backoff of tasks. The spec is always written, as that makes the primary read the task again. */
+  start(taskIds: readonly TaskId[], options?: GuardedOptions): Promise<ChangedTasks> {
+    const plan: RunChange['plan'] = async (runs) => {
+      const paths = runs.map(({ taskId }) => this.#layout.retry(taskId));
+      const retries = await readAll(this.#client, paths, options);
+      return runs.flatMap((run, at): RunWrite[] => {
+        if (run.spec === undefined) return [];
+        const parts: TransactionPart[] = [];
+        const retry = retries[at];
+        if (retry !== undefined && 'data' in retry && toRecordResult('retry', retry, decodeRetry).kind === 'found') {
+          const path = this.#layout.retry(run.taskId);
+          parts.push({ op: 'setData', path, data: dueRetry(retry.data), version: retry.stat.version });
+        }
+        return [{ run, parts: [...parts, this.#rewriteSpec(run, { notBefore: 0 })] }];
+      });
+    };
+    const isDone: RunChange['isDone'] = (before, now) =>
+      isRunOver(before, now) || now?.znode.stat.version !== before.znode.stat.version;
+    return this.#change(taskIds, { plan, isDone }, options);
+  }
+
+  /** Deletes finished tasks with all their records. */
+  remove(taskIds: readonly TaskId[], options?: GuardedOptions): Promise<ChangedTasks> {
+    const layout = this.#layout;
+    const plan: RunChange['plan'] = async (runs) => {
+      const existing = await this.#findExisting(runs, ['status', ...LEFTOVERS], options);
+      return runs
+        .filter(({ taskId }) => existing.has(layout.status(taskId)))
+        .map((run) => {
+          const task = { op: 'delete', path: layout.task(run.taskId), version: run.znode.stat.version } as const;
+          return { run, parts: [task, ...this.#deleteEnd(run.taskId, existing)] };
+        });
+    };
+    const isDone: RunChange['isDone'] = (before, now) => now?.znode.stat.czxid !== before.znode.stat.czxid;
+    return this.#change(taskIds, { plan, isDone }, options);
+  }
+
+  #change(taskIds: readonly TaskId[], change: RunChange, options: GuardedOptions | undefined): Promise<ChangedTasks> {
+    return changeRuns({ client: this.#client, layout: this.#layout }, { taskIds, change }, options);
+  }
+
+  #rewriteSpec({ taskId, znode }: TaskRun, change: SpecChange): TransactionPart {
+    const { version } = znode.stat;
+    return { op: 'setData', path: this.#layout.task(taskId), data: changedSpec(znode.data, change), version };
+  }
+
+  /** The status goes last: watchers take a task without one for a waiting task. */
+  #deleteEnd(taskId: TaskId, existing: ReadonlySet<string>): readonly TransactionPart[] {
+    const paths = [...LEFTOVERS, 'status' as const].map((kind) => this.#layout[kind](taskId));
+    return paths.filter((path) => existing.has(path)).map((path) => ({ op: 'delete', path }));
+  }
+
+  /** The paths of those records of the tasks that exist. */
+  async #findExisting(
+    runs: readonly TaskRun[],
+    kinds: readonly RecordKind[],
+    options: RequestOptions | undefined,
+  ): Promise<ReadonlySet<string>> {
+    const paths = runs.flatMap(({ taskId }) => kinds.map((kind) => this.#layout[kind](taskId)));
+    const exists = await existAll(this.#client, paths, options);
+    return new Set(paths.filter((_, at) => exists[at]));
+  }
+}
+
+/** Records that may outlive the run that they belong to, until the primary removes them. */
+const LEFTOVERS = ['retry', 'cancel', 'checkpoint'] as const;
+type RecordKind = (typeof LEFTOVERS)[number] | 'status' | 'notice';
+
+function isRunOver(before: TaskRun, now: TaskRun | undefined): boolean {
+  return now === undefined || !isSameRun(before, now);
 }

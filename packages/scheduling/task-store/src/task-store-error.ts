@@ -28,8 +28,8 @@ export type TaskStoreFacts =
   | { readonly code: 'notices_missing'; readonly root: string }
   /** A task with this unique key is not finished, so no other one can be run again. */
   | { readonly code: 'key_taken'; readonly taskId: TaskId; readonly key: string }
-  /** The unique key of the task changed hands again and again while it was to be run again. */
-  | { readonly code: 'key_contended'; readonly taskId: TaskId }
+  /** The task or its unique key changed between every read and write of a change. */
+  | { readonly code: 'task_contended'; readonly taskId: TaskId }
   /** There is no namespace of this name below the root. */
   | { readonly code: 'namespace_unknown'; readonly namespace: string; readonly known?: readonly string[] }
   /** Somebody deletes it, or began to. */
@@ -73,8 +73,8 @@ function sentence(facts: TaskStoreFacts): string {
       return `there is no ${facts.root}/notices, which "notify" needs: restart a master, of this release or a newer one`;
     case 'key_taken':
       return `the unique key ${JSON.stringify(facts.key)} is taken by task ${facts.taskId}, which is not finished`;
-    case 'key_contended':
-      return `task ${facts.taskId} could not be run again: others keep taking its unique key`;
+    case 'task_contended':
+      return `task ${facts.taskId} was not changed because other clients keep changing it or its unique key; try again`;
     case 'namespace_unknown':
       return `there is no namespace "${facts.namespace}"${knownNames(facts.known)}: "reeve namespaces create ${facts.namespace}" makes it`;
     case 'namespace_deleting':

@@ -1,7 +1,6 @@
-import type { Coordination, ReadResult, RequestOptions, TransactionPart, Znode } from '@reeve/client';
+import type { Coordination, RequestOptions, Znode } from '@reeve/client';
 import type {
   Assignment,
-  Cancellation,
   NewTask,
   PastAttempt,
   Progress,
@@ -17,26 +16,20 @@ import {
   decodeRetried,
   decodeRetry,
   decodeStatus,
-  encodeCancellation,
+  hasSerialKey,
   isTaskId,
   Layout,
   newTaskParts,
-  noticeMark,
   pastAttempts,
   type RecordResult,
   type Refusal,
   type Retried,
-  withRetried,
 } from '@reeve/tasks';
 import { findBatched } from './batch-store.ts';
 import { writeMulti } from './multi-write.ts';
-import { existAll, readAll, toRecordResult, toSpecResult } from './read-records.ts';
+import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { specBytes } from './spec-bytes.ts';
 import { TaskStoreError } from './task-store-error.ts';
-import { reclaimParts } from './unique-store.ts';
-
-/** How often a redrive is tried while others take and leave its unique key. */
-const REDRIVES_MAX = 20;
 
 /** All that is known of one task. */
 export interface TaskDescription {
@@ -59,11 +52,6 @@ export interface TaskDescription {
   readonly retried?: Retried;
 }
 
-/** Who wants a task to run again, for those who ask later. */
-export interface RedriveOptions extends RequestOptions {
-  readonly retried?: Retried;
-}
-
 /** Tasks as znodes, for whoever asks for them: submit, look, cancel, redrive. Knows no master and no worker. */
 export class TaskStore {
   readonly #client: Coordination;
@@ -81,8 +69,9 @@ export class TaskStore {
    */
   async submit(tasks: readonly NewTask[], options?: RequestOptions): Promise<readonly TaskId[]> {
     const items = tasks.map(({ taskId, spec }) => ({ taskId: checkedId(taskId), spec, data: specBytes(taskId, spec) }));
+    const ordered = tasks.some(({ spec }) => hasSerialKey(spec));
     const partsOf = (item: NewTask & { data: Buffer }) => newTaskParts(this.#layout, item, item.data);
-    const refusals = await writeMulti(this.#client, { items, partsOf }, options);
+    const refusals = await writeMulti(this.#client, { items, partsOf, ordered }, options);
     if (refusals.some((refusal) => refusal?.part === 1))
       throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
     this.#checkFolders(refusals);
@@ -163,70 +152,6 @@ export class TaskStore {
     });
   }
 
-  /**
-   * Asks that tasks be cancelled. A waiting task ends at once, a running one when its handler gives up; one that is
-   * finished stays as it is. Idempotent.
-   */
-  async cancel(taskIds: readonly TaskId[], options: RequestOptions & Cancellation = {}): Promise<void> {
-    const paths = taskIds.map((taskId) => this.#layout.cancel(checkedId(taskId)));
-    const { by, reason } = options;
-    const wish = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
-    const data = by === undefined && reason === undefined ? null : encodeCancellation(wish);
-    const partsOf = (path: string) => [{ op: 'create' as const, path, data }];
-    this.#checkFolders(await writeMulti(this.#client, { items: paths, partsOf }, options));
-  }
-
-  /** A person's decision to run a finished task again, from the first attempt. Its unique key must not be taken by another. */
-  async redrive(taskId: TaskId, options?: RedriveOptions): Promise<void> {
-    if (!isTaskId(taskId)) throw new TaskStoreError({ code: 'task_unknown', taskId });
-    for (let tries = 1; ; tries += 1) {
-      const refusal = await this.#redriveOnce(taskId, options);
-      if (refusal === 'none') return;
-      if (refusal !== 'changed') throw new TaskStoreError({ code: refusal, taskId });
-      if (tries === REDRIVES_MAX) throw new TaskStoreError({ code: 'key_contended', taskId });
-    }
-  }
-
-  async #redriveOnce(
-    taskId: TaskId,
-    { retried, ...options }: RedriveOptions = {},
-  ): Promise<'none' | 'task_unknown' | 'task_not_finished' | 'changed'> {
-    const layout = this.#layout;
-    const left = [layout.retry(taskId), layout.checkpoint(taskId)];
-    const [isFinished, ...isLeft] = await existAll(this.#client, [layout.status(taskId), ...left], options);
-    const [task] = await readAll(this.#client, [layout.task(taskId)], options);
-    const asked = toSpecResult(task);
-    if (asked.kind === 'missing') return 'task_unknown';
-    if (isFinished !== true) return 'task_not_finished';
-    // What cannot be read has no key that is known.
-    const spec = asked.kind === 'found' ? asked.value : undefined;
-    const key = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
-    const mark = spec === undefined ? [] : await this.#missingMark({ taskId, spec }, options);
-    const parts: readonly TransactionPart[] = [
-      rewriting(layout.task(taskId), task, retried),
-      ...key,
-      ...mark,
-      ...left.filter((_, at) => isLeft[at]).map((path) => ({ op: 'delete' as const, path })),
-      // The status goes last: as long as it is there, nobody takes the task up again.
-      { op: 'delete', path: layout.status(taskId) },
-    ];
-    const [refusal] = await writeMulti(this.#client, { items: [parts], partsOf: (all) => all }, options);
-    if (refusal === undefined) return 'none';
-    if (refusal.part === 0) return 'task_unknown';
-    return refusal.part === parts.length - 1 ? 'task_not_finished' : 'changed';
-  }
-
-  /** Its next end is told as well. While nobody was told of the last one, there is a mark already. */
-  async #missingMark(task: NewTask, options?: RequestOptions): Promise<readonly TransactionPart[]> {
-    const mark = noticeMark(this.#layout, task);
-    const [isThere] = await existAll(
-      this.#client,
-      mark.map(({ path }) => path),
-      options,
-    );
-    return isThere === true ? [] : mark;
-  }
-
   async #readStatus(taskId: TaskId, options?: RequestOptions): Promise<TaskStatus | undefined> {
     const [found] = await this.readStatuses([taskId], options);
     return found === undefined ? undefined : value(found);
@@ -261,12 +186,6 @@ export class TaskStore {
     }
     return undefined;
   }
-}
-
-/** Writes what is there, and who wants that: its version counts the redrives, so that the children of a task are new each time. */
-function rewriting(path: string, found: ReadResult | undefined, retried: Retried | undefined): TransactionPart {
-  if (found === undefined || !('data' in found)) return { op: 'check', path };
-  return { op: 'setData', path, data: withRetried(found.data, retried) };
 }
 
 function checkedId(taskId: TaskId): TaskId {

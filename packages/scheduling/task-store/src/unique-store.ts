@@ -8,6 +8,7 @@ import {
   decideClaim,
   decodeUnique,
   type FoundKey,
+  hasSerialKey,
   newTaskParts,
   type Refusal,
   type UniqueKey,
@@ -108,7 +109,11 @@ export class UniqueStore {
   async #write(claims: readonly (Claim & { readonly at: number })[], options?: RequestOptions): Promise<Set<number>> {
     const write = (ends?: 'primary') => {
       const partsOf = (claim: Claim) => claimParts(this.#layout, { ...claim, ends });
-      return writeMulti(this.#client, { items: claims, partsOf }, options);
+      return writeMulti(
+        this.#client,
+        { items: claims, partsOf, ordered: claims.some(({ spec }) => hasSerialKey(spec)) },
+        options,
+      );
     };
     const refusals = await write().catch((error: unknown) => {
       const isReplacing = claims.some(({ found }) => found?.task === 'waiting');

@@ -24,6 +24,7 @@ import {
 import { CompletionError, provesGone, writeCompletions } from './completion-store.ts';
 import { writeMulti } from './multi-write.ts';
 import { existAll, readAll, toCarriedSpecResult, toRecordResult, toSpecResult } from './read-records.ts';
+import { runNumber } from './run-guard.ts';
 
 /** A worker's assignment with all it needs to start; `assignment.czxid` is the fencing token of the attempt. */
 export interface AssignedTask {
@@ -45,6 +46,14 @@ export interface AssignedTask {
 export interface HeldTask {
   readonly taskId: TaskId;
   readonly batch?: string | undefined;
+}
+
+/** Tells an attempt apart from later attempts and runs of the same task. */
+export interface AttemptIdentity extends HeldTask {
+  /** The czxid of the assignment, or of the batch. */
+  readonly fence: number;
+  /** See `runNumber`; undefined when the spec could not be read. */
+  readonly run: number | undefined;
 }
 
 /** What lies in the folders of a worker. */
@@ -97,10 +106,13 @@ export class WorkerStore {
    * Announces that an attempt is about to start: from now on it counts as begun. `withheld`: it must not start, as the
    * assignment is gone or to be cancelled. Idempotent.
    */
-  async announceStart(taskId: TaskId, options?: RequestOptions): Promise<'announced' | 'withheld'> {
+  async announceStart(
+    { taskId, fence }: Pick<AttemptIdentity, 'taskId' | 'fence'>,
+    options?: RequestOptions,
+  ): Promise<'announced' | 'withheld'> {
     for (;;) {
       const [found] = await this.readAssignments([taskId], options);
-      if (found?.kind !== 'found' || found.value.cancel !== undefined) return 'withheld';
+      if (found?.kind !== 'found' || found.czxid !== fence || found.value.cancel !== undefined) return 'withheld';
       const { started, ...begun } = found.value;
       if (started === undefined) return 'announced';
       const write = { path: this.#layout.assignment(this.workerId, taskId), data: encodeAssignment(begun) };
@@ -170,7 +182,9 @@ export class WorkerStore {
     if (given.length === 0) return tasks;
     const paths = given.flatMap(({ taskId }) => [this.#layout.status(taskId), this.#layout.retry(taskId)]);
     const there = await existAll(this.#client, paths, options);
-    const ended = new Set(given.filter((_, at) => there[2 * at] === true || there[2 * at + 1] === true));
+    const ended = new Set(
+      given.filter(({ spec }, at) => spec.kind === 'missing' || there[2 * at] === true || there[2 * at + 1] === true),
+    );
     return tasks.map((task) => (ended.has(task) ? { ...task, attempt: 'over' } : task));
   }
 
@@ -195,35 +209,33 @@ export class WorkerStore {
   }
 
   /**
-   * Saves what the next attempt is to find, in place of what was saved before. `taken`: the task is no longer this
-   * worker's, and nothing was written. Idempotent.
+   * Replaces the checkpoint for the next attempt. Idempotent. `taken` means that the attempt is over and nothing was written.
+   *
+   * @param task `isActive` must return false once the worker has begun to complete the attempt: from then on the same path
+   * may name a later assignment
    */
   async save(
-    { taskId, batch }: HeldTask,
+    task: HeldTask & { readonly isActive: () => boolean },
     record: CheckpointRecord,
     options?: RequestOptions,
   ): Promise<'saved' | 'taken'> {
-    const own = this.#layout.assignment(this.workerId, taskId);
-    const path = batch === undefined ? own : this.#layout.batch(this.workerId, batch);
-    const answer = await this.#saveWhere({ op: 'check', path }, { taskId, record }, options);
-    // A batch that is gone may have left assignments behind.
-    return answer === 'taken' && batch !== undefined ? this.save({ taskId }, record, options) : answer;
-  }
-
-  async #saveWhere(
-    check: TransactionPart,
-    { taskId, record }: { readonly taskId: TaskId; readonly record: CheckpointRecord },
-    options?: RequestOptions,
-  ): Promise<'saved' | 'taken'> {
-    const write = { path: this.#layout.checkpoint(taskId), data: encodeCheckpoint(record) };
-    const partsOf = (op: 'setData' | 'create'): TransactionPart[] => [check, { op, ...write }];
-    // The primary may remove it between two tries, when the task is over: then the assignment is gone as well.
+    const { taskId, batch, isActive } = task;
+    const layout = this.#layout;
+    const owner = batch === undefined ? layout.assignment(this.workerId, taskId) : layout.batch(this.workerId, batch);
+    const write = { path: layout.checkpoint(taskId), data: encodeCheckpoint(record) };
+    const partsOf = (op: 'setData' | 'create'): TransactionPart[] => [
+      { op: 'check', path: owner },
+      { op, ...write },
+    ];
+    // A concurrent save may create the checkpoint between the first two tries.
     for (const op of ['setData', 'create', 'setData'] as const) {
+      if (!isActive()) return 'taken';
       const [refusal] = await writeMulti(this.#client, { items: [op], partsOf }, options);
       if (refusal === undefined) return 'saved';
-      if (refusal.part === 0) return 'taken';
+      if (refusal.part === 0) break;
     }
-    return 'taken';
+    // The primary may have replaced the batch with single assignments.
+    return batch === undefined ? 'taken' : this.save({ taskId, isActive }, record, options);
   }
 
   /** Tells how far the tasks of this worker are. It goes with the worker. */
@@ -246,9 +258,8 @@ export class WorkerStore {
   }
 
   /**
-   * Ends attempts: a final status or a retry record appears and the assignment goes, in one step for each. When it
-   * rejects (connection lost, or an `CompletionError`: refused, though nothing proves the assignment gone), call again with
-   * the same endings: one that had been written then says `taken`.
+   * Completes attempts: each writes a final status or a retry record and deletes its assignment, atomically. After a
+   * rejection, repeat only the completions that `areOpen` confirms: the paths may name a later attempt by then.
    */
   async finish(endings: readonly Completion[], options?: RequestOptions): Promise<readonly CompletionResult[]> {
     const refusals = await writeCompletions(
@@ -257,6 +268,48 @@ export class WorkerStore {
       options,
     );
     return endings.map((ending, i) => this.#resultOf(ending, refusals[i]));
+  }
+
+  /** Whether each attempt still awaits its completion. Only this worker completes it, so the answer stays true. */
+  async areOpen(attempts: readonly AttemptIdentity[], options?: RequestOptions): Promise<readonly boolean[]> {
+    const single = attempts.filter(({ batch }) => batch === undefined);
+    const batched = attempts.filter(({ batch }) => batch !== undefined);
+    // The server answers the reads after the sync, so they see a write whose reply was lost.
+    const [, assignments, openInBatches] = await Promise.all([
+      this.#client.sync(this.#layout.root, options),
+      this.readAssignments(
+        single.map(({ taskId }) => taskId),
+        options,
+      ),
+      this.#findOpenInBatches(batched, options),
+    ]);
+    const open = new Set(openInBatches);
+    for (const [at, attempt] of single.entries()) {
+      const found = assignments[at];
+      if (found?.kind === 'found' && found.czxid === attempt.fence) open.add(attempt);
+    }
+    return attempts.map((attempt) => open.has(attempt));
+  }
+
+  /** An attempt in a batch has no assignment: it is over when its task has an outcome or has begun another run. */
+  async #findOpenInBatches(
+    attempts: readonly AttemptIdentity[],
+    options?: RequestOptions,
+  ): Promise<readonly AttemptIdentity[]> {
+    const layout = this.#layout;
+    const outcomes = attempts.flatMap(({ taskId }) => [layout.status(taskId), layout.retry(taskId)]);
+    const exists = await existAll(this.#client, outcomes, options);
+    const unfinished = attempts.filter((_, at) => exists[2 * at] !== true && exists[2 * at + 1] !== true);
+    const specs = await readAll(
+      this.#client,
+      unfinished.map(({ taskId }) => layout.task(taskId)),
+      options,
+    );
+    return unfinished.filter(({ fence, run }, at) => {
+      const spec = toSpecResult(specs[at]);
+      if (spec.kind !== 'found') return spec.kind === 'unreadable';
+      return spec.czxid < fence && runNumber(spec.version, spec.value) === run;
+    });
   }
 
   #resultOf(ending: Completion, refusal: Refusal | undefined): CompletionResult {

@@ -56,7 +56,8 @@ test('a task that ends while another batch is refused gets no assignment', async
   const [gone, there] = ['1-1', '1-2'].map((name) => ({ workerId: 'w', name, taskIds: [idOf(1)], since: 0 }));
   const both = [gone, there].filter((batch) => batch !== undefined);
   const leftOf = (batch: object) => (batch === there ? [...left] : []);
-  expect(await new BatchStore({ client, layout, store }).dissolve(both, leftOf)).toEqual([gone]);
+  const results = await new BatchStore({ client, layout, store }).dissolve(both, leftOf);
+  expect(both.map((batch) => results.get(batch))).toEqual(['refused', 'dissolved']);
   const folder = { op: 'getChildren', path: layout.assignmentsOf('w') } as const;
   expect(tree.read([folder], tree.now)).toEqual([{ ok: true, children: [] }]);
 });

@@ -4,7 +4,7 @@ import { ClientError, type Coordination } from '@reeve/client';
 import {
   PrimaryStore,
   sweepKeys,
-  TaskStore,
+  TaskChangesStore,
   type UniqueOutcome,
   UniqueStore,
   type UniqueTask,
@@ -137,7 +137,7 @@ class Fleet {
     if (moment.has(layout.status(taskId))) {
       given.delete(taskId);
       if (luck < 0.4) await store.sweep([viewOf(taskId, moment)]);
-      else if (luck < 0.6) await new TaskStore(client, layout).redrive(taskId).catch(expectRefusal);
+      else if (luck < 0.6) await new TaskChangesStore(client, layout).redrive(taskId).catch(expectRefusal);
       else await sweepKeys({ client, layout, store, bucket: HASH.slice(-2), isGone: () => true, now: 0 });
       return;
     }

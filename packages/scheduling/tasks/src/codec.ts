@@ -58,7 +58,7 @@ export class RecordError extends CodedError<RecordFacts> {
 /** A specification's bytes; what equals its default is left out. */
 export function encodeSpec(spec: TaskSpec): Buffer {
   const { work, queue, priority, notBefore, timeoutMs, retry, repeat, submittedAt } = spec;
-  const { keys, unique, on, memoryMb, tags, schedule, parent, retryOf, by, notify, trace, moved } = spec;
+  const { keys, unique, on, memoryMb, tags, schedule, parent, retryOf, by, notify, trace, moved, position } = spec;
   return bytesOf({
     v: PAYLOAD_VERSION,
     work,
@@ -80,6 +80,7 @@ export function encodeSpec(spec: TaskSpec): Buffer {
     notify,
     trace,
     moved,
+    position,
     submittedAt,
   } satisfies Unchecked<TaskSpec> & { readonly v: number });
 }
@@ -110,6 +111,7 @@ function specOf(raw: Raw): TaskSpec {
     notify: raw.notify,
     trace: raw.trace,
     moved: raw.moved,
+    position: raw.position,
     submittedAt: raw.submittedAt,
   };
   return plainSpec(spec) ?? validate('spec', definedOf(spec));
@@ -340,7 +342,7 @@ type Unchecked<T> = { readonly [K in keyof T]-?: unknown };
  */
 function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
   const { queue, priority, notBefore, timeoutMs, repeat, submittedAt } = spec;
-  const { keys, unique, on, memoryMb, tags, schedule, parent, retryOf, by, notify, trace, moved } = spec;
+  const { keys, unique, on, memoryMb, tags, schedule, parent, retryOf, by, notify, trace, moved, position } = spec;
   const work = plainHandlerWork(spec.work);
   const retry = spec.retry === SPEC_DEFAULTS.retry ? SPEC_DEFAULTS.retry : plainPolicy(spec.retry);
   if (work === undefined || retry === undefined || !isRepeat(repeat) || typeof submittedAt !== 'number') return;
@@ -357,6 +359,7 @@ function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
     notify !== undefined ||
     trace !== undefined ||
     moved !== undefined ||
+    position !== undefined ||
     !isQueueName(queue) ||
     !isPriority(priority) ||
     !isCount(notBefore) ||
@@ -378,6 +381,7 @@ function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
       | 'notify'
       | 'trace'
       | 'moved'
+      | 'position'
     >
   >;
   if (by === undefined && tags === undefined) return plain;

@@ -1,3 +1,4 @@
+import { isSerialKey } from './limit-key.ts';
 import type { QueuePause } from './live-settings.ts';
 import type { RetryRecord, TaskId, TaskSpec, WorkerRecord } from './task.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from './task-requirements.ts';
@@ -31,6 +32,8 @@ export interface WaitingTask {
   readonly pausedHandler?: QueuePause | undefined;
   /** A key of it that is full. */
   readonly fullKey?: FullKey | undefined;
+  /** A key or queue whose whole limit is used by ancestors of the tasks that wait for it. */
+  readonly heldByAncestors?: string | undefined;
 }
 
 /** Why a task waits: a code for programs, a sentence for people. */
@@ -49,6 +52,7 @@ export interface WaitingReason {
     | 'workers_draining'
     | 'slots_busy'
     | 'slots_held_by_parents'
+    | 'limit_held_by_parents'
     | 'queue_limited'
     | 'key_limited'
     | 'next_in_line';
@@ -121,7 +125,15 @@ function labelText(labels: readonly (readonly [name: string, value: string])[]):
   return labels.map(([name, value]) => `${name}=${value}`).join(' and ');
 }
 
-function whoIsBusy({ spec, limit, fullKey }: WaitingTask, workers: readonly BusyWorker[]): WaitingReason {
+function whoIsBusy(
+  { spec, limit, fullKey, heldByAncestors }: WaitingTask,
+  workers: readonly BusyWorker[],
+): WaitingReason {
+  if (heldByAncestors !== undefined) {
+    const name = heldByAncestors === spec.queue ? `queue ${spec.queue}` : `key ${heldByAncestors}`;
+    const message = `parent tasks use the whole concurrency limit of ${name}, which is a deadlock if they wait for their children; give the children another key or queue, or raise the limit`;
+    return { code: 'limit_held_by_parents', message };
+  }
   const able = workers.filter(({ record }) => offers(record, toRequirements(spec)));
   const accepting = able.filter(({ record }) => record.phase === 'accepting');
   if (accepting.length === 0)
@@ -130,6 +142,9 @@ function whoIsBusy({ spec, limit, fullKey }: WaitingTask, workers: readonly Busy
   const isBusy = accepting.every(({ record, assigned }) => assigned >= record.slots);
   if (!isBusy && fullKey !== undefined) return { code: 'key_limited', message: keyMessage(fullKey) };
   if (!isBusy && limit !== undefined) return { code: 'queue_limited', message: limitMessage(spec.queue, limit) };
+  const serialKey = isBusy ? undefined : spec.keys?.find(isSerialKey);
+  if (serialKey !== undefined)
+    return { code: 'next_in_line', message: `it starts when the earlier tasks with key ${serialKey} have finished` };
   if (!isBusy) return { code: 'next_in_line', message: 'a slot is free: it is about to be assigned' };
   const which = slots === 1 ? 'the only slot is' : `all ${slots} slots are`;
   const isHeld = accepting.every(({ record, parents = 0 }) => parents >= record.slots);

@@ -46,3 +46,12 @@ export function findKeyLimit(key: string, limits: KeyLimits): number | undefined
   const exception = limit?.of !== undefined && Object.hasOwn(limit.of, value) ? limit.of[value] : undefined;
   return exception?.atOnce ?? limit?.atOnce;
 }
+
+/** Whether tasks with this key run one at a time, in submission order. */
+export function isSerialKey(key: string): boolean {
+  return key.startsWith(`${SERIAL}:`);
+}
+
+export function hasSerialKey({ keys }: { readonly keys?: readonly string[] }): boolean {
+  return keys?.some(isSerialKey) === true;
+}

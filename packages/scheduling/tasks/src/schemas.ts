@@ -92,6 +92,7 @@ const spec = z.object({
     })
     .exactOptional(),
   moved: count.exactOptional(),
+  position: count.exactOptional(),
   submittedAt: z.number(),
 });
 
@@ -204,6 +205,7 @@ const primary = z.object({
   since: z.number(),
   rank: count.exactOptional(),
   knows: z.literal('batches').exactOptional(),
+  failing: z.object({ terms: count, reason: z.string() }).exactOptional(),
 });
 
 const positive = z.int().min(1);

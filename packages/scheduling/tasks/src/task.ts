@@ -99,6 +99,8 @@ export interface TaskSpec {
   readonly trace?: TraceContext;
   /** How often somebody has changed it while it waited: put it into another queue, or had it start at once. */
   readonly moved?: number;
+  /** Orders tasks with a serial key that were submitted in one transaction. */
+  readonly position?: number;
   /** When it was submitted, by the submitter's clock. */
   readonly submittedAt: number;
 }
@@ -331,6 +333,16 @@ export interface PrimaryRecord {
   readonly rank?: number;
   /** `batches`: it knows that the tasks of a batch are assigned. */
   readonly knows?: 'batches';
+  /** Present while the terms of this master keep failing. */
+  readonly failing?: PrimaryFailure;
+}
+
+/** Why a primary is unhealthy. */
+export interface PrimaryFailure {
+  /** How many terms in a row have failed. */
+  readonly terms: number;
+  /** The last error. */
+  readonly reason: string;
 }
 
 /** How it stands with a namespace (znode `namespaces/<name>`, under which it lives). */

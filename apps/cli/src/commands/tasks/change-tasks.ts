@@ -86,7 +86,7 @@ async function withChangesStore({ signal }: Context, reeve: Reeve, work: StoreWo
     import('@reeve/task-store'),
   ]);
   const { link, layout } = getSession(reeve);
-  return link.run((client, request) => work(new Store(client, layout), request), { signal });
+  return link.runGuarded((client, request) => work(new Store(client, layout), request), { signal });
 }
 
 /** Builds the error for a task whose state does not allow the change. @throws ReeveError `task_unknown` */

@@ -25,8 +25,8 @@ import {
   tickTaskId,
   withNext,
 } from '@reeve/schedules';
-import { type PrimaryStore, readAll, TaskStore } from '@reeve/task-store';
-import { buildClaimParts, encodeSpec, type Layout, newTaskParts, type TaskId } from '@reeve/tasks';
+import { countFitting, type PrimaryStore, readAll } from '@reeve/task-store';
+import { buildClaimParts, type Layout, newTaskParts, type TaskId } from '@reeve/tasks';
 import type { PrimaryCount } from '../../election/master-count.ts';
 import { countTicks } from './count-ticks.ts';
 import { readAround, type Surroundings, takenBy } from './schedule-context.ts';
@@ -41,8 +41,6 @@ const TURNS_IN_FLIGHT = 2;
  * to submit, and many are due at midnight.
  */
 const WAKE_EARLY_MS = 60_000;
-/** The tasks of one schedule in one transaction take at most so many bytes, and are at most so many. */
-const TASK_BYTES_MAX = 256 * 1024;
 const TASKS_MAX = 100;
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -185,7 +183,7 @@ export class ScheduleController {
     const record = afterEnding(this.#recordOf(entry), ended);
     const paused = pauseAfter(schedule, record, { now, last: ended.at(-1) });
     if (paused !== undefined) return [this.#pause(entry, record, paused)];
-    const tasksMax = schedule.overlap === 'allow' && unique === undefined ? roomFor(schedule, now) : 1;
+    const tasksMax = schedule.overlap === 'allow' && unique === undefined ? this.#tasksPerWrite(schedule, now) : 1;
     const turn = takeTurn({ schedule, record, next, now, tasksMax, taken: takenBy(unique, found, now) });
     if (turn.clock === 'went_back') {
       const facts = { schedule: schedule.name, cursor: new Date(record.cursor).toISOString() };
@@ -211,6 +209,15 @@ export class ScheduleController {
     const after = withNext(afterMaking(turn.record, made), schedule, next);
     if (made.length === 0 && isSame(after, entry.ticks?.record)) return [];
     return [{ entry, record: after, made }];
+  }
+
+  /** How many missed runs of a schedule fit into one transaction. */
+  #tasksPerWrite(schedule: Schedule, now: number): number {
+    if (schedule.missed === 'latest') return 1;
+    const { client, layout } = this.#parts;
+    const taskId = tickTaskId({ name: schedule.name, czxid: 0, at: now });
+    const spec = specOfTick(schedule, scheduledAs(schedule, { at: now, missed: 0 }, now), now);
+    return Math.min(TASKS_MAX, countFitting(client, newTaskParts(layout, { taskId, spec })));
   }
 
   #pause(entry: BookEntry, { failures: _, ...record }: TickRecord, paused: Pause): ScheduleWrite {
@@ -247,7 +254,7 @@ export class ScheduleController {
   }
 
   async #cancel(taskIds: readonly TaskId[]): Promise<void> {
-    if (taskIds.length > 0) await new TaskStore(this.#parts.client, this.#parts.layout).cancel(taskIds);
+    if (taskIds.length > 0) await this.#parts.store.requestCancels(taskIds);
   }
 
   #written({ entry, record, made, paused }: ScheduleWrite): void {
@@ -270,13 +277,6 @@ export class ScheduleController {
       'cannot follow a schedule; it submits nothing until it is put again',
     );
   }
-}
-
-/** How many tasks of a schedule one transaction can carry; most schedules make one at a time. */
-function roomFor(schedule: Schedule, now: number): number {
-  if (schedule.missed === 'latest') return 1;
-  const { length } = encodeSpec(specOfTick(schedule, scheduledAs(schedule, { at: now, missed: 0 }, now), now));
-  return Math.max(1, Math.min(TASKS_MAX, Math.floor(TASK_BYTES_MAX / length)));
 }
 
 function isSame(record: TickRecord, before: TickRecord | undefined): boolean {

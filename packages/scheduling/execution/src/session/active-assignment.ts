@@ -1,5 +1,6 @@
 import { invariant } from '@reeve/base';
 import type { AssignedTask } from '@reeve/task-store';
+import { runNumber } from '@reeve/task-store';
 import {
   type Assignment,
   type Attempt,
@@ -102,7 +103,7 @@ function executionOf({ taskId, spec, batch, checkpoint }: AssignedTask, given: G
     start: assignment.started === 'not_yet' ? 'announced' : undefined,
     schedule,
     trace,
-    redriven: spec.version - (spec.value.moved ?? 0),
+    redriven: runNumber(spec.version, spec.value),
     checkpoint: { state: checkpoint?.state },
     queuedMs,
   };

@@ -1,6 +1,6 @@
 import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import type { CompletionResult, WorkerStore } from '@reeve/task-store';
+import type { AttemptIdentity, CompletionResult, WorkerStore } from '@reeve/task-store';
 import type { Completion, TaskId } from '@reeve/tasks';
 
 /** How many writes are under way together; what ends meanwhile goes into the next one. */
@@ -18,6 +18,7 @@ const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter:
 export interface CompletionWriterOptions {
   readonly store: WorkerStore;
   readonly logger: Logger;
+  readonly identify: (completion: Completion) => AttemptIdentity;
   /** The assignment is gone: because of this write, or of somebody else's before. */
   readonly onReleased: (taskId: TaskId, result: CompletionResult | 'handed_back') => void;
 }
@@ -109,18 +110,29 @@ export class CompletionWriter {
   }
 
   async #writeEndings(batch: Completion[]): Promise<void> {
-    const { store } = this.#parts;
-    const results = await this.#attempt(batch, () => store.finish(batch));
-    if (results === undefined) {
-      for (const { taskId } of batch) this.#doubtful.add(taskId);
-      this.#endings.unshift(...batch);
-    } else if (!this.#stopped) {
-      for (const [i, { taskId }] of batch.entries()) {
-        const wasDoubtful = this.#doubtful.delete(taskId);
-        this.#release(taskId, wasDoubtful ? 'written' : (results[i] ?? 'taken'));
+    const doubtful = batch.filter(({ taskId }) => this.#doubtful.has(taskId));
+    if (doubtful.length > 0) await this.#resolveDoubts(batch, doubtful);
+    else {
+      const results = await this.#attempt(batch, () => this.#parts.store.finish(batch));
+      if (results === undefined) {
+        for (const { taskId } of batch) this.#doubtful.add(taskId);
+        this.#endings.unshift(...batch);
+      } else if (!this.#stopped) {
+        for (const [i, { taskId }] of batch.entries()) this.#release(taskId, results[i] ?? 'taken');
       }
     }
     this.#writeMore();
+  }
+
+  /** A blind repeat could complete a later attempt or undo a manual retry, so only open attempts are queued again. */
+  async #resolveDoubts(batch: readonly Completion[], doubtful: readonly Completion[]): Promise<void> {
+    const { store, identify } = this.#parts;
+    const open = await this.#attempt(doubtful, () => store.areOpen(doubtful.map(identify)));
+    if (this.#stopped) return;
+    const recorded = new Set(doubtful.filter((_, at) => open?.[at] === false));
+    if (open !== undefined) for (const { taskId } of doubtful) this.#doubtful.delete(taskId);
+    this.#endings.unshift(...batch.filter((completion) => !recorded.has(completion)));
+    for (const { taskId } of recorded) this.#release(taskId, 'written');
   }
 
   async #writeReturns(batch: TaskId[]): Promise<void> {

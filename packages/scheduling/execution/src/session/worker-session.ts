@@ -3,7 +3,8 @@ import { type Backoff, backoffMs, type Clock, CodedError, codeOf, type Logger, m
 import { retry } from '@reeve/base/async';
 import { setInterval, setTimeout, sleep } from '@reeve/base/timers';
 import { type Coordination, monotonicClock } from '@reeve/client';
-import type { AssignedTask, CompletionResult, WorkerStore } from '@reeve/task-store';
+import type { AssignedTask, AttemptIdentity, CompletionResult, WorkerStore } from '@reeve/task-store';
+import type { Completion } from '@reeve/tasks';
 import {
   type Assignment,
   type AttemptResult,
@@ -123,7 +124,12 @@ export class WorkerSession {
       },
     });
     const onReleased = (taskId: TaskId, result: CompletionResult | 'handed_back') => this.#onReleased(taskId, result);
-    this.#writer = new CompletionWriter({ store, logger, onReleased });
+    this.#writer = new CompletionWriter({
+      store,
+      logger,
+      onReleased,
+      identify: (completion) => this.#identify(completion),
+    });
     this.#progress = new ProgressWriter({ store, logger });
     const report = parts.remote === undefined ? 'on' : 'off';
     this.#live = new LiveSettings({ client, settings, logger, onChange: () => this.#onSettings(), report });
@@ -188,10 +194,10 @@ export class WorkerSession {
   }
 
   /** Announces a start for as long as it takes; one of an earlier session is withheld. */
-  async announceStart({ taskId, workerId }: AttemptSpec): Promise<StartAnswer> {
+  async announceStart({ taskId, workerId, fence }: AttemptSpec): Promise<StartAnswer> {
     for (let failures = 1; this.#phase !== 'over' && workerId === this.workerId; failures += 1) {
       try {
-        return await this.#parts.store.announceStart(taskId);
+        return await this.#parts.store.announceStart({ taskId, fence });
       } catch (error) {
         const waitMs = backoffMs(retryBackoff, failures, Math.random);
         const facts = { workerId, taskId, code: codeOf(error), reason: messageOf(error), waitMs };
@@ -208,9 +214,10 @@ export class WorkerSession {
   /** Writes a state for the next attempt, for as long as it takes; `taken` when the task is no longer this worker's. */
   async save({ taskId, attempt, checkpoint }: AttemptSpec, state: unknown): Promise<SaveAnswer> {
     const holding = this.#holdings.get(taskId);
-    for (let failures = 1; this.#phase !== 'over' && holding?.phase === 'open'; failures += 1) {
+    const isActive = () => holding?.phase === 'open' && this.#holdings.get(taskId) === holding;
+    for (let failures = 1; holding !== undefined && isActive(); failures += 1) {
       try {
-        const answer = await this.#parts.store.save(holding, { state, attempt });
+        const answer = await this.#parts.store.save({ taskId, batch: holding.batch, isActive }, { state, attempt });
         if (answer === 'saved' && checkpoint !== undefined) checkpoint.state = state;
         return answer;
       } catch (error) {
@@ -437,6 +444,12 @@ export class WorkerSession {
       'cannot read an assignment; handing it back',
     );
     this.#writer.handBack([taskId]);
+  }
+
+  #identify({ taskId, batch }: Completion): AttemptIdentity {
+    const holding = this.#holdings.get(taskId);
+    const fence = batch === undefined ? holding?.czxid : holding?.fence;
+    return { taskId, batch, fence: fence ?? 0, run: holding?.execution?.redriven };
   }
 
   #onReleased(taskId: TaskId, result: CompletionResult | 'handed_back'): void {

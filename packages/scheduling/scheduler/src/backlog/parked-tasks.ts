@@ -11,9 +11,7 @@ export class ParkedTasks {
   }
 
   /** A task waits until `key` has room. */
-  park(task: PendingTask, key: string): void {
-    task.stage = 'parked';
-    task.parkedUnder = key;
+  add(task: PendingTask, key: string): void {
     const tasks = this.#byKey.get(key) ?? new Heap<PendingTask>(goesFirst);
     if (tasks.peek() === undefined) this.#byKey.set(key, tasks);
     tasks.push(task);

@@ -12,12 +12,22 @@ export type Stage =
   | 'ready'
   /** One of its keys is full. */
   | 'parked'
+  /** Another write of the primary about the task is in flight. */
+  | 'locked'
   /** Planned; the write is under way. */
   | 'reserved'
   /** It does not wait: assigned, finished, unwanted or unreadable. */
   | 'away';
 
 const NO_KEYS: readonly string[] = [];
+
+/** A task's place in commit order. */
+interface Submission {
+  readonly zxid: number;
+  readonly position: number;
+}
+
+const UNORDERED: Submission = { zxid: 0, position: 0 };
 
 /** What is known of the earlier attempts of a task. */
 interface Earlier {
@@ -32,6 +42,11 @@ interface Earlier {
 
 /** One for all that have not been tried, which are nearly all: a million of them may wait. */
 const UNTRIED: Earlier = { attempts: 0, workersLost: 0, workersStopped: 0, writes: 0, readAt: 0, readingAt: 0 };
+
+export interface StoredSpec {
+  readonly value: TaskSpec;
+  readonly czxid: number;
+}
 
 /** What the primary has read of a task that is not finished: no more than placement needs. */
 export class PendingTask {
@@ -51,6 +66,10 @@ export class PendingTask {
   arrival: 'earlier' | 'to_count' = 'earlier';
   /** `outdated`: it was written anew since it was read. */
   spec: 'current' | 'outdated' = 'current';
+  /** Counts the tasks that were submitted in this term; 0 for an inherited task. */
+  arrivedAs = 0;
+  /** Kept only for tasks with keys. */
+  submission = UNORDERED;
   priority = 0;
   notBefore = 0;
   /** Who it is reserved for, while the write is under way. */
@@ -62,7 +81,8 @@ export class PendingTask {
     this.time = taskIdTime(taskId);
   }
 
-  learnSpec(spec: TaskSpec, requirements: TaskRequirements): void {
+  learnSpec({ value: spec, czxid }: StoredSpec, requirements: TaskRequirements): void {
+    if (spec.keys !== undefined) this.submission = { zxid: czxid, position: spec.position ?? 0 };
     this.requirements = requirements;
     this.keys = spec.keys ?? NO_KEYS;
     this.unstarted = spec.unique?.hash;

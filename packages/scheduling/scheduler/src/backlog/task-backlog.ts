@@ -1,10 +1,10 @@
 import { Heap } from '@reeve/base';
-import type { TaskSpec } from '@reeve/tasks';
-import { type TaskRequirements, toRequirements } from '@reeve/tasks';
+import { isSerialKey, type TaskRequirements, toRequirements } from '@reeve/tasks';
 import { NearlySortedQueue } from './nearly-sorted-queue.ts';
 import { ParkedTasks } from './parked-tasks.ts';
-import { isOlder, type PendingTask } from './pending-task.ts';
+import { isOlder, type PendingTask, type Stage, type StoredSpec } from './pending-task.ts';
 import { ReadyQueue } from './ready-queue.ts';
+import { SerialOrder } from './serial-order.ts';
 
 /** Who is to take part again when a key has room. */
 export interface Unparking {
@@ -15,6 +15,8 @@ export interface Unparking {
   readonly now: number;
 }
 
+const ENTERS_FROM: ReadonlySet<Stage> = new Set(['away', 'locked', 'reading', 'reserved']);
+
 /** The tasks that wait, in the order in which they are read, become due, and start. */
 export class TaskBacklog {
   /** One object for all tasks with the same requirements, by their key. */
@@ -24,6 +26,7 @@ export class TaskBacklog {
   readonly #delayed = new Heap<Delay>((a, b) => a.until < b.until);
   /** Ready tasks whose keys are full. */
   readonly #parked = new ParkedTasks();
+  readonly serialOrder = new SerialOrder();
   readonly #onQueue: (readyQueue: ReadyQueue) => void;
   #unreadCount = 0;
   #pausedHandlers: ReadonlySet<string> = new Set();
@@ -53,15 +56,25 @@ export class TaskBacklog {
     return this.#firstDelayed()?.until;
   }
 
-  /** A task waits: to be read, to become due, or to start. */
+  /** Adds a waiting task, unless it is in the backlog already. */
   enter(task: PendingTask, now: number): void {
-    if (task.stage !== 'away' && task.stage !== 'reading' && task.stage !== 'reserved') return;
+    if (!ENTERS_FROM.has(task.stage)) return;
     if (task.requirements === undefined || task.retryUnread) return this.#enterUnread(task);
     const readyQueue = this.#queueOf(task);
-    if (task.notBefore <= now) return readyQueue?.add(task);
+    if (task.notBefore <= now) {
+      this.serialOrder.add(task);
+      return readyQueue?.add(task);
+    }
     task.stage = 'delayed';
+    this.serialOrder.remove(task);
     if (readyQueue !== undefined) readyQueue.delayed += 1;
     this.#delayed.push({ task, until: task.notBefore });
+  }
+
+  /** Holds a task back that is not in the backlog. It keeps its place among the tasks of its serial keys. */
+  lock(task: PendingTask): void {
+    task.stage = 'locked';
+    this.serialOrder.add(task);
   }
 
   /** A task waits no longer. */
@@ -72,31 +85,43 @@ export class TaskBacklog {
     if (task.stage === 'delayed' && readyQueue !== undefined) readyQueue.delayed -= 1;
     if (task.stage === 'parked' && readyQueue !== undefined) readyQueue.parked -= 1;
     task.stage = 'away';
+    this.serialOrder.remove(task);
   }
 
   /** The keys that tasks may wait for. */
   get parkedKeys(): Iterable<string> {
-    return this.#parked.keys;
+    return [...this.#parked.keys, ...this.serialOrder.keys()];
   }
 
   /** A ready task that was taken from its queue waits until `key` has room. */
   park(task: PendingTask, key: string): void {
-    this.#parked.park(task, key);
+    task.stage = 'parked';
+    task.parkedUnder = key;
+    if (!isSerialKey(key)) this.#parked.add(task, key);
     const readyQueue = this.#queueOf(task);
     if (readyQueue !== undefined) readyQueue.parked += 1;
   }
 
   /** Lets the tasks that go first take part again, of those that wait for `key`. */
   unpark(key: string, { countMax, isHeld, now }: Unparking): void {
+    if (isSerialKey(key)) return this.serialOrder.recheck(key);
     const canStart = (task: PendingTask) => {
       const readyQueue = this.#queueOf(task);
       return readyQueue?.isServed === true && !isHeld(readyQueue.requirements.queue);
     };
-    for (const task of this.#parked.take(key, countMax, canStart)) {
-      const readyQueue = this.#queueOf(task);
-      if (readyQueue !== undefined) readyQueue.parked -= 1;
-      this.enter(task, now);
-    }
+    for (const task of this.#parked.take(key, countMax, canStart)) this.#resume(task, now);
+  }
+
+  /** Makes the serial tasks ready whose turn has come. */
+  unparkSerial(hasRoom: (key: string) => boolean, now: number): void {
+    for (const task of this.serialOrder.takeNext(hasRoom)) this.#resume(task, now);
+  }
+
+  #resume(task: PendingTask, now: number): void {
+    const readyQueue = this.#queueOf(task);
+    if (readyQueue !== undefined) readyQueue.parked -= 1;
+    task.stage = 'away';
+    this.enter(task, now);
   }
 
   /** The oldest tasks whose records are to be read next; they count as being read until they enter again or leave. */
@@ -113,9 +138,9 @@ export class TaskBacklog {
     return taken;
   }
 
-  learnSpec(task: PendingTask, spec: TaskSpec): void {
+  learnSpec(task: PendingTask, spec: StoredSpec): void {
     if (task.requirements !== undefined) return;
-    const readyQueue = this.#queueFor(toRequirements(spec));
+    const readyQueue = this.#queueFor(toRequirements(spec.value));
     readyQueue.members += 1;
     task.learnSpec(spec, readyQueue.requirements);
   }
@@ -129,6 +154,7 @@ export class TaskBacklog {
       if (readyQueue === undefined) continue;
       readyQueue.delayed -= 1;
       readyQueue.add(first.task);
+      this.serialOrder.add(first.task);
     }
   }
 
@@ -152,6 +178,7 @@ export class TaskBacklog {
     task.stage = 'unread';
     this.#unreadCount += 1;
     this.#unread.push(task);
+    this.serialOrder.add(task);
   }
 
   #firstDelayed(): Delay | undefined {

@@ -1,5 +1,6 @@
 import { Heap } from '@reeve/base';
 import type { Assignment, TaskId } from '@reeve/tasks';
+import { isSerialKey } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import { goesFirst } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
@@ -30,6 +31,8 @@ export interface PlacementInput {
   readonly rooms: ReadonlyMap<string, number>;
   /** How many more tasks with a key may be assigned. */
   readonly roomOfKey: (key: string) => number;
+  /** Whether it is the task's turn on one of its serial keys. */
+  readonly isNext: (task: PendingTask, key: string) => boolean;
 }
 
 /** A ready task that cannot start: one of its keys is full. */
@@ -57,7 +60,7 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
   const needSlots = readyQueues.every(({ ready, requirements }) => ready === 0 || requirements.prefetch !== 'no_slot');
   if (room === 0 && needSlots) return { decisions: [], parked: [], room: 'none' };
   const rooms = new Map(input.rooms);
-  const keys = new KeyRooms(input.roomOfKey);
+  const keys = new KeyRooms(input);
   const parked: Parked[] = [];
   const open = openQueues(readyQueues);
   const decisions: Decision[] = [];
@@ -84,16 +87,17 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
 
 /** What is left of each key while a plan is made. */
 class KeyRooms {
-  readonly #roomOfKey: (key: string) => number;
+  readonly #input: PlacementInput;
   readonly #left = new Map<string, number>();
 
-  constructor(roomOfKey: (key: string) => number) {
-    this.#roomOfKey = roomOfKey;
+  constructor(input: PlacementInput) {
+    this.#input = input;
   }
 
-  /** The first key of the task that has no room. */
-  fullOf({ keys }: PendingTask): string | undefined {
-    return keys.length === 0 ? undefined : keys.find((key) => this.#leftOf(key) <= 0);
+  /** The first key that keeps the task from starting. */
+  fullOf(task: PendingTask): string | undefined {
+    if (task.keys.length === 0) return undefined;
+    return task.keys.find((key) => this.#leftOf(key) <= 0 || (isSerialKey(key) && !this.#input.isNext(task, key)));
   }
 
   take({ keys }: PendingTask): void {
@@ -101,7 +105,7 @@ class KeyRooms {
   }
 
   #leftOf(key: string): number {
-    return this.#left.get(key) ?? this.#roomOfKey(key);
+    return this.#left.get(key) ?? this.#input.roomOfKey(key);
   }
 }
 

@@ -2,7 +2,7 @@ import { codeOf, eachLimited } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import type { RequestOptions } from '@reeve/client';
 import type { Change } from '@reeve/task-index';
-import { TaskChangesStore, TaskStore } from '@reeve/task-store';
+import { TaskChangesStore } from '@reeve/task-store';
 import type { TaskId } from '@reeve/tasks';
 import { getSession } from '../connection/session-access.ts';
 import type { Reeve } from '../reeve.ts';
@@ -95,14 +95,11 @@ async function retryAll({ reeve, taskIds, order, signal, stop, told }: Step): Pr
   });
 }
 
-async function cancelAll({ reeve, taskIds, order, signal, told }: Step): Promise<void> {
-  const { link, layout } = getSession(reeve);
-  const { by, reason } = order;
-  const wish = { by, ...(reason !== undefined && { reason }) };
-  await link.run((client, request) => new TaskStore(client, layout).cancel(taskIds, { ...request, ...wish }), {
-    signal,
-  });
-  told.done += taskIds.length;
+async function cancelAll(step: Step): Promise<void> {
+  const { by, reason } = step.order;
+  await inStore(step, (store, request) =>
+    store.cancel(step.taskIds, { ...request, by, ...(reason !== undefined && { reason }) }),
+  );
 }
 
 async function moveAll(step: Step): Promise<void> {
@@ -118,7 +115,9 @@ type StoreWork = (store: TaskChangesStore, request: RequestOptions) => Promise<r
 
 async function inStore({ reeve, taskIds, signal, told }: Step, work: StoreWork): Promise<void> {
   const { link, layout } = getSession(reeve);
-  const changed = await link.run((client, request) => work(new TaskChangesStore(client, layout), request), { signal });
+  const changed = await link.runGuarded((client, request) => work(new TaskChangesStore(client, layout), request), {
+    signal,
+  });
   told.done += changed.length;
   told.skipped += taskIds.length - changed.length;
 }

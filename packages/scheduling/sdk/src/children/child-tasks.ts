@@ -65,7 +65,11 @@ export class ChildTasks {
       case 'submit_step':
         return this.#submit(parent, request);
       case 'finished':
-        return this.#handle(request.taskId, request.how).finished({ signal });
+        return new SubmittedTask(
+          request.taskId,
+          { ...this.#handles, caller: () => parent.taskId },
+          request.how,
+        ).finished({ signal });
       case 'describe':
         return this.#handle(request.taskId).describe();
       case 'start':
@@ -83,8 +87,8 @@ export class ChildTasks {
     }
   }
 
-  #handle(taskId: TaskId, how?: ChildPlacement['how']): SubmittedTask {
-    return new SubmittedTask(taskId, this.#handles, how);
+  #handle(taskId: TaskId): SubmittedTask {
+    return new SubmittedTask(taskId, this.#handles);
   }
 
   async #submit(parent: Parent, { task, mark, trace, schedule }: Submission): Promise<ChildPlacement> {

@@ -36,6 +36,7 @@ export class Call {
   /** Ends each wait that is under way. */
   readonly #waits = new Set<() => void>();
   #time: 'left' | 'up' = 'left';
+  #failure: ReeveError | undefined;
 
   constructor({ signal, timeoutMs = Number.POSITIVE_INFINITY }: CallOptions, closed: AbortSignal) {
     requireSignal(signal);
@@ -71,6 +72,7 @@ export class Call {
     const options = obstacle === undefined ? {} : { cause: obstacle.cause };
     if (this.#closed.aborted) throw new ReeveError({ code: 'closed' }, 'the connection to Reeve was closed', options);
     if (this.#caller?.aborted === true) throw new ReeveError({ code: 'aborted' }, 'it was called off', options);
+    if (this.#failure !== undefined) throw this.#failure;
     if (this.#time === 'left') return;
     const why = obstacle === undefined ? '' : `: ${obstacle.what}`;
     throw new ReeveError(
@@ -80,6 +82,12 @@ export class Call {
     );
   }
 
+  /** Ends the operation: its waits return, and `check` throws the error. */
+  fail(error: ReeveError): void {
+    this.#failure = error;
+    for (const end of this.#waits) end();
+  }
+
   /**
    * What `promise` gives, or `undefined` when the operation is over first; `check` then throws. A race with one promise for the
    * end of the operation would leave something on that each time, and a watch waits millions of times.
@@ -87,7 +95,8 @@ export class Call {
   async until<T>(promise: Promise<T>): Promise<T | undefined> {
     const over = deferred<undefined>();
     const end = () => over.resolve(undefined);
-    if (this.#time === 'up' || this.#closed.aborted || this.#caller?.aborted === true) end();
+    if (this.#time === 'up' || this.#failure !== undefined || this.#closed.aborted || this.#caller?.aborted === true)
+      end();
     this.#waits.add(end);
     try {
       return await Promise.race([promise, over.promise]);

@@ -1,5 +1,6 @@
 import { type Backoff, backoffMs, codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions, SessionState } from '@reeve/client';
+import { type GuardedOptions, RunGuard } from '@reeve/task-store';
 import { Call, type CallOptions, type Obstacle } from './call.ts';
 import { translateError } from './translate-error.ts';
 
@@ -72,6 +73,15 @@ export class ReconnectingClient {
     } finally {
       call.dispose();
     }
+  }
+
+  /** Like `run`, for a change of tasks: a repetition after a lost reply never applies to a later run. */
+  runGuarded<T>(
+    work: (client: Coordination, options: GuardedOptions) => Promise<T>,
+    options?: CallOptions,
+  ): Promise<T> {
+    const guard = new RunGuard();
+    return this.run((client, request) => work(client, { ...request, guard }), options);
   }
 
   /** Starts an operation of several steps; its owner disposes of it. */

@@ -60,7 +60,7 @@ function fromSchedule(error: TaskStoreError): ReeveError {
       return new ReeveError({ code: facts.code }, error.message, { cause: error });
     case 'uniques_missing':
     case 'notices_missing':
-    case 'key_contended':
+    case 'task_contended':
     case 'deposed':
     case 'not_initialisable':
       return refused(error);

@@ -22,10 +22,14 @@ export async function explainTasks(
     readPausesAndLimits(client, layout, request),
   ]);
   if (primary === undefined) return tasks.map(() => NO_PRIMARY);
-  const keys = await KeyLoads.read(client, layout, { specs: tasks.map(({ spec }) => spec), request });
+  const keys = await KeyLoads.read(client, layout, {
+    specs: tasks.map(({ spec }) => spec),
+    queueLimits: holds.limits,
+    request,
+  });
   const explain = (parents?: ReadonlyMap<string, number>) =>
     tasks.map((task) => {
-      const waiting = { ...task, ...findPausesAndLimits(holds, task.spec), fullKey: keys.fullKeyOf(task.spec) };
+      const waiting = { ...task, ...findPausesAndLimits(holds, task.spec), ...keys.findLimits(task.spec) };
       return explainWaiting(waiting, busyWorkers(workers, parents), Date.now());
     });
   const reasons = explain();

@@ -1,54 +1,101 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { TaskStore } from '@reeve/task-store';
-import { type FullKey, findKeyLimit, type KeyLimits, type Layout, type TaskId, type TaskSpec } from '@reeve/tasks';
+import {
+  type FullKey,
+  findKeyLimit,
+  type KeyLimits,
+  type Layout,
+  type TaskId,
+  type TaskSpec,
+  toRequirements,
+  type WaitingTask,
+} from '@reeve/tasks';
 import { readKeyLimits } from './limits.ts';
 import { scanAssignments } from './task-scan.ts';
 
-/** Of how many assigned tasks the keys are looked at. */
-const LOOKED_AT_MAX = 10_000;
+const RUNNING_READ_MAX = 10_000;
 
-/** Who holds the places of keys. */
+interface KeyLoadsQuery {
+  /** The waiting tasks that are to be explained. */
+  readonly specs: readonly TaskSpec[];
+  readonly queueLimits: ReadonlyMap<string, number>;
+  readonly request: RequestOptions;
+}
+
+/** Which running tasks use up each concurrency key and each limited queue. Keys contain a colon; queue names do not. */
 export class KeyLoads {
   readonly #limits: KeyLimits;
+  readonly #queueLimits: ReadonlyMap<string, number>;
   readonly #holders = new Map<string, TaskId[]>();
+  /** By key or queue: the running ancestors of the tasks that wait for it. */
+  readonly #ancestors = new Map<string, Set<TaskId>>();
 
-  private constructor(limits: KeyLimits) {
+  private constructor(limits: KeyLimits, queueLimits: ReadonlyMap<string, number>) {
     this.#limits = limits;
+    this.#queueLimits = queueLimits;
   }
 
-  /** Reads who holds what; nothing where none of these tasks names keys. */
+  /** Reads nothing when no limit can concern the given tasks. */
   static async read(
     client: Coordination,
     layout: Layout,
-    { specs, request }: { readonly specs: readonly TaskSpec[]; readonly request: RequestOptions },
+    { specs, queueLimits, request }: KeyLoadsQuery,
   ): Promise<KeyLoads> {
-    if (specs.every(({ keys = [] }) => keys.length === 0)) return new KeyLoads(new Map());
-    const [limits, running] = await Promise.all([
+    const isLimited = ({ keys, parent, queue }: TaskSpec) =>
+      keys !== undefined || (parent !== undefined && queueLimits.has(queue));
+    if (!specs.some(isLimited)) return new KeyLoads(new Map(), queueLimits);
+    const [limits, assigned] = await Promise.all([
       readKeyLimits(client, layout, request),
       scanAssignments(client, { layout, request }),
     ]);
-    const loads = new KeyLoads(limits);
-    const taskIds = [...running.keys()].slice(0, LOOKED_AT_MAX);
+    const loads = new KeyLoads(limits, queueLimits);
+    const taskIds = [...assigned.keys()].slice(0, RUNNING_READ_MAX);
+    const running = new Map<TaskId, TaskSpec>();
     for (const [at, spec] of (await new TaskStore(client, layout).readSpecs(taskIds, request)).entries()) {
-      const keys = spec.kind === 'found' ? (spec.value.keys ?? []) : [];
-      for (const key of keys) loads.#add(key, taskIds[at] as TaskId);
+      if (spec.kind === 'found') running.set(taskIds[at] as TaskId, spec.value);
     }
+    for (const [taskId, spec] of running) loads.#addHolder(taskId, spec);
+    for (const spec of specs) loads.#addAncestors(spec, running);
     return loads;
   }
 
-  /** The first key of a task that has no place left. */
-  fullKeyOf({ keys = [] }: TaskSpec): FullKey | undefined {
-    for (const key of keys) {
-      const limit = findKeyLimit(key, this.#limits);
-      const holders = this.#holders.get(key) ?? [];
-      if (limit !== undefined && holders.length >= limit) return { key, limit, holders };
-    }
-    return undefined;
+  /** The limits that hold a waiting task back. */
+  findLimits(spec: TaskSpec): Pick<WaitingTask, 'fullKey' | 'heldByAncestors'> {
+    const full = listLimitNames(spec).flatMap((name): FullKey[] => {
+      const limit = name === spec.queue ? this.#queueLimits.get(name) : findKeyLimit(name, this.#limits);
+      const holders = this.#holders.get(name) ?? [];
+      return limit !== undefined && holders.length >= limit ? [{ key: name, limit, holders }] : [];
+    });
+    const isHeldByAncestors = ({ key, holders }: FullKey) =>
+      holders.length > 0 && holders.every((holder) => this.#ancestors.get(key)?.has(holder));
+    return {
+      fullKey: full.find(({ key }) => key !== spec.queue),
+      heldByAncestors: spec.parent === undefined ? undefined : full.find(isHeldByAncestors)?.key,
+    };
   }
 
-  #add(key: string, taskId: TaskId): void {
-    const holders = this.#holders.get(key);
-    if (holders === undefined) this.#holders.set(key, [taskId]);
-    else holders.push(taskId);
+  #addHolder(taskId: TaskId, spec: TaskSpec): void {
+    for (const name of listLimitNames(spec)) {
+      const holders = this.#holders.get(name) ?? [];
+      this.#holders.set(name, holders);
+      holders.push(taskId);
+    }
   }
+
+  #addAncestors(spec: TaskSpec, running: ReadonlyMap<TaskId, TaskSpec>): void {
+    if (spec.parent === undefined) return;
+    for (const name of listLimitNames(spec)) {
+      const ancestors = this.#ancestors.get(name) ?? new Set<TaskId>();
+      this.#ancestors.set(name, ancestors);
+      let parent: TaskId | undefined = spec.parent;
+      for (; parent !== undefined && !ancestors.has(parent); parent = running.get(parent)?.parent)
+        ancestors.add(parent);
+    }
+  }
+}
+
+/** A workflow does not count towards the limit of its queue. */
+function listLimitNames(spec: TaskSpec): readonly string[] {
+  const { keys = [], queue } = spec;
+  return toRequirements(spec).prefetch === 'no_slot' ? keys : [...keys, queue];
 }

@@ -71,12 +71,12 @@ export async function reasonOfEach(
   if (primary === undefined) return waiting.map(() => ({ ...NO_PRIMARY, dueAt: 0 }));
   const { layout, request } = scan;
   const specs = waiting.map(({ spec }) => spec);
-  const [retries, cancels, holds, keys] = await Promise.all([
+  const [retries, cancels, holds] = await Promise.all([
     readRetries(client, scan, waiting),
     idsBelow(client, scan, layout.cancels),
     readPausesAndLimits(client, layout, request),
-    KeyLoads.read(client, layout, { specs, request }),
   ]);
+  const keys = await KeyLoads.read(client, layout, { specs, queueLimits: holds.limits, request });
   const busy = busyWorkers(workers, parentsByWorker(running, specs));
   const now = Date.now();
   return waiting.map(({ taskId, spec }) => {
@@ -84,7 +84,7 @@ export async function reasonOfEach(
     const task = {
       spec,
       ...findPausesAndLimits(holds, spec),
-      fullKey: keys.fullKeyOf(spec),
+      ...keys.findLimits(spec),
       ...(retry === undefined ? {} : { retry }),
       ...(cancels.has(taskId) ? { cancel: 'requested' as const } : {}),
     };

@@ -6,6 +6,7 @@ import { onSessionEnd } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { StatusFollower } from './status-follower.ts';
+import { type Wait, WaitMonitor } from './wait-monitor.ts';
 
 /** Up to this many are awaited by a watch each; beyond, they share one recursive watch of all statuses. */
 const SINGLE_WATCHES_MAX = 8;
@@ -15,6 +16,7 @@ export class FinalStatuses {
   readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #follower: StatusFollower;
+  readonly #monitor: WaitMonitor;
   /** Tasks with a watch of their own. It outlives a caller that gives up, and serves the next. */
   readonly #armed = new Map<TaskId, SingleWatch>();
 
@@ -22,12 +24,21 @@ export class FinalStatuses {
     this.#link = link;
     this.#layout = layout;
     this.#follower = new StatusFollower(link, layout);
+    this.#monitor = new WaitMonitor(link, layout);
   }
 
-  /** The final status of a task, once there is one. */
-  wait(taskId: TaskId, call: Call): Promise<TaskStatus> {
+  /** Waits for the final status of a task. Rejects when the task is deleted or the wait is deadlocked. */
+  async wait(wait: Wait): Promise<TaskStatus> {
+    const { taskId, call } = wait;
     const hasRoom = this.#armed.has(taskId) || this.#armed.size < SINGLE_WATCHES_MAX;
-    return hasRoom && !this.#follower.isFollowing ? this.#waitSingle(taskId, call) : this.#follower.wait(taskId, call);
+    this.#monitor.add(wait);
+    try {
+      return await (hasRoom && !this.#follower.isFollowing
+        ? this.#waitSingle(taskId, call)
+        : this.#follower.wait(taskId, call));
+    } finally {
+      this.#monitor.remove(wait);
+    }
   }
 
   async #waitSingle(taskId: TaskId, call: Call): Promise<TaskStatus> {

@@ -1,4 +1,4 @@
-import { TaskChangesStore, type TaskDescription, TaskStore, TaskStoreError } from '@reeve/task-store';
+import { type GuardedOptions, TaskChangesStore, type TaskDescription, TaskStore } from '@reeve/task-store';
 import { CANCEL_REASON_MAX, type Layout, type TaskId, type TaskStatus, type WaitingReason } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -7,29 +7,28 @@ import { explainTasks } from '../query/explain-tasks.ts';
 import type { NO_PRIMARY } from '../query/waiting-reasons.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { requireText } from '../submit/argument-checks.ts';
-import type { Placed } from '../submit/unique-submitter.ts';
 import type { FinalStatuses } from './final-statuses.ts';
 import type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './task-handle.ts';
-import { unwrapResult } from './task-result.ts';
-
-/** So long a task that changes is left to whoever changes it, milliseconds. */
-const START_AGAIN_MS = 20;
+import { unknownTaskError, unwrapResult } from './task-result.ts';
+import type { Wait } from './wait-monitor.ts';
 
 /** What a handle works through; shared by all handles of one connection. */
 export interface HandleContext {
   readonly link: ReconnectingClient;
   readonly layout: Layout;
   readonly finalStatuses: FinalStatuses;
+  /** The task whose attempt is calling, if any. */
+  readonly caller?: () => TaskId | undefined;
 }
 
 /** A task, as a connection follows it. */
 export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
   readonly taskId: TaskId;
   readonly joined: boolean;
-  readonly #how: Placed['how'];
+  readonly #how: Wait['origin'];
   readonly #context: HandleContext;
 
-  constructor(taskId: TaskId, context: HandleContext, how: Placed['how'] = 'submitted') {
+  constructor(taskId: TaskId, context: HandleContext, how: Wait['origin'] = 'by_id') {
     this.taskId = taskId;
     this.joined = how === 'joined';
     this.#how = how;
@@ -47,13 +46,14 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
   }
 
   async finished({ signal, timeoutMs }: CallOptions = {}): Promise<TaskStatus> {
+    const waiter = this.#context.caller?.();
     if (this.joined) await this.#describe({ signal, timeoutMs });
     const call = this.#context.link.call({ signal, timeoutMs });
     // Inside of a handler: its slot is free meanwhile.
     const goOn = waitForTask();
     try {
       call.check();
-      return await this.#context.finalStatuses.wait(this.taskId, call);
+      return await this.#context.finalStatuses.wait({ taskId: this.taskId, call, origin: this.#how, waiter });
     } finally {
       goOn();
       call.dispose();
@@ -65,46 +65,36 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
   }
 
   async cancel({ by, reason, ...options }: CancelOptions = {}): Promise<void> {
-    const wish = { ...shortText(by, 'by'), ...shortText(reason, 'reason') };
+    const cancellation = { ...shortText(by, 'by'), ...shortText(reason, 'reason') };
+    const cancelled = await this.#change(
+      (store, request) => store.cancel([this.taskId], { ...request, ...cancellation }),
+      options,
+    );
+    if (cancelled.length > 0) return;
     const { status } = await this.#describe(options);
-    if (status !== undefined) throw finished(this.taskId, status, 'Only a task that waits or runs can be cancelled.');
-    await this.#run((store, request) => store.cancel([this.taskId], { ...request, ...wish }), options);
+    throw finished(this.taskId, status, 'Only a waiting or running task can be cancelled.');
   }
 
   async start(options?: CallOptions): Promise<void> {
-    const { link, layout } = this.#context;
-    await link.run(async (client, request, call) => {
-      for (;;) {
-        call.check();
-        const found = await new TaskStore(client, layout).describe(this.taskId, request);
-        if (found === undefined) throw unknown(this.taskId);
-        if (found.status !== undefined) throw finished(this.taskId, found.status, 'Run it again: "reeve tasks retry".');
-        if (found.state === 'running') return;
-        const started = await new TaskChangesStore(client, layout).start([this.taskId], request);
-        if (started.length > 0) return;
-        // It has changed meanwhile.
-        await call.pause(START_AGAIN_MS);
-      }
-    }, options);
+    const { state, status } = await this.#describe(options);
+    if (status !== undefined) throw finished(this.taskId, status, 'To run it again, use "reeve tasks retry".');
+    if (state === 'running') return;
+    const started = await this.#change((store, request) => store.start([this.taskId], request), options);
+    if (started.length === 0) throw unknownTaskError(this.taskId);
   }
 
   async retry({ by, ...options }: RetryOptions = {}): Promise<void> {
     const retried = { at: Date.now(), ...shortText(by, 'by') };
-    let tries = 0;
-    await this.#run(async (store, request) => {
-      tries += 1;
-      try {
-        await store.redrive(this.taskId, { ...request, retried });
-      } catch (error) {
-        // The try before had been carried out, and only its answer was lost.
-        if (tries === 1 || !isNotFinished(error)) throw error;
-      }
-    }, options);
+    await this.#change((store, request) => store.redrive(this.taskId, { ...request, retried }), options);
   }
 
   async #describe(options?: CallOptions): Promise<TaskDescription> {
-    const found = await this.#run((store, request) => store.describe(this.taskId, request), options);
-    if (found === undefined) throw unknown(this.taskId);
+    const { link, layout } = this.#context;
+    const found = await link.run(
+      (client, request) => new TaskStore(client, layout).describe(this.taskId, request),
+      options,
+    );
+    if (found === undefined) throw unknownTaskError(this.taskId);
     return found;
   }
 
@@ -116,12 +106,12 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
     }, options);
   }
 
-  #run<T>(
-    work: (store: TaskStore, request: Parameters<TaskStore['describe']>[1]) => Promise<T>,
+  #change<T>(
+    work: (store: TaskChangesStore, request: GuardedOptions) => Promise<T>,
     options?: CallOptions,
   ): Promise<T> {
     const { link, layout } = this.#context;
-    return link.run((client, request) => work(new TaskStore(client, layout), request), options);
+    return link.runGuarded((client, request) => work(new TaskChangesStore(client, layout), request), options);
   }
 }
 
@@ -135,19 +125,11 @@ function shortText<Name extends 'by' | 'reason'>(text: unknown, name: Name): { r
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 
-function isNotFinished(error: unknown): boolean {
-  return error instanceof TaskStoreError && error.code === 'task_not_finished';
-}
-
-function unknown(taskId: TaskId): ReeveError {
-  const advice =
-    'It was never submitted here, or its time of retention is over; "reeve tasks list" shows what there is.';
-  return new ReeveError({ code: 'task_unknown', taskId, advice }, `there is no task ${taskId}`);
-}
-
-function finished(taskId: TaskId, status: TaskStatus, advice: string): ReeveError {
+/** @param status undefined when the task was retried since it was seen finished */
+function finished(taskId: TaskId, status: TaskStatus | undefined, advice: string): ReeveError {
+  const outcome = status === undefined ? '' : ` (${status.outcome})`;
   return new ReeveError(
-    { code: 'task_finished', taskId, status, advice },
-    `task ${taskId} is finished already: ${status.outcome}`,
+    { code: 'task_finished', taskId, ...(status && { status }), advice },
+    `Task ${taskId} has already finished${outcome}.`,
   );
 }

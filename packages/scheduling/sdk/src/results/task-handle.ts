@@ -29,9 +29,9 @@ export interface TaskHandle<Result = unknown> {
   describe(options?: CallOptions): Promise<TaskReport>;
 
   /**
-   * Waits for the final status, whatever it is. Without `timeoutMs` it waits for ever, also over lost sessions.
-   * An id that was never submitted is waited for as well: somebody may be about to. Only a task that was joined is known
-   * to have been there: rejects with `task_unknown` when its time of retention is over.
+   * Waits for the final status, whatever the outcome, through reconnects and lost sessions. Rejects with `task_unknown` when
+   * the task has been deleted, for example by retention. An id that is yet to be submitted is awaited for at least five
+   * seconds. Inside a handler it rejects with `task_deadlock` when the task cannot finish before the caller does.
    */
   finished(options?: CallOptions): Promise<TaskStatus>;
 

@@ -15,3 +15,8 @@ export function unwrapResult(taskId: TaskId, status: TaskStatus): unknown {
   const facts = { code: CODE_OF_OUTCOME[status.outcome], taskId, status };
   throw new ReeveError(facts, `task ${taskId} ended ${status.outcome}${reason}`);
 }
+
+export function unknownTaskError(taskId: TaskId): ReeveError {
+  const advice = 'It was never submitted here, or it has been deleted, for example by retention.';
+  return new ReeveError({ code: 'task_unknown', taskId, advice }, `Task ${taskId} does not exist.`);
+}

@@ -1,6 +1,6 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import type { Schedule, ScheduleStore, StoredSchedule } from '@reeve/schedules';
-import { TaskStore } from '@reeve/task-store';
+import { TaskChangesStore } from '@reeve/task-store';
 import type { Layout, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
@@ -171,7 +171,7 @@ export class Schedules {
         return store.remove(stored);
       };
       await write(repeated(remove), this.#layout);
-      if (tasks === 'cancel') await new TaskStore(client, this.#layout).cancel(unfinished, request);
+      if (tasks === 'cancel') await new TaskChangesStore(client, this.#layout).cancel(unfinished, request);
     });
   }
 

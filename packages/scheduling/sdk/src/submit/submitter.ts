@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { specBytes, TaskStore, type UniqueTask } from '@reeve/task-store';
 import {
+  hasSerialKey,
   type Layout,
   type NewTask,
   type Tags,
@@ -90,13 +91,18 @@ export class Submitter {
   ): AsyncGenerator<readonly Placed[]> {
     const { signal, timeoutMs, by } = options;
     const underWay: Promise<readonly Placed[]>[] = [];
+    let lastSerial: Promise<unknown> = Promise.resolve();
     for await (const batch of batchesOf(requests, checkedBatch(options.batchMax ?? BATCH_DEFAULT))) {
       if ('failure' in batch) {
         for (const sent of underWay) yield await sent;
         throw batch.failure;
       }
       const tasks = by === undefined ? batch : batch.map((task) => ({ ...task, spec: { ...task.spec, by } }));
-      const sent = this.#send(tasks, { signal, timeoutMs });
+      const send = () => this.#send(tasks, { signal, timeoutMs });
+      // A batch that is sent again after a lost connection would fall behind the batches in flight.
+      const isSerial = tasks.some(({ spec }) => hasSerialKey(spec));
+      const sent = isSerial ? lastSerial.then(send) : send();
+      if (isSerial) lastSerial = sent;
       // Its failure is met below, in order; until then it is nobody's.
       sent.catch(() => {});
       underWay.push(sent);
@@ -122,7 +128,10 @@ export class Submitter {
     const tasks = parent === undefined ? requested : requested.map((task) => childOf({ parent, tags }, task));
     await this.#admission.check(options);
     try {
-      return await this.#place(tasks, options);
+      if (tasks.length === 1 || !tasks.some(({ spec }) => hasSerialKey(spec))) return await this.#place(tasks, options);
+      const placed: Placed[] = [];
+      for (const group of groupInOrder(tasks)) placed.push(...(await this.#place(group, options)));
+      return placed;
     } catch (error) {
       throw inDoubt(error, tasks);
     }
@@ -212,6 +221,20 @@ function isUnique(task: OwnTask): task is OwnTask & UniqueTask {
   return task.spec.unique !== undefined;
 }
 
+/**
+ * Numbers the serial tasks, and splits the list where tasks with and without a unique key alternate: the two kinds are
+ * written in separate transactions, and commit order decides which serial task runs first.
+ */
+function groupInOrder(tasks: readonly OwnTask[]): readonly (readonly OwnTask[])[] {
+  const groups: OwnTask[][] = [];
+  for (const [position, task] of tasks.entries()) {
+    const previous = tasks[position - 1];
+    if (previous === undefined || isUnique(previous) !== isUnique(task)) groups.push([]);
+    groups.at(-1)?.push(hasSerialKey(task.spec) ? { ...task, spec: { ...task.spec, position } } : task);
+  }
+  return groups;
+}
+
 function newTask(request: TaskRequest): OwnTask {
   const spec = buildSpec(request, Date.now());
   const ifTaken = thenOf(request.unique);
@@ -282,7 +305,14 @@ function checkedBatch(batchMax: number): number {
  * Workers of earlier releases give a child no tags of its parent.
  */
 export function isSame(a: TaskSpec, b: TaskSpec): boolean {
-  const given = { submittedAt: 0, notBefore: 0, parent: undefined, trace: undefined, by: undefined };
+  const given = {
+    submittedAt: 0,
+    notBefore: 0,
+    parent: undefined,
+    trace: undefined,
+    by: undefined,
+    position: undefined,
+  };
   const inherited = (a.parent ?? b.parent) === undefined ? {} : { tags: undefined };
   const moved = (a.moved ?? b.moved) === undefined ? {} : { queue: undefined, moved: undefined };
   const ignored = { ...given, ...inherited, ...moved };

@@ -100,7 +100,10 @@ export class Workflows {
       tasks.map(({ taskId }) => taskId),
       PAGE_SIZE,
     ))
-      await link.run((client, request) => new TaskChangesStore(client, layout).remove(taskIds, request), options);
+      await link.runGuarded(
+        (client, request) => new TaskChangesStore(client, layout).remove(taskIds, request),
+        options,
+      );
   }
 
   async #listChildren(parent: TaskId, options: CallOptions): Promise<readonly ChildTask[]> {

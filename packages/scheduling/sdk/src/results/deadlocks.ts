@@ -1,0 +1,68 @@
+import type { Coordination } from '@reeve/client';
+import { TaskStore } from '@reeve/task-store';
+import { isSerialKey, type TaskId, type TaskSpec } from '@reeve/tasks';
+import type { ScanOptions } from '../query/task-scan.ts';
+import { ReeveError } from '../reeve-error.ts';
+
+const ANCESTORS_MAX = 100;
+
+/** A wait of one task for another. */
+interface TaskWait {
+  readonly taskId: TaskId;
+  readonly waiter: TaskId | undefined;
+  readonly origin: string;
+}
+
+/**
+ * Finds the waits that no setting can end: for the waiting task itself, for an ancestor that was joined through a unique
+ * key, and for a task that needs a serial key of the waiting task. Limits that an operator can raise show up in `status`.
+ */
+export async function findDeadlocks<Wait extends TaskWait>(
+  client: Coordination,
+  { layout, request }: ScanOptions,
+  waits: readonly Wait[],
+): Promise<ReadonlyMap<Wait, ReeveError>> {
+  const store = new TaskStore(client, layout);
+  const specs = new Map<TaskId, TaskSpec | undefined>();
+  const readSpec = async (taskId: TaskId) => {
+    if (!specs.has(taskId)) {
+      const [found] = await store.readSpecs([taskId], request);
+      specs.set(taskId, found?.kind === 'found' ? found.value : undefined);
+    }
+    return specs.get(taskId);
+  };
+  const deadlocks = new Map<Wait, ReeveError>();
+  for (const wait of waits) {
+    const error = await findDeadlock(wait, readSpec);
+    if (error === undefined) continue;
+    const [status] = await store.readStatuses([wait.taskId], request);
+    if (status?.kind === 'missing') deadlocks.set(wait, error);
+  }
+  return deadlocks;
+}
+
+type ReadSpec = (taskId: TaskId) => Promise<TaskSpec | undefined>;
+
+async function findDeadlock({ taskId, waiter, origin }: TaskWait, readSpec: ReadSpec): Promise<ReeveError | undefined> {
+  if (waiter === undefined) return undefined;
+  if (taskId === waiter || (origin === 'joined' && (await isAncestor(taskId, waiter, readSpec)))) {
+    const target = taskId === waiter ? 'itself' : `its ancestor ${taskId}`;
+    const advice = 'A submit with the unique key of a running ancestor joins that task. Give the child its own key.';
+    return new ReeveError({ code: 'task_deadlock', taskId, advice }, `Deadlock: task ${waiter} waits for ${target}.`);
+  }
+  const held = (await readSpec(waiter))?.keys?.filter(isSerialKey) ?? [];
+  const key = held.length === 0 ? undefined : (await readSpec(taskId))?.keys?.find((one) => held.includes(one));
+  if (key === undefined) return undefined;
+  const advice = 'Remove the key from the child, or return without waiting for it.';
+  const message = `Deadlock: task ${waiter} holds the key ${key} and waits for task ${taskId}, which needs the same key.`;
+  return new ReeveError({ code: 'task_deadlock', taskId, advice }, message);
+}
+
+async function isAncestor(candidate: TaskId, taskId: TaskId, readSpec: ReadSpec): Promise<boolean> {
+  let current: TaskId | undefined = taskId;
+  for (let depth = 0; current !== undefined && depth < ANCESTORS_MAX; depth += 1) {
+    current = (await readSpec(current))?.parent;
+    if (current === candidate) return true;
+  }
+  return false;
+}

@@ -1,0 +1,99 @@
+import { setTimeout } from '@reeve/base/timers';
+import type { Coordination, RequestOptions } from '@reeve/client';
+import { existAll } from '@reeve/task-store';
+import { bucketOf, type Layout, type TaskId } from '@reeve/tasks';
+import type { Call } from '../connection/call.ts';
+import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import { findDeadlocks } from './deadlocks.ts';
+import { unknownTaskError } from './task-result.ts';
+
+const TICK_MS = 500;
+const INTERVAL_TICKS_MAX = 30;
+/** How long a task that this connection has never seen may take to appear. */
+const GRACE_TICKS = 10;
+
+/** A caller that waits for the final status of a task. */
+export interface Wait {
+  readonly taskId: TaskId;
+  readonly call: Call;
+  /** How the caller got the task; `by_id` does not prove that it was ever submitted. */
+  readonly origin: 'submitted' | 'found' | 'joined' | 'by_id';
+  /** The task whose attempt is waiting. */
+  readonly waiter: TaskId | undefined;
+}
+
+interface Progress {
+  ticks: number;
+  checkAt: number;
+  hasExisted: boolean;
+  checkedForDeadlock: boolean;
+}
+
+/**
+ * Rejects waits that can never end: the task is deleted, or is deadlocked with the waiting task. It polls with a backoff,
+ * so that a short wait costs no request, and a deletion is noticed even when its event was lost with a connection.
+ */
+export class WaitMonitor {
+  readonly #link: ReconnectingClient;
+  readonly #layout: Layout;
+  readonly #waits = new Map<Wait, Progress>();
+  #isTicking = false;
+
+  constructor(link: ReconnectingClient, layout: Layout) {
+    this.#link = link;
+    this.#layout = layout;
+  }
+
+  add(wait: Wait): void {
+    this.#waits.set(wait, { ticks: 0, checkAt: 1, hasExisted: wait.origin !== 'by_id', checkedForDeadlock: false });
+    if (!this.#isTicking) this.#scheduleTick();
+  }
+
+  remove(wait: Wait): void {
+    this.#waits.delete(wait);
+  }
+
+  #scheduleTick(): void {
+    this.#isTicking = this.#waits.size > 0;
+    if (this.#isTicking) setTimeout(() => void this.#tick(), TICK_MS).unref();
+  }
+
+  async #tick(): Promise<void> {
+    const due = new Map<Wait, Progress>();
+    for (const [wait, progress] of this.#waits) {
+      progress.ticks += 1;
+      if (progress.ticks < progress.checkAt) continue;
+      progress.checkAt = progress.ticks + Math.min(progress.ticks, INTERVAL_TICKS_MAX);
+      due.set(wait, progress);
+    }
+    // The waits report connection errors themselves, and the next check tries again.
+    if (due.size > 0) await this.#link.run((client, request) => this.#check(client, due, request)).catch(() => {});
+    this.#scheduleTick();
+  }
+
+  async #check(client: Coordination, due: ReadonlyMap<Wait, Progress>, request: RequestOptions): Promise<void> {
+    const layout = this.#layout;
+    const waits = [...due];
+    // A lagging server would not show a task that was just submitted.
+    await client.sync(layout.root, request);
+    const paths = waits.map(([{ taskId }]) => layout.task(taskId));
+    const exists = await existAll(client, paths, request);
+    const unchecked: Wait[] = [];
+    for (const [at, [wait, progress]] of waits.entries()) {
+      if (exists[at] === true) {
+        progress.hasExisted = true;
+        if (!progress.checkedForDeadlock) unchecked.push(wait);
+      } else if (progress.hasExisted) wait.call.fail(unknownTaskError(wait.taskId));
+      else if (progress.ticks < GRACE_TICKS) progress.checkAt = Math.min(progress.checkAt, GRACE_TICKS);
+      else if (await this.#mayBeDeleted(client, wait.taskId, request)) wait.call.fail(unknownTaskError(wait.taskId));
+    }
+    for (const [wait, error] of await findDeadlocks(client, { layout, request }, unchecked)) wait.call.fail(error);
+    for (const wait of unchecked) (due.get(wait) as Progress).checkedForDeadlock = true;
+  }
+
+  /** `cversion` counts created and deleted children. Without a deletion in its bucket, the task is yet to be submitted. */
+  async #mayBeDeleted(client: Coordination, taskId: TaskId, request: RequestOptions): Promise<boolean> {
+    const bucket = await client.exists(`${this.#layout.tasks}/${bucketOf(taskId)}`, request);
+    return bucket !== undefined && bucket.cversion > bucket.numChildren;
+  }
+}

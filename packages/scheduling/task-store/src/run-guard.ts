@@ -1,0 +1,104 @@
+import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
+import type { Layout, TaskId, TaskSpec } from '@reeve/tasks';
+import { writeMulti } from './multi-write.ts';
+import { readAll, toSpecResult } from './read-records.ts';
+import { TaskStoreError } from './task-store-error.ts';
+
+/** How often a change is planned again because the task changed between the read and the write. */
+const CONFLICTS_MAX = 20;
+
+/** A task as it was read. A run lasts from the submit, or from a manual retry, to the final status. */
+export interface TaskRun {
+  readonly taskId: TaskId;
+  readonly znode: Znode;
+  /** Undefined when the spec cannot be decoded. */
+  readonly spec: TaskSpec | undefined;
+}
+
+/** Counts manual retries: they raise the version of the task's znode, and so do moves, which the spec counts. */
+export function runNumber(version: number, spec: TaskSpec | undefined): number {
+  return version - (spec?.moved ?? 0);
+}
+
+export function isSameRun(a: TaskRun, b: TaskRun): boolean {
+  const [first, second] = [a.znode.stat, b.znode.stat];
+  return first.czxid === second.czxid && runNumber(first.version, a.spec) === runNumber(second.version, b.spec);
+}
+
+/**
+ * Makes a change of tasks safe to repeat after a lost reply. Pass the same guard to every repetition of one call: it
+ * remembers which run each write was meant for, so that a repetition never hits a later run.
+ */
+export class RunGuard {
+  /** Writes whose outcome is unknown. */
+  readonly inDoubt = new Map<TaskId, TaskRun>();
+  readonly applied = new Set<TaskId>();
+}
+
+export interface GuardedOptions extends RequestOptions {
+  readonly guard?: RunGuard;
+}
+
+/** A write that applies only to the task as it was read: one of its parts must expect the version of that znode. */
+export interface RunWrite {
+  readonly run: TaskRun;
+  readonly parts: readonly TransactionPart[];
+}
+
+export interface RunChange {
+  /** Returns the writes for those of the tasks that the change applies to. */
+  plan(runs: readonly TaskRun[]): Promise<readonly RunWrite[]>;
+  /** Whether a write of unknown outcome must not be repeated, given the task then and now (undefined: deleted). */
+  isDone(before: TaskRun, now: TaskRun | undefined): boolean;
+}
+
+interface Target {
+  readonly client: Coordination;
+  readonly layout: Layout;
+}
+
+/** Applies a change with optimistic concurrency control: read, plan, write conditionally. Returns the changed tasks. */
+export async function changeRuns(
+  { client, layout }: Target,
+  { taskIds, change }: { readonly taskIds: readonly TaskId[]; readonly change: RunChange },
+  { guard = new RunGuard(), ...request }: GuardedOptions = {},
+): Promise<readonly TaskId[]> {
+  // A lagging server would hide acknowledged writes, the caller's own write in doubt among them.
+  await client.sync(layout.root, request);
+  let open = [...new Set(taskIds)].filter((taskId) => !guard.applied.has(taskId));
+  for (let conflicts = 0; open[0] !== undefined; conflicts += 1) {
+    if (conflicts === CONFLICTS_MAX) throw new TaskStoreError({ code: 'task_contended', taskId: open[0] });
+    const runs = await readRuns({ client, layout }, open, request);
+    for (const taskId of open) {
+      const before = guard.inDoubt.get(taskId);
+      if (before !== undefined && change.isDone(before, runs.get(taskId))) guard.applied.add(taskId);
+    }
+    const writes = await change.plan([...runs.values()].filter(({ taskId }) => !guard.applied.has(taskId)));
+    for (const { run } of writes) guard.inDoubt.set(run.taskId, run);
+    const refusals = await writeMulti(client, { items: writes, partsOf: ({ parts }) => parts }, request);
+    for (const [at, { run }] of writes.entries()) {
+      guard.inDoubt.delete(run.taskId);
+      if (refusals[at] === undefined) guard.applied.add(run.taskId);
+    }
+    open = writes.map(({ run }) => run.taskId).filter((taskId) => !guard.applied.has(taskId));
+  }
+  return taskIds.filter((taskId) => guard.applied.has(taskId));
+}
+
+async function readRuns(
+  { client, layout }: Target,
+  taskIds: readonly TaskId[],
+  request: RequestOptions,
+): Promise<ReadonlyMap<TaskId, TaskRun>> {
+  const paths = taskIds.map((taskId) => layout.task(taskId));
+  const results = await readAll(client, paths, request);
+  const runs = new Map<TaskId, TaskRun>();
+  for (const [at, taskId] of taskIds.entries()) {
+    const result = results[at];
+    const found = toSpecResult(result);
+    if (result !== undefined && 'data' in result) {
+      runs.set(taskId, { taskId, znode: result, spec: found.kind === 'found' ? found.value : undefined });
+    } else if (found.kind === 'unreadable') throw found.error;
+  }
+  return runs;
+}

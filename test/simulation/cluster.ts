@@ -51,7 +51,7 @@ export class Cluster {
 
   /** A node by name; `primary` is the master that began the current term. */
   find(name: string): Node | undefined {
-    return this.nodes.get(name === 'primary' ? (this.#recorder.ledger.primaryName ?? 'm1') : name);
+    return this.nodes.get(name === 'primary' ? (this.#recorder.ledger.sessions.primaryName ?? 'm1') : name);
   }
 
   /** Starts the node `name`: `m1` is a master, `w1` a worker, `c1` a client. */

@@ -55,7 +55,7 @@ export class Recorder {
       closesSession: txn.kind === 'close_session',
     };
     if (this.isTracing) {
-      const writer = this.ledger.sessionName(session);
+      const writer = this.ledger.sessions.name(session);
       for (const { op, path, data } of changes)
         this.trace('zk', `${zxid} ${writer} ${op} ${path} ${JSON.stringify(data) ?? ''}`);
       if (commit.closesSession) this.trace('zk', `${zxid} ${writer} session closed`);

@@ -71,7 +71,7 @@ class Run {
     const isUp = () => [...cluster.nodes.values()].every((node) => (node.shutdown ?? node.client) !== undefined);
     world.passUntil(() => world.leader !== undefined, STARTUP_MS);
     cluster.configure(() => add('masters'));
-    await runUntil(world, () => this.recorder.ledger.primaryName !== undefined, STARTUP_MS);
+    await runUntil(world, () => this.recorder.ledger.sessions.primaryName !== undefined, STARTUP_MS);
     add('workers', 'clients');
     return (await runUntil(world, isUp, STARTUP_MS)) === 'done';
   }
@@ -85,12 +85,12 @@ class Run {
     }
     const isIdle = () =>
       this.#openSteps.size + ledger.unfinished.size + ledger.transient.size === 0 &&
-      ledger.hasPrimary &&
+      ledger.sessions.hasPrimary &&
       world.timeline.nowMs > (history.commits.at(-1)?.atMs ?? 0) + QUIET_MS;
     const result = await runUntil(world, isIdle, Math.max(0, ...steps.map(({ atMs }) => atMs)) + RECOVERY_MS);
     if (result === 'busy-loop')
       recorder.report({ rule: 'busy-loop', message: 'a process keeps running without waiting' });
-    if (!ledger.hasPrimary) recorder.report({ rule: 'progress', message: 'no master is primary' });
+    if (!ledger.sessions.hasPrimary) recorder.report({ rule: 'progress', message: 'no master is primary' });
     if (ledger.unfinished.size > 0 || history.calls.some(({ end }) => end === undefined)) return;
     for (const step of this.#openSteps)
       recorder.report({ rule: 'call-hangs', message: `"${formatStep(step)}" has not ended` });

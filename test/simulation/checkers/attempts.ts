@@ -1,10 +1,10 @@
 import type { Attempt, Violation } from '../history.ts';
-import type { Run, Task } from './ledger.ts';
+import type { Run, Task } from './task.ts';
 
 /** After this many lost workers a repeatable task may end as `lost`. */
 const WORKERS_LOST_MAX = 5;
 /** A delay counts from the submitter's clock if the submission reaches the coordinators within this time. */
-const DELAY_TOLERANCE_MS = 1_000;
+const DELAY_TOLERANCE_MS = 100;
 
 /** The run that was open when the attempt with this fence was assigned. */
 export function findRun({ runs }: Task, fence: number): Run | undefined {

@@ -1,5 +1,5 @@
 import type { Call, Moment, Violation } from '../history.ts';
-import type { Run, Task } from './ledger.ts';
+import type { Run, Task } from './task.ts';
 
 type Finding = [rule: string, message: string];
 

@@ -1,7 +1,7 @@
 /* Guarantees that span several tasks: serial keys, children, workflows and schedules. */
 import type { Violation } from '../history.ts';
 import { findRun } from './attempts.ts';
-import { payloadOf, type Task } from './ledger.ts';
+import { readPayload, type Task } from './task.ts';
 
 export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K | undefined): Map<K, T[]> {
   const groups = new Map<K, T[]>();
@@ -20,18 +20,20 @@ const hasSucceeded = (task: Task | undefined) => task?.runs[0]?.status?.outcome 
 
 export function* checkGroups(tasks: ReadonlyMap<string, Task>): Generator<Violation> {
   const all = [...tasks.values()];
-  const ordered = all.filter((task) => payloadOf(task).order !== undefined && hasSucceeded(task));
+  const ordered = all.filter((task) => readPayload(task).order !== undefined && hasSucceeded(task));
   for (const group of groupBy(ordered, ({ spec }) => spec.keys?.[0]).values()) yield* checkSerialOrder(group);
   for (const group of groupBy(all, ({ spec }) => spec.schedule?.name).values()) yield* checkSchedule(group);
   for (const [parentId, children] of groupBy(all, ({ spec }) => spec.parent)) {
     const parent = tasks.get(parentId);
     if (parent === undefined) continue;
-    yield* payloadOf(parent).children === undefined ? checkWorkflow(parent, children) : checkChildren(parent, children);
+    yield* readPayload(parent).children === undefined
+      ? checkWorkflow(parent, children)
+      : checkChildren(parent, children);
   }
 }
 
 function* checkSerialOrder(tasks: readonly Task[]): Generator<Violation> {
-  const orders = tasks.toSorted((a, b) => endZxid(a) - endZxid(b)).map((task) => payloadOf(task).order ?? 0);
+  const orders = tasks.toSorted((a, b) => endZxid(a) - endZxid(b)).map((task) => readPayload(task).order ?? 0);
   if (orders.every((order, i) => order >= (orders[i - 1] ?? 0))) return;
   yield {
     rule: 'serial-order',
@@ -41,7 +43,7 @@ function* checkSerialOrder(tasks: readonly Task[]): Generator<Violation> {
 
 function* checkSchedule(tasks: readonly Task[]): Generator<Violation> {
   const [first] = tasks;
-  const expected = first && payloadOf(first).ticks;
+  const expected = first && readPayload(first).ticks;
   const ticks = tasks.flatMap(({ runs, spec }) => runs.map(() => spec.schedule?.at));
   if (ticks.length === expected && new Set(ticks).size === expected) return;
   yield {
@@ -51,10 +53,10 @@ function* checkSchedule(tasks: readonly Task[]): Generator<Violation> {
 }
 
 function* checkChildren(parent: Task, children: readonly Task[]): Generator<Violation> {
-  const expected = payloadOf(parent).children;
+  const expected = readPayload(parent).children;
   for (const run of parent.runs) {
-    const own = children.filter((child) => findRun(parent, payloadOf(child).parentFence ?? 0) === run);
-    const parts = own.flatMap((child) => child.runs.map(() => payloadOf(child).part));
+    const own = children.filter((child) => findRun(parent, readPayload(child).parentFence ?? 0) === run);
+    const parts = own.flatMap((child) => child.runs.map(() => readPayload(child).part));
     if (new Set(parts).size === parts.length && (run.status?.outcome !== 'succeeded' || parts.length === expected))
       continue;
     yield {
@@ -69,10 +71,10 @@ function* checkChildren(parent: Task, children: readonly Task[]): Generator<Viol
 function* checkWorkflow(workflow: Task, steps: readonly Task[]): Generator<Violation> {
   const fail = (message: string): Violation => ({ rule: 'workflow', taskId: workflow.id, message });
   const [first, second, cleanup] = ['first', 'second', 'cleanup'].map((name) =>
-    steps.find((step) => payloadOf(step).part === name),
+    steps.find((step) => readPayload(step).part === name),
   );
   const outcome = workflow.runs[0]?.status?.outcome;
-  if (new Set(steps.map((step) => payloadOf(step).part)).size < steps.flatMap(({ runs }) => runs).length) {
+  if (new Set(steps.map((step) => readPayload(step).part)).size < steps.flatMap(({ runs }) => runs).length) {
     yield fail('a step was submitted twice');
   }
   if (second !== undefined && !(hasSucceeded(first) && endZxid(first) < (second.runs[0]?.start.zxid ?? 0))) {

@@ -1,6 +1,7 @@
 import type { Attempt, Call, Change, Moment, Payload, Violation } from '../history.ts';
 import { checkHistory } from './check-history.ts';
-import { Ledger, type StoredSpec } from './ledger.ts';
+import { Ledger } from './ledger.ts';
+import type { StoredSpec } from './task.ts';
 
 const create = (path: string, data: object = {}): Change => ({ op: 'create', path: `/reeve/${path}`, data });
 const remove = (path: string): Change => ({ op: 'delete', path: `/reeve/${path}` });

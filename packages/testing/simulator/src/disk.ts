@@ -71,6 +71,11 @@ export class Disk {
     return this.#entries;
   }
 
+  /** The entries that were appended and are not durable yet. */
+  get pendingEntries(): readonly StoredEntry[] {
+    return this.#work.flatMap((work) => (work.kind === 'append' ? work.entry : []));
+  }
+
   get snapshot(): StoredSnapshot | undefined {
     return this.#snapshot;
   }

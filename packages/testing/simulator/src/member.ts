@@ -341,8 +341,6 @@ export class Member implements DiskListener, LinkOwner {
 
   #turn(): void {
     const { outbox } = this.#replica as Replica;
-    // The checkers must know a commit before a client does, whichever event caused it.
-    if (outbox.replies.size > 0) this.#world.stepped(this);
     this.#world.sabotage.outbox?.(this, outbox);
     const fields = [
       () => this.#remember(outbox),

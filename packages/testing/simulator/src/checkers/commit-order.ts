@@ -110,5 +110,6 @@ function entriesAfter({ disk }: Member, zxid: number): readonly { readonly zxid:
   const { entries } = disk;
   let from = entries.length;
   while (from > 0 && (entries[from - 1]?.zxid ?? 0) > zxid) from -= 1;
-  return entries.slice(from);
+  // A member may apply an entry that a quorum of others has on disk before its own sync has finished.
+  return [...entries.slice(from), ...disk.pendingEntries.filter((entry) => entry.zxid > zxid)];
 }

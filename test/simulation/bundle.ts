@@ -33,7 +33,7 @@ export async function bundle(
     conditions: ['source'],
     alias: { uuid: './test/simulation/runtime/uuid.ts' },
     // Loaded lazily, and never in a simulation.
-    external: ['jiti', 'ajv'],
+    external: ['jiti'],
     banner: { js: `const require = process.getBuiltinModule('module').createRequire(${JSON.stringify(ROOT)});` },
     plugins: patches.length > 0 ? [patchPlugin(patches)] : [],
     logLevel: 'silent',

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { openAt } from '@reeve/access';
-import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, codeOf, type Logger, messageOf } from '@reeve/base';
+import { retry, withTimeout } from '@reeve/base/async';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { type Client, type Coordination, connect, isFinal, type SessionKey } from '@reeve/client';
 import { type Guest, Sessions } from '@reeve/discovery';
@@ -63,7 +64,7 @@ class Agent implements RunningAgent, Guest {
   readonly #pendingCleanups = new Set<Promise<void>>();
   #pollTimer: NodeJS.Timeout | undefined;
   #publishedRecord = '';
-  #isStopping = false;
+  readonly #stopping = new AbortController();
 
   constructor(settings: AgentSettings) {
     const { root, host, directory, command, env, logger } = settings;
@@ -133,7 +134,7 @@ class Agent implements RunningAgent, Guest {
   }
 
   async stop(): Promise<void> {
-    this.#isStopping = true;
+    this.#stopping.abort();
     const { stopWorkersMs } = this.#settings;
     if (stopWorkersMs !== undefined) await this.#stopWorkers(stopWorkersMs);
     clearInterval(this.#pollTimer);
@@ -156,7 +157,7 @@ class Agent implements RunningAgent, Guest {
         'Waiting for at-most-once tasks to finish; a second signal stops only the agent and leaves them running',
       );
     }
-    await Promise.race([Promise.all(this.#pendingCleanups), sleep(CLEANUP_MS_MAX, { ref: false })]);
+    await withTimeout(Promise.all(this.#pendingCleanups), CLEANUP_MS_MAX);
   }
 
   /** Called for each new session: registers the host and watches its plan. */
@@ -165,7 +166,7 @@ class Agent implements RunningAgent, Guest {
   }
 
   over(cause: unknown): void {
-    if (this.#isStopping) return;
+    if (this.#stopping.signal.aborted) return;
     this.#logger.error({ event: 'agent_session_over', reason: messageOf(cause) }, 'The agent lost its session');
   }
 
@@ -180,21 +181,20 @@ class Agent implements RunningAgent, Guest {
   }
 
   async #registerWithRetry(client: Coordination): Promise<void> {
-    const isOver = () => this.#isStopping || isFinal(client.state);
-    for (let failures = 1; !isOver(); failures += 1) {
-      try {
-        return await this.#register(client);
-      } catch (error) {
-        if (isOver()) return;
-        const waitMs = backoffMs(registerBackoff, failures, Math.random);
-        const facts = { host: this.host, code: codeOf(error), reason: messageOf(error), waitMs };
-        this.#logger.error(
-          { event: 'agent_not_registered', ...facts },
-          'Cannot register this host; retrying while its workers keep running',
-        );
-        await sleep(waitMs, { ref: false });
-      }
-    }
+    const onError = (error: unknown, { waitMs }: { readonly waitMs: number }) => {
+      if (isFinal(client.state)) throw error;
+      const facts = { host: this.host, code: codeOf(error), reason: messageOf(error), waitMs };
+      this.#logger.error(
+        { event: 'agent_not_registered', ...facts },
+        'Cannot register this host; retrying while its workers keep running',
+      );
+    };
+    // Rejects only on shutdown or when the session is over. The next session registers again.
+    await retry(() => this.#register(client), {
+      backoff: registerBackoff,
+      signal: this.#stopping.signal,
+      onError,
+    }).catch(() => {});
   }
 
   async #register(client: Coordination): Promise<void> {
@@ -213,7 +213,7 @@ class Agent implements RunningAgent, Guest {
   }
 
   #applyPlan(data: Buffer | null | undefined): void {
-    if (this.#isStopping) return;
+    if (this.#stopping.signal.aborted) return;
     try {
       const plan = data === undefined ? { workers: [], specs: {} } : decodeRecord('host plan', data);
       this.#supervisor.follow(plan);

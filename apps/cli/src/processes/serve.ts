@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { sleep } from '@reeve/base/timers';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';
@@ -34,7 +34,7 @@ export async function serve({ output, stop }: Context, service: Service): Promis
   const end = AbortSignal.any([stop, parentGone.signal, ...(failed === undefined ? [] : [failed])]);
   if (!end.aborted) await once(end, 'abort');
   try {
-    await Promise.race([service.stop(), tooLate(service.stopMsMax)]);
+    if ((await withTimeout(service.stop(), service.stopMsMax)) === TIMED_OUT) throw shutdownTimeout(service.stopMsMax);
   } finally {
     // The original failure takes precedence over any shutdown error.
     failed?.throwIfAborted();
@@ -42,9 +42,8 @@ export async function serve({ output, stop }: Context, service: Service): Promis
   return EXIT_CODES.ok;
 }
 
-async function tooLate(ms: number): Promise<never> {
-  await sleep(ms, { ref: false });
+function shutdownTimeout(ms: number): CliError {
   const advice = 'The rest of the cluster will notice when its session expires.';
   const facts = { code: 'stopped_late', exitCode: EXIT_CODES.failed, advice } as const;
-  throw new CliError(facts, `Graceful shutdown timed out after ${ms / 1_000} s; exiting`);
+  return new CliError(facts, `Graceful shutdown timed out after ${ms / 1_000} s; exiting`);
 }

@@ -1,10 +1,9 @@
-import { codeOf } from '@reeve/base';
-import { sleep } from '@reeve/base/timers';
+import { type Backoff, codeOf } from '@reeve/base';
+import { retry } from '@reeve/base/async';
 import type { Client, Stat, Znode } from '@reeve/client';
 import { type DataChoice, type MirrorEvent, type RecipeError, TreeMirror } from '@reeve/recipes';
 
-/** Delay before reconnecting. */
-const RECONNECT_MS = 1_000;
+const reconnectBackoff: Backoff = { baseMs: 250, factor: 2, ceilingMs: 1_000, jitter: 0.2 };
 /** Maximum number of buffered events. The initial load of a large tree arrives all at once. */
 const WAITING_MAX = 10_000_000;
 
@@ -58,16 +57,12 @@ export class Changes {
     await client.close();
   }
 
-  async #reopen(): Promise<Client> {
+  #reopen(): Promise<Client> {
     const { open, signal } = this.#options;
-    for (;;) {
-      try {
-        return await open();
-      } catch (error) {
-        if (signal.aborted || codeOf(error) !== 'unreachable') throw error;
-      }
-      await sleep(RECONNECT_MS, { signal }).catch(() => undefined);
-    }
+    const onError = (error: unknown) => {
+      if (signal.aborted || codeOf(error) !== 'unreachable') throw error;
+    };
+    return retry(open, { backoff: reconnectBackoff, onError });
   }
 
   async *#readSession(client: Client): AsyncGenerator<Change> {

@@ -109,10 +109,13 @@ async function up(context: Context, raw: RawUp): Promise<ExitCode> {
   return EXIT_CODES.ok;
 }
 
-function toClusterOptions({ settings, stop }: Context, raw: RawUp): LocalClusterOptions {
+function toClusterOptions({ settings, stop, output }: Context, raw: RawUp): LocalClusterOptions {
   const { handlers = [], commands, dataDir, queues = ['default'] } = raw;
   if (handlers.length === 0 && !commands) {
     throw usageError('The workers have nothing to run', 'Add --handlers FILE, or remove --no-commands.');
+  }
+  if (!raw.console && (raw.consolePort ?? raw.notifyTo ?? raw.allowOrigin) !== undefined) {
+    output.note('Warning: --console-port, --notify-to and --allow-origin have no effect with --no-console.');
   }
   const { tls } = settings;
   if (tls !== undefined && tls.cert === undefined) {

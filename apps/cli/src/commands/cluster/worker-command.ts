@@ -147,6 +147,9 @@ async function worker(context: Context, raw: RawWorker): Promise<ExitCode> {
     );
   }
   const { logger } = options;
+  if (!raw.logs && (raw.logsPort ?? raw.logsHost) !== undefined) {
+    context.output.note('Warning: --logs-port and --logs-host have no effect with --no-logs.');
+  }
   const taskLogs = raw.logs ? new TaskLogServer(context, raw, { logs: new TaskLogs(logger), logger }) : undefined;
   const served = await serveMetrics(raw, () => loadMetrics({ logger, namespace }), logger);
   const status = raw.statusFile === undefined ? undefined : await statusFile(raw.statusFile, options.logger);

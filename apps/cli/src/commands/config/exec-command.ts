@@ -47,7 +47,7 @@ export function addConfigExec(config: Command, act: Act, line: readonly string[]
       'Signal to send when the file changes, such as HUP, instead of restarting COMMAND',
       optionValue(parseSignal),
     )
-    .option('--prefix <text>', 'Prefix for environment variable names')
+    .option('--prefix <text>', 'Prefix for environment variable names; not used with --out')
     .option('--once', 'Use the current values and do not watch for changes')
     .option('--label <name=value>', 'Subscriber label for targeted rollouts (repeatable)', addPair)
     .option('--grace <duration>', 'Time that COMMAND gets to exit before it is killed (default: 10s)', duration);
@@ -72,6 +72,10 @@ async function execWithConfig(context: Context, { keys, raw, line }: ExecLine): 
     const dependent = (['template', 'check', 'signal'] as const).find((option) => raw[option] !== undefined);
     if (dependent !== undefined) throw usageError(`--${dependent} requires --out`);
   }
+  if (raw.out !== undefined && raw.prefix !== undefined)
+    context.output.note('Warning: --prefix has no effect with --out.');
+  if (raw.once === true && raw.signal !== undefined)
+    context.output.note('Warning: --signal has no effect with --once.');
   const command = commandLine(line, `reeve config exec ${keys.join(' ')} -- COMMAND`);
   const [{ ConfigFile }, { ConfiguredProcess }] = await Promise.all([
     import('../../processes/config-file.ts'),

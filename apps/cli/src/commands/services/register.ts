@@ -140,13 +140,16 @@ function instanceEnvironment({ instance }: Registration): Readonly<Record<string
   };
 }
 
-function toRegistrationOptions({ settings }: Context, { name, raw }: RegisterRequest): RegistrationOptions {
+function toRegistrationOptions({ settings, output }: Context, { name, raw }: RegisterRequest): RegistrationOptions {
   const { address: own, probe, probeInterval, probeTimeout } = raw;
   if (own === undefined)
     throw usageError(
       '--address is required',
       'Pass the address at which clients reach the instance: --address HOST:PORT.',
     );
+  if (probe === undefined && (probeInterval ?? probeTimeout) !== undefined) {
+    output.note('Warning: --probe-interval and --probe-timeout have no effect without --probe.');
+  }
   const probing =
     probe === undefined
       ? undefined

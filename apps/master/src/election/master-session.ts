@@ -7,7 +7,7 @@ import { type Client, isFinal } from '@reeve/client';
 import { FleetPlaces, FleetStore, readDrainedHosts } from '@reeve/fleets';
 import { type ElectionEvent, LeaderElection } from '@reeve/recipes';
 import { ClusterState, SchedulerState, type TaskView } from '@reeve/scheduler';
-import { SchedulePlaces } from '@reeve/schedules';
+import { SchedulePaths } from '@reeve/schedules';
 import {
   addFolders,
   addPlainFolders,
@@ -179,7 +179,7 @@ export class MasterSession {
     await this.#client.connected();
     await this.#access.follow(this.#client, this.#settings.root);
     await initialise(this.#client, this.#layout);
-    await addFolders(this.#client, new SchedulePlaces(this.#settings.root).folders);
+    await addFolders(this.#client, new SchedulePaths(this.#settings.root).folders);
     await addPlainFolders(this.#client, new FleetPlaces(this.#settings.root).folders);
     // Agents may have no right to make it.
     await new FleetStore(this.#client, this.#settings.root).ensureToken(randomBytes(TOKEN_BYTES).toString('hex'));

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals';
 import { AccessRules, AccessStore, openAt, ROLES, type Role, tellingStrangers } from '@reeve/access';
 import { type Client, connect, createClient } from '@reeve/client';
 import { FleetPlaces } from '@reeve/fleets';
-import { SchedulePlaces } from '@reeve/schedules';
+import { SchedulePaths } from '@reeve/schedules';
 import { coordinatorConfig, createServer } from '@reeve/server';
 import { addFolders, addPlainFolders, initialise } from '@reeve/task-store';
 import { Layout } from '@reeve/tasks';
@@ -175,7 +175,7 @@ describe('roles', () => {
     const master = await openAt(root, (aclOf) => connect({ servers, auth, aclOf }));
     atTestEnd(() => master.close());
     await initialise(master, new Layout(root));
-    await addFolders(master, new SchedulePlaces(root).folders);
+    await addFolders(master, new SchedulePaths(root).folders);
     await addPlainFolders(master, new FleetPlaces(root).folders);
     expect(await store.apply()).toMatchObject({ changed: 0 });
   });

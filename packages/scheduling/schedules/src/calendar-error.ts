@@ -1,15 +1,15 @@
 import { CodedError } from '@reeve/base';
 
-/** Why a schedule cannot have this rule. */
+/** The facts of a rejected cron expression, time zone, interval or date. */
 export interface CalendarFacts {
   readonly code: 'cron_invalid' | 'time_zone_unknown' | 'every_invalid' | 'moment_invalid';
-  /** What was written. */
+  /** The rejected input. */
   readonly text: string;
-  /** What is wrong with it, and what to write instead. */
+  /** What is wrong, and how to fix it. */
   readonly reason: string;
 }
 
-/** A rule that is not accepted. */
+/** A cron expression, time zone, interval or date is invalid. */
 export class CalendarError extends CodedError<CalendarFacts> {
   constructor(facts: CalendarFacts, options?: ErrorOptions) {
     super(facts, `${JSON.stringify(facts.text)}: ${facts.reason}`, options);

@@ -3,20 +3,19 @@ import { decodeSpec, encodeSpec, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
 import type { Schedule, ScheduledTask, TickRecord } from './schedule.ts';
 
-/** The version of both records. */
+/** The format version of both the schedule record and the tick record. */
 export const SCHEDULE_RECORD_VERSION = 1;
 
-/** Facts of a record of a schedule that cannot be read. */
 export interface ScheduleRecordFacts {
   readonly code: 'schedule_unreadable';
   readonly record: 'schedule' | 'ticks';
   readonly issue: string;
 }
 
-/** A znode of a schedule holds what this release cannot read. */
+/** A schedule's znode holds data that this release cannot read. */
 export class ScheduleRecordError extends CodedError<ScheduleRecordFacts> {
   constructor(record: ScheduleRecordFacts['record'], issue: string) {
-    super({ code: 'schedule_unreadable', record, issue }, `cannot read the ${record} record of a schedule: ${issue}`);
+    super({ code: 'schedule_unreadable', record, issue }, `Cannot read the ${record} record of a schedule: ${issue}`);
   }
 }
 
@@ -65,24 +64,23 @@ const ticks = z.object({
   failures: count.exactOptional(),
 });
 
-/** A schedule's bytes. Equal schedules have equal bytes. */
+/** Encodes a schedule canonically: equal schedules have equal bytes. */
 export function encodeSchedule({ task, ...rest }: Schedule): Buffer {
-  // The task is stored as tasks are, so that both gain fields together.
+  // The task uses the task codec, so that both formats gain fields together.
   const { submittedAt: _, ...own } = JSON.parse(encodeSpec({ ...task, submittedAt: 0, notBefore: 0 }).toString('utf8'));
   return encode(schedule, { ...rest, task: own });
 }
 
-/** Reads a schedule; throws a `ScheduleRecordError`. */
+/** @throws ScheduleRecordError */
 export function decodeSchedule(data: Uint8Array | null): Schedule {
   return read(schedule, 'schedule', data);
 }
 
-/** The bytes of how far a schedule has come. */
 export function encodeTicks(record: TickRecord): Buffer {
   return encode(ticks, record);
 }
 
-/** Reads how far a schedule has come; throws a `ScheduleRecordError`. */
+/** @throws ScheduleRecordError */
 export function decodeTicks(data: Uint8Array | null): TickRecord {
   return read(ticks, 'ticks', data);
 }
@@ -93,7 +91,7 @@ function taskOf(raw: Readonly<Record<string, unknown>>): ScheduledTask {
   return task;
 }
 
-/** In the order of the schema, whatever that of the record is. */
+/** Writes the fields in schema order. */
 function encode({ shape }: { readonly shape: object }, record: object): Buffer {
   const fields = new Map(Object.entries(record));
   const inOrder = Object.keys(shape).map((name) => [name, fields.get(name)]);
@@ -101,11 +99,14 @@ function encode({ shape }: { readonly shape: object }, record: object): Buffer {
 }
 
 function read<T>(type: z.ZodType<T>, record: ScheduleRecordFacts['record'], data: Uint8Array | null): T {
-  if (data === null) throw new ScheduleRecordError(record, 'it holds no data');
+  if (data === null) throw new ScheduleRecordError(record, 'the znode is empty');
   try {
     const raw = JSON.parse(Buffer.from(data).toString('utf8')) as { readonly v?: unknown };
     if (raw.v !== SCHEDULE_RECORD_VERSION)
-      throw new ScheduleRecordError(record, `its version is ${JSON.stringify(raw.v)}, ours ${SCHEDULE_RECORD_VERSION}`);
+      throw new ScheduleRecordError(
+        record,
+        `unsupported version ${JSON.stringify(raw.v)}, ours ${SCHEDULE_RECORD_VERSION}`,
+      );
     return type.parse(raw);
   } catch (error) {
     if (error instanceof ScheduleRecordError) throw error;

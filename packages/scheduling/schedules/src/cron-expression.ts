@@ -1,50 +1,58 @@
 import { CronExpressionParser } from 'cron-parser';
 import { CalendarError } from './calendar-error.ts';
 import { checkFields, normalise } from './cron-fields.ts';
-import { matchesOf } from './cron-matches.ts';
+import { createMatcher } from './cron-matches.ts';
 
-/** Later than any time that a calendar has to answer for: there it ends. */
+/** The search for a match stops here. */
 const WALL_MAX = Date.UTC(9000, 0);
-/** A year with 29 February, from which an expression must fire within a leap year's longest gap. */
+/** A leap year. A valid expression must fire within the longest gap between leap years from here. */
 const PROBE = Date.UTC(2000, 0);
 
-/** A cron expression, on wall-clock times: milliseconds that a clock on the wall shows, read as if they were UTC. */
+/** A parsed cron expression. It works on wall-clock times: local times encoded as if they were UTC milliseconds. */
 export interface CronExpression {
-  /** As it is compared and shown: blanks single, names in capitals. */
+  /** The normalized text: single spaces and upper-case names. */
   readonly text: string;
-  /** Its hour field allows all 24 hours: then it counts instants, not the hours of a day. */
+  /** Whether it matches all 24 hours. It then follows elapsed time across daylight saving changes. */
   readonly everyHour: boolean;
-  /** Something in it that is legal and rarely meant. */
+  /** Describes a part that is valid but probably unintended. */
   readonly warning?: string;
-  /** The first match after a wall-clock time; undefined if there is none. */
+  /** Returns the first match after a wall-clock time, if any. */
   readonly after: (wall: number) => number | undefined;
 }
 
 /**
- * Reads a cron expression of five fields, or of six with seconds first. Throws a `CalendarError` for what cannot be read,
- * what never fires, and what cron daemons read differently.
+ * Parses a cron expression of five fields, or six with seconds first. Throws a `CalendarError` if it is malformed,
+ * never fires, or means different things to different cron daemons.
  */
 export function parseCron(source: string): CronExpression {
   const text = normalise(source);
   const warning = checkFields(text, source);
   try {
     const parsed = CronExpressionParser.parse(text, { tz: 'UTC', currentDate: new Date(PROBE) });
-    // Throws where no day matches.
+    // Throws if no day matches.
     parsed.next();
     const everyHour = parsed.fields.hour.values.length === 24;
-    return { text, everyHour, after: matchesOf(parsed.fields, WALL_MAX), ...(warning !== undefined && { warning }) };
+    return {
+      text,
+      everyHour,
+      after: createMatcher(parsed.fields, WALL_MAX),
+      ...(warning !== undefined && { warning }),
+    };
   } catch (error) {
-    throw new CalendarError({ code: 'cron_invalid', text: source, reason: reasonOf(error) }, { cause: error });
+    throw new CalendarError(
+      { code: 'cron_invalid', text: source, reason: explainParserError(error) },
+      { cause: error },
+    );
   }
 }
 
-/** The library's sentence, in words about what was written. */
-function reasonOf(error: unknown): string {
+/** Rewords the parser's error message. */
+function explainParserError(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
-  if (/explicit day of month|loop limit|time span/i.test(message)) return 'it never fires: no such day exists';
+  if (/explicit day of month|loop limit|time span/i.test(message))
+    return 'the expression never fires, because no such date exists';
   if (/duplicate values/.test(message))
-    return 'a value is there twice: write each once (0, 7 and SUN are the same day)';
-  if (/alias|characters|NaN/.test(message))
-    return 'names are JAN to DEC and SUN to SAT, all else are numbers, * , - / # and L';
+    return 'a value is listed twice; list each only once (0, 7 and SUN are the same day)';
+  if (/alias|characters|NaN/.test(message)) return 'only numbers, JAN to DEC, SUN to SAT and * , - / # L are allowed';
   return message.replace(/^Constraint error, (got )?/, '');
 }

@@ -29,40 +29,43 @@ const MACROS: Readonly<Record<string, string>> = {
   '@weekends': '0 0 * * 0,6',
 };
 
-/** Oddities of single fields, with what to write instead. */
-const ODDITIES: readonly (readonly [pattern: RegExp, advice: string])[] = [
-  // As office programs write them.
-  [/["'`“”„‘’]/, 'quotes are no part of an expression: take them out'],
-  [/[–—−]/, 'this dash is a long one: write "-"'],
-  [/^H|[,/-]H|H[(/]/i, '"H" is not known: to spread schedules over time, set spread (spreadMs)'],
-  [/L-\d/i, 'days before the last one are not known: take "L", or a list of days'],
-  [/\dW|LW/i, 'the nearest weekday is not known: name the days, or run on weekdays and check the date in the task'],
-  [/#.*,|,.*#/, '"#" stands alone: write two expressions, which are joined'],
-  [/[^\dA-Z*?,/#-]/i, 'digits, names such as MON, and * , - / # L are allowed'],
+/** Unsupported syntax within a field, and what to write instead. */
+const UNSUPPORTED: readonly (readonly [pattern: RegExp, advice: string])[] = [
+  // Word processors insert typographic quotes and dashes.
+  [/["'`“”„‘’]/, 'remove the quotes from the expression'],
+  [/[–—−]/, 'replace the typographic dash with "-"'],
+  [/^H|[,/-]H|H[(/]/i, '"H" is not supported; to spread schedules over time, set spread (spreadMs)'],
+  [/L-\d/i, 'offsets from the last day are not supported; use "L" or a list of days'],
+  [
+    /\dW|LW/i,
+    '"W" (nearest weekday) is not supported; list the days, or run on weekdays and check the date in the task',
+  ],
+  [/#.*,|,.*#/, '"#" cannot be part of a list; use two cron expressions'],
+  [/[^\dA-Z*?,/#-]/i, 'only digits, names such as MON, and * , - / # L are allowed'],
 ];
 const STEP = /^(.*)\/(\d+)$/;
 const RANGE = /^([A-Z]+|\d+)-([A-Z]+|\d+)$/;
 const WEEKDAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT'];
 const MONTHS = ['JAN', 'FEB', 'MAR', 'APR', 'MAY', 'JUN', 'JUL', 'AUG', 'SEP', 'OCT', 'NOV', 'DEC'];
 
-/** One blank between fields, names in capitals, `@daily` and its like spelt out. */
+/** Collapses spaces, upper-cases names and expands macros such as `@daily`. */
 export function normalise(source: string): string {
   const words = source.trim().split(/\s+/);
   const [first = ''] = words;
   const macro = words.length === 1 && Object.hasOwn(MACROS, first.toLowerCase()) && MACROS[first.toLowerCase()];
   if (macro) return macro;
-  return words.map(fieldOf).join(' ');
+  return words.map(normaliseField).join(' ');
 }
 
-function fieldOf(word: string): string {
-  // A step of one is no step; written so, days of the month and of the week would be alternatives. Sunday may end a range.
+function normaliseField(word: string): string {
+  // A step of 1 becomes a plain wildcard, or the two day fields would be alternatives. Sunday may end a range.
   return word
     .toUpperCase()
     .replace(/^\*\/0*1$/, '*')
     .replace(/-SUN\b/g, '-7');
 }
 
-/** Throws a `CalendarError` for what the parser would misread in silence. Returns what is legal and rarely meant. */
+/** Throws a `CalendarError` for input that the parser would silently misread. Returns a warning, if there is one. */
 export function checkFields(text: string, source: string): string | undefined {
   const refuse = (reason: string): never => {
     throw new CalendarError({ code: 'cron_invalid', text: source, reason });
@@ -70,41 +73,42 @@ export function checkFields(text: string, source: string): string | undefined {
   if (text.startsWith('@')) refuse(macroAdvice(text));
   const words = text === '' ? [] : text.split(' ');
   if (words.length !== 5 && words.length !== 6) {
-    refuse(`a cron expression has 5 fields, or 6 with seconds first; here are ${words.length}`);
+    refuse(`expected 5 fields such as "30 2 * * *", or 6 with seconds first; got ${words.length}`);
   }
   const fields = FIELDS.slice(-words.length);
   for (const [index, word] of words.entries()) {
-    const reason = problemOf(word, fields[index] as Field);
+    const reason = findFieldProblem(word, fields[index] as Field);
     if (reason !== undefined) refuse(reason);
   }
   const [day = '', , weekday = ''] = words.slice(-3);
   if (isAmbiguous(day, weekday)) {
     refuse(
-      'cron daemons disagree whether both days must match, or one of them. For one of them, write a range in place of "*", such as "1-31/2" or "0-6/2"',
+      'cron daemons disagree on whether both day fields must match or only one. To match either, write a range instead of "*", such as "1-31/2" or "0-6/2"',
     );
   }
   const [second, minute] = words;
-  if (words.length === 6 && second === '*' && minute !== '*') return 'it fires 60 times in each minute that matches';
+  if (words.length === 6 && second === '*' && minute !== '*')
+    return 'the expression fires 60 times in each matching minute';
   return undefined;
 }
 
 function macroAdvice(text: string): string {
-  if (text.startsWith('@EVERY')) return 'write it as an interval: --every 10m, everyMs in a program';
+  if (text.startsWith('@EVERY')) return 'use an interval instead: --every 10m, or everyMs in the SDK';
   if (text === '@REBOOT')
-    return 'there is no single machine whose start could be meant: let that machine submit a task';
-  return `known are ${Object.keys(MACROS).join(', ')}`;
+    return '@reboot has no meaning in a cluster; submit a task from the start-up script of the machine instead';
+  return `unknown macro; use one of ${Object.keys(MACROS).join(', ')}`;
 }
 
-function problemOf(word: string, field: Field): string | undefined {
+function findFieldProblem(word: string, field: Field): string | undefined {
   const { name, first, last } = field;
-  for (const [pattern, advice] of ODDITIES) if (pattern.test(word)) return `${name} "${word}": ${advice}`;
+  for (const [pattern, advice] of UNSUPPORTED) if (pattern.test(word)) return `${name} "${word}": ${advice}`;
   for (const part of word.split(',')) {
     const [, of = part, step] = STEP.exec(part) ?? [];
     if (step !== undefined && Number(step) > last - first + 1) {
-      return `${name} "${part}": the step is wider than the field, so it would fire each time that the field begins anew. Take an interval (--every)`;
+      return `${name} "${part}": the step is larger than the range of the field, so it would fire whenever the field wraps around. Use an interval (--every)`;
     }
     const [, from, to] = RANGE.exec(of) ?? [];
-    const [low, high] = [numberOf(from), numberOf(to)];
+    const [low, high] = [toNumber(from), toNumber(to)];
     if (low === undefined || high === undefined || low <= high) continue;
     const end = high === first ? `${first}` : `${first}-${high}`;
     return `${name} "${of}" runs backwards: write "${low === last ? low : `${low}-${last}`},${end}"`;
@@ -112,15 +116,15 @@ function problemOf(word: string, field: Field): string | undefined {
   return undefined;
 }
 
-/** The number that a field's word stands for; undefined for what is no word of a cron expression. */
-function numberOf(word: string | undefined): number | undefined {
+/** Converts a number or a name; returns undefined for anything else. */
+function toNumber(word: string | undefined): number | undefined {
   if (word === undefined) return undefined;
   if (/^\d+$/.test(word)) return Number(word);
   if (WEEKDAYS.includes(word)) return WEEKDAYS.indexOf(word);
   return MONTHS.includes(word) ? MONTHS.indexOf(word) + 1 : undefined;
 }
 
-/** One is "every second day", the other names days: some daemons take both conditions, others either. */
+/** With a stepped wildcard in one day field and days in the other, some daemons require both and others either. */
 function isAmbiguous(day: string, weekday: string): boolean {
   const isOpen = (word: string) => word === '*' || word === '?';
   if (isOpen(day) || isOpen(weekday)) return false;

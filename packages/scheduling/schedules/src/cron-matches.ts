@@ -7,11 +7,11 @@ const DAY_MS = 86_400_000;
 const WEEK = 7;
 
 /**
- * Finds the first match of an expression after a wall-clock time; none from `end` on. It counts, where the library that has
- * read the expression makes a date for each step that it looks at: that takes a hundred times as long.
+ * Returns a function that finds the first match after a wall-clock time and before `end`. It uses arithmetic, because
+ * the parser library creates a date for every candidate and is a hundred times slower.
  */
-export function matchesOf(fields: CronFieldCollection, end: number): (wall: number) => number | undefined {
-  const [isDay, timeFrom] = [dayTest(fields), timesOf(fields)];
+export function createMatcher(fields: CronFieldCollection, end: number): (wall: number) => number | undefined {
+  const [isDay, timeFrom] = [createDayMatcher(fields), createTimeMatcher(fields)];
   return (wall) => {
     const from = (Math.floor(wall / SECOND_MS) + 1) * SECOND_MS;
     let day = Math.floor(from / DAY_MS) * DAY_MS;
@@ -23,8 +23,8 @@ export function matchesOf(fields: CronFieldCollection, end: number): (wall: numb
   };
 }
 
-/** The first match of a day at a time or later, both in seconds since midnight. */
-function timesOf({ hour, minute, second }: CronFieldCollection): (time: number) => number | undefined {
+/** Finds the first matching time of day at or after a time, both in seconds since midnight. */
+function createTimeMatcher({ hour, minute, second }: CronFieldCollection): (time: number) => number | undefined {
   const [hours, minutes, seconds] = [hour.values, minute.values, second.values] as const;
   const [firstMinute, firstSecond] = [minutes[0] as number, seconds[0] as number];
   return (time) => {
@@ -41,8 +41,8 @@ function timesOf({ hour, minute, second }: CronFieldCollection): (time: number) 
   };
 }
 
-/** Where both days are restricted, one of them has to match. */
-function dayTest({ month, dayOfMonth, dayOfWeek }: CronFieldCollection): (day: Date) => boolean {
+/** If both day fields are restricted, either may match. */
+function createDayMatcher({ month, dayOfMonth, dayOfWeek }: CronFieldCollection): (day: Date) => boolean {
   const months = new Set<unknown>(month.values);
   const dates = new Set<unknown>(dayOfMonth.values);
   const weekdays = new Set(dayOfWeek.values.filter((value) => typeof value === 'number').map((value) => value % WEEK));

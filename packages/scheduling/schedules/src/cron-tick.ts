@@ -3,13 +3,13 @@ import type { OffsetAt } from './time-zone.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-/** Longer than a gap lasts and than a wall-clock time that it swallowed can be late. */
+/** Longer than any daylight saving gap, and than the delay of a wall-clock time that falls into one. */
 const SINCE_GAP_MS = 26 * HOUR_MS;
 
 /**
- * The first tick after an instant. An expression for all 24 hours ticks whenever the clock on the wall matches: not in a
- * gap, and in both passes of an hour that is repeated. Any other ticks once for each matching wall-clock time: in the first
- * pass of a repeated hour, and as late as the gap is long if clocks skip it.
+ * Returns the first tick after an instant. An expression for all 24 hours fires whenever the wall clock matches: never
+ * in a gap, and in both passes of a repeated hour. Any other expression fires once per matching wall-clock time: in the
+ * first pass of a repeated hour, and delayed by the length of the gap if the clock skips it.
  */
 export function nextCronTick(cron: CronExpression, offsetAt: OffsetAt, after: number): number | undefined {
   return cron.everyHour ? nextInstant(cron, offsetAt, after) : nextWallTime(cron, offsetAt, after);
@@ -24,14 +24,14 @@ function nextInstant(cron: CronExpression, offsetAt: OffsetAt, after: number): n
     const tick = wall - offset;
     const change = firstChange(offsetAt, from, tick);
     if (change === undefined) return tick;
-    // From the change on, clocks show something else, which may match at once.
+    // The new wall-clock time may match immediately.
     const shown = change + offsetAt(change);
     if (cron.after(shown - 1) === shown) return change;
     from = change;
   }
 }
 
-/** When the offset changes in `(from, to]`; undefined if it does not. It is looked for day by day, then by halves. */
+/** Finds the first offset change in `(from, to]`, day by day and then by bisection. */
 function firstChange(offsetAt: OffsetAt, from: number, to: number): number | undefined {
   const offset = offsetAt(from);
   for (let low = from; low < to; low += DAY_MS) {
@@ -54,11 +54,11 @@ function changeWithin(offsetAt: OffsetAt, from: number, to: number): number {
 
 function nextWallTime(cron: CronExpression, offsetAt: OffsetAt, after: number): number | undefined {
   const offset = offsetAt(after);
-  // After a gap, times that it has swallowed may still be to come.
+  // Wall-clock times that a recent gap skipped may still be due.
   const gap = Math.max(0, offset - offsetAt(after - SINCE_GAP_MS));
   let best: number | undefined;
   for (let wall = cron.after(after + offset - gap); wall !== undefined; wall = cron.after(wall)) {
-    const { tick, isExact } = instantOf(wall, offsetAt);
+    const { tick, isExact } = toInstant(wall, offsetAt);
     if (tick <= after) continue;
     best = best === undefined ? tick : Math.min(best, tick);
     if (isExact) return best;
@@ -66,8 +66,8 @@ function nextWallTime(cron: CronExpression, offsetAt: OffsetAt, after: number): 
   return best;
 }
 
-/** When clocks show this time first, or would have shown it. */
-export function instantOf(wall: number, offsetAt: OffsetAt): { readonly tick: number; readonly isExact: boolean } {
+/** Returns the first instant at which the clock shows this time, or would have shown it without a gap. */
+export function toInstant(wall: number, offsetAt: OffsetAt): { readonly tick: number; readonly isExact: boolean } {
   const before = offsetAt(wall - DAY_MS);
   const first = wall - before;
   if (offsetAt(first) === before) return { tick: first, isExact: true };

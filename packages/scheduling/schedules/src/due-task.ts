@@ -1,19 +1,19 @@
 import { newTaskId, TASK_ID_RANDOM_BYTES, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { hashBytes } from './hash.ts';
 import type { Schedule } from './schedule.ts';
-import type { MadeTick } from './turn.ts';
+import type { PlannedTick } from './turn.ts';
 
-/** What a task has to do with its schedule. */
-export type ScheduledAs = NonNullable<TaskSpec['schedule']>;
+/** The scheduled run that a task belongs to. */
+export type ScheduleTick = NonNullable<TaskSpec['schedule']>;
 
-/** Tasks with this key run one after the other: those of a schedule, unless they may overlap. */
-export function serialKeyOf(name: string): string {
+/** The concurrency key that serializes the tasks of a schedule, unless they may overlap. */
+export function serialKey(name: string): string {
   return `serial:schedule/${name}`;
 }
 
 /**
- * The id of the task for a tick: anybody computes the same, so that a tick makes one task whoever tries. It is that of
- * this very schedule: one that is deleted and made anew fires again.
+ * The task id of a tick. It is deterministic, so a tick creates one task even if several masters try. It includes the
+ * czxid, so a schedule that is deleted and recreated fires again.
  */
 export function tickTaskId({
   name,
@@ -27,39 +27,35 @@ export function tickTaskId({
   return newTaskId(at, hashBytes(`${name} ${czxid} ${at}`, TASK_ID_RANDOM_BYTES));
 }
 
-/**
- * The id of a task that a backfill makes for a tick: the same backfill again makes none. In order of their ticks, all are
- * as old as the end of that time.
- */
-export function backfillTaskId(
+/** The task id that older releases gave a backfilled tick. It depends on the backfilled range. */
+export function rangeBackfillTaskId(
   { name, czxid, at }: { readonly name: string; readonly czxid: number; readonly at: number },
   { from, until, index }: { readonly from: number; readonly until: number; readonly index: number },
 ): TaskId {
   return newTaskId(until + index, hashBytes(`${name} ${czxid} ${at} ${from} ${until}`, TASK_ID_RANDOM_BYTES));
 }
 
-/** The specification of a task that a schedule makes. */
-export function specOfTick(schedule: Schedule, tick: ScheduledAs, now: number): TaskSpec {
-  const keys = [...(schedule.task.keys ?? []), ...(schedule.overlap === 'allow' ? [] : [serialKeyOf(schedule.name)])];
+/** Builds the spec of a scheduled task. */
+export function buildTickSpec(schedule: Schedule, tick: ScheduleTick, now: number): TaskSpec {
+  const keys = [...(schedule.task.keys ?? []), ...(schedule.overlap === 'allow' ? [] : [serialKey(schedule.name)])];
   const { keys: _, ...task } = schedule.task;
   return { ...task, notBefore: 0, submittedAt: now, ...(keys.length > 0 && { keys }), schedule: tick };
 }
 
 /**
- * The same for one of many that run so many at a time: in each lane one after the other. Those of lane 0 also wait for
- * other tasks of the schedule.
+ * Builds the spec of a task in one of several parallel lanes. Each lane runs serially, and lane 0 also waits for the
+ * schedule's regular tasks.
  */
-export function specInLane(
+export function buildLaneSpec(
   schedule: Schedule,
   lane: number,
-  { tick, now }: { tick: ScheduledAs; now: number },
+  { tick, now }: { tick: ScheduleTick; now: number },
 ): TaskSpec {
-  const spec = specOfTick({ ...schedule, overlap: 'allow' }, tick, now);
-  const key = serialKeyOf(lane === 0 ? schedule.name : `${schedule.name}/${lane}`);
+  const spec = buildTickSpec({ ...schedule, overlap: 'allow' }, tick, now);
+  const key = serialKey(lane === 0 ? schedule.name : `${schedule.name}/${lane}`);
   return { ...spec, keys: [...(spec.keys ?? []), key] };
 }
 
-/** What a task is told of the tick that made it. */
-export function scheduledAs(schedule: Schedule, tick: MadeTick, now: number): ScheduledAs {
+export function toScheduleTick(schedule: Schedule, tick: PlannedTick, now: number): ScheduleTick {
   return { name: schedule.name, ...tick, lateMs: Math.max(0, now - tick.at), reason: 'tick' };
 }

@@ -1,11 +1,11 @@
 import type { TaskStatus } from '@reeve/tasks';
 import type { Pause, Schedule, TickRecord } from './schedule.ts';
 
-/** The reason of a pause is at most so long: errors may quote whole outputs. */
+/** Limits the pause reason, because an error message may quote a whole output. */
 const REASON_MAX = 300;
 
-/** How far a schedule has come when more of its tasks have ended, the oldest first. */
-export function afterEnding(record: TickRecord, ended: readonly TaskStatus[]): TickRecord {
+/** Updates the count of consecutive failures with finished tasks, oldest first. */
+export function afterFinishing(record: TickRecord, ended: readonly TaskStatus[]): TickRecord {
   const { failures: before = 0, ...rest } = record;
   const failures = ended.reduce((count, { outcome }) => {
     if (outcome === 'succeeded') return 0;
@@ -14,7 +14,7 @@ export function afterEnding(record: TickRecord, ended: readonly TaskStatus[]): T
   return failures === 0 ? rest : { ...rest, failures };
 }
 
-/** The pause of a schedule that is not to go on failing; undefined for one that goes on. */
+/** Returns a pause if the schedule has reached `pauseAfterFailures`. */
 export function pauseAfter(
   { pauseAfterFailures, paused }: Schedule,
   { failures = 0 }: TickRecord,
@@ -22,6 +22,6 @@ export function pauseAfter(
 ): Pause | undefined {
   if (paused !== undefined || pauseAfterFailures === undefined || failures < pauseAfterFailures) return undefined;
   const why = last?.error === undefined ? '' : `; the last: ${last.error.message}`;
-  const times = failures === 1 ? 'its task has failed' : `${failures} tasks in a row have failed`;
+  const times = failures === 1 ? 'the last task failed' : `${failures} tasks in a row have failed`;
   return { since: now, reason: `${times}${why}`.slice(0, REASON_MAX) };
 }

@@ -3,7 +3,7 @@ import { hash32 } from '@reeve/base';
 const WORD_BYTES = 4;
 const SEED_STEP = 0x9e3779b9;
 
-/** So many bytes that depend on nothing but the text. */
+/** Derives `count` deterministic bytes from a string. */
 export function hashBytes(text: string, count: number): Uint8Array {
   const bytes = new Uint8Array(Math.ceil(count / WORD_BYTES) * WORD_BYTES);
   const view = new DataView(bytes.buffer);

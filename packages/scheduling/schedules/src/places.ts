@@ -1,11 +1,11 @@
 import { hash32 } from '@reeve/base';
 import { buckets } from '@reeve/tasks';
 
-/** The folders of schedules, and of how far each has come. */
+/** The parent znodes of schedule definitions and tick records. */
 export const SCHEDULE_FOLDERS = ['schedules', 'ticks'] as const;
 
-/** Where schedules are kept, below the root of the platform. */
-export class SchedulePlaces {
+/** The znode paths of schedules. */
+export class SchedulePaths {
   readonly #root: string;
   readonly #schedules: string;
 
@@ -30,7 +30,7 @@ export class SchedulePlaces {
     return `${this.#root}/ticks/${bucketOf(name)}/${name}`;
   }
 
-  /** Whose definition lies at this path; undefined for all other paths. */
+  /** Returns the name of the schedule whose definition is at `path`, if any. */
   nameAt(path: string): string | undefined {
     if (!path.startsWith(this.#schedules)) return undefined;
     const name = path.slice(this.#schedules.length + 3);

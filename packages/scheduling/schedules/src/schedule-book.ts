@@ -1,35 +1,35 @@
 import { Heap, messageOf } from '@reeve/base';
 import type { TaskId } from '@reeve/tasks';
-import { type NextTick, ruleText, spreadOf, ticksOf } from './rule.ts';
+import { compileRule, type NextTick, ruleText, spreadDelay } from './rule.ts';
 import type { Schedule, TickRecord } from './schedule.ts';
 import { AHEAD_MAX_MS, withNext } from './turn.ts';
 
-/** A schedule as it was read, with what is known of its znodes. */
+/** A schedule with the metadata of its znodes. */
 export interface StoredSchedule {
   readonly schedule: Schedule;
   readonly czxid: number;
   readonly version: number;
-  /** When it was last written, by the coordinator's clock. */
+  /** The time of the last write, by the coordinator's clock. */
   readonly mtime: number;
-  /** How far it has come; undefined before its first turn. */
+  /** The schedule's progress; undefined until a primary has processed it. */
   readonly ticks?: { readonly record: TickRecord; readonly version: number };
 }
 
-/** A schedule that the primary keeps in mind. */
-export interface BookEntry extends StoredSchedule {
+/** A schedule with its compiled rule. */
+export interface QueuedSchedule extends StoredSchedule {
   readonly next: NextTick;
 }
 
 interface Due {
-  readonly entry: BookEntry;
+  readonly entry: QueuedSchedule;
   readonly at: number;
 }
 
-/** The schedules that a primary knows, by when they are due. */
-export class ScheduleBook {
-  readonly #entries = new Map<string, BookEntry>();
-  readonly #agenda = new Heap<Due>((a, b) => a.at < b.at);
-  /** Schedules whose ticks stay due until a task has ended, by that task. */
+/** The primary's schedules, ordered by due time. */
+export class ScheduleQueue {
+  readonly #entries = new Map<string, QueuedSchedule>();
+  readonly #heap = new Heap<Due>((a, b) => a.at < b.at);
+  /** The schedules whose ticks stay due until a task finishes, by task id. */
   readonly #waiting = new Map<TaskId, Set<string>>();
   #now = 0;
 
@@ -37,99 +37,98 @@ export class ScheduleBook {
     return this.#entries.size;
   }
 
-  /** Takes a schedule as it was read or written; says why it cannot be followed. */
-  learn(stored: StoredSchedule, now: number): string | undefined {
+  /** Adds or replaces a schedule. Returns an error message if its rule is unusable. */
+  set(stored: StoredSchedule, now: number): string | undefined {
     const { name } = stored.schedule;
     try {
-      const next = nextOf(stored.schedule, this.#entries.get(name));
+      const next = reuseOrCompile(stored.schedule, this.#entries.get(name));
       const entry = { ...stored, next };
       this.#entries.set(name, entry);
-      this.#enter(entry, dueAtOf(entry, now) ?? (isDueAgain(entry) ? 0 : undefined));
+      this.#enqueue(entry, findDueTime(entry, now) ?? (isDueAgain(entry) ? 0 : undefined));
       return undefined;
     } catch (error) {
-      this.forget(name);
+      this.delete(name);
       return messageOf(error);
     }
   }
 
-  /** A schedule is gone. */
-  forget(name: string): void {
+  delete(name: string): void {
     this.#entries.delete(name);
   }
 
-  /** Whether nothing else was learned of this schedule since. */
-  isCurrent(entry: BookEntry): boolean {
+  /** Whether the entry is still the latest version of its schedule. */
+  isCurrent(entry: QueuedSchedule): boolean {
     return this.#entries.get(entry.schedule.name) === entry;
   }
 
-  /** When the next schedule is due; undefined when none is. */
+  /** The due time of the next schedule, if any. */
   get dueAt(): number | undefined {
     return this.#first()?.at;
   }
 
-  /** The schedules that are due, oldest first, at most `countMax`. They come back by `learn`, or wait. */
-  takeDue(now: number, countMax: number): readonly BookEntry[] {
-    if (now < this.#now - AHEAD_MAX_MS) for (const entry of this.#entries.values()) this.#enter(entry, 0);
+  /** Dequeues at most `countMax` due schedules, oldest first. The caller returns each with `set` or `waitFor`. */
+  takeDue(now: number, countMax: number): readonly QueuedSchedule[] {
+    if (now < this.#now - AHEAD_MAX_MS) for (const entry of this.#entries.values()) this.#enqueue(entry, 0);
     this.#now = now;
-    const taken: BookEntry[] = [];
+    const taken: QueuedSchedule[] = [];
     for (let first = this.#first(); first !== undefined && first.at <= now; first = this.#first()) {
       if (taken.length >= countMax) break;
-      this.#agenda.pop();
+      this.#heap.pop();
       taken.push(first.entry);
     }
     return taken;
   }
 
-  /** The ticks of a schedule stay due until `wake` tells that this task has ended. */
-  waitFor({ schedule }: BookEntry, taskId: TaskId): void {
+  /** Parks a schedule until `wake` reports that the task has finished. */
+  waitFor({ schedule }: QueuedSchedule, taskId: TaskId): void {
     const names = this.#waiting.get(taskId) ?? new Set();
     this.#waiting.set(taskId, names.add(schedule.name));
   }
 
-  /** Whether a schedule waits for this task. */
+  /** Whether a schedule is waiting for this task. */
   isAwaited(taskId: TaskId): boolean {
     return this.#waiting.has(taskId);
   }
 
-  /** A task has ended: what waits for it is due. */
+  /** Makes the schedules due that were waiting for a finished task. */
   wake(taskId: TaskId): void {
     const names = this.#waiting.get(taskId) ?? [];
     this.#waiting.delete(taskId);
     for (const name of names) {
       const entry = this.#entries.get(name);
-      if (entry !== undefined) this.#enter(entry, 0);
+      if (entry !== undefined) this.#enqueue(entry, 0);
     }
   }
 
-  #enter(entry: BookEntry, at: number | undefined): void {
-    if (at !== undefined) this.#agenda.push({ entry, at });
+  #enqueue(entry: QueuedSchedule, at: number | undefined): void {
+    if (at !== undefined) this.#heap.push({ entry, at });
   }
 
   #first(): Due | undefined {
     for (;;) {
-      const first = this.#agenda.peek();
+      const first = this.#heap.peek();
       if (first === undefined || this.isCurrent(first.entry)) return first;
-      this.#agenda.pop();
+      this.#heap.pop();
     }
   }
 }
 
-/** The ticks of a schedule: as before where its rule is the same. */
-function nextOf(schedule: Schedule, known: BookEntry | undefined): NextTick {
-  if (known === undefined) return ticksOf(schedule);
+/** Reuses the compiled rule if it has not changed. */
+function reuseOrCompile(schedule: Schedule, known: QueuedSchedule | undefined): NextTick {
+  if (known === undefined) return compileRule(schedule);
   const hasBounds = schedule.until !== undefined || known.schedule.until !== undefined;
   const isSame = known.schedule === schedule || (!hasBounds && ruleText(known.schedule) === ruleText(schedule));
-  return isSame ? known.next : ticksOf(schedule);
+  return isSame ? known.next : compileRule(schedule);
 }
 
-/** Whether it was over, and has a time again since its end was changed. */
-function isDueAgain({ schedule, ticks, next }: BookEntry): boolean {
+/** Whether a schedule that had ended has ticks again, because its bounds changed. */
+function isDueAgain({ schedule, ticks, next }: QueuedSchedule): boolean {
   if (ticks === undefined || schedule.paused !== undefined) return false;
   return withNext(ticks.record, schedule, next).next !== undefined;
 }
 
-/** When a schedule needs a turn; 0 is at once, undefined when only a change can make it due. */
-export function dueAtOf(
+/** Returns when a schedule must be processed: 0 for immediately, or undefined if only a change can make it due. */
+export function findDueTime(
   { schedule, ticks }: Pick<StoredSchedule, 'schedule' | 'ticks'>,
   now: number,
 ): number | undefined {
@@ -138,5 +137,5 @@ export function dueAtOf(
   if ((schedule.paused === undefined) !== (pausedAt === undefined)) return 0;
   if (schedule.paused !== undefined) return undefined;
   if (cursor > now + AHEAD_MAX_MS) return 0;
-  return next === undefined ? undefined : next + spreadOf(schedule);
+  return next === undefined ? undefined : next + spreadDelay(schedule);
 }

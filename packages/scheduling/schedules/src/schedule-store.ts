@@ -10,7 +10,7 @@ import {
   type TaskId,
 } from '@reeve/tasks';
 import { decodeSchedule, decodeTicks, encodeSchedule, encodeTicks } from './codec.ts';
-import { SchedulePlaces } from './places.ts';
+import { SchedulePaths } from './places.ts';
 import type { Schedule } from './schedule.ts';
 import type { StoredSchedule } from './schedule-book.ts';
 
@@ -25,13 +25,13 @@ export type Written = 'written' | 'changed_meanwhile' | 'not_initialised';
 export class ScheduleStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
-  readonly #places: SchedulePlaces;
+  readonly #places: SchedulePaths;
   readonly #request: RequestOptions;
 
   constructor(client: Coordination, layout: Layout, request: RequestOptions = {}) {
     this.#client = client;
     this.#layout = layout;
-    this.#places = new SchedulePlaces(layout.root);
+    this.#places = new SchedulePaths(layout.root);
     this.#request = request;
   }
 

@@ -1,99 +1,99 @@
 import type { TaskId, TaskSpec } from '@reeve/tasks';
 
-/** What each task of a schedule is asked to do: a specification without the times of a single task. */
+/** The task template of a schedule: a spec without the times of an individual task. */
 export type ScheduledTask = Omit<TaskSpec, 'submittedAt' | 'notBefore' | 'schedule'>;
 
-/** When a schedule is due: by cron expressions, or at even distances. */
+/** When a schedule fires: by cron expressions or at a fixed interval. */
 export interface ScheduleRule {
-  /** Expressions that are joined; empty for an interval. */
+  /** Cron expressions; the schedule fires when any of them matches. Empty for an interval. */
   readonly cron: readonly string[];
-  /** The distance of ticks, milliseconds, counted from the epoch; 0 with cron expressions. */
+  /** The interval in milliseconds, aligned to the epoch. 0 with cron expressions. */
   readonly everyMs: number;
-  /** Shifts the ticks of an interval. */
+  /** The offset of the interval's ticks, in milliseconds. */
   readonly phaseMs: number;
-  /** The zone whose clocks the expressions mean. */
+  /** The IANA time zone of the cron expressions. */
   readonly timeZone: string;
-  /** Tasks start later than meant by a part of this time, always the same for one schedule. */
+  /** Maximum start delay in milliseconds. The actual delay is constant for a schedule name. */
   readonly spreadMs: number;
-  /** No tick before this time. */
+  /** The start time, inclusive. */
   readonly from?: number;
-  /** Days without ticks, as calendars in the zone show them: `2026-12-25`. Sorted. */
+  /** Excluded dates in the schedule's time zone, such as `2026-12-25`. Sorted. */
   readonly except?: readonly string[];
 }
 
-/** A schedule as it is stored (znode `schedules/<bucket>/<name>`). */
+/** A stored schedule (znode `schedules/<bucket>/<name>`). */
 export interface Schedule extends ScheduleRule {
   readonly name: string;
-  /** No tick at this time or later. */
+  /** The end time, exclusive. */
   readonly until?: number;
-  /** How many ticks are submitted at most. */
+  /** Maximum number of ticks to submit. */
   readonly times?: number;
-  /** What happens at a tick while a task of the schedule is unfinished. */
+  /** What happens at a tick while an earlier task of the schedule is unfinished. */
   readonly overlap: 'skip' | 'wait' | 'replace' | 'allow';
-  /** What is submitted when several ticks are due at once: one task for the newest, or all. */
+  /** What to submit when several ticks are due at once: one task for the latest, or one for each. */
   readonly missed: 'latest' | 'all';
-  /** Ticks that are late by more than this are left out; without it none is. */
+  /** Skips ticks that are more than this many milliseconds late. Default: no limit. */
   readonly lateMs?: number;
-  /** After so many tasks in a row that failed it is paused. */
+  /** Pauses the schedule after this many consecutive failed tasks. */
   readonly pauseAfterFailures?: number;
   readonly paused?: Pause;
-  /** Ticks of the last pause are made up for as `missed` says; unless given, they are left out. */
+  /** If set, the ticks of the last pause are treated as missed ticks. Otherwise they are skipped. */
   readonly afterPause?: 'missed';
-  /** What it was applied from, together with others: those that are left out there can be deleted. */
+  /** The source, such as a file name, that it was applied from. Pruning deletes schedules by source. */
   readonly source?: string;
   readonly task: ScheduledTask;
 }
 
-/** Since when nothing is submitted, and why. */
+/** When and why a schedule was paused. */
 export interface Pause {
   readonly since: number;
   readonly reason?: string;
 }
 
-/** How many ticks came to what. Their sum is the number of ticks that the rule gave. */
+/** The number of ticks per outcome. Every tick is counted exactly once. */
 export interface TickCounts {
   readonly submitted: number;
-  /** Merged into a later tick: one task stood for them. */
+  /** Ticks that were merged into a later one. */
   readonly missed: number;
-  /** No task was submitted, because an earlier one was unfinished. */
+  /** Ticks that were skipped because an earlier task was unfinished. */
   readonly overlap: number;
   readonly tooLate: number;
   readonly paused: number;
 }
 
-/** What came of a tick, or of several in a row. */
+/** The outcome of one tick, or of several consecutive ticks. */
 export interface TickOutcome {
-  /** The moment that was meant; of several ticks, the last. */
+  /** The scheduled time; for several ticks, that of the last. */
   readonly at: number;
-  /** The task that was submitted. */
+  /** The submitted task. */
   readonly taskId?: TaskId;
-  /** Why none was submitted. */
+  /** Why no task was submitted. */
   readonly skipped?: 'overlap' | 'too_late' | 'paused';
-  /** The unfinished task that was in the way. */
+  /** The unfinished task that blocked the tick. */
   readonly because?: TaskId;
-  /** How many ticks before this one had the same fate. */
+  /** The number of preceding ticks that this entry also covers. */
   readonly missed: number;
 }
 
-/** How far a schedule has come (znode `ticks/<bucket>/<name>`), written by the primary alone with each tick. */
+/** The progress of a schedule (znode `ticks/<bucket>/<name>`). The primary updates it with each tick. */
 export interface TickRecord {
-  /** The definition that it is about: a schedule that is deleted and made anew begins anew. */
+  /** Identifies the definition, so that a schedule that is deleted and recreated starts over. */
   readonly czxid: number;
-  /** The rule that the cursor was counted by. */
+  /** The serialized rule that the cursor refers to. */
   readonly rule: string;
-  /** All ticks up to this time are dealt with. */
+  /** All ticks up to this time have been processed. */
   readonly cursor: number;
-  /** The first tick after the cursor; undefined when there is none. */
+  /** The first tick after the cursor, if any. */
   readonly next?: number;
-  /** Its tasks that were not finished when this was written. */
+  /** The schedule's tasks that were unfinished when this record was written. */
   readonly unfinished: readonly TaskId[];
-  /** The newest first. */
+  /** The latest outcomes, newest first. */
   readonly recent: readonly TickOutcome[];
   readonly counts: TickCounts;
-  /** Ticks since then are those of a pause. */
+  /** Ticks since this time fall into a pause. */
   readonly pausedAt?: number;
-  /** Ticks that the next one stands for, counted already. */
+  /** Ticks that are merged into the next one, and are already counted. */
   readonly merged?: number;
-  /** How many tasks in a row have failed, the last of those that have ended. */
+  /** The number of consecutive failures among the most recently finished tasks. */
   readonly failures?: number;
 }

@@ -2,57 +2,57 @@ import { Heap } from '@reeve/base';
 import type { ReadResult } from '@reeve/client';
 import { SCHEDULE_RECORD_VERSION } from './codec.ts';
 import type { Schedule, TickRecord } from './schedule.ts';
-import { dueAtOf } from './schedule-book.ts';
+import { findDueTime } from './schedule-book.ts';
 import { AHEAD_MAX_MS } from './turn.ts';
 
-/** What reading a definition gave, and how far it has come. */
+/** The raw znodes of a schedule's definition and progress. */
 export type FoundSchedule = readonly [definition: ReadResult | undefined, progress: ReadResult | undefined];
 
 interface Sleeping {
   readonly name: string;
   readonly found: FoundSchedule;
-  /** Infinite when only a change can make it due. */
+  /** The due time; infinite if only a change can make it due. */
   readonly at: number;
 }
 
 /**
- * Schedules that are not due, as they were read: a new primary would spend most of its time on checking what it does not
- * need for hours.
+ * Holds the raw records of schedules that are not due. Otherwise a new primary would spend most of its start-up
+ * validating schedules that it does not need for hours.
  */
-export class SleepingSchedules {
+export class DormantSchedules {
   readonly #sleeping = new Map<string, Sleeping>();
-  readonly #agenda = new Heap<Sleeping>((a, b) => a.at < b.at);
+  readonly #heap = new Heap<Sleeping>((a, b) => a.at < b.at);
   #now = 0;
 
-  /** Keeps a schedule unless it is due; says whether it does. */
-  keep(name: string, found: FoundSchedule, now: number): boolean {
-    const at = firstLook(found, now);
+  /** Stores a schedule unless it is due. Returns whether it was stored. */
+  addUnlessDue(name: string, found: FoundSchedule, now: number): boolean {
+    const at = estimateDueTime(found, now);
     if (at <= now) return false;
     const sleeping = { name, found, at };
     this.#sleeping.set(name, sleeping);
-    this.#agenda.push(sleeping);
+    this.#heap.push(sleeping);
     return true;
   }
 
-  /** It has changed, or is gone. */
-  forget(name: string): void {
+  /** Drops a schedule that was changed or deleted. */
+  delete(name: string): void {
     this.#sleeping.delete(name);
   }
 
-  /** When the next one is due; undefined when none is. */
+  /** The due time of the next schedule, if any. */
   get dueAt(): number | undefined {
     const at = this.#first()?.at;
     return at === Number.POSITIVE_INFINITY ? undefined : at;
   }
 
-  /** Gives back those that are due, oldest first, at most `countMax`; all of them when a clock was wrong until now. */
+  /** Dequeues at most `countMax` due schedules, oldest first, or all of them if the clock jumped back. */
   takeDue(now: number, countMax: number): readonly Sleeping[] {
     const wentBack = now < this.#now - AHEAD_MAX_MS;
     this.#now = now;
     const taken: Sleeping[] = [];
     for (let first = this.#first(); first !== undefined; first = this.#first()) {
       if (!wentBack && (first.at > now || taken.length >= countMax)) break;
-      this.#agenda.pop();
+      this.#heap.pop();
       this.#sleeping.delete(first.name);
       taken.push(first);
     }
@@ -61,25 +61,25 @@ export class SleepingSchedules {
 
   #first(): Sleeping | undefined {
     for (;;) {
-      const first = this.#agenda.peek();
+      const first = this.#heap.peek();
       if (first === undefined || this.#sleeping.get(first.name) === first) return first;
-      this.#agenda.pop();
+      this.#heap.pop();
     }
   }
 }
 
-/** When it is due, by records that are not checked yet; 0 for those that have to be looked at now. */
-function firstLook([definition, progress]: FoundSchedule, now: number): number {
-  const schedule = rawOf<Schedule>(definition);
-  const record = rawOf<TickRecord>(progress);
+/** Estimates the due time from unvalidated records. Returns 0 if they must be decoded now. */
+function estimateDueTime([definition, progress]: FoundSchedule, now: number): number {
+  const schedule = parseUnchecked<Schedule>(definition);
+  const record = parseUnchecked<TickRecord>(progress);
   if (schedule === undefined || record === undefined) return 0;
-  // Whether it is over depends on bounds that may have changed.
+  // Whether the schedule has ended depends on bounds that may have changed.
   if (record.next === undefined && schedule.paused === undefined) return 0;
-  const at = dueAtOf({ schedule, ticks: { record, version: 0 } }, now) ?? Number.POSITIVE_INFINITY;
+  const at = findDueTime({ schedule, ticks: { record, version: 0 } }, now) ?? Number.POSITIVE_INFINITY;
   return Number.isNaN(at) ? 0 : at;
 }
 
-function rawOf<T>(found: ReadResult | undefined): T | undefined {
+function parseUnchecked<T>(found: ReadResult | undefined): T | undefined {
   if (found === undefined || !('data' in found) || found.data === null) return undefined;
   try {
     const raw = JSON.parse(found.data.toString('utf8')) as T & { readonly v?: unknown };

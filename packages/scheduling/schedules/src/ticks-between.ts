@@ -1,25 +1,28 @@
 import { type CronExpression, parseCron } from './cron-expression.ts';
 import { nextCronTick } from './cron-tick.ts';
-import { momentOf } from './moment.ts';
+import { parseTime } from './moment.ts';
 import { timeZone } from './time-zone.ts';
 
-/** A span of time, and what is to be due in it. */
+/** A cron rule and a time range. */
 export interface TicksRequest {
-  /** One cron expression, or several that are joined. */
+  /** One or more cron expressions. */
   readonly cron: string | readonly string[];
-  /** `UTC` unless given. */
+  /** An IANA time zone. Default: `UTC`. */
   readonly timeZone?: string;
-  /** Inclusive. A text without a distance from UTC is what clocks in the zone show. */
+  /** The start, inclusive. A string without a UTC offset is local time in `timeZone`. */
   readonly from: Date | number | string;
-  /** Exclusive. */
+  /** The end, exclusive. */
   readonly until: Date | number | string;
-  /** The most ticks that are returned; 10,000 unless given. */
+  /** Maximum number of ticks to return. Default: 10,000. */
   readonly countMax?: number;
 }
 
 const COUNT_MAX = 10_000;
 
-/** What would run between two moments, without a server. Throws a `CalendarError` for a rule that is not accepted. */
+/**
+ * Lists the times at which a cron rule fires within a range, without a server. Throws a `CalendarError` for an invalid
+ * rule.
+ */
 export function ticksBetween({
   cron,
   timeZone: zone = 'UTC',
@@ -30,16 +33,16 @@ export function ticksBetween({
   const offsetAt = timeZone(zone);
   const expressions = (typeof cron === 'string' ? [cron] : cron).map(parseCron);
   const next = (after: number) => nextOfAny(expressions, (expression) => nextCronTick(expression, offsetAt, after));
-  const end = momentOf(until, offsetAt);
+  const end = parseTime(until, offsetAt);
   const ticks: Date[] = [];
-  for (let tick = next(momentOf(from, offsetAt) - 1); tick !== undefined && tick < end; tick = next(tick)) {
+  for (let tick = next(parseTime(from, offsetAt) - 1); tick !== undefined && tick < end; tick = next(tick)) {
     if (ticks.length >= countMax) break;
     ticks.push(new Date(tick));
   }
   return ticks;
 }
 
-/** The earliest; undefined if none fires again. */
+/** Returns the earliest next tick of several expressions, if any. */
 export function nextOfAny(
   expressions: readonly CronExpression[],
   next: (expression: CronExpression) => number | undefined,

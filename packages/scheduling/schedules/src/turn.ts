@@ -1,81 +1,82 @@
 import type { TaskId } from '@reeve/tasks';
-import { type NextTick, ruleText, spreadOf } from './rule.ts';
+import { type NextTick, ruleText, spreadDelay } from './rule.ts';
 import type { Schedule, TickCounts, TickOutcome, TickRecord } from './schedule.ts';
 
-/** Catching up submits at most so many tasks; older ticks are counted as missed. */
+/** Maximum number of tasks that catching up submits. Older ticks count as missed. */
 const CATCH_UP_MAX = 1_000;
-/** Ticks that one turn looks at: after a long absence several turns follow each other, and others come in between. */
-export const TICKS_PER_TURN = 10_000;
+/** Maximum number of ticks in one plan. A long outage takes several plans, so that other schedules are not starved. */
+export const TICKS_PER_PLAN = 10_000;
 const RECENT_MAX = 10;
-/** A cursor that is further ahead was set by a clock that was wrong. */
+/** A cursor that is further in the future than this was set by a wrong clock. */
 export const AHEAD_MAX_MS = 3_600_000;
 
-/** A tick that becomes a task. */
-export interface MadeTick {
+/** A tick to submit as a task. */
+export interface PlannedTick {
   readonly at: number;
-  /** The tick before it. */
+  /** The time of the previous tick. */
   readonly previousAt?: number;
-  /** How many ticks it stands for beside itself. */
+  /** The number of missed ticks that are merged into this one. */
   readonly missed: number;
 }
 
-/** What a schedule does now. */
-export interface Turn {
+/** The decision about the due ticks of a schedule. */
+export interface TickPlan {
   readonly record: TickRecord;
-  readonly made: readonly MadeTick[];
-  /** Ticks stay due until this task has finished. */
+  readonly made: readonly PlannedTick[];
+  /** The ticks stay due until this task has finished. */
   readonly waitsFor?: TaskId;
   readonly clock: 'right' | 'went_back';
 }
 
-/** What a turn is decided from. */
-export interface TurnInput {
+export interface TickPlanInput {
   readonly schedule: Schedule;
   readonly record: TickRecord;
   readonly next: NextTick;
   readonly now: number;
-  /** How many tasks may be made together; the others follow in the next turn. */
+  /** Maximum number of tasks in this plan. The rest follow in the next one. */
   readonly tasksMax: number;
-  /** Who has the unique key of its tasks: none can be made. */
+  /** The task that holds the schedule's unique key, which blocks new tasks. */
   readonly taken?: TakenKey | undefined;
 }
 
-/** The task that has a unique key. One that is finished has it for a time only. */
+/** The holder of a unique key. A finished task holds it only for a limited time. */
 export interface TakenKey {
   readonly taskId: TaskId;
   readonly task: 'unfinished' | 'finished';
 }
 
-/** How a schedule begins that was made, or whose rule was changed, at this time of the coordinator's clock. */
-export function begin(
+/** The initial progress of a schedule that was created, or whose rule changed, at the coordinator time `at`. */
+export function initialProgress(
   schedule: Schedule,
   { czxid, at, before }: { readonly czxid: number; readonly at: number; readonly before?: TickRecord | undefined },
 ): TickRecord {
   const counts = { submitted: 0, missed: 0, overlap: 0, tooLate: 0, paused: 0 };
   const known = before?.czxid === czxid ? before : { unfinished: [], recent: [], counts, cursor: at };
-  // Never backwards: what was made stays made.
+  // The cursor never moves back, or ticks would be submitted twice.
   return { ...known, czxid, rule: ruleText(schedule), cursor: Math.max(known.cursor, at) };
 }
 
-/** How far a schedule has come. It counts from its last change where that changed the rule, or gave it a time after its end. */
-export function goOn(
+/**
+ * Returns a schedule's progress. It restarts at the last change if that altered the rule or extended an ended schedule.
+ */
+export function currentProgress(
   schedule: Schedule,
   definition: { readonly czxid: number; readonly at: number; readonly before?: TickRecord | undefined },
 ): TickRecord {
   const { czxid, before } = definition;
   const isOver = before?.next === undefined && before?.pausedAt === undefined;
   const isCurrent = before?.czxid === czxid && before.rule === ruleText(schedule) && !isOver;
-  return isCurrent ? before : begin(schedule, definition);
+  return isCurrent ? before : initialProgress(schedule, definition);
 }
 
 /**
- * What becomes of the ticks that are due: submitted, merged into a later one, skipped, or left until an unfinished task
- * has ended. Each is counted once. `record.unfinished` holds only tasks that are unfinished.
+ * Decides for each due tick whether it is submitted, merged into a later one, skipped, or kept until a task finishes.
+ * Each tick is counted once. `record.unfinished` must hold only unfinished tasks.
  */
-export function takeTurn(input: TurnInput): Turn {
+export function planTicks(input: TickPlanInput): TickPlan {
   const { schedule, next, now } = input;
-  const meant = now - spreadOf(schedule);
-  const wentBack = input.record.cursor - meant > AHEAD_MAX_MS + spreadOf(schedule);
+  const meant = now - spreadDelay(schedule);
+  const wentBack = input.record.cursor - meant > AHEAD_MAX_MS + spreadDelay(schedule);
   const record = wentBack ? { ...input.record, cursor: meant } : input.record;
   const clock = wentBack ? ('went_back' as const) : ('right' as const);
   if (schedule.paused !== undefined) {
@@ -87,14 +88,14 @@ export function takeTurn(input: TurnInput): Turn {
   return { ...turn, record: withNext(turn.record, schedule, next), clock };
 }
 
-/** The tasks that give way to the newest, where a schedule replaces them. */
-export function givingWay({ overlap }: Schedule, { unfinished }: TickRecord): readonly TaskId[] {
+/** The tasks that the newest one replaces, with the overlap policy `replace`. */
+export function tasksToReplace({ overlap }: Schedule, { unfinished }: TickRecord): readonly TaskId[] {
   return overlap === 'replace' ? unfinished.slice(0, -1) : [];
 }
 
-type Decided = Omit<Turn, 'clock'>;
+type Decided = Omit<TickPlan, 'clock'>;
 
-function decide({ schedule, record: found, now, tasksMax, taken }: TurnInput, ticks: readonly number[]): Decided {
+function decide({ schedule, record: found, now, tasksMax, taken }: TickPlanInput, ticks: readonly number[]): Decided {
   if (found.pausedAt !== undefined && schedule.afterPause === undefined) return endPause(found, ticks);
   const { pausedAt: _, ...record } = found;
   const inTime = schedule.lateMs === undefined ? ticks : ticks.filter((at) => now - at <= (schedule.lateMs as number));
@@ -102,18 +103,19 @@ function decide({ schedule, record: found, now, tasksMax, taken }: TurnInput, ti
   const current = late.length === 0 ? record : skip(record, late, { skipped: 'too_late' });
   const room = (schedule.times ?? Number.POSITIVE_INFINITY) - record.counts.submitted;
   if (inTime.length === 0 || room <= 0) return { record: current, made: [] };
-  const obstacle = obstacleOf(schedule, record, taken);
-  if (obstacle?.ticks === 'wait') return { record: current, made: [], waitsFor: obstacle.taskId };
-  if (obstacle?.ticks === 'skip') {
-    return { record: skip(current, inTime, { skipped: 'overlap', because: obstacle.taskId }), made: [] };
+  const blocker = findBlocker(schedule, record, taken);
+  if (blocker?.ticks === 'wait') return { record: current, made: [], waitsFor: blocker.taskId };
+  if (blocker?.ticks === 'skip') {
+    return { record: skip(current, inTime, { skipped: 'overlap', because: blocker.taskId }), made: [] };
   }
-  // There may be more to come: only the newest are made.
-  if (ticks.length >= TICKS_PER_TURN) return { record: merge(current, inTime.slice(0, -keptOf(schedule))), made: [] };
+  // More ticks may be due, and only the newest are submitted.
+  if (ticks.length >= TICKS_PER_PLAN)
+    return { record: merge(current, inTime.slice(0, -ticksKept(schedule))), made: [] };
   return { record: current, made: choose(schedule, inTime, Math.min(room, tasksMax)) };
 }
 
-/** The task that keeps ticks from becoming tasks, and whether they are skipped or wait for its end. */
-function obstacleOf(
+/** Finds the task that blocks the ticks, and whether they are skipped or wait for it. */
+function findBlocker(
   { overlap }: Schedule,
   { unfinished }: TickRecord,
   taken: TakenKey | undefined,
@@ -122,12 +124,12 @@ function obstacleOf(
   if (own !== undefined && (overlap === 'skip' || overlap === 'wait')) return { taskId: own, ticks: overlap };
   if (taken === undefined) return undefined;
   const { taskId, task } = taken;
-  // One that gives way has the key until it has really ended.
+  // A replaced task holds the key until it has actually finished.
   const isAwaited = overlap === 'wait' || (overlap === 'replace' && unfinished.includes(taskId));
   return { taskId, ticks: isAwaited && task === 'unfinished' ? 'wait' : 'skip' };
 }
 
-function keptOf({ missed }: Schedule): number {
+function ticksKept({ missed }: Schedule): number {
   return missed === 'latest' ? 1 : CATCH_UP_MAX;
 }
 
@@ -137,10 +139,10 @@ function merge(record: TickRecord, ticks: readonly number[]): TickRecord {
   return { ...record, cursor: ticks.at(-1) ?? record.cursor, counts, merged };
 }
 
-/** Which ticks become tasks; what lies before the first of them is merged into it. */
-function choose(schedule: Schedule, ticks: readonly number[], room: number): readonly MadeTick[] {
+/** Chooses the ticks to submit. Earlier ticks are merged into the first. */
+function choose(schedule: Schedule, ticks: readonly number[], room: number): readonly PlannedTick[] {
   const isOneByOne = schedule.overlap !== 'allow';
-  const kept = ticks.slice(-keptOf(schedule));
+  const kept = ticks.slice(-ticksKept(schedule));
   const dropped = ticks.length - kept.length;
   const made = kept.slice(0, Math.min(room, isOneByOne ? 1 : kept.length));
   return made.map((at, index) => {
@@ -149,10 +151,10 @@ function choose(schedule: Schedule, ticks: readonly number[], room: number): rea
   });
 }
 
-/** The record once these ticks are tasks. */
-export function afterMaking(
+/** Updates the progress with the submitted ticks. */
+export function afterSubmitting(
   { merged: _, ...record }: TickRecord,
-  made: readonly (MadeTick & { readonly taskId: TaskId })[],
+  made: readonly (PlannedTick & { readonly taskId: TaskId })[],
 ): TickRecord {
   const last = made.at(-1);
   if (last === undefined) return record;
@@ -169,8 +171,8 @@ export function afterMaking(
 
 function endPause(record: TickRecord, ticks: readonly number[]): Decided {
   const { pausedAt, ...rest } = record;
-  // As long as a turn sees only a part of them, the pause is not over.
-  const isOver = ticks.length < TICKS_PER_TURN;
+  // The pause is not over until a plan has seen all of its ticks.
+  const isOver = ticks.length < TICKS_PER_PLAN;
   const counted = ticks.length === 0 ? rest : skip(rest, ticks, { skipped: 'paused' });
   return { record: isOver || pausedAt === undefined ? counted : { ...counted, pausedAt }, made: [] };
 }
@@ -204,7 +206,7 @@ function dueTicks(next: NextTick, cursor: number, now: number): readonly number[
   const ticks: number[] = [];
   for (let tick = next(cursor); tick !== undefined && tick <= now; tick = next(tick)) {
     ticks.push(tick);
-    if (ticks.length >= TICKS_PER_TURN) break;
+    if (ticks.length >= TICKS_PER_PLAN) break;
   }
   return ticks;
 }
@@ -213,7 +215,7 @@ function withoutNext({ next: _, ...record }: TickRecord): TickRecord {
   return record;
 }
 
-/** Stored, so that a new primary computes nothing for schedules that are not due. */
+/** Stores the next tick, so that a new primary computes nothing for schedules that are not due. */
 export function withNext(record: TickRecord, { times }: Schedule, next: NextTick): TickRecord {
   const isOver = times !== undefined && record.counts.submitted >= times;
   const tick = isOver ? undefined : next(record.cursor);

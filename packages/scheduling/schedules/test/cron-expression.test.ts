@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import { momentOf, parseCron, ticksBetween, ticksOf, timeZone, zoneName } from '@reeve/schedules';
-import { Kept } from './kept.ts';
+import { compileRule, parseCron, parseTime, ticksBetween, timeZone, zoneName } from '@reeve/schedules';
+import { TrackedSchedule } from './kept.ts';
 
 /** The first ticks after a moment, to the minute. */
 function firstTicks(cron: string, timeZone: string, from: string, count: number): string[] {
@@ -128,8 +128,8 @@ test.each([
   ['America/Santiago', '2025-09-06', '2025-09-06T05:00Z', '2025-09-07T04:00Z'],
 ])('in %s, a day that is left out has no tick, whatever clocks do', (zone, day, before, next) => {
   for (const rule of [{ cron: ['*/30 * * * *'] }, { cron: [], everyMs: 1_800_000 }]) {
-    const { schedule } = new Kept({ ...rule, timeZone: zone, except: [day] }, 0);
-    const tick = ticksOf(schedule)(Date.parse(before));
+    const { schedule } = new TrackedSchedule({ ...rule, timeZone: zone, except: [day] }, 0);
+    const tick = compileRule(schedule)(Date.parse(before));
     expect(new Date(tick ?? 0).toISOString()).toBe(new Date(next).toISOString());
   }
 });
@@ -142,9 +142,9 @@ test.each([
   ['2026-03-29T02:30', '2026-03-29T01:30Z'],
   ['2026-10-25T02:30', '2026-10-25T00:30Z'],
 ])('"%s" is a moment that clocks in Berlin show, unless it says another distance from UTC', (text, moment) => {
-  expect(momentOf(text, timeZone('Europe/Berlin'))).toBe(Date.parse(moment));
+  expect(parseTime(text, timeZone('Europe/Berlin'))).toBe(Date.parse(moment));
 });
 
 test.each(['soon', '2026-02-30', '2026-13-01', '25.12.2026', ''])('%j is no moment', (text) => {
-  expect(() => momentOf(text, timeZone('UTC'))).toThrow('2026-12-31');
+  expect(() => parseTime(text, timeZone('UTC'))).toThrow('2026-12-31');
 });

@@ -1,11 +1,11 @@
 import {
-  afterMaking,
-  begin,
-  type MadeTick,
+  afterSubmitting,
+  compileRule,
+  initialProgress,
+  type PlannedTick,
+  planTicks,
   type Schedule,
   type TickRecord,
-  takeTurn,
-  ticksOf,
   tickTaskId,
   withNext,
 } from '@reeve/schedules';
@@ -30,24 +30,24 @@ function scheduleOf(different: Partial<Schedule>): Schedule {
 }
 
 /** A schedule with its record, as a primary keeps it from turn to turn. */
-export class Kept {
+export class TrackedSchedule {
   readonly schedule: Schedule;
   record: TickRecord;
 
   constructor(different: Partial<Schedule>, since: number) {
     this.schedule = scheduleOf(different);
-    this.record = begin(this.schedule, { czxid: 1, at: since });
+    this.record = initialProgress(this.schedule, { czxid: 1, at: since });
   }
 
   /** Takes turns until nothing is due; says which ticks became tasks. */
-  turn(now: number, tasksMax = 1_000): MadeTick[] {
-    const made: MadeTick[] = [];
+  plan(now: number, tasksMax = 1_000): PlannedTick[] {
+    const made: PlannedTick[] = [];
     for (;;) {
-      const next = ticksOf(this.schedule);
-      const turn = takeTurn({ schedule: this.schedule, record: this.record, next, now, tasksMax });
-      const own = turn.made.map((tick) => ({ ...tick, taskId: tickTaskId({ name: 's', czxid: 1, at: tick.at }) }));
-      const after = withNext(afterMaking(turn.record, own), this.schedule, next);
-      made.push(...turn.made);
+      const next = compileRule(this.schedule);
+      const plan = planTicks({ schedule: this.schedule, record: this.record, next, now, tasksMax });
+      const own = plan.made.map((tick) => ({ ...tick, taskId: tickTaskId({ name: 's', czxid: 1, at: tick.at }) }));
+      const after = withNext(afterSubmitting(plan.record, own), this.schedule, next);
+      made.push(...plan.made);
       const isDone = JSON.stringify(after) === JSON.stringify(this.record);
       this.record = after;
       if (isDone) return made;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
-import { nextCronTick, parseCron, ticksOf, timeZone } from '@reeve/schedules';
+import { compileRule, nextCronTick, parseCron, timeZone } from '@reeve/schedules';
 import fc from 'fast-check';
-import { Kept } from './kept.ts';
+import { TrackedSchedule } from './kept.ts';
 
 const HOUR = 3_600_000;
 /** Clocks change in Berlin on 29 March, and on Lord Howe Island on 5 April 2026, by half an hour. */
@@ -14,7 +14,7 @@ describe('the next tick of a rule does not depend on what was asked before', () 
     ['0 */2 * * *', 'Australia/Lord_Howe'],
     ['15,45 1-2 * * *', 'Australia/Lord_Howe'],
   ])('%s in %s', (cron, zone) => {
-    const next = ticksOf(new Kept({ cron: [cron], timeZone: zone }, START).schedule);
+    const next = compileRule(new TrackedSchedule({ cron: [cron], timeZone: zone }, START).schedule);
     const moments = fc.array(fc.integer({ min: START, max: START + 10 * 24 * HOUR }), { maxLength: 20 });
     const isSame = fc.property(moments, (asked) => {
       const [expression, offsetAt] = [parseCron(cron), timeZone(zone)];

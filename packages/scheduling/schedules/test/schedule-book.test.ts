@@ -1,31 +1,31 @@
 import { describe, expect, test } from '@jest/globals';
 import type { ReadResult } from '@reeve/client';
 import {
-  type BookEntry,
-  begin,
+  compileRule,
+  currentProgress,
+  DormantSchedules,
   encodeSchedule,
   encodeTicks,
-  goOn,
+  initialProgress,
+  type QueuedSchedule,
   type Schedule,
-  ScheduleBook,
-  SleepingSchedules,
+  ScheduleQueue,
   type TickRecord,
-  ticksOf,
   withNext,
 } from '@reeve/schedules';
 import { newTaskId } from '@reeve/tasks';
-import { Kept } from './kept.ts';
+import { TrackedSchedule } from './kept.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const START = Date.parse('2026-01-01T00:00:00Z');
 
 const task = newTaskId(START, new Uint8Array(10));
-const hourly = new Kept({ cron: ['0 * * * *'] }, START).schedule;
+const hourly = new TrackedSchedule({ cron: ['0 * * * *'] }, START).schedule;
 
 /** How far a schedule has come that was just made. */
 function recordOf(schedule: Schedule): TickRecord {
-  return withNext(begin(schedule, { czxid: 1, at: START }), schedule, ticksOf(schedule));
+  return withNext(initialProgress(schedule, { czxid: 1, at: START }), schedule, compileRule(schedule));
 }
 
 function found(schedule: Schedule, record: TickRecord) {
@@ -42,17 +42,17 @@ describe('a schedule that was over', () => {
     const record = recordOf({ ...hourly, ...before });
     expect(record.next).toBeUndefined();
     const changed = { ...hourly, ...after };
-    const book = new ScheduleBook();
-    book.learn({ schedule: changed, czxid: 1, version: 1, mtime: START, ticks: { record, version: 0 } }, START);
-    expect(book.dueAt).toBe(0);
+    const queue = new ScheduleQueue();
+    queue.set({ schedule: changed, czxid: 1, version: 1, mtime: START, ticks: { record, version: 0 } }, START);
+    expect(queue.dueAt).toBe(0);
     const changedAt = START + 2 * HOUR - 1;
-    expect(goOn(changed, { czxid: 1, at: changedAt, before: record }).cursor).toBe(changedAt);
-    expect(new SleepingSchedules().keep('hourly', found(changed, record), START)).toBe(false);
+    expect(currentProgress(changed, { czxid: 1, at: changedAt, before: record }).cursor).toBe(changedAt);
+    expect(new DormantSchedules().addUnlessDue('hourly', found(changed, record), START)).toBe(false);
   });
 });
 
 test('a schedule that waits for a task is due again when that has ended', () => {
-  const book = new ScheduleBook();
+  const queue = new ScheduleQueue();
   const stored = {
     schedule: hourly,
     czxid: 1,
@@ -60,44 +60,45 @@ test('a schedule that waits for a task is due again when that has ended', () => 
     mtime: START,
     ticks: { record: recordOf(hourly), version: 0 },
   };
-  book.learn(stored, START);
-  const [entry] = book.takeDue(START + HOUR, 1) as readonly [BookEntry];
-  book.waitFor(entry, task);
-  expect([book.dueAt, book.isAwaited(task)]).toEqual([undefined, true]);
-  book.wake(task);
-  expect([book.dueAt, book.isAwaited(task)]).toEqual([0, false]);
+  queue.set(stored, START);
+  const [entry] = queue.takeDue(START + HOUR, 1) as readonly [QueuedSchedule];
+  queue.waitFor(entry, task);
+  expect([queue.dueAt, queue.isAwaited(task)]).toEqual([undefined, true]);
+  queue.wake(task);
+  expect([queue.dueAt, queue.isAwaited(task)]).toEqual([0, false]);
 });
 
 describe('schedules that are not due sleep', () => {
   test('until they are, the oldest first', () => {
-    const sleeping = new SleepingSchedules();
+    const sleeping = new DormantSchedules();
     for (const minute of [30, 10, 20]) {
       const schedule = { ...hourly, cron: [`${minute} * * * *`] };
-      expect(sleeping.keep(`at-${minute}`, found(schedule, recordOf(schedule)), START)).toBe(true);
+      expect(sleeping.addUnlessDue(`at-${minute}`, found(schedule, recordOf(schedule)), START)).toBe(true);
     }
     expect(sleeping.dueAt).toBe(START + 10 * MINUTE);
     expect(sleeping.takeDue(START + 9 * MINUTE, 10)).toEqual([]);
     expect(sleeping.takeDue(START + 25 * MINUTE, 10).map(({ name }) => name)).toEqual(['at-10', 'at-20']);
-    sleeping.forget('at-30');
+    sleeping.delete('at-30');
     expect(sleeping.dueAt).toBeUndefined();
   });
 
   test('unless something else is to be done, or their records are no such', () => {
-    const sleeping = new SleepingSchedules();
+    const sleeping = new DormantSchedules();
     const record = recordOf(hourly);
     const paused = { ...hourly, paused: { since: START } };
-    const isKept = (schedule: Schedule, ticks: TickRecord) => sleeping.keep('one', found(schedule, ticks), START);
+    const isKept = (schedule: Schedule, ticks: TickRecord) =>
+      sleeping.addUnlessDue('one', found(schedule, ticks), START);
     expect(isKept({ ...hourly, cron: ['5 * * * *'] }, record)).toBe(false);
     expect(isKept(paused, record)).toBe(false);
     expect(isKept(paused, { ...record, pausedAt: START })).toBe(true);
     expect(sleeping.dueAt).toBeUndefined();
-    expect(sleeping.keep('one', [found(hourly, record)[0], undefined], START)).toBe(false);
+    expect(sleeping.addUnlessDue('one', [found(hourly, record)[0], undefined], START)).toBe(false);
   });
 
   test('and all wake when the clock was far ahead', () => {
-    const sleeping = new SleepingSchedules();
+    const sleeping = new DormantSchedules();
     sleeping.takeDue(START + 10 * HOUR, 1);
-    sleeping.keep('hourly', found(hourly, recordOf(hourly)), START);
+    sleeping.addUnlessDue('hourly', found(hourly, recordOf(hourly)), START);
     expect(sleeping.takeDue(START, 1)).toHaveLength(1);
   });
 });

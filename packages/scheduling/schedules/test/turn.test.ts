@@ -1,8 +1,16 @@
 import { describe, expect, test } from '@jest/globals';
-import { afterEnding, begin, pauseAfter, type Schedule, type TakenKey, takeTurn, ticksOf } from '@reeve/schedules';
+import {
+  afterFinishing,
+  compileRule,
+  initialProgress,
+  pauseAfter,
+  planTicks,
+  type Schedule,
+  type TakenKey,
+} from '@reeve/schedules';
 import type { Outcome, TaskId, TaskStatus } from '@reeve/tasks';
 import fc from 'fast-check';
-import { Kept } from './kept.ts';
+import { TrackedSchedule } from './kept.ts';
 
 const MINUTE = 60_000;
 const at = (time: string) => Date.parse(`2026-03-02T${time}Z`);
@@ -11,27 +19,29 @@ describe('after six hours without a primary, a schedule of 15 minutes', () => {
   const [since, back] = [at('02:00'), at('08:07')];
 
   test('makes one task for the newest tick, which stands for the others', () => {
-    expect(new Kept({}, since).turn(back)).toEqual([{ at: at('08:00'), previousAt: at('07:45'), missed: 23 }]);
+    expect(new TrackedSchedule({}, since).plan(back)).toEqual([
+      { at: at('08:00'), previousAt: at('07:45'), missed: 23 },
+    ]);
   });
 
   test('makes all of them, oldest first, where none is to be missed', () => {
-    const made = new Kept({ missed: 'all' }, since).turn(back);
+    const made = new TrackedSchedule({ missed: 'all' }, since).plan(back);
     expect(made).toHaveLength(24);
     expect([made[0]?.at, made[23]?.at]).toEqual([at('02:15'), at('08:00')]);
   });
 
   test('leaves out what is too late', () => {
-    const kept = new Kept({ missed: 'all', lateMs: 30 * MINUTE }, since);
-    expect(kept.turn(back).map((tick) => tick.at)).toEqual([at('07:45'), at('08:00')]);
-    expect(kept.record.counts).toMatchObject({ submitted: 2, tooLate: 22 });
+    const tracked = new TrackedSchedule({ missed: 'all', lateMs: 30 * MINUTE }, since);
+    expect(tracked.plan(back).map((tick) => tick.at)).toEqual([at('07:45'), at('08:00')]);
+    expect(tracked.record.counts).toMatchObject({ submitted: 2, tooLate: 22 });
   });
 
   test('makes no more than the newest 1,000 of any number', () => {
-    const kept = new Kept({ cron: [], everyMs: 1_000, missed: 'all' }, since);
-    const made = kept.turn(back, 100);
+    const tracked = new TrackedSchedule({ cron: [], everyMs: 1_000, missed: 'all' }, since);
+    const made = tracked.plan(back, 100);
     expect(made).toHaveLength(1_000);
     expect(made.at(-1)?.at).toBe(back);
-    expect(kept.record.counts).toMatchObject({ submitted: 1_000, missed: (back - since) / 1_000 - 1_000 });
+    expect(tracked.record.counts).toMatchObject({ submitted: 1_000, missed: (back - since) / 1_000 - 1_000 });
   });
 });
 
@@ -39,28 +49,28 @@ describe('while a task of it is unfinished, a schedule', () => {
   const first = at('02:15');
 
   test('skips its ticks, and says because of which task', () => {
-    const kept = new Kept({ overlap: 'skip' }, at('02:00'));
-    kept.turn(first);
-    const [holder] = kept.record.unfinished as [TaskId];
-    expect(kept.turn(at('02:50'))).toEqual([]);
-    expect(kept.record.recent[0]).toEqual({ at: at('02:45'), skipped: 'overlap', because: holder, missed: 1 });
-    kept.finishAll();
-    expect(kept.turn(at('03:00'))).toMatchObject([{ at: at('03:00') }]);
+    const tracked = new TrackedSchedule({ overlap: 'skip' }, at('02:00'));
+    tracked.plan(first);
+    const [holder] = tracked.record.unfinished as [TaskId];
+    expect(tracked.plan(at('02:50'))).toEqual([]);
+    expect(tracked.record.recent[0]).toEqual({ at: at('02:45'), skipped: 'overlap', because: holder, missed: 1 });
+    tracked.finishAll();
+    expect(tracked.plan(at('03:00'))).toMatchObject([{ at: at('03:00') }]);
   });
 
   test('lets its ticks wait, and makes one task for them when it has ended', () => {
-    const kept = new Kept({ overlap: 'wait' }, at('02:00'));
-    kept.turn(first);
-    expect(kept.turn(at('02:50'))).toEqual([]);
-    kept.finishAll();
-    expect(kept.turn(at('02:50'))).toMatchObject([{ at: at('02:45'), missed: 1 }]);
+    const tracked = new TrackedSchedule({ overlap: 'wait' }, at('02:00'));
+    tracked.plan(first);
+    expect(tracked.plan(at('02:50'))).toEqual([]);
+    tracked.finishAll();
+    expect(tracked.plan(at('02:50'))).toMatchObject([{ at: at('02:45'), missed: 1 }]);
   });
 
   test('goes on where overlap is allowed, and where the old one gives way', () => {
     for (const overlap of ['allow', 'replace'] as const) {
-      const kept = new Kept({ overlap }, at('02:00'));
-      kept.turn(first);
-      expect(kept.turn(at('02:30'))).toMatchObject([{ at: at('02:30') }]);
+      const tracked = new TrackedSchedule({ overlap }, at('02:00'));
+      tracked.plan(first);
+      expect(tracked.plan(at('02:30'))).toMatchObject([{ at: at('02:30') }]);
     }
   });
 });
@@ -70,9 +80,9 @@ describe('while another task has the unique key of its tasks, a schedule', () =>
   const skips = { at: at('02:45'), skipped: 'overlap', because: other, missed: 2 };
 
   function turnOf(overlap: Schedule['overlap'], taken: TakenKey, unfinished: readonly TaskId[] = []) {
-    const { schedule, record } = new Kept({ overlap }, at('02:00'));
-    const next = ticksOf(schedule);
-    return takeTurn({ schedule, record: { ...record, unfinished }, next, now: at('02:50'), tasksMax: 1, taken });
+    const { schedule, record } = new TrackedSchedule({ overlap }, at('02:00'));
+    const next = compileRule(schedule);
+    return planTicks({ schedule, record: { ...record, unfinished }, next, now: at('02:50'), tasksMax: 1, taken });
   }
 
   test.each(['skip', 'allow', 'replace'] as const)(
@@ -97,38 +107,38 @@ describe('while another task has the unique key of its tasks, a schedule', () =>
 });
 
 test('ticks of a pause are left out', () => {
-  const kept = new Kept({}, at('02:00'));
-  kept.turn(at('02:15'));
-  const paused = new Kept({ paused: { since: at('02:20') } }, 0);
-  paused.record = kept.record;
-  expect(paused.turn(at('03:20'))).toEqual([]);
-  kept.record = paused.record;
-  expect(kept.turn(at('03:20'))).toEqual([]);
-  expect(kept.record.counts).toMatchObject({ submitted: 1, paused: 4 });
-  expect(kept.turn(at('03:30'))).toMatchObject([{ at: at('03:30') }]);
+  const tracked = new TrackedSchedule({}, at('02:00'));
+  tracked.plan(at('02:15'));
+  const paused = new TrackedSchedule({ paused: { since: at('02:20') } }, 0);
+  paused.record = tracked.record;
+  expect(paused.plan(at('03:20'))).toEqual([]);
+  tracked.record = paused.record;
+  expect(tracked.plan(at('03:20'))).toEqual([]);
+  expect(tracked.record.counts).toMatchObject({ submitted: 1, paused: 4 });
+  expect(tracked.plan(at('03:30'))).toMatchObject([{ at: at('03:30') }]);
 });
 
 test('a rule that is changed counts from that moment, and never backwards', () => {
-  const kept = new Kept({ cron: ['0 9 * * *'] }, at('00:00'));
-  kept.turn(at('08:00'));
-  const changed = new Kept({ cron: ['0 8 * * *'] }, 0);
-  changed.record = begin(changed.schedule, { czxid: 1, at: at('08:30'), before: kept.record });
-  expect(changed.turn(at('08:31'))).toEqual([]);
+  const tracked = new TrackedSchedule({ cron: ['0 9 * * *'] }, at('00:00'));
+  tracked.plan(at('08:00'));
+  const changed = new TrackedSchedule({ cron: ['0 8 * * *'] }, 0);
+  changed.record = initialProgress(changed.schedule, { czxid: 1, at: at('08:30'), before: tracked.record });
+  expect(changed.plan(at('08:31'))).toEqual([]);
   expect(changed.record.next).toBe(Date.parse('2026-03-03T08:00Z'));
 });
 
 test('a clock that was far ahead does not silence a schedule', () => {
-  const kept = new Kept({}, at('02:00'));
-  kept.turn(Date.parse('2027-03-02'));
-  kept.turn(at('02:20'));
-  expect(kept.turn(at('02:31'))).toMatchObject([{ at: at('02:30') }]);
+  const tracked = new TrackedSchedule({}, at('02:00'));
+  tracked.plan(Date.parse('2027-03-02'));
+  tracked.plan(at('02:20'));
+  expect(tracked.plan(at('02:31'))).toMatchObject([{ at: at('02:30') }]);
 });
 
 test('the end, the number of ticks and the beginning are bounds', () => {
   const bounds = { from: at('03:00'), until: at('04:00'), missed: 'all' } as const;
-  const all = new Kept(bounds, at('02:00')).turn(at('09:00'));
+  const all = new TrackedSchedule(bounds, at('02:00')).plan(at('09:00'));
   expect(all.map((tick) => tick.at)).toEqual([at('03:00'), at('03:15'), at('03:30'), at('03:45')]);
-  expect(new Kept({ ...bounds, times: 2 }, at('02:00')).turn(at('09:00'))).toHaveLength(2);
+  expect(new TrackedSchedule({ ...bounds, times: 2 }, at('02:00')).plan(at('09:00'))).toHaveLength(2);
 });
 
 test('each tick is counted once, whenever turns are taken and tasks end', () => {
@@ -141,15 +151,15 @@ test('each tick is counted once, whenever turns are taken and tasks end', () => 
   fc.assert(
     fc.property(run, ({ overlap, missed, lateMs, steps }) => {
       const rule = { cron: [], everyMs: 1_000, overlap, missed, ...(lateMs !== undefined && { lateMs }) } as const;
-      const kept = new Kept(rule, 0);
+      const tracked = new TrackedSchedule(rule, 0);
       const made: number[] = [];
       let now = 0;
       for (const { wait, ends } of steps) {
         now += wait;
-        if (ends) kept.finishAll();
-        made.push(...kept.turn(now, 3).map((tick) => tick.at));
+        if (ends) tracked.finishAll();
+        made.push(...tracked.plan(now, 3).map((tick) => tick.at));
       }
-      const { counts, cursor } = kept.record;
+      const { counts, cursor } = tracked.record;
       expect(new Set(made).size).toBe(made.length);
       expect(counts.submitted).toBe(made.length);
       expect(counts.submitted + counts.missed + counts.overlap + counts.tooLate).toBe(Math.floor(cursor / 1_000));
@@ -167,13 +177,13 @@ describe('tasks that fail in a row', () => {
     [['failed', 'failed', 'succeeded'], undefined],
     [['succeeded', 'failed'], 1],
   ])('%j are counted as %s', (outcomes, failures) => {
-    const { record } = new Kept({}, 0);
-    expect(afterEnding(record, ended(...outcomes)).failures).toBe(failures);
-    expect(ended(...outcomes).reduce((before, one) => afterEnding(before, [one]), record).failures).toBe(failures);
+    const { record } = new TrackedSchedule({}, 0);
+    expect(afterFinishing(record, ended(...outcomes)).failures).toBe(failures);
+    expect(ended(...outcomes).reduce((before, one) => afterFinishing(before, [one]), record).failures).toBe(failures);
   });
 
   test('pause the schedule, once there are enough of them', () => {
-    const { schedule, record } = new Kept({ pauseAfterFailures: 2 }, 0);
+    const { schedule, record } = new TrackedSchedule({ pauseAfterFailures: 2 }, 0);
     const last = { ...ended('failed')[0], error: { code: 'command_failed', message: 'exit code 1' } } as TaskStatus;
     const pause = (failures: number) => pauseAfter(schedule, { ...record, failures }, { now: 7, last });
     expect([pause(1), pause(2)]).toEqual([

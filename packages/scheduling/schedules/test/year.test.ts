@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { type Schedule, ticksBetween } from '@reeve/schedules';
 import fc from 'fast-check';
-import { Kept } from './kept.ts';
+import { TrackedSchedule } from './kept.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
@@ -29,16 +29,16 @@ test('in a year of fail-overs and clocks that jump, each tick comes to one thing
   });
   fc.assert(
     fc.property(run, ({ rule, overlap, events }) => {
-      const kept = new Kept({ ...rule, overlap }, BEGIN);
+      const tracked = new TrackedSchedule({ ...rule, overlap }, BEGIN);
       const made: number[] = [];
       let now = BEGIN;
       for (const { awayMs, backMs, ends } of events) {
         now += awayMs;
-        if (ends) kept.finishAll();
-        made.push(...kept.turn(now).map((tick) => tick.at));
-        made.push(...kept.turn(now - backMs).map((tick) => tick.at));
+        if (ends) tracked.finishAll();
+        made.push(...tracked.plan(now).map((tick) => tick.at));
+        made.push(...tracked.plan(now - backMs).map((tick) => tick.at));
       }
-      const { counts, cursor } = kept.record;
+      const { counts, cursor } = tracked.record;
       const all = ticksBetween({ ...rule, from: BEGIN + 1, until: cursor + 1, countMax: 100_000 });
       expect(new Set(made).size).toBe(made.length);
       expect(counts.submitted).toBe(made.length);

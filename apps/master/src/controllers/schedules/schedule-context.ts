@@ -1,5 +1,5 @@
 import type { Coordination } from '@reeve/client';
-import type { BookEntry, TakenKey } from '@reeve/schedules';
+import type { QueuedSchedule, TakenKey } from '@reeve/schedules';
 import { readKeys, TaskStore } from '@reeve/task-store';
 import { decideClaim, type FoundKey, type Layout, type TaskId, type TaskStatus, type UniqueKey } from '@reeve/tasks';
 
@@ -20,7 +20,7 @@ interface Parts {
 }
 
 /** Reads what schedules depend on that are due; nothing for most of them. */
-export async function readAround(parts: Parts, due: readonly BookEntry[], now: number): Promise<Surroundings> {
+export async function readAround(parts: Parts, due: readonly QueuedSchedule[], now: number): Promise<Surroundings> {
   const { client, layout } = parts;
   const hashes = due.flatMap(({ schedule }) => schedule.task.unique?.hash ?? []);
   const keys = hashes.length === 0 ? new Map() : await readKeys(client, { layout, hashes });
@@ -29,7 +29,7 @@ export async function readAround(parts: Parts, due: readonly BookEntry[], now: n
 
 async function readEnded(
   { client, layout, isUnfinished }: Parts,
-  due: readonly BookEntry[],
+  due: readonly QueuedSchedule[],
 ): Promise<Surroundings['ended']> {
   const taskIds = due
     .filter(({ schedule }) => schedule.pauseAfterFailures !== undefined)

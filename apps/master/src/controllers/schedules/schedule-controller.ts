@@ -2,27 +2,27 @@ import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
 import type { SchedulerState } from '@reeve/scheduler';
 import {
-  afterEnding,
-  afterMaking,
-  type BookEntry,
+  afterFinishing,
+  afterSubmitting,
+  buildTickSpec,
+  currentProgress,
+  DormantSchedules,
   decodeSchedule,
   decodeTicks,
   encodeTicks,
   type FoundSchedule,
-  givingWay,
-  goOn,
   type Pause,
   pauseAfter,
+  planTicks,
+  type QueuedSchedule,
   type Schedule,
-  ScheduleBook,
-  SchedulePlaces,
-  SleepingSchedules,
+  SchedulePaths,
+  ScheduleQueue,
   type StoredSchedule,
-  scheduledAs,
-  specOfTick,
   type TickRecord,
-  takeTurn,
+  tasksToReplace,
   tickTaskId,
+  toScheduleTick,
   withNext,
 } from '@reeve/schedules';
 import { countFitting, type PrimaryStore, readAll } from '@reeve/task-store';
@@ -64,9 +64,9 @@ export interface KeeperParts {
  */
 export class ScheduleController {
   readonly #parts: KeeperParts;
-  readonly #places: SchedulePlaces;
-  readonly #book = new ScheduleBook();
-  readonly #sleeping = new SleepingSchedules();
+  readonly #places: SchedulePaths;
+  readonly #book = new ScheduleQueue();
+  readonly #sleeping = new DormantSchedules();
   /** Tasks that are to be cancelled, as newer ones of their schedules take their place. */
   readonly #givingWay: TaskId[] = [];
   /** Schedules whose definition is to be read. */
@@ -76,7 +76,7 @@ export class ScheduleController {
 
   constructor(parts: KeeperParts) {
     this.#parts = parts;
-    this.#places = new SchedulePlaces(parts.layout.root);
+    this.#places = new SchedulePaths(parts.layout.root);
   }
 
   /** When there is something to do; undefined while nothing is known to be due. */
@@ -139,13 +139,13 @@ export class ScheduleController {
 
   /** Leaves a schedule alone until it is due. */
   #look(name: string, found: FoundSchedule): void {
-    this.#sleeping.forget(name);
-    if (this.#sleeping.keep(name, found, this.#parts.clock.now())) this.#book.forget(name);
+    this.#sleeping.delete(name);
+    if (this.#sleeping.addUnlessDue(name, found, this.#parts.clock.now())) this.#book.delete(name);
     else this.#learn(name, found);
   }
 
   #learn(name: string, [definition, progress]: FoundSchedule): void {
-    if (definition === undefined || !('data' in definition)) return this.#book.forget(name);
+    if (definition === undefined || !('data' in definition)) return this.#book.delete(name);
     const { czxid, version, mtime } = definition.stat;
     try {
       const schedule = decodeSchedule(definition.data);
@@ -155,13 +155,13 @@ export class ScheduleController {
           : {};
       this.#keep({ schedule, czxid, version, mtime, ...ticks });
     } catch (error) {
-      this.#book.forget(name);
+      this.#book.delete(name);
       this.#reportUnusable(name, error instanceof Error ? error.message : String(error));
     }
   }
 
   #keep(stored: StoredSchedule): void {
-    const problem = this.#book.learn(stored, this.#parts.clock.now());
+    const problem = this.#book.set(stored, this.#parts.clock.now());
     if (problem !== undefined) this.#reportUnusable(stored.schedule.name, problem);
   }
 
@@ -174,17 +174,17 @@ export class ScheduleController {
     await this.#cancel(this.#givingWay.splice(0));
   }
 
-  #turnOf(entry: BookEntry, known: Surroundings): readonly ScheduleWrite[] {
+  #turnOf(entry: QueuedSchedule, known: Surroundings): readonly ScheduleWrite[] {
     const { schedule, czxid, next } = entry;
     const { now, keys } = known;
     const { unique } = schedule.task;
     const found = unique === undefined ? undefined : keys.get(unique.hash);
     const ended = (entry.ticks?.record.unfinished ?? []).flatMap((taskId) => known.ended.get(taskId) ?? []);
-    const record = afterEnding(this.#recordOf(entry), ended);
+    const record = afterFinishing(this.#recordOf(entry), ended);
     const paused = pauseAfter(schedule, record, { now, last: ended.at(-1) });
     if (paused !== undefined) return [this.#pause(entry, record, paused)];
     const tasksMax = schedule.overlap === 'allow' && unique === undefined ? this.#tasksPerWrite(schedule, now) : 1;
-    const turn = takeTurn({ schedule, record, next, now, tasksMax, taken: takenBy(unique, found, now) });
+    const turn = planTicks({ schedule, record, next, now, tasksMax, taken: takenBy(unique, found, now) });
     if (turn.clock === 'went_back') {
       const facts = { schedule: schedule.name, cursor: new Date(record.cursor).toISOString() };
       this.#parts.logger.warn(
@@ -201,12 +201,12 @@ export class ScheduleController {
     const made = turn.made.map((tick): MadeTask => {
       const { layout } = this.#parts;
       const taskId = tickTaskId({ name: schedule.name, czxid, at: tick.at });
-      const spec = specOfTick(schedule, scheduledAs(schedule, tick, now), now);
+      const spec = buildTickSpec(schedule, toScheduleTick(schedule, tick, now), now);
       const key = unique === undefined ? [] : buildClaimParts(layout, { taskId, spec, found });
       const parts = [...key, ...newTaskParts(layout, { taskId, spec })];
       return { ...tick, taskId, spec, parts };
     });
-    const after = withNext(afterMaking(turn.record, made), schedule, next);
+    const after = withNext(afterSubmitting(turn.record, made), schedule, next);
     if (made.length === 0 && isSame(after, entry.ticks?.record)) return [];
     return [{ entry, record: after, made }];
   }
@@ -216,11 +216,11 @@ export class ScheduleController {
     if (schedule.missed === 'latest') return 1;
     const { client, layout } = this.#parts;
     const taskId = tickTaskId({ name: schedule.name, czxid: 0, at: now });
-    const spec = specOfTick(schedule, scheduledAs(schedule, { at: now, missed: 0 }, now), now);
+    const spec = buildTickSpec(schedule, toScheduleTick(schedule, { at: now, missed: 0 }, now), now);
     return Math.min(TASKS_MAX, countFitting(client, newTaskParts(layout, { taskId, spec })));
   }
 
-  #pause(entry: BookEntry, { failures: _, ...record }: TickRecord, paused: Pause): ScheduleWrite {
+  #pause(entry: QueuedSchedule, { failures: _, ...record }: TickRecord, paused: Pause): ScheduleWrite {
     const { schedule } = entry;
     const facts = { schedule: schedule.name, reason: paused.reason };
     this.#parts.logger.warn({ event: 'schedule_paused', ...facts }, 'a schedule is paused, as its tasks fail');
@@ -228,8 +228,8 @@ export class ScheduleController {
   }
 
   /** How far it has come, without the tasks that have ended since. */
-  #recordOf({ schedule, czxid, mtime, ticks }: BookEntry): TickRecord {
-    const record = goOn(schedule, { czxid, at: mtime, before: ticks?.record });
+  #recordOf({ schedule, czxid, mtime, ticks }: QueuedSchedule): TickRecord {
+    const record = currentProgress(schedule, { czxid, at: mtime, before: ticks?.record });
     return { ...record, unfinished: record.unfinished.filter(this.#parts.isUnfinished) };
   }
 
@@ -244,7 +244,7 @@ export class ScheduleController {
       const refusal = refusals[at];
       const before = refusal === undefined ? undefined : madeBefore(write, refusal);
       if (refusal === undefined) {
-        this.#givingWay.push(...givingWay(write.entry.schedule, write.record));
+        this.#givingWay.push(...tasksToReplace(write.entry.schedule, write.record));
         this.#written(write);
       } else if (before !== undefined) again.push({ ...write, made: write.made.filter((task) => task !== before) });
       // Changed meanwhile, or deleted, or another task has taken the unique key: it is read again.

@@ -1,18 +1,18 @@
 import type { TransactionPart } from '@reeve/client';
 import {
-  type BookEntry,
   encodeSchedule,
   encodeTicks,
-  type MadeTick,
+  type PlannedTick,
+  type QueuedSchedule,
   type Schedule,
-  type SchedulePlaces,
+  type SchedulePaths,
   type TickRecord,
 } from '@reeve/schedules';
 import type { NewTask, Refusal } from '@reeve/tasks';
 
 /** A turn of a schedule that is to be written: all of it happens, or nothing. */
 export interface ScheduleWrite {
-  readonly entry: BookEntry;
+  readonly entry: QueuedSchedule;
   readonly record: TickRecord;
   readonly made: readonly MadeTask[];
   /** The definition with a pause, where too many of its tasks have failed. */
@@ -20,7 +20,7 @@ export interface ScheduleWrite {
 }
 
 /** A tick that has become a task. */
-export type MadeTask = MadeTick &
+export type MadeTask = PlannedTick &
   NewTask & {
     /** What makes the task: its unique key where it has one, then its znode, and a mark where somebody is to be told of it. */
     readonly parts: readonly TransactionPart[];
@@ -31,7 +31,7 @@ const PARTS_BEFORE_TASKS = 2;
 
 /** The new cursor and the tasks, if the definition and the old cursor are still the same. */
 export function partsOf(
-  places: SchedulePlaces,
+  places: SchedulePaths,
   { entry, record, made, paused }: ScheduleWrite,
 ): readonly TransactionPart[] {
   const { name } = entry.schedule;

@@ -162,11 +162,11 @@ export class Namespaces {
   /** What masters add to a root of their own accord, so that nobody has to wait for one. */
   async #addFolders(client: Coordination, namespace: string): Promise<void> {
     const root = this.#rootOf(namespace);
-    const [{ SchedulePlaces }, { FleetPlaces }] = await Promise.all([
+    const [{ SchedulePaths }, { FleetPlaces }] = await Promise.all([
       import('@reeve/schedules'),
       import('@reeve/fleets'),
     ]);
-    await addFolders(client, new SchedulePlaces(root).folders);
+    await addFolders(client, new SchedulePaths(root).folders);
     await addPlainFolders(client, new FleetPlaces(root).folders);
   }
 

@@ -99,7 +99,7 @@ export async function applyAll(
     // The same from elsewhere stays as it is, and goes on belonging there.
     const isAlien = conflicts !== undefined && before !== undefined && before.schedule.source !== source;
     const result = isAlien ? 'unchanged' : await putAgain(writing, { ...schedule, source }, { before, mode });
-    const next = library.ticksOf(schedule)(now);
+    const next = library.compileRule(schedule)(now);
     reports[at] = { name: schedule.name, result, next: next === undefined ? [] : [next] };
   });
   for (const stored of others) {

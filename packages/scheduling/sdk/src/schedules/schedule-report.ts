@@ -45,14 +45,14 @@ export function reportOf(stored: StoredSchedule, { library, now, ticks, fates }:
   const record = stored.ticks?.record;
   const counts = record?.counts ?? { submitted: 0, missed: 0, overlap: 0, tooLate: 0, paused: 0 };
   const left = schedule.times === undefined ? ticks : Math.min(ticks, schedule.times - counts.submitted);
-  const nextTick = library.ticksOf(schedule);
+  const nextTick = library.compileRule(schedule);
   const next: number[] = [];
   for (let at = nextTick(now); at !== undefined && next.length < left && !schedule.paused; at = nextTick(at))
     next.push(at);
   const newest = record === undefined ? undefined : newestOf(record);
   const last = newest === undefined ? undefined : fates.get(newest);
   const reason = reasonOf(stored, { next, now, fates, last });
-  const warnings = library.warningsOf(schedule);
+  const warnings = library.listRuleWarnings(schedule);
   return {
     ...schedule,
     next,

@@ -56,7 +56,7 @@ export async function scheduleOf(name: string, request: ScheduleRequest): Promis
   const library = await import('@reeve/schedules');
   const timeZone = library.zoneName(request.timeZone ?? 'UTC');
   const momentIn = (moment: Date | number | string) =>
-    checked(() => library.momentOf(moment, library.timeZone(timeZone)));
+    checked(() => library.parseTime(moment, library.timeZone(timeZone)));
   if (missed === 'all' && overlap !== 'wait' && overlap !== 'allow') {
     throw invalid(
       `no tick can be made up for while ticks are left out (overlap ${overlap})`,
@@ -83,7 +83,7 @@ export async function scheduleOf(name: string, request: ScheduleRequest): Promis
   if (schedule.from !== undefined && schedule.until !== undefined && schedule.until <= schedule.from) {
     throw invalid('its end is not after its beginning', 'Say a later "until", or an earlier "from".');
   }
-  checked(() => library.ticksOf(schedule));
+  checked(() => library.compileRule(schedule));
   return schedule;
 }
 

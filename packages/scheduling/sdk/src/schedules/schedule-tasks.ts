@@ -1,4 +1,4 @@
-import type { MadeTick, ScheduleStore, StoredSchedule } from '@reeve/schedules';
+import type { PlannedTick, ScheduleStore, StoredSchedule } from '@reeve/schedules';
 import type { NewTask, TaskId } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 import { existing, repeated, type Submitted } from './schedule-writes.ts';
@@ -36,7 +36,7 @@ type Span = {
 };
 
 /** The tasks of the ticks in a time that is over, by the present rule. */
-export function backfillOf(stored: StoredSchedule, span: Span): readonly (NewTask & MadeTick)[] {
+export function backfillOf(stored: StoredSchedule, span: Span): readonly (NewTask & PlannedTick)[] {
   const { schedule } = stored;
   const { library, now, parallel } = span;
   return ticksToFill(stored, span).map((task, index) => {
@@ -44,8 +44,8 @@ export function backfillOf(stored: StoredSchedule, span: Span): readonly (NewTas
     const scheduled = { name: schedule.name, ...tick, lateMs: Math.max(0, now - tick.at), reason: 'backfill' } as const;
     const spec =
       parallel === undefined
-        ? library.specOfTick(schedule, scheduled, now)
-        : library.specInLane(schedule, index % parallel, { tick: scheduled, now });
+        ? library.buildTickSpec(schedule, scheduled, now)
+        : library.buildLaneSpec(schedule, index % parallel, { tick: scheduled, now });
     return { ...task, spec };
   });
 }
@@ -54,11 +54,11 @@ export function backfillOf(stored: StoredSchedule, span: Span): readonly (NewTas
 export function ticksToFill(
   { schedule, czxid }: StoredSchedule,
   { from, until, library, now, parallel }: Span,
-): readonly (MadeTick & Pick<NewTask, 'taskId'>)[] {
+): readonly (PlannedTick & Pick<NewTask, 'taskId'>)[] {
   checkWhole(schedule, { from, until, parallel });
   const { from: _, until: __, ...unbounded } = schedule;
-  const next = library.ticksOf(unbounded);
-  const ticks: (MadeTick & Pick<NewTask, 'taskId'>)[] = [];
+  const next = library.compileRule(unbounded);
+  const ticks: (PlannedTick & Pick<NewTask, 'taskId'>)[] = [];
   let previousAt: number | undefined;
   for (let at = next(from - 1); at !== undefined && at < until; at = next(at)) {
     if (at > now) {
@@ -71,7 +71,10 @@ export function ticksToFill(
         `these are more than ${BACKFILL_MAX} ticks: take a shorter time`,
       );
     }
-    const taskId = library.backfillTaskId({ name: schedule.name, czxid, at }, { from, until, index: ticks.length });
+    const taskId = library.rangeBackfillTaskId(
+      { name: schedule.name, czxid, at },
+      { from, until, index: ticks.length },
+    );
     ticks.push({ at, ...(previousAt !== undefined && { previousAt }), missed: 0, taskId });
     previousAt = at;
   }

@@ -113,10 +113,10 @@ export class Schedules {
     const at = Date.now();
     const { newTaskId } = await import('../submit/task-id.ts');
     const taskId = id === undefined ? newTaskId() : (await import('../submit/task-request.ts')).taskIdOf(id);
-    return this.#run(options, async (store, { specOfTick }) => {
+    return this.#run(options, async (store, { buildTickSpec }) => {
       const tick = { name, at, lateMs: 0, missed: 0, reason: 'run' } as const;
       const submitted = await submit(store, { name }, ({ schedule }) => [
-        { taskId, spec: specOfTick(schedule, tick, at) },
+        { taskId, spec: buildTickSpec(schedule, tick, at) },
       ]);
       return 'takenBy' in submitted ? { taskId: submitted.takenBy, joined: true } : { taskId };
     });
@@ -128,7 +128,7 @@ export class Schedules {
       const now = Date.now();
       const spanIn = ({ schedule }: StoredSchedule) => {
         const offsetAt = library.timeZone(schedule.timeZone);
-        const momentIn = (moment: BackfillOptions['from']) => checked(() => library.momentOf(moment, offsetAt));
+        const momentIn = (moment: BackfillOptions['from']) => checked(() => library.parseTime(moment, offsetAt));
         return { from: momentIn(from), until: momentIn(until), library, now, parallel };
       };
       const told = ({ taskId, at }: BackfilledTick) => ({ taskId, at });

@@ -1,6 +1,6 @@
 import { type CronExpression, parseCron } from './cron-expression.ts';
 import { nextCronTick } from './cron-tick.ts';
-import { parseTime } from './moment.ts';
+import { parseTime } from './parse-time.ts';
 import { timeZone } from './time-zone.ts';
 
 /** A cron rule and a time range. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { compileRule, parseCron, parseTime, ticksBetween, timeZone, zoneName } from '@reeve/schedules';
-import { TrackedSchedule } from './kept.ts';
+import { TrackedSchedule } from './tracked-schedule.ts';
 
 /** The first ticks after a moment, to the minute. */
 function firstTicks(cron: string, timeZone: string, from: string, count: number): string[] {

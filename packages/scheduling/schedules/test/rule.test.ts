@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { compileRule, nextCronTick, parseCron, timeZone } from '@reeve/schedules';
 import fc from 'fast-check';
-import { TrackedSchedule } from './kept.ts';
+import { TrackedSchedule } from './tracked-schedule.ts';
 
 const HOUR = 3_600_000;
 /** Clocks change in Berlin on 29 March, and on Lord Howe Island on 5 April 2026, by half an hour. */

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { type Schedule, ticksBetween } from '@reeve/schedules';
 import fc from 'fast-check';
-import { TrackedSchedule } from './kept.ts';
+import { TrackedSchedule } from './tracked-schedule.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;

@@ -7,7 +7,7 @@ import { type Act, examples } from '../action.ts';
 import { withTaskOptions } from '../tasks/task-options.ts';
 import { withWork } from '../tasks/work-options.ts';
 import type { RawApply } from './apply-schedules.ts';
-import type { RawBackfill, RawDelete, RawPause, RawResume, RawRun } from './change-schedules.ts';
+import type { RawBackfill, RawDelete, RawPause, RawResume, RawRun } from './actions.ts';
 import type { RawImportCrontab } from './import-crontab.ts';
 import type { RawPutSchedule } from './put-schedule.ts';
 
@@ -158,7 +158,7 @@ function addList(schedules: Command, act: Act): void {
   withSettings(schedules.command('list').description('Lists schedules, and says why one submits nothing.'))
     .addHelpText('after', examples('reeve schedules list', 'reeve schedules list --json | jq .name'))
     .action((_raw, self: Command) =>
-      act(self, async (context) => (await import('./show-schedules.ts')).listSchedules(context)),
+      act(self, async (context) => (await import('./format.ts')).listSchedules(context)),
     );
 }
 
@@ -171,7 +171,7 @@ function addGet(schedules: Command, act: Act): void {
   )
     .addHelpText('after', examples('reeve schedules get nightly'))
     .action((name: string, _raw, self: Command) =>
-      act(self, async (context) => (await import('./show-schedules.ts')).getSchedule(context, name)),
+      act(self, async (context) => (await import('./format.ts')).getSchedule(context, name)),
     );
 }
 
@@ -185,7 +185,7 @@ function addNext(schedules: Command, act: Act): void {
   )
     .addHelpText('after', examples('reeve schedules next nightly --count 10'))
     .action((name: string, { count }: { readonly count: number }, self: Command) =>
-      act(self, async (context) => (await import('./show-schedules.ts')).nextTicks(context, name, count)),
+      act(self, async (context) => (await import('./format.ts')).nextTicks(context, name, count)),
     );
 }
 
@@ -200,7 +200,7 @@ function addRun(schedules: Command, act: Act): void {
   )
     .addHelpText('after', examples('reeve schedules run nightly --wait'))
     .action((name: string, raw: RawRun, self: Command) =>
-      act(self, async (context) => (await import('./change-schedules.ts')).runSchedule(context, name, raw)),
+      act(self, async (context) => (await import('./actions.ts')).runSchedule(context, name, raw)),
     );
 }
 
@@ -222,7 +222,7 @@ function addBackfill(schedules: Command, act: Act): void {
   )
     .addHelpText('after', examples('reeve schedules backfill nightly --from 2026-12-01 --to 2026-12-08 --dry-run'))
     .action((name: string, raw: RawBackfill, self: Command) =>
-      act(self, async (context) => (await import('./change-schedules.ts')).backfillSchedule(context, name, raw)),
+      act(self, async (context) => (await import('./actions.ts')).backfillSchedule(context, name, raw)),
     );
 }
 
@@ -236,7 +236,7 @@ function addPause(schedules: Command, act: Act): void {
   )
     .addHelpText('after', examples("reeve schedules pause nightly -m 'the disk is full'"))
     .action((names: readonly string[], raw: RawPause, self: Command) =>
-      act(self, async (context) => (await import('./change-schedules.ts')).pauseSchedules(context, names, raw)),
+      act(self, async (context) => (await import('./actions.ts')).pauseSchedules(context, names, raw)),
     );
 }
 
@@ -250,7 +250,7 @@ function addResume(schedules: Command, act: Act): void {
   )
     .addHelpText('after', examples('reeve schedules resume nightly', 'reeve schedules resume nightly --missed'))
     .action((names: readonly string[], raw: RawResume, self: Command) =>
-      act(self, async (context) => (await import('./change-schedules.ts')).resumeSchedules(context, names, raw)),
+      act(self, async (context) => (await import('./actions.ts')).resumeSchedules(context, names, raw)),
     );
 }
 
@@ -264,6 +264,6 @@ function addDelete(schedules: Command, act: Act): void {
   )
     .addHelpText('after', examples('reeve schedules delete nightly'))
     .action((names: readonly string[], raw: RawDelete, self: Command) =>
-      act(self, async (context) => (await import('./change-schedules.ts')).deleteSchedules(context, names, raw)),
+      act(self, async (context) => (await import('./actions.ts')).deleteSchedules(context, names, raw)),
     );
 }

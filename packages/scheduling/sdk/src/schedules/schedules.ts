@@ -17,7 +17,7 @@ import {
 } from './schedule-apply.ts';
 import { reportOf, type ScheduleReport, tasksBehind } from './schedule-report.ts';
 import { checked, type ScheduleRequest, scheduleOf } from './schedule-request.ts';
-import { backfillOf, submit, ticksToFill } from './schedule-tasks.ts';
+import { backfillOf, submit, ticksToFill } from './backfill.ts';
 import { ChangedMeanwhile, existing, repeated, TRIES_MAX, unknown, write } from './schedule-writes.ts';
 
 /** What `put` has done. */

@@ -14,7 +14,7 @@ import {
   withNext,
 } from '@reeve/schedules';
 import { newTaskId } from '@reeve/tasks';
-import { TrackedSchedule } from './kept.ts';
+import { TrackedSchedule } from './tracked-schedule.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;

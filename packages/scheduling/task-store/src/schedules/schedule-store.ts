@@ -9,10 +9,10 @@ import {
   newTaskParts,
   type TaskId,
 } from '@reeve/tasks';
-import { decodeSchedule, decodeTicks, encodeSchedule, encodeTicks } from './codec.ts';
-import { SchedulePaths } from './places.ts';
-import type { Schedule } from './schedule.ts';
-import type { StoredSchedule } from './schedule-book.ts';
+import { decodeSchedule, decodeTicks, encodeSchedule, encodeTicks } from '../../../schedules/src/codec.ts';
+import { SchedulePaths } from '../../../schedules/src/schedule-paths.ts';
+import type { Schedule } from '../../../schedules/src/schedule.ts';
+import type { StoredSchedule } from '../../../schedules/src/schedule-queue.ts';
 
 /** So many tasks, and bytes of them, are submitted in one transaction. */
 const PORTION_TASKS_MAX = 500;

@@ -2,8 +2,8 @@ import { Heap } from '@reeve/base';
 import type { ReadResult } from '@reeve/client';
 import { SCHEDULE_RECORD_VERSION } from './codec.ts';
 import type { Schedule, TickRecord } from './schedule.ts';
-import { findDueTime } from './schedule-book.ts';
-import { AHEAD_MAX_MS } from './turn.ts';
+import { findDueTime } from './schedule-queue.ts';
+import { AHEAD_MAX_MS } from './tick-plan.ts';
 
 /** The raw znodes of a schedule's definition and progress. */
 export type FoundSchedule = readonly [definition: ReadResult | undefined, progress: ReadResult | undefined];

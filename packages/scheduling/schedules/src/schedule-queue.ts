@@ -2,7 +2,7 @@ import { Heap, messageOf } from '@reeve/base';
 import type { TaskId } from '@reeve/tasks';
 import { compileRule, type NextTick, ruleText, spreadDelay } from './rule.ts';
 import type { Schedule, TickRecord } from './schedule.ts';
-import { AHEAD_MAX_MS, withNext } from './turn.ts';
+import { AHEAD_MAX_MS, withNext } from './tick-plan.ts';
 
 /** A schedule with the metadata of its znodes. */
 export interface StoredSchedule {

@@ -10,7 +10,7 @@ import {
 } from '@reeve/schedules';
 import type { Outcome, TaskId, TaskStatus } from '@reeve/tasks';
 import fc from 'fast-check';
-import { TrackedSchedule } from './kept.ts';
+import { TrackedSchedule } from './tracked-schedule.ts';
 
 const MINUTE = 60_000;
 const at = (time: string) => Date.parse(`2026-03-02T${time}Z`);

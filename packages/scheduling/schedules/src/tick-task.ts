@@ -1,7 +1,7 @@
 import { newTaskId, TASK_ID_RANDOM_BYTES, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { hashBytes } from './hash.ts';
 import type { Schedule } from './schedule.ts';
-import type { PlannedTick } from './turn.ts';
+import type { PlannedTick } from './tick-plan.ts';
 
 /** The scheduled run that a task belongs to. */
 export type ScheduleTick = NonNullable<TaskSpec['schedule']>;

@@ -701,9 +701,6 @@ importers:
       '@reeve/client':
         specifier: workspace:*
         version: link:../../coordination/client
-      '@reeve/task-store':
-        specifier: workspace:*
-        version: link:../task-store
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks
@@ -783,6 +780,9 @@ importers:
       '@reeve/scheduler':
         specifier: workspace:*
         version: link:../scheduler
+      '@reeve/schedules':
+        specifier: workspace:*
+        version: link:../schedules
       '@reeve/tasks':
         specifier: workspace:*
         version: link:../tasks

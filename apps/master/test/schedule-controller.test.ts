@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import { type Schedule, ScheduleStore, type StoredSchedule } from '@reeve/schedules';
+import type { Schedule, StoredSchedule } from '@reeve/schedules';
+import { ScheduleStore } from '@reeve/task-store/schedules';
 import { SPEC_DEFAULTS } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';

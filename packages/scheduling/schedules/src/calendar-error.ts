@@ -12,6 +12,6 @@ export interface CalendarFacts {
 /** A cron expression, time zone, interval or date is invalid. */
 export class CalendarError extends CodedError<CalendarFacts> {
   constructor(facts: CalendarFacts, options?: ErrorOptions) {
-    super(facts, `${JSON.stringify(facts.text)}: ${facts.reason}`, options);
+    super(facts, `${JSON.stringify(facts.text.slice(0, 200))}: ${facts.reason}`, options);
   }
 }

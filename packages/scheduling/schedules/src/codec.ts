@@ -40,7 +40,7 @@ const schedule = z.object({
   paused: z.object({ since: z.number(), reason: z.string().exactOptional() }).exactOptional(),
   afterPause: z.literal('missed').exactOptional(),
   source: z.string().exactOptional(),
-  task: z.record(z.string(), z.unknown()).transform(taskOf),
+  task: z.record(z.string(), z.unknown()).transform(decodeTask),
 });
 
 const outcome = z.object({
@@ -85,7 +85,7 @@ export function decodeTicks(data: Uint8Array | null): TickRecord {
   return read(ticks, 'ticks', data);
 }
 
-function taskOf(raw: Readonly<Record<string, unknown>>): ScheduledTask {
+function decodeTask(raw: Readonly<Record<string, unknown>>): ScheduledTask {
   const bytes = Buffer.from(JSON.stringify({ ...raw, submittedAt: 0 }));
   const { submittedAt: _, notBefore: __, schedule: ___, ...task } = decodeSpec(bytes);
   return task;
@@ -105,7 +105,7 @@ function read<T>(type: z.ZodType<T>, record: ScheduleRecordFacts['record'], data
     if (raw.v !== SCHEDULE_RECORD_VERSION)
       throw new ScheduleRecordError(
         record,
-        `unsupported version ${JSON.stringify(raw.v)}, ours ${SCHEDULE_RECORD_VERSION}`,
+        `unsupported version ${JSON.stringify(raw.v)}; expected ${SCHEDULE_RECORD_VERSION}`,
       );
     return type.parse(raw);
   } catch (error) {

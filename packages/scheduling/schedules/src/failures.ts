@@ -21,7 +21,7 @@ export function pauseAfter(
   { now, last }: { readonly now: number; readonly last: TaskStatus | undefined },
 ): Pause | undefined {
   if (paused !== undefined || pauseAfterFailures === undefined || failures < pauseAfterFailures) return undefined;
-  const why = last?.error === undefined ? '' : `; the last: ${last.error.message}`;
-  const times = failures === 1 ? 'the last task failed' : `${failures} tasks in a row have failed`;
+  const why = last?.error === undefined ? '' : `; last error: ${last.error.message}`;
+  const times = failures === 1 ? 'the last task failed' : `${failures} consecutive tasks failed`;
   return { since: now, reason: `${times}${why}`.slice(0, REASON_MAX) };
 }

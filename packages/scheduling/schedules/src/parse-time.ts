@@ -5,6 +5,9 @@ import type { OffsetAt } from './time-zone.ts';
 /** `2026-12-31`, `2026-12-31 23:00`, `2026-12-31T23:00:00Z`, `…+01:00`. */
 const MOMENT = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?)\s?(Z|[+-]\d\d:?\d\d)?)?$/i;
 
+/** March 1973. A smaller number is a year, a date without dashes or a timestamp in seconds. */
+const TIMESTAMP_MIN = 1e11;
+
 /**
  * Parses a time into milliseconds since the epoch. A string without a UTC offset is local time in the zone, and a date
  * is its midnight.
@@ -12,6 +15,10 @@ const MOMENT = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?)\s?(
  * @throws CalendarError
  */
 export function parseTime(moment: Date | number | string, offsetAt: OffsetAt): number {
+  if (typeof moment === 'number' && moment > 0 && moment < TIMESTAMP_MIN) {
+    const reason = `a number is read as milliseconds since 1970, which gives ${new Date(moment).toISOString()}; write a date such as 2026-12-31`;
+    throw new CalendarError({ code: 'moment_invalid', text: String(moment), reason });
+  }
   const ms = typeof moment === 'string' ? read(moment.trim(), offsetAt) : new Date(moment).getTime();
   if (ms !== undefined && !Number.isNaN(ms)) return ms;
   const reason = 'expected a date or time such as 2026-12-31, 2026-12-31T23:00 or 2026-12-31T23:00:00Z';

@@ -9,6 +9,8 @@ export interface StoredSchedule {
   readonly schedule: Schedule;
   readonly czxid: number;
   readonly version: number;
+  /** The creation time, by the coordinator's clock. The primary does not track it. */
+  readonly ctime?: number;
   /** The time of the last write, by the coordinator's clock. */
   readonly mtime: number;
   /** The schedule's progress; undefined until a primary has processed it. */

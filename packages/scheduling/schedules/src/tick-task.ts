@@ -35,6 +35,11 @@ export function rangeBackfillTaskId(
   return newTaskId(until + index, hashBytes(`${name} ${czxid} ${at} ${from} ${until}`, TASK_ID_RANDOM_BYTES));
 }
 
+/** The task id of the nth backfill of a tick. It does not depend on the range, so overlapping backfills find each other. */
+export function backfillTaskId({ name, czxid, at }: Parameters<typeof tickTaskId>[0], nth: number): TaskId {
+  return newTaskId(at, hashBytes(`${name} ${czxid} ${at} backfill ${nth}`, TASK_ID_RANDOM_BYTES));
+}
+
 /** Builds the spec of a scheduled task. */
 export function buildTickSpec(schedule: Schedule, tick: ScheduleTick, now: number): TaskSpec {
   const keys = [...(schedule.task.keys ?? []), ...(schedule.overlap === 'allow' ? [] : [serialKey(schedule.name)])];

@@ -46,7 +46,7 @@ export function zoneName(text: string): string {
 function suggestZone(text: string): string | undefined {
   const city = `/${text.trim().replaceAll(' ', '_').toLowerCase()}`;
   const zone = Intl.supportedValuesOf('timeZone').find((one) => one.toLowerCase().endsWith(city));
-  return zone === undefined ? undefined : `did you mean ${zone}`;
+  return zone === undefined ? undefined : `did you mean ${zone}?`;
 }
 
 function createFormat(name: string): Intl.DateTimeFormat {

@@ -13,21 +13,25 @@ function only(text: string): CrontabSchedule {
   return schedules[0] as CrontabSchedule;
 }
 
-describe('a line of a crontab is read as cron daemons do:', () => {
+describe('readCrontab() parses', () => {
   test.each<[string, string, object]>([
     [
-      'blanks of all kinds',
+      'mixed whitespace',
       '  0\t9  * *\tmon-fri \t  ls  -l ',
       { cron: '0 9 * * mon-fri', task: { argv: [], shell: 'ls  -l' } },
     ],
     ['@daily', '@daily ls', { cron: '@daily' }],
-    ['a field that says all, and more', '*,5 *,1 * * *,7 ls', { cron: '* * * * *' }],
-    ['a day that is there twice', '0 9 * * sun,mon-wed,2,7 ls', { cron: '0 9 * * 0,1,2,3' }],
-    ['a "-" against logs', '-0 9 * * * ls', { cron: '0 9 * * *' }],
-    ['a comment behind a command is for the shell', '@daily ls # all', { task: { shell: 'ls # all' } }],
+    ['a wildcard in a list', '*,5 *,1 * * *,7 ls', { cron: '* * * * *' }],
+    ['a duplicate day', '0 9 * * sun,mon-wed,2,7 ls', { cron: '0 9 * * 0,1,2,3' }],
+    ['a leading "-"', '-0 9 * * * ls', { cron: '0 9 * * *' }],
+    ['a trailing comment, which the shell handles', '@daily ls # all', { task: { shell: 'ls # all' } }],
     ['"\\%" is the character', String.raw`@daily date +\%F\%T`, { task: { shell: 'date +%F%T' } }],
     ['"%" begins the input', '@daily cat%a%b', { task: { shell: "cat <<'END'\na\nb\nEND" } }],
-    ['input that holds its own end', '@daily cat%END%', { task: { shell: "cat <<'ENDE'\nEND\nENDE" } }],
+    [
+      'input that contains the here-document delimiter',
+      '@daily cat%END%',
+      { task: { shell: "cat <<'ENDE'\nEND\nENDE" } },
+    ],
     ['"\\%" in the input', String.raw`@daily cat%100\%`, { task: { shell: "cat <<'END'\n100%\nEND" } }],
     [
       'input for two commands',
@@ -38,7 +42,7 @@ describe('a line of a crontab is read as cron daemons do:', () => {
     ['a home', 'HOME=/srv/app\n@daily ./run', { task: { shell: './run', cwd: '/srv/app', env: { HOME: '/srv/app' } } }],
     ['a zone', 'CRON_TZ=America/New_York\n@daily ls', { timeZone: 'America/New_York', task: { shell: 'ls' } }],
     ['random delays', 'RANDOM_DELAY=10\n@daily ls', { spreadMs: 600_000 }],
-    ['ends of lines of Windows', 'A=1\r\n@daily ls\r\n', { task: { shell: 'ls', env: { A: '1' } } }],
+    ['Windows line endings', 'A=1\r\n@daily ls\r\n', { task: { shell: 'ls', env: { A: '1' } } }],
   ])('%s', (_, text, schedule) => {
     expect(only(text)).toMatchObject(schedule);
   });
@@ -56,13 +60,13 @@ describe('a line of a crontab is read as cron daemons do:', () => {
     expect(only(`${variable}\n@daily ls`).task.env).toEqual({ A: value });
   });
 
-  test('a variable counts for the lines below it', () => {
+  test('variables, which apply to the lines below them', () => {
     const { schedules } = read(lines('@daily a', 'A=1', '@daily b', 'A=2', '@daily c'));
     expect(schedules.map(({ task }) => task.env?.A)).toEqual([undefined, '1', '2']);
   });
 });
 
-describe('a schedule is called', () => {
+describe('the name of an imported schedule', () => {
   test.each([
     ['/usr/local/bin/backup-db.sh --all', 'backup-db'],
     ['cd /srv/app && bin/rake db:clean > /dev/null 2>&1', 'rake-db-clean'],
@@ -93,40 +97,58 @@ describe('a schedule is called', () => {
     expect(only(`${comment}\n@daily /opt/run`).name).toBe(name);
   });
 
-  test('like no other, and a heading of several lines names none', () => {
+  test('is unique, and is not taken from a heading of several entries', () => {
     const { schedules } = read(lines('# Backups', '@daily /opt/a', '@daily /opt/b', '@weekly /opt/b'));
     expect(schedules.map(({ name }) => name)).toEqual(['a', 'b', 'b-2']);
   });
 });
 
-describe('the crontab of a system', () => {
+describe('a system crontab', () => {
   const entry = '5 3 * * * www-data /srv/clean-up --all';
 
   test.each([
-    ['by a user that every system has', entry, 'www-data'],
+    ['by a common user name', entry, 'www-data'],
     ['by its heading', '# m h dom mon dow user command\n5 3 * * * ada /srv/clean-up --all', 'ada'],
-  ])('is known %s', (_, text, user) => {
+  ])('is detected %s', (_, text, user) => {
     const schedule = { name: 'clean-up', user, task: { shell: '/srv/clean-up --all' } };
     expect(read(text)).toMatchObject({ form: 'system', schedules: [schedule] });
   });
 
-  test('is not taken for one where commands have no users', () => {
+  test('is not detected if a command has no user', () => {
     expect(read(lines(entry, '@daily /opt/x')).form).toBe('user');
     expect(read('@daily backup all').form).toBe('user');
   });
 
-  test('is what it is said to be', () => {
+  test.each([
+    'nginx -s reload',
+    'postgres -D /data',
+    'nginx > /dev/null',
+    'nginx 2>&1',
+    'nginx && echo ok',
+    '7z a x',
+    'w',
+  ])('is not detected from the command %s', (command) => expect(only(`0 3 * * * ${command}`).command).toBe(command));
+
+  test('is not detected from a comment that mentions user names', () => {
+    expect(only('# export each username\n@daily backup all').command).toBe('backup all');
+  });
+
+  test('rejects an entry without a user', () => {
+    expect(readCrontab('@daily nginx -s reload', { timeZone: TIME_ZONE, form: 'system' }).wrong).toHaveLength(1);
+  });
+
+  test('can be selected explicitly', () => {
     const { schedules } = readCrontab('@daily backup all', { timeZone: TIME_ZONE, form: 'system' });
     expect(schedules).toMatchObject([{ user: 'backup', name: 'all' }]);
   });
 
-  test('keeps what looks after the machine', () => {
+  test('has its run-parts entries skipped', () => {
     const { schedules, leftOut } = read('17 * * * * root cd / && run-parts --report /etc/cron.hourly');
     expect([schedules, leftOut]).toEqual([[], [expect.objectContaining({ line: 1, text: '17 * * * * run-parts' })]]);
   });
 });
 
-test('what is left out is said, with its line', () => {
+test('readCrontab() reports skipped lines', () => {
   const { leftOut, wrong } = read(lines('MAILTO=ada', 'MAILTO=""', '@reboot /opt/agent', '# @reboot x'));
   expect(wrong).toEqual([]);
   expect(leftOut.map(({ line, text }) => [line, text])).toEqual([
@@ -136,16 +158,21 @@ test('what is left out is said, with its line', () => {
 });
 
 test.each([
-  ['0 5 * * *', 'neither NAME=value'],
-  ['ls -l', 'neither NAME=value'],
+  ['0 5 * * *', 'expected NAME=value'],
+  ['ls -l', 'expected NAME=value'],
   ['0 0 */2 * MON ls', 'daemons disagree'],
   ['5/15 * * * * ls', 'write a range such as "5-59/15"'],
   ['61 * * * * ls', 'expected range 0-59'],
   ['~ 2 * * * ls', 'minute "~"'],
-  ['A="b', 'quote does not end'],
-  ['A="b" # c', 'comments have lines of their own'],
+  ['A="b', 'closing quote is missing'],
+  ['A="b" # c', 'comments on their own line'],
+  ['0 0 3 * * * ls', 'sixth time field'],
+  ['0 0 3 * * ? ls', 'sixth time field'],
+  ['0 0 3 * * MON-FRI ls', 'sixth time field'],
+  ['0 3 * * * 2027 ls', 'sixth time field'],
+  ['0 3 * * * daemon /opt/run', '--form'],
   ['CRON_TZ=CET', 'Europe/Berlin'],
-])('%s is wrong: %s', (text, reason) => {
+])('readCrontab() rejects %s: %s', (text, reason) => {
   const { schedules, wrong } = read(text);
   expect([schedules, wrong]).toEqual([
     [],
@@ -153,7 +180,7 @@ test.each([
   ]);
 });
 
-test('no text is too strange, and names are always names', () => {
+test('readCrontab() handles any text and produces valid, unique names', () => {
   const piece = fc.constantFrom(
     '0 5 * * * ',
     '@daily ',

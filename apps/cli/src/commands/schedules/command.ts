@@ -6,8 +6,8 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { withTaskOptions } from '../tasks/task-options.ts';
 import { withWork } from '../tasks/work-options.ts';
-import type { RawApply } from './apply-schedules.ts';
 import type { RawBackfill, RawDelete, RawPause, RawResume, RawRun } from './actions.ts';
+import type { RawApply } from './apply-schedules.ts';
 import type { RawImportCrontab } from './import-crontab.ts';
 import type { RawPutSchedule } from './put-schedule.ts';
 

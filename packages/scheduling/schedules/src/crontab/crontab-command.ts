@@ -1,21 +1,21 @@
-/** A command of a crontab, and what it finds on its standard input. */
+/** A crontab command and its standard input. */
 export interface CrontabCommand {
   readonly line: string;
   readonly stdin?: string;
 }
 
-/** What a command becomes in a task: a program with arguments, or a line for `/bin/sh`. */
+/** The task form of a command: a program with arguments, or a script for `/bin/sh`. */
 export interface CrontabWork {
   readonly argv: readonly string[];
   readonly shell?: string;
 }
 
-/** Up to the first "%" that no "\" protects. */
+/** Matches up to the first unescaped "%". */
 const COMMAND = /^(?:\\.|[^%\\])*\\?/s;
-/** What ends a command, or gives it another input. */
+/** Characters that end a command or redirect its input. */
 const COMPOUND = /[;&|#<>(){}`\n]/;
 
-/** The first "%" ends the command. What follows is its input, in which each "%" ends a line; "\%" is the character. */
+/** The first "%" ends the command. The rest is its input, in which each "%" is a line break. "\%" is a literal "%". */
 export function readCrontabCommand(text: string): CrontabCommand {
   const [command = ''] = COMMAND.exec(text) ?? [];
   const line = command.replace(/\\(.)/gs, (pair, character) => (character === '%' ? '%' : pair)).trim();
@@ -24,8 +24,8 @@ export function readCrontabCommand(text: string): CrontabCommand {
   return { line, stdin: input.endsWith('\n') ? input : `${input}\n` };
 }
 
-/** What runs a command by a shell. A line for `/bin/sh` stays as people wrote it. */
-export function workOf({ line, stdin }: CrontabCommand, shell: string): CrontabWork {
+/** Wraps a command in a shell. A script for `/bin/sh` is kept as written. */
+export function toWork({ line, stdin }: CrontabCommand, shell: string): CrontabWork {
   const isPlain = shell === '/bin/sh';
   if (stdin === undefined) return isPlain ? { argv: [], shell: line } : { argv: [shell, '-c', line] };
   const command = isPlain && !COMPOUND.test(line) ? line : `${shell} -c ${quoted(line)}`;

@@ -1,4 +1,4 @@
-/** A line of a crontab, as cron daemons tell them apart (crontab(5)). */
+/** A crontab line, classified as in crontab(5). */
 export type CrontabLine =
   | { readonly kind: 'blank' }
   | { readonly kind: 'comment'; readonly text: string }
@@ -7,10 +7,10 @@ export type CrontabLine =
   | { readonly kind: 'wrong'; readonly reason: string };
 
 const VARIABLE = /^(?:"([^"=]+)"|'([^'=]+)'|([^\s"'=][^\s=]*))[ \t]*=[ \t]*(.*)$/s;
-/** A "-" before the minute has a daemon write nothing to its log. */
+/** A "-" before the minute only suppresses the daemon's logging. */
 const ENTRY = /^-?(@\S+|(?:\S+[ \t]+){4}\S+)[ \t]+(\S.*)$/s;
 
-/** Reads a line without its end. */
+/** Parses a line without its line break. */
 export function readCrontabLine(line: string): CrontabLine {
   const text = line.replace(/^[ \t]+/, '');
   if (text.trim() === '') return { kind: 'blank' };
@@ -20,15 +20,19 @@ export function readCrontabLine(line: string): CrontabLine {
   if (name !== undefined) return variable(name, value);
   const [, times, rest] = ENTRY.exec(text) ?? [];
   if (times !== undefined && rest !== undefined) return { kind: 'entry', times: times.replace(/[ \t]+/g, ' '), rest };
-  return { kind: 'wrong', reason: 'it is neither NAME=value, nor five fields of time (or @daily) and a command' };
+  return {
+    kind: 'wrong',
+    reason: 'expected NAME=value, or five time fields (or @daily) and a command, such as "30 2 * * * ./report.sh"',
+  };
 }
 
-/** Quotes keep blanks at the ends of a value; nothing in it is replaced. */
+/** Quotes preserve the spaces around a value. Nothing in a value is expanded. */
 function variable(name: string, value: string): CrontabLine {
   const [quote = ''] = value;
   if (quote !== '"' && quote !== "'") return { kind: 'variable', name, value: value.trimEnd() };
   const end = value.indexOf(quote, 1);
   if (end > 0 && value.slice(end + 1).trim() === '') return { kind: 'variable', name, value: value.slice(1, end) };
-  const what = end < 0 ? 'its quote does not end' : 'something follows its quotes: comments have lines of their own';
-  return { kind: 'wrong', reason: `${name} cannot be read: ${what}` };
+  const what =
+    end < 0 ? 'the closing quote is missing' : 'text follows the closing quote; put comments on their own line';
+  return { kind: 'wrong', reason: `${name} is invalid: ${what}` };
 }

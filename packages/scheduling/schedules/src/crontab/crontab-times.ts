@@ -13,30 +13,30 @@ const FIELDS: readonly Field[] = [
 ];
 const PART = /^(?:\*|(\w+)(?:-(\w+))?)(?:\/([1-9]\d*))?$/;
 
-/** The times of a line with each value once: cron daemons do not mind `0,7` or `1-5,3`, which our expressions refuse. */
+/** Removes duplicate values. Cron daemons accept `0,7` and `1-5,3`, but the expression parser rejects them. */
 export function withoutRepeats(times: string): string {
   if (!times.includes(',')) return times;
   return times
     .split(' ')
-    .map((text, at) => (text.includes(',') ? eachOnce(text, FIELDS[at]) : text))
+    .map((text, at) => (text.includes(',') ? dedupeField(text, FIELDS[at]) : text))
     .join(' ');
 }
 
-function eachOnce(text: string, field: Field | undefined): string {
-  const values = field === undefined ? undefined : valuesOf(text, field);
+function dedupeField(text: string, field: Field | undefined): string {
+  const values = field === undefined ? undefined : expandField(text, field);
   if (field === undefined || values === undefined) return text;
   // Sunday has two numbers.
   const isWeekday = field.high === 7;
   const different = [...new Set(isWeekday ? values.map((value) => value % 7) : values)].toSorted((a, b) => a - b);
   if (different.length === values.length) return text;
-  // A field that begins with "*" is to match as well as the other day, and not in its place: as numbers it would not.
+  // A day field that starts with "*" is combined with the other day field by AND. As a list of numbers it would be OR.
   if (!text.startsWith('*')) return different.join(',');
   return different.length === (isWeekday ? 7 : field.high - field.low + 1) ? '*' : text;
 }
 
-/** All values that a field names, some twice; undefined for what is none. */
-function valuesOf(text: string, { low, high, names = [] }: Field): readonly number[] | undefined {
-  const numberOf = (word: string) => {
+/** Expands a field into its values, including duplicates. Returns undefined if it is invalid. */
+function expandField(text: string, { low, high, names = [] }: Field): readonly number[] | undefined {
+  const toNumber = (word: string) => {
     const name = names.indexOf(word.toLowerCase());
     return name < 0 ? Number(word) : name + low;
   };
@@ -45,7 +45,7 @@ function valuesOf(text: string, { low, high, names = [] }: Field): readonly numb
     const found = PART.exec(part);
     if (found === null) return undefined;
     const [, from, to = from, step = '1'] = found;
-    const [first, last] = from === undefined ? [low, high] : [numberOf(from), numberOf(to ?? from)];
+    const [first, last] = from === undefined ? [low, high] : [toNumber(from), toNumber(to ?? from)];
     if (!(first >= low && last <= high && first <= last)) return undefined;
     for (let value = first; value <= last; value += Number(step)) values.push(value);
   }

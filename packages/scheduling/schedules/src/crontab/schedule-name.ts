@@ -1,4 +1,4 @@
-/** What stands before the program that a command is about, with its options that take a value, and its own operands. */
+/** Wrapper programs, with their options that take a value and their number of operands. */
 const WRAPPERS: Readonly<Record<string, { readonly valued?: RegExp; readonly operands?: number }>> = {
   sudo: { valued: /^-[ugh]$/ },
   env: { valued: /^-[uC]$/ },
@@ -11,7 +11,7 @@ const WRAPPERS: Readonly<Record<string, { readonly valued?: RegExp; readonly ope
   nohup: {},
   setsid: {},
   time: {},
-  // What runs scripts: the script is what it is about.
+  // Interpreters: the script names the schedule.
   sh: {},
   bash: {},
   dash: {},
@@ -27,34 +27,34 @@ const WRAPPERS: Readonly<Record<string, { readonly valued?: RegExp; readonly ope
   npx: {},
   java: {},
 };
-/** Parts of a line that only prepare what comes behind them. */
+/** Commands that only prepare for the main one. */
 const PREPARING = /^(cd|test|\[|\[\[|export|source|\.|set|sleep|umask|ulimit|true|:)$/;
-/** A command up to what ends it; what is quoted ends nothing. */
+/** Matches a command up to the next unquoted separator. */
 const COMMAND = /(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^;|&\n])+/gs;
 const WORD = /"(?:[^"\\]|\\.)*"|'[^']*'|\S+/gs;
 const LENGTH_MAX = 60;
 const SUBJECT_WORDS_MAX = 2;
-/** Longer comments are explanations, not names. */
+/** Longer comments are explanations, not titles. */
 const TITLE_WORDS_MAX = 6;
 
-/** A name for a schedule from its command: the program or script without folders, and what it is to do. */
-export function nameOfCommand(line: string): string {
-  const [program = '', ...more] = programIn(line);
+/** Derives a schedule name from the program's file name and its subcommands. */
+export function nameFromCommand(line: string): string {
+  const [program = '', ...more] = findProgram(line);
   const end = more.findIndex((word) => !/^[a-z][a-z0-9:_-]*$/i.test(word));
   const subject = more.slice(0, end < 0 ? undefined : end).slice(0, SUBJECT_WORDS_MAX);
   const file = program.split('/').at(-1) ?? '';
   return slug([file.replace(/\.(sh|bash|py|php|pl|rb|js|mjs|cjs|ts|jar)$/, ''), ...subject].join(' ')) || 'job';
 }
 
-/** A name from a comment; undefined for one that is no title. */
-export function nameOfComment(text: string): string | undefined {
+/** Derives a schedule name from a comment, if it is short enough to be a title. */
+export function nameFromComment(text: string): string | undefined {
   const words = text.trim().split(/\s+/);
   if (words.length > TITLE_WORDS_MAX) return undefined;
   return slug(text) || undefined;
 }
 
-/** The program that a line is about, and its words: without what only prepares or wraps it. */
-function programIn(line: string): readonly string[] {
+/** Finds the main program of a line and its arguments, skipping setup commands and wrappers. */
+function findProgram(line: string): readonly string[] {
   for (const command of line.match(COMMAND) ?? []) {
     const words = (command.replace(/^[({!\s]+/, '').match(WORD) ?? []).map(unquoted);
     const program = unwrapped(withoutAssignments(words));
@@ -71,7 +71,7 @@ function unwrapped(words: readonly string[]): readonly string[] {
   let at = 0;
   for (; at < more.length; at += 1) {
     const [word = '', next = ''] = more.slice(at);
-    if (word === '-c' && !wrapper.valued?.test(word)) return programIn(next);
+    if (word === '-c' && !wrapper.valued?.test(word)) return findProgram(next);
     if (wrapper.valued?.test(word)) at += 1;
     else if (!word.startsWith('-') && operands-- <= 0) break;
   }
@@ -87,7 +87,7 @@ function unquoted(word: string): string {
   return word.replace(/^(["'])(.*)\1$/s, '$2');
 }
 
-/** Text as a name: `Nächtlicher Bericht` is `nachtlicher-bericht`. */
+/** `Nächtlicher Bericht` becomes `nachtlicher-bericht`. */
 function slug(text: string): string {
   const plain = text.replaceAll('ß', 'ss').normalize('NFKD').replace(/\p{M}/gu, '');
   const name = plain.toLowerCase().replace(/[^a-z0-9._]+/g, '-');

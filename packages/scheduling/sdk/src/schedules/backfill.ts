@@ -1,101 +1,173 @@
-import type { PlannedTick, ScheduleStore, StoredSchedule } from '@reeve/schedules';
-import type { NewTask, TaskId } from '@reeve/tasks';
+import type { PastTask, PlannedTick, Schedule, StoredSchedule } from '@reeve/schedules';
+import { existAll, TaskStore } from '@reeve/task-store';
+import type { NewTask, Outcome, TaskId } from '@reeve/tasks';
+import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { existing, repeated, type Submitted } from './schedule-writes.ts';
+import { asInvalidSchedule } from './schedule-request.ts';
+import type { Library } from './schedule-writes.ts';
+import type { Scan } from './schedules.ts';
 
-const BACKFILL_MAX = 10_000;
-const PARALLEL_MAX = 100;
-
-/**
- * Submits tasks of a schedule beside its ticks, so many of which may run at a time. Its first turn, which makes its record,
- * may be still to come.
- */
-export async function submit<T extends NewTask>(
-  store: ScheduleStore,
-  { name, parallel = 1 }: { readonly name: string; readonly parallel?: number | undefined },
-  tasksOf: (stored: StoredSchedule) => readonly T[],
-): Promise<readonly T[] | { readonly takenBy: TaskId }> {
-  let tasks: readonly T[] = [];
-  const written = await repeated<Submitted>(async () => {
-    const stored = await existing(store, name);
-    tasks = tasksOf(stored);
-    return tasks.length === 0 ? 'written' : store.submit(stored, tasks, parallel);
-  });
-  if (written === 'written') return tasks;
-  if (typeof written === 'object') return written;
-  const advice = 'Is a master there? "reeve status" tells.';
-  throw new ReeveError({ code: 'refused', advice }, `no master has taken up the schedule ${name} yet`);
+/** Options of `schedules.backfill()`. */
+export interface BackfillOptions extends CallOptions {
+  /** The start, inclusive. A string without a UTC offset is in the schedule's time zone. */
+  readonly from: Date | number | string;
+  /** The end, exclusive. */
+  readonly until: Date | number | string;
+  /** Maximum number of concurrent tasks, up to 100. Default: 1, or unlimited with overlap `allow`. */
+  readonly parallel?: number | undefined;
+  /** Also submits ticks whose task has finished: `failed` for those that did not succeed, or `all`. */
+  readonly rerun?: 'failed' | 'all' | undefined;
+  /** `dry` reports the ticks without submitting them. */
+  readonly mode?: 'submit' | 'dry' | undefined;
 }
 
-type Span = {
+/** A tick within the range of a backfill. */
+export interface BackfilledTick {
+  /** The scheduled time, in milliseconds since the epoch. */
+  readonly at: number;
+  /** The submitted task, or the existing one if the tick was skipped. */
+  readonly taskId: TaskId;
+  /** Set if nothing was submitted because the tick already has a task: the state of that task. */
+  readonly skipped?: 'unfinished' | Outcome;
+  /** Set if the tick runs again: the id of its previous task. */
+  readonly repeats?: TaskId;
+  /** Set if the schedule may have run this tick before, but no task of it is retained. */
+  readonly mayRepeat?: true;
+}
+
+export interface PlannedBackfill {
+  readonly tick: PlannedTick;
+  readonly report: BackfilledTick;
+}
+
+/** What is known about the earlier tasks of a tick. */
+interface TickHistory {
+  readonly tick: PlannedTick;
+  readonly tasks: PastTask[];
+  /** The number of backfills that have been found. */
+  backfills: number;
+}
+
+interface Range {
   readonly from: number;
   readonly until: number;
-  readonly library: typeof import('@reeve/schedules');
-  readonly now: number;
-  readonly parallel: number | undefined;
-};
+}
 
-/** The tasks of the ticks in a time that is over, by the present rule. */
-export function backfillOf(stored: StoredSchedule, span: Span): readonly (NewTask & PlannedTick)[] {
-  const { schedule } = stored;
-  const { library, now, parallel } = span;
-  return ticksToFill(stored, span).map((task, index) => {
-    const { taskId: _, ...tick } = task;
-    const scheduled = { name: schedule.name, ...tick, lateMs: Math.max(0, now - tick.at), reason: 'backfill' } as const;
-    const spec =
-      parallel === undefined
-        ? library.buildTickSpec(schedule, scheduled, now)
-        : library.buildLaneSpec(schedule, index % parallel, { tick: scheduled, now });
-    return { ...task, spec };
+const TICKS_MAX = 10_000;
+const PARALLEL_MAX = 100;
+
+/** Decides for each tick in the range whether to submit it, and under which id. */
+export async function planBackfill(
+  stored: StoredSchedule,
+  options: BackfillOptions,
+  { library, scan }: { readonly library: Library; readonly scan: Scan },
+): Promise<readonly PlannedBackfill[]> {
+  const { schedule, czxid } = stored;
+  const parse = (time: BackfillOptions['from']) =>
+    asInvalidSchedule(() => library.parseTime(time, library.timeZone(schedule.timeZone)));
+  const range = { from: parse(options.from), until: parse(options.until) };
+  checkBackfill(schedule, { ...options, ...range });
+  const histories = listTicks(schedule, range, library).map((tick): TickHistory => ({ tick, tasks: [], backfills: 0 }));
+  const identify = ({ tick }: TickHistory) => ({ name: schedule.name, czxid, at: tick.at });
+  const nextId = (history: TickHistory) => library.backfillTaskId(identify(history), history.backfills);
+  await addTasks(histories, { scan, isBackfill: false }, (history) => library.tickTaskId(identify(history)));
+  await addTasks(histories, { scan, isBackfill: true }, (history, index) =>
+    library.rangeBackfillTaskId(identify(history), { ...range, index }),
+  );
+  for (let open: readonly TickHistory[] = histories; open.length > 0; ) {
+    open = await addTasks(open, { scan, isBackfill: true }, nextId);
+    for (const history of open) history.backfills += 1;
+  }
+  return histories.map((history) => {
+    const { tick, tasks } = history;
+    const { at } = tick;
+    const covering = library.findCoveringTask(tasks, options.rerun);
+    if (covering !== undefined) return { tick, report: { at, taskId: covering.taskId, skipped: covering.state } };
+    const repeats = tasks.at(-1)?.taskId;
+    const mayRepeat = repeats === undefined && library.mayHaveSubmitted(stored, at);
+    return {
+      tick,
+      report: { at, taskId: nextId(history), ...(repeats && { repeats }), ...(mayRepeat && { mayRepeat }) },
+    };
   });
 }
 
-/** These ticks, and the ids that their tasks have: what is only counted needs no more. */
-export function ticksToFill(
-  { schedule, czxid }: StoredSchedule,
-  { from, until, library, now, parallel }: Span,
-): readonly (PlannedTick & Pick<NewTask, 'taskId'>)[] {
-  checkWhole(schedule, { from, until, parallel });
+export function buildBackfillTasks(
+  schedule: Schedule,
+  plan: readonly PlannedBackfill[],
+  { library, parallel }: { readonly library: Library; readonly parallel: number | undefined },
+): readonly NewTask[] {
+  const now = Date.now();
+  const submitted = plan.filter(({ report }) => report.skipped === undefined);
+  return submitted.map(({ tick: planned, report: { taskId } }, index) => {
+    const tick = { ...library.toScheduleTick(schedule, planned, now), reason: 'backfill' } as const;
+    const spec =
+      parallel === undefined
+        ? library.buildTickSpec(schedule, tick, now)
+        : library.buildLaneSpec(schedule, index % parallel, { tick, now });
+    return { taskId, spec };
+  });
+}
+
+/** Looks up one candidate id per tick, and records the tasks that exist. Returns the ticks that had one. */
+async function addTasks(
+  histories: readonly TickHistory[],
+  { scan: { client, layout, request }, isBackfill }: { readonly scan: Scan; readonly isBackfill: boolean },
+  candidateId: (history: TickHistory, index: number) => TaskId,
+): Promise<readonly TickHistory[]> {
+  const candidates = histories.map((history, index) => ({ history, taskId: candidateId(history, index) }));
+  const exists = await existAll(
+    client,
+    candidates.map(({ taskId }) => layout.task(taskId)),
+    request,
+  );
+  const found = candidates.filter((_, index) => exists[index] === true);
+  const statuses = await new TaskStore(client, layout).readStatuses(
+    found.map(({ taskId }) => taskId),
+    request,
+  );
+  return found.map(({ history, taskId }, index) => {
+    const status = statuses[index];
+    history.tasks.push({ taskId, isBackfill, state: status?.kind === 'found' ? status.value.outcome : 'unfinished' });
+    return history;
+  });
+}
+
+/** Applies the current rule, without the schedule's own start and end. */
+function listTicks(schedule: Schedule, { from, until }: Range, library: Library): readonly PlannedTick[] {
   const { from: _, until: __, ...unbounded } = schedule;
   const next = library.compileRule(unbounded);
-  const ticks: (PlannedTick & Pick<NewTask, 'taskId'>)[] = [];
-  let previousAt: number | undefined;
+  const now = Date.now();
+  const ticks: PlannedTick[] = [];
   for (let at = next(from - 1); at !== undefined && at < until; at = next(at)) {
-    if (at > now) {
-      const advice = 'What is still to come, the schedule submits itself: take an earlier end.';
-      throw new ReeveError({ code: 'invalid_argument', advice }, `${new Date(at).toISOString()} is not over yet`);
-    }
-    if (ticks.length >= BACKFILL_MAX) {
-      throw new ReeveError(
-        { code: 'invalid_argument' },
-        `these are more than ${BACKFILL_MAX} ticks: take a shorter time`,
+    if (at > now)
+      throw invalidArgument(
+        `Cannot backfill ${new Date(at).toISOString()}, which is in the future.`,
+        'Choose an earlier end.',
       );
-    }
-    const taskId = library.rangeBackfillTaskId(
-      { name: schedule.name, czxid, at },
-      { from, until, index: ticks.length },
-    );
-    ticks.push({ at, ...(previousAt !== undefined && { previousAt }), missed: 0, taskId });
-    previousAt = at;
+    if (ticks.length >= TICKS_MAX)
+      throw invalidArgument(`The range has more than ${TICKS_MAX} runs.`, 'Choose a shorter range.');
+    const previousAt = ticks.at(-1)?.at;
+    ticks.push({ at, ...(previousAt !== undefined && { previousAt }), missed: 0 });
   }
   return ticks;
 }
 
-function checkWhole(
-  schedule: StoredSchedule['schedule'],
-  { from, until, parallel }: Pick<Span, 'from' | 'until' | 'parallel'>,
+function checkBackfill(
+  { task }: Schedule,
+  { from, until, parallel, rerun }: Omit<BackfillOptions, keyof Range> & Range,
 ): void {
-  if (schedule.task.unique !== undefined) {
-    const advice = '"reeve schedules run" submits one task.';
-    const message = `its tasks have the unique key ${JSON.stringify(schedule.task.unique.key)}: there cannot be many of them`;
-    throw new ReeveError({ code: 'invalid_argument', advice }, message);
+  if (task.unique !== undefined) {
+    const message = `Cannot backfill a schedule whose tasks share the unique key ${JSON.stringify(task.unique.key)}.`;
+    throw invalidArgument(message, 'Submit a single run with "reeve schedules run".');
   }
-  if (parallel !== undefined && !(Number.isInteger(parallel) && parallel >= 1 && parallel <= PARALLEL_MAX)) {
-    throw new ReeveError(
-      { code: 'invalid_argument' },
-      `parallel is ${parallel}, but must be a whole number between 1 and ${PARALLEL_MAX}`,
-    );
-  }
-  if (from >= until)
-    throw new ReeveError({ code: 'invalid_argument' }, 'the end of this time is not after its beginning');
+  if (parallel !== undefined && !(Number.isInteger(parallel) && parallel >= 1 && parallel <= PARALLEL_MAX))
+    throw invalidArgument(`parallel must be an integer between 1 and ${PARALLEL_MAX}; got ${parallel}.`);
+  if (rerun !== undefined && rerun !== 'failed' && rerun !== 'all')
+    throw invalidArgument('rerun must be "failed" or "all".');
+  if (from >= until) throw invalidArgument('The end of the range must be after its start.');
+}
+
+function invalidArgument(message: string, advice?: string): ReeveError {
+  return new ReeveError({ code: 'invalid_argument', ...(advice !== undefined && { advice }) }, message);
 }

@@ -1,57 +1,57 @@
 import { eachLimited } from '@reeve/base';
-import type { Schedule, ScheduleStore, StoredSchedule } from '@reeve/schedules';
+import type { Schedule, StoredSchedule } from '@reeve/schedules';
+import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import { ReeveError } from '../reeve-error.ts';
-import { type ScheduleRequest, scheduleOf } from './schedule-request.ts';
-import { ChangedMeanwhile, TRIES_MAX, write } from './schedule-writes.ts';
+import { buildSchedule, type ScheduleRequest } from './schedule-request.ts';
+import { type Library, requireWritten, TRIES_MAX, WriteConflict } from './schedule-writes.ts';
 
-/** Whether a schedule was new, other than before, or the same. */
+/** What a write did to a schedule. */
 export type PutResult = 'created' | 'changed' | 'unchanged';
 
-/** What `apply` has done, or would do. */
+/** The result of `schedules.apply()` for one schedule. */
 export interface ApplyReport {
   readonly name: string;
-  /** `left`: it was applied from the same source before, is not among them any more, and stays. */
+  /** `left`: the source used to contain it, and it was not pruned. */
   readonly result: PutResult | 'deleted' | 'left';
-  /** When it is due next; empty when it is over or deleted. */
+  /** The next run time; empty if the schedule has ended or was deleted. */
   readonly next: readonly number[];
 }
 
-/** How many schedules are applied. */
+/** Options of `schedules.apply()`. */
 export interface ApplyOptions extends CallOptions {
-  /** Where they come from, such as the name of a file; `apply` unless given. */
+  /** Identifies this set of schedules, such as a file name. Default: `apply`. */
   readonly source?: string | undefined;
-  /** `refuse`: changes nothing where a name is that of another schedule, which came from elsewhere. */
+  /** `refuse`: changes nothing if a different schedule from another source has one of the names. */
   readonly conflicts?: 'refuse' | undefined;
-  /** `others`: deletes what was applied from the same source before, and is not among them. */
+  /** `others`: deletes the schedules from the same source that are not in this set. */
   readonly prune?: 'others' | undefined;
-  /** `dry`: only says what would change. */
+  /** `dry`: reports the changes without making them. */
   readonly mode?: 'dry' | undefined;
 }
 
 const SOURCE_DEFAULT = 'apply';
-/** Schedules that are written at the same time: they share writes to the disk. */
+/** Concurrent writes share disk flushes. */
 const WRITES_IN_FLIGHT = 100;
 
-type Library = typeof import('@reeve/schedules');
-
-/** What writes schedules. */
-export interface Writing {
+export interface WriteContext {
   readonly store: ScheduleStore;
   readonly library: Library;
   readonly layout: Layout;
 }
 
-/** Checks schedules without a server, as `apply` does. Rejects with `invalid_schedule`, which names each wrong one. */
+/** Validates schedules without a server. Rejects with `invalid_schedule`, listing every invalid one. */
 export async function checkSchedules(requests: Readonly<Record<string, ScheduleRequest>>): Promise<void> {
-  await schedulesOf(requests);
+  await buildSchedules(requests);
 }
 
-/** Reads many schedules. Throws `invalid_schedule` that names each wrong one. */
-export async function schedulesOf(requests: Readonly<Record<string, ScheduleRequest>>): Promise<readonly Schedule[]> {
+/** @throws ReeveError `invalid_schedule`, listing every invalid schedule */
+export async function buildSchedules(
+  requests: Readonly<Record<string, ScheduleRequest>>,
+): Promise<readonly Schedule[]> {
   const found = await Promise.allSettled(
-    Object.entries(requests).map(async ([name, request]) => scheduleOf(name, request)),
+    Object.entries(requests).map(async ([name, request]) => buildSchedule(name, request)),
   );
   const names = Object.keys(requests);
   const wrong = found.flatMap((one, at) => (one.status === 'rejected' ? [{ name: names[at], error: one.reason }] : []));
@@ -63,74 +63,74 @@ export async function schedulesOf(requests: Readonly<Record<string, ScheduleRequ
   throw new ReeveError(facts, wrong.map(({ name, error }) => `${name}: ${error.message}`).join('\n'));
 }
 
-/** Writes a schedule over the one that was read, unless it is the same. Throws `ChangedMeanwhile`. */
-export async function putOver(
-  { store, library, layout }: Writing,
+/** Replaces the version that was read, unless nothing changed. @throws WriteConflict */
+export async function putSchedule(
+  { store, library, layout }: WriteContext,
   schedule: Schedule,
   { before, mode }: { readonly before: StoredSchedule | undefined; readonly mode?: 'dry' | undefined },
 ): Promise<PutResult> {
-  // What no definition says stays as it is: a pause, and where it was applied from.
+  // The pause and the source are not part of a definition, so they are kept.
   const { paused, afterPause, source } = before?.schedule ?? {};
   const kept = { ...(paused && { paused }), ...(afterPause && { afterPause }), ...(source && { source }) };
   const wanted = { ...kept, ...schedule };
   const isSame = (known: Schedule) => library.encodeSchedule(wanted).equals(library.encodeSchedule(known));
   if (before !== undefined && isSame(before.schedule)) return 'unchanged';
-  if (mode !== 'dry') await write(store.write(wanted, before), layout);
+  if (mode !== 'dry') await requireWritten(store.write(wanted, before), layout);
   if (before === undefined) return 'created';
   return isSame({ ...before.schedule, ...(wanted.source && { source: wanted.source }) }) ? 'unchanged' : 'changed';
 }
 
-/** Puts schedules, and deletes those that were applied from the same source before and are not among them. */
+/** Writes schedules, and prunes or reports the others from the same source. */
 export async function applyAll(
-  writing: Writing,
+  context: WriteContext,
   wanted: readonly Schedule[],
   { source = SOURCE_DEFAULT, conflicts, prune, mode }: ApplyOptions,
 ): Promise<readonly ApplyReport[]> {
-  const { store, library, layout } = writing;
+  const { store, library, layout } = context;
   const now = Date.now();
   const found = await store.read(wanted.map(({ name }) => name));
-  if (conflicts !== undefined) await refuseConflicts(writing, { wanted, found, source });
-  const others = await othersOf(store, { source, named: new Set(wanted.map(({ name }) => name)) });
+  if (conflicts !== undefined) await refuseConflicts(context, { wanted, found, source });
+  const others = await listOthers(store, { source, named: new Set(wanted.map(({ name }) => name)) });
   const isKnown = found.some((stored) => stored?.schedule.source === source);
-  if (prune !== undefined && others.length > 0 && !isKnown) throw strange(source, others.length);
+  if (prune !== undefined && others.length > 0 && !isKnown) throw refusePruningAll(source, others.length);
   const reports: ApplyReport[] = new Array(wanted.length);
   await eachLimited(wanted.entries(), WRITES_IN_FLIGHT, async ([at, schedule]) => {
     const before = found[at];
-    // The same from elsewhere stays as it is, and goes on belonging there.
-    const isAlien = conflicts !== undefined && before !== undefined && before.schedule.source !== source;
-    const result = isAlien ? 'unchanged' : await putAgain(writing, { ...schedule, source }, { before, mode });
+    // An identical schedule from another source stays with that source.
+    const isForeign = conflicts !== undefined && before !== undefined && before.schedule.source !== source;
+    const result = isForeign ? 'unchanged' : await putWithRetry(context, { ...schedule, source }, { before, mode });
     const next = library.compileRule(schedule)(now);
     reports[at] = { name: schedule.name, result, next: next === undefined ? [] : [next] };
   });
   for (const stored of others) {
-    if (prune !== undefined && mode !== 'dry') await write(store.remove(stored), layout);
+    if (prune !== undefined && mode !== 'dry') await requireWritten(store.remove(stored), layout);
     reports.push({ name: stored.schedule.name, result: prune === undefined ? 'left' : 'deleted', next: [] });
   }
   return reports;
 }
 
-interface Meeting {
+interface ConflictCheck {
   readonly wanted: readonly Schedule[];
   readonly found: readonly (StoredSchedule | undefined)[];
   readonly source: string;
 }
 
-/** Names that were found by themselves, such as `backup`, may be those of somebody else. */
-async function refuseConflicts(writing: Writing, { wanted, found, source }: Meeting): Promise<void> {
+/** Generated names such as `backup` may collide with unrelated schedules. */
+async function refuseConflicts(context: WriteContext, { wanted, found, source }: ConflictCheck): Promise<void> {
   const names: string[] = [];
   for (const [at, schedule] of wanted.entries()) {
     const before = found[at];
     if (before === undefined || before.schedule.source === source) continue;
-    if ((await putOver(writing, schedule, { before, mode: 'dry' })) === 'changed') names.push(schedule.name);
+    if ((await putSchedule(context, schedule, { before, mode: 'dry' })) === 'changed') names.push(schedule.name);
   }
   if (names.length === 0) return;
-  const message = `there are other schedules with these names, which did not come from ${JSON.stringify(source)}: ${names.join(', ')}`;
-  const advice = 'Have the new names begin with something else (--prefix), or say where they came from (--source).';
+  const message = `These names belong to schedules from a source other than ${JSON.stringify(source)}: ${names.join(', ')}.`;
+  const advice = 'Use --prefix to choose other names, or --source to name their source.';
   throw new ReeveError({ code: 'refused', advice }, message);
 }
 
-/** What was applied from a source before, without those that are named now. */
-async function othersOf(
+/** Lists the stored schedules of a source that are not in `named`. */
+async function listOthers(
   store: ScheduleStore,
   { source, named }: { readonly source: string; readonly named: ReadonlySet<string> },
 ): Promise<readonly StoredSchedule[]> {
@@ -138,26 +138,27 @@ async function othersOf(
   return others.filter((stored) => stored !== undefined).filter(({ schedule }) => schedule.source === source);
 }
 
-/** Two files of one name would take each other's schedules away; an empty one all of them. */
-function strange(source: string, count: number): ReeveError {
-  const message = `${count} schedules came from ${JSON.stringify(source)} before, and none of them is named now`;
-  const advice = 'Is it another file of this name? Give it a source of its own. Otherwise delete them by name.';
+/** Two files with the same name would prune each other's schedules, and an empty file would prune all. */
+function refusePruningAll(source: string, count: number): ReeveError {
+  const message = `Refusing to prune all ${count} schedules from ${JSON.stringify(source)}: none of them is in the new set.`;
+  const advice =
+    'If this is a different file with the same name, give it its own --source. Otherwise delete the schedules by name.';
   return new ReeveError({ code: 'refused', advice }, message);
 }
 
-/** Writes a schedule; reads it again where others have written in between. */
-async function putAgain(
-  writing: Writing,
+/** Writes a schedule, and rereads it after a concurrent change. */
+async function putWithRetry(
+  context: WriteContext,
   schedule: Schedule,
-  { before, mode }: Parameters<typeof putOver>[2],
+  { before, mode }: Parameters<typeof putSchedule>[2],
 ): Promise<PutResult> {
   let known = before;
   for (let tries = 1; ; tries += 1) {
     try {
-      return await putOver(writing, schedule, { before: known, mode });
+      return await putSchedule(context, schedule, { before: known, mode });
     } catch (error) {
-      if (!(error instanceof ChangedMeanwhile) || tries >= TRIES_MAX) throw error;
-      [known] = await writing.store.read([schedule.name]);
+      if (!(error instanceof WriteConflict) || tries >= TRIES_MAX) throw error;
+      [known] = await context.store.read([schedule.name]);
     }
   }
 }

@@ -1,41 +1,42 @@
-import { messageOf } from '@reeve/base';
+import { messageOf, parseDurationMs } from '@reeve/base';
 import type { Schedule, ScheduledTask } from '@reeve/schedules';
 import { ReeveError } from '../reeve-error.ts';
 import { buildSpec, type CommandRequest, type HandlerRequest } from '../submit/task-request.ts';
+import { withCheckedWorkflow } from '../workflows/workflow-request.ts';
 
-/** What only a task can say that is submitted once. */
-type OfOneTask = 'id' | 'delayMs' | 'retryOf' | 'trace';
+/** Options that apply only to a task that is submitted once. */
+type SingleTaskOption = 'id' | 'delayMs' | 'retryOf' | 'trace';
 
-/** What each task of a schedule runs, and how; when is said by the schedule. */
-export type ScheduledTaskRequest = Omit<HandlerRequest, OfOneTask> | Omit<CommandRequest, OfOneTask>;
+/** The task that a schedule submits at each tick. */
+export type ScheduledTaskRequest = Omit<HandlerRequest, SingleTaskOption> | Omit<CommandRequest, SingleTaskOption>;
 
-/** A schedule as a program describes it: `cron` or `everyMs`, and a task. */
+/** The definition of a schedule: `cron` or `everyMs`, and a task. */
 export interface ScheduleRequest {
-  /** One cron expression of five fields (six with seconds first), or several that are joined. */
+  /** One or more cron expressions, with five fields or with six (seconds first). */
   readonly cron?: string | readonly string[];
-  /** The distance of ticks, milliseconds: one second to one day, counted from the epoch. */
+  /** An interval in milliseconds, from one second to one day, aligned to the epoch. */
   readonly everyMs?: number;
-  /** Shifts the ticks of `everyMs`. */
+  /** Offsets the ticks of `everyMs`. */
   readonly phaseMs?: number;
-  /** Whose clocks `cron` means, such as `Europe/Berlin`; `UTC` unless given. */
+  /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default: `UTC`. */
   readonly timeZone?: string;
-  /** Starts tasks later by a part of this time, always the same for one schedule; at most one day. */
+  /** Maximum start delay, up to one day, to spread load. The actual delay is constant for a schedule name. */
   readonly spreadMs?: number;
-  /** No tick before this moment. A text without a distance from UTC is what clocks in `timeZone` show. */
+  /** The start, inclusive. A string without a UTC offset is in `timeZone`. A number is milliseconds since the epoch. */
   readonly from?: Date | number | string;
-  /** No tick at this moment or later. */
+  /** The end, exclusive. */
   readonly until?: Date | number | string;
-  /** Days without ticks, such as `2026-12-25`, by the calendar of `timeZone`; at most 366. */
+  /** Up to 366 dates to skip, such as `2026-12-25`, in `timeZone`. */
   readonly except?: string | readonly string[];
-  /** How many ticks are submitted at most. */
+  /** Maximum number of runs. */
   readonly times?: number;
-  /** At a tick while a task of the schedule is unfinished: `skip` unless given. */
+  /** What happens at a tick while an earlier task is unfinished. Default: `skip`. */
   readonly overlap?: Schedule['overlap'];
-  /** When several ticks are due at once: one task for the newest (`latest`, unless given), or `all`. */
+  /** What to submit when several ticks are due at once: one task for the `latest` (default), or `all`. */
   readonly missed?: Schedule['missed'];
-  /** Leaves out ticks that are late by more than this. */
+  /** Skips ticks that are more than this many milliseconds late. */
   readonly lateMs?: number;
-  /** Pauses it after so many tasks in a row that failed. */
+  /** Pauses the schedule after this many consecutive failed tasks. */
   readonly pauseAfterFailures?: number;
   readonly task: ScheduledTaskRequest;
 }
@@ -47,30 +48,33 @@ const EXCEPT_MAX = 366;
 const FAILURES_MAX = 1_000;
 const NAME = /^[A-Za-z0-9._-]{1,128}$/;
 const EVERY = /^@every\s+((?:\d+(?:ms|[smhd]))+)$/i;
-const UNITS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: DAY_MS } as const;
 
-/** The schedule that is asked for, every default filled in. Throws `invalid_schedule` when something is not legal. */
-export async function scheduleOf(name: string, request: ScheduleRequest): Promise<Schedule> {
-  if (!NAME.test(name)) throw invalid(`"${name}" is not a name`, 'Use letters, digits, ".", "_" and "-", at most 128.');
+/** Validates a request and fills in the defaults. @throws ReeveError `invalid_schedule` */
+export async function buildSchedule(name: string, request: ScheduleRequest): Promise<Schedule> {
+  if (!NAME.test(name))
+    throw invalid(
+      `Invalid schedule name ${JSON.stringify(name.slice(0, 200))}.`,
+      'Use 1 to 128 letters, digits, ".", "_" and "-".',
+    );
   const { times, lateMs, pauseAfterFailures, overlap = 'skip', missed = 'latest' } = request;
   const library = await import('@reeve/schedules');
   const timeZone = library.zoneName(request.timeZone ?? 'UTC');
-  const momentIn = (moment: Date | number | string) =>
-    checked(() => library.parseTime(moment, library.timeZone(timeZone)));
+  const parseBound = (moment: Date | number | string) =>
+    asInvalidSchedule(() => library.parseTime(moment, library.timeZone(timeZone)));
   if (missed === 'all' && overlap !== 'wait' && overlap !== 'allow') {
     throw invalid(
-      `no tick can be made up for while ticks are left out (overlap ${overlap})`,
-      'Take overlap "wait" or "allow" with missed "all".',
+      `missed "all" cannot be combined with overlap "${overlap}", which would drop the missed runs.`,
+      'Use overlap "wait" or "allow".',
     );
   }
   const schedule: Schedule = {
     name,
-    ...timesOf(request),
+    ...parseRule(request),
     timeZone,
     spreadMs: within(request.spreadMs ?? 0, { name: 'spreadMs', min: 0, max: DAY_MS }),
-    ...(request.from !== undefined && { from: momentIn(request.from) }),
-    ...(request.until !== undefined && { until: momentIn(request.until) }),
-    ...exceptOf(request),
+    ...(request.from !== undefined && { from: parseBound(request.from) }),
+    ...(request.until !== undefined && { until: parseBound(request.until) }),
+    ...parseExcept(request),
     ...(times !== undefined && { times: within(times, { name: 'times', min: 1, max: Number.MAX_SAFE_INTEGER }) }),
     ...(lateMs !== undefined && { lateMs: within(lateMs, { name: 'lateMs', min: 0, max: Number.MAX_SAFE_INTEGER }) }),
     ...(pauseAfterFailures !== undefined && {
@@ -78,17 +82,17 @@ export async function scheduleOf(name: string, request: ScheduleRequest): Promis
     }),
     overlap,
     missed,
-    task: taskOf(request.task),
+    task: buildScheduledTask(await withCheckedWorkflow(request.task)),
   };
   if (schedule.from !== undefined && schedule.until !== undefined && schedule.until <= schedule.from) {
-    throw invalid('its end is not after its beginning', 'Say a later "until", or an earlier "from".');
+    throw invalid('"until" must be after "from".');
   }
-  checked(() => library.compileRule(schedule));
+  asInvalidSchedule(() => library.compileRule(schedule));
   return schedule;
 }
 
-/** What the calendar refuses is the caller's mistake. */
-export function checked<T>(work: () => T): T {
+/** Reports a calendar error as `invalid_schedule`. */
+export function asInvalidSchedule<T>(work: () => T): T {
   try {
     return work();
   } catch (cause) {
@@ -96,33 +100,46 @@ export function checked<T>(work: () => T): T {
   }
 }
 
-function exceptOf({ except = [] }: ScheduleRequest): Pick<Schedule, 'except'> {
+function parseExcept({ except = [] }: ScheduleRequest): Pick<Schedule, 'except'> {
   const days = [...new Set(typeof except === 'string' ? [except] : except)].toSorted();
-  if (days.length > EXCEPT_MAX) throw invalid(`it leaves out ${days.length} days, at most ${EXCEPT_MAX}`);
+  if (days.length > EXCEPT_MAX) throw invalid(`"except" has ${days.length} dates; the limit is ${EXCEPT_MAX}.`);
   const wrong = days.find((day) => !isDay(day));
-  if (wrong !== undefined) throw invalid(`${JSON.stringify(wrong)} is no day to leave out`, 'Write 2026-12-25.');
+  if (wrong !== undefined)
+    throw invalid(
+      `Invalid date ${JSON.stringify(String(wrong).slice(0, 200))} in "except".`,
+      'Write a date such as 2026-12-25.',
+    );
   return days.length === 0 ? {} : { except: days };
 }
 
-/** There is a 30 February for `Date`, in March. */
+/** `Date` would roll 30 February over into March. */
 function isDay(text: string): boolean {
   const day = /^\d{4}-\d\d-\d\d$/.test(text) ? new Date(`${text}T00:00Z`) : undefined;
   return day !== undefined && !Number.isNaN(day.getTime()) && day.toISOString().startsWith(text);
 }
 
-function timesOf({ cron = [], everyMs, phaseMs = 0 }: ScheduleRequest): Pick<Schedule, 'cron' | 'everyMs' | 'phaseMs'> {
+function parseRule({
+  cron = [],
+  everyMs,
+  phaseMs = 0,
+}: ScheduleRequest): Pick<Schedule, 'cron' | 'everyMs' | 'phaseMs'> {
   const texts = typeof cron === 'string' ? [cron] : cron;
   const [, every] = (texts.length === 1 && EVERY.exec(texts[0]?.trim() ?? '')) || [];
-  const distance = every === undefined ? everyMs : msOf(every);
+  const distance = every === undefined ? everyMs : parseDurationMs(every.toLowerCase());
   const isInterval = distance !== undefined;
   if (isInterval === (every === undefined && texts.length > 0)) {
-    throw invalid('it is to say when it is due: by cron, or by everyMs', 'Give one of the two.');
+    throw invalid(
+      'A schedule requires either "cron" or "every" (everyMs), but not both.',
+      'Example: { cron: "30 2 * * *" }.',
+    );
   }
   if (!isInterval) {
-    if (texts.length > EXPRESSIONS_MAX) throw invalid(`it has ${texts.length} expressions, at most ${EXPRESSIONS_MAX}`);
+    if (texts.length > EXPRESSIONS_MAX)
+      throw invalid(`The schedule has ${texts.length} cron expressions; the limit is ${EXPRESSIONS_MAX}.`);
     return { cron: texts.map((text) => text.trim()), everyMs: 0, phaseMs: 0 };
   }
-  if (distance > DAY_MS) throw invalid('an interval is at most one day', 'Use a cron expression for rarer ticks.');
+  if (distance > DAY_MS)
+    throw invalid('The interval must be at most one day.', 'Use a cron expression for longer periods.');
   return {
     cron: [],
     everyMs: within(distance, { name: 'everyMs', min: EVERY_MIN_MS, max: DAY_MS }),
@@ -130,15 +147,7 @@ function timesOf({ cron = [], everyMs, phaseMs = 0 }: ScheduleRequest): Pick<Sch
   };
 }
 
-function msOf(duration: string): number {
-  let sum = 0;
-  for (const [, count, unit] of duration.toLowerCase().matchAll(/(\d+)(ms|[smhd])/g)) {
-    sum += Number(count) * UNITS[unit as keyof typeof UNITS];
-  }
-  return sum;
-}
-
-function taskOf(request: ScheduledTaskRequest): ScheduledTask {
+function buildScheduledTask(request: ScheduledTaskRequest): ScheduledTask {
   const { submittedAt: _, notBefore: __, schedule: ___, ...task } = buildSpec(request, 0);
   return task;
 }
@@ -146,7 +155,7 @@ function taskOf(request: ScheduledTaskRequest): ScheduledTask {
 function within(value: number, bounds: { readonly name: string; readonly min: number; readonly max: number }): number {
   const { name, min, max } = bounds;
   if (Number.isInteger(value) && value >= min && value <= max) return value;
-  throw invalid(`${name} is ${value}, but must be a whole number between ${min} and ${max}`);
+  throw invalid(`${name} must be an integer between ${min} and ${max}; got ${value}.`);
 }
 
 function invalid(message: string, advice?: string): ReeveError {

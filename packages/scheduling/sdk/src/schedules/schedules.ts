@@ -1,55 +1,54 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import type { Schedule, ScheduleStore, StoredSchedule } from '@reeve/schedules';
+import type { Schedule, StoredSchedule } from '@reeve/schedules';
 import { TaskChangesStore } from '@reeve/task-store';
+import type { ScheduleStore } from '@reeve/task-store/schedules';
 import type { Layout, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import type { ScanOptions } from '../query/task-scan.ts';
 import { fatesOf } from '../results/task-fates.ts';
 import {
+  type BackfilledTick,
+  type BackfillOptions,
+  buildBackfillTasks,
+  type PlannedBackfill,
+  planBackfill,
+} from './backfill.ts';
+import {
   type ApplyOptions,
   type ApplyReport,
   applyAll,
+  buildSchedules,
   type PutResult,
-  putOver,
-  schedulesOf,
-  type Writing,
+  putSchedule,
+  type WriteContext,
 } from './schedule-apply.ts';
-import { reportOf, type ScheduleReport, tasksBehind } from './schedule-report.ts';
-import { checked, type ScheduleRequest, scheduleOf } from './schedule-request.ts';
-import { backfillOf, submit, ticksToFill } from './backfill.ts';
-import { ChangedMeanwhile, existing, repeated, TRIES_MAX, unknown, write } from './schedule-writes.ts';
+import { buildReport, listRelevantTasks, type ScheduleReport } from './schedule-report.ts';
+import { buildSchedule, type ScheduleRequest } from './schedule-request.ts';
+import {
+  type Library,
+  readExisting,
+  requireWritten,
+  retryOnConflict,
+  submitExtraTasks,
+  TRIES_MAX,
+  unknownSchedule,
+  WriteConflict,
+} from './schedule-writes.ts';
 
-/** What `put` has done. */
+/** The result of `schedules.put()`. */
 export interface PutReport extends ScheduleReport {
   readonly result: PutResult;
 }
 
-/** Which ticks to make up for. */
-export interface BackfillOptions extends CallOptions {
-  /** Inclusive. A text without a distance from UTC is what clocks in the zone of the schedule show. */
-  readonly from: Date | number | string;
-  /** Exclusive. */
-  readonly until: Date | number | string;
-  /** So many of the tasks may run at the same time, at most 100; unless given, one, or any number with overlap `allow`. */
-  readonly parallel?: number | undefined;
-  /** `dry`: only says which ticks they are. */
-  readonly mode?: 'submit' | 'dry' | undefined;
-}
-
-/** A tick that a backfill has submitted, or would. */
-export interface BackfilledTick {
-  readonly at: number;
-  readonly taskId: TaskId;
-}
+export type { BackfilledTick, BackfillOptions };
 
 const TICKS_SHOWN = 5;
 
-type Library = typeof import('@reeve/schedules');
-type Scan = ScanOptions & { readonly client: Coordination };
+export type Scan = ScanOptions & { readonly client: Coordination };
 type Work<T> = (store: ScheduleStore, library: Library, scan: Scan) => Promise<T>;
 
-/** The schedules of a Reeve: what submits tasks at its times. Every call may be repeated. */
+/** Manages schedules, which submit tasks at recurring times. */
 export class Schedules {
   readonly #link: ReconnectingClient;
   readonly #layout: Layout;
@@ -60,50 +59,50 @@ export class Schedules {
   }
 
   /**
-   * Makes a schedule, or changes it. The same again changes nothing, so programs may say it at each start.
+   * Creates or updates a schedule. It is idempotent, so an application can call it at every start.
    *
    * @example
    * await reeve.schedules.put('nightly', { cron: '30 2 * * *', timeZone: 'Europe/Berlin', task: { handler: 'report' } });
    */
   async put(name: string, request: ScheduleRequest, options?: CallOptions): Promise<PutReport> {
-    const schedule = await scheduleOf(name, request);
-    return this.#change(name, options, (writing, before) => putOver(writing, schedule, { before }));
+    const schedule = await buildSchedule(name, request);
+    return this.#change(name, options, (context, before) => putSchedule(context, schedule, { before }));
   }
 
-  /** The names of all schedules, sorted. */
+  /** Lists the names of all schedules, sorted. */
   async names(options?: CallOptions): Promise<readonly string[]> {
     return this.#run(options, (store) => store.names());
   }
 
-  /** All schedules, by name. */
+  /** Lists all schedules, sorted by name. */
   async list(options?: CallOptions): Promise<readonly ScheduleReport[]> {
     return this.#run(options, async (store, library, scan) => {
       const found = await store.read(await store.names());
-      return reportsOf(
+      return buildReports(
         found.filter((stored) => stored !== undefined),
         { library, scan, ticks: 1 },
       );
     });
   }
 
-  /** One schedule. Rejects with `schedule_unknown`. */
+  /** Returns one schedule. Rejects with `schedule_unknown`. */
   async get(name: string, options?: CallOptions): Promise<ScheduleReport> {
     return this.#run(options, async (store, library, scan) =>
-      reportOfOne(await existing(store, name), { library, scan, ticks: TICKS_SHOWN }),
+      buildOneReport(await readExisting(store, name), { library, scan, ticks: TICKS_SHOWN }),
     );
   }
 
-  /** When it is due next, milliseconds since the epoch. */
+  /** Returns the next run times, in milliseconds since the epoch. */
   async next(name: string, { count = TICKS_SHOWN, ...options }: CallOptions & { readonly count?: number } = {}) {
     return this.#run(options, async (store, library): Promise<readonly number[]> => {
       const fates = new Map();
-      return reportOf(await existing(store, name), { library, now: Date.now(), ticks: count, fates }).next;
+      return buildReport(await readExisting(store, name), { library, now: Date.now(), ticks: count, fates }).next;
     });
   }
 
   /**
-   * Submits a task now, whatever the rule says, also while the schedule is paused; it waits for those before it. Where its
-   * unique key is taken it gives the task that has it: `joined`.
+   * Submits the schedule's task now, even if the schedule is paused. The task waits for earlier ones, unless overlap is
+   * allowed. If its unique key is taken, returns the task that holds it, with `joined`.
    * Pass `id` to make the call idempotent: if a task with that id exists, nothing is submitted.
    */
   async run(
@@ -115,33 +114,33 @@ export class Schedules {
     const taskId = id === undefined ? newTaskId() : (await import('../submit/task-request.ts')).taskIdOf(id);
     return this.#run(options, async (store, { buildTickSpec }) => {
       const tick = { name, at, lateMs: 0, missed: 0, reason: 'run' } as const;
-      const submitted = await submit(store, { name }, ({ schedule }) => [
+      const takenBy = await submitExtraTasks(store, { name }, ({ schedule }) => [
         { taskId, spec: buildTickSpec(schedule, tick, at) },
       ]);
-      return 'takenBy' in submitted ? { taskId: submitted.takenBy, joined: true } : { taskId };
+      return takenBy === undefined ? { taskId } : { taskId: takenBy, joined: true };
     });
   }
 
-  /** Submits the ticks of a time that is over, by the present rule. Again, it adds nothing. */
-  async backfill(name: string, { from, until, parallel, mode = 'submit', ...options }: BackfillOptions) {
-    return this.#run(options, async (store, library): Promise<readonly BackfilledTick[]> => {
-      const now = Date.now();
-      const spanIn = ({ schedule }: StoredSchedule) => {
-        const offsetAt = library.timeZone(schedule.timeZone);
-        const momentIn = (moment: BackfillOptions['from']) => checked(() => library.parseTime(moment, offsetAt));
-        return { from: momentIn(from), until: momentIn(until), library, now, parallel };
-      };
-      const told = ({ taskId, at }: BackfilledTick) => ({ taskId, at });
-      if (mode === 'dry') {
-        const stored = await existing(store, name);
-        return ticksToFill(stored, spanIn(stored)).map(told);
-      }
-      const tasks = await submit(store, { name, parallel }, (stored) => backfillOf(stored, spanIn(stored)));
-      return 'takenBy' in tasks ? [] : tasks.map(told);
+  /**
+   * Submits the past ticks in a range, by the current rule, and returns every tick in it. A tick is `skipped` if its scheduled
+   * task succeeded or is unfinished, or if it was backfilled before; see `rerun`.
+   */
+  async backfill(name: string, backfill: BackfillOptions): Promise<readonly BackfilledTick[]> {
+    const { from: _, until: __, rerun: ___, parallel, mode, ...options } = backfill;
+    let plan: readonly PlannedBackfill[] | undefined;
+    return this.#run(options, async (store, library, scan) => {
+      // A retry after a lost reply keeps the plan, or it would mistake its own tasks for earlier ones.
+      plan ??= await planBackfill(await readExisting(store, name), backfill, { library, scan });
+      const ticks = plan;
+      if (mode !== 'dry')
+        await submitExtraTasks(store, { name, parallel }, ({ schedule }) =>
+          buildBackfillTasks(schedule, ticks, { library, parallel }),
+        );
+      return ticks.map(({ report }) => report);
     });
   }
 
-  /** Submits nothing until `resume`. */
+  /** Pauses a schedule until `resume()`. */
   async pause(name: string, { reason, ...options }: CallOptions & { readonly reason?: string } = {}) {
     const since = Date.now();
     return this.#edit(name, options, (schedule) => {
@@ -150,7 +149,7 @@ export class Schedules {
     });
   }
 
-  /** Goes on; `missed: 'submit'` makes up for the ticks of the pause, as the schedule does for missed ones. */
+  /** Resumes a schedule. With `missed: 'submit'`, the ticks of the pause are handled by the schedule's `missed` policy. */
   async resume(name: string, { missed, ...options }: CallOptions & { readonly missed?: 'submit' | undefined } = {}) {
     return this.#edit(name, options, ({ paused, ...schedule }) => {
       if (paused === undefined) return schedule;
@@ -158,7 +157,7 @@ export class Schedules {
     });
   }
 
-  /** Deletes a schedule; its tasks live on, unless they are to be cancelled. Rejects with `schedule_unknown`. */
+  /** Deletes a schedule. Its tasks keep running, unless `tasks` is `cancel`. Rejects with `schedule_unknown`. */
   async delete(
     name: string,
     { tasks, ...options }: CallOptions & { readonly tasks?: 'cancel' | undefined } = {},
@@ -166,49 +165,49 @@ export class Schedules {
     await this.#run(options, async (store, _, { client, request }) => {
       let unfinished: readonly TaskId[] = [];
       const remove = async () => {
-        const stored = await existing(store, name);
+        const stored = await readExisting(store, name);
         unfinished = stored.ticks?.record.unfinished ?? [];
         return store.remove(stored);
       };
-      await write(repeated(remove), this.#layout);
+      await requireWritten(retryOnConflict(remove), this.#layout);
       if (tasks === 'cancel') await new TaskChangesStore(client, this.#layout).cancel(unfinished, request);
     });
   }
 
-  /** Puts many schedules after all have been checked, and deletes others of the same source where that is wanted. */
+  /** Validates several schedules, then creates or updates them. With `prune`, deletes the others from the same source. */
   async apply(
     requests: Readonly<Record<string, ScheduleRequest>>,
     options: ApplyOptions = {},
   ): Promise<readonly ApplyReport[]> {
-    const wanted = await schedulesOf(requests);
+    const wanted = await buildSchedules(requests);
     return this.#run(options, (store, library) => applyAll({ store, library, layout: this.#layout }, wanted, options));
   }
 
   async #edit(name: string, options: CallOptions, change: (schedule: Schedule) => Schedule): Promise<ScheduleReport> {
     return this.#change(name, options, async ({ store, library: { encodeSchedule } }, before) => {
-      if (before === undefined) throw unknown(name);
+      if (before === undefined) throw unknownSchedule(name);
       const wanted = change(before.schedule);
       if (encodeSchedule(wanted).equals(encodeSchedule(before.schedule))) return 'unchanged';
-      await write(store.write(wanted, before), this.#layout);
+      await requireWritten(store.write(wanted, before), this.#layout);
       return 'changed';
     });
   }
 
-  /** Reads, changes and reads again, until nobody else has written in between. */
+  /** Runs a read-modify-write, and repeats it after a concurrent change. */
   async #change(
     name: string,
     options: CallOptions | undefined,
-    change: (writing: Writing, before: StoredSchedule | undefined) => Promise<PutResult>,
+    change: (context: WriteContext, before: StoredSchedule | undefined) => Promise<PutResult>,
   ): Promise<PutReport> {
     return this.#run(options, async (store, library, scan) => {
       for (let tries = 1; ; tries += 1) {
         const [before] = await store.read([name]);
         try {
           const result = await change({ store, library, layout: this.#layout }, before);
-          const after = await existing(store, name);
-          return { ...(await reportOfOne(after, { library, scan, ticks: TICKS_SHOWN })), result };
+          const after = await readExisting(store, name);
+          return { ...(await buildOneReport(after, { library, scan, ticks: TICKS_SHOWN })), result };
         } catch (error) {
-          if (!(error instanceof ChangedMeanwhile) || tries >= TRIES_MAX) throw error;
+          if (!(error instanceof WriteConflict) || tries >= TRIES_MAX) throw error;
         }
       }
     });
@@ -216,30 +215,30 @@ export class Schedules {
 
   #run<T>(options: CallOptions | undefined, work: Work<T>): Promise<T> {
     return this.#link.run(async (client: Coordination, request: RequestOptions) => {
-      // Programs without schedules do not load the library.
-      const library = await import('@reeve/schedules');
+      // Applications without schedules do not load these modules.
+      const [library, stores] = await Promise.all([import('@reeve/schedules'), import('@reeve/task-store/schedules')]);
       const scan = { client, layout: this.#layout, request };
-      return work(new library.ScheduleStore(client, this.#layout, request), library, scan);
+      return work(new stores.ScheduleStore(client, this.#layout, request), library, scan);
     }, options);
   }
 }
 
-interface Reporting {
+interface ReportContext {
   readonly library: Library;
   readonly scan: Scan;
   readonly ticks: number;
 }
 
-async function reportsOf(
+async function buildReports(
   found: readonly StoredSchedule[],
-  { library, scan, ticks }: Reporting,
+  { library, scan, ticks }: ReportContext,
 ): Promise<readonly ScheduleReport[]> {
-  const fates = await fatesOf(scan.client, scan, [...new Set(found.flatMap(tasksBehind))]);
+  const fates = await fatesOf(scan.client, scan, [...new Set(found.flatMap(listRelevantTasks))]);
   const now = Date.now();
-  return found.map((stored) => reportOf(stored, { library, now, ticks, fates }));
+  return found.map((stored) => buildReport(stored, { library, now, ticks, fates }));
 }
 
-async function reportOfOne(stored: StoredSchedule, reporting: Reporting): Promise<ScheduleReport> {
-  const [report] = await reportsOf([stored], reporting);
+async function buildOneReport(stored: StoredSchedule, reporting: ReportContext): Promise<ScheduleReport> {
+  const [report] = await buildReports([stored], reporting);
   return report as ScheduleReport;
 }

@@ -1,4 +1,5 @@
 import { nearest } from '@reeve/base';
+import { parseWorkflowName } from '@reeve/tasks';
 import type { Workflow } from '@reeve/workflows';
 import { ReeveError } from '../reeve-error.ts';
 import { invalid } from '../submit/invalid-task.ts';
@@ -54,6 +55,14 @@ export async function checkedWorkflow(name: string, workflow: unknown): Promise<
   } catch (error) {
     throw error instanceof library.WorkflowError ? invalid(`Invalid workflow ${name}. ${error.message}`) : error;
   }
+}
+
+/** If a task is a workflow, replaces its definition with the validated form. @throws ReeveError `invalid_task` */
+export async function withCheckedWorkflow<Task extends object>(task: Task): Promise<Task> {
+  const { handler, payload } = { ...task } as Partial<HandlerRequest>;
+  const name = typeof handler === 'string' ? parseWorkflowName(handler) : undefined;
+  if (name === undefined || typeof payload !== 'object' || payload === null || !('workflow' in payload)) return task;
+  return { ...task, payload: { ...payload, workflow: await checkedWorkflow(name, payload.workflow) } };
 }
 
 /** Validates a workflow and lists the tasks of its own steps. @throws ReeveError `invalid_task` */

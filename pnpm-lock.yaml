@@ -340,6 +340,9 @@ importers:
       '@reeve/sdk':
         specifier: workspace:*
         version: link:../../packages/scheduling/sdk
+      '@reeve/tasks':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/tasks
       preact:
         specifier: 11.3.0
         version: 11.3.0

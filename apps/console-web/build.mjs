@@ -9,11 +9,14 @@ const sources = 'apps/console-web/src';
 const [, , folder = 'dist/pages', metafilePath] = process.argv;
 
 // When npm installs from a git repository, workspace packages are neither compiled nor linked.
-const { exports } = JSON.parse(readFileSync(join(root, 'apps/console/package.json'), 'utf8'));
+const packages = ['apps/console', 'packages/scheduling/tasks'];
 const alias = Object.fromEntries(
-  Object.entries(exports)
-    .filter(([name]) => name !== '.')
-    .map(([name, { source }]) => [join('@reeve/console', name), join(root, 'apps/console', source)]),
+  packages.flatMap((directory) => {
+    const { name, exports } = JSON.parse(readFileSync(join(root, directory, 'package.json'), 'utf8'));
+    return Object.entries(exports)
+      .filter(([subpath]) => subpath !== '.')
+      .map(([subpath, { source }]) => [join(name, subpath), join(root, directory, source)]);
+  }),
 );
 
 rmSync(folder, { recursive: true, force: true });

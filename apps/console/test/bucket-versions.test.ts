@@ -7,8 +7,8 @@ const layout = new Layout();
 const TASK = '01a28bbb-6359-7233-9b86-478b71968801' as TaskId;
 const name = bucketOf(TASK);
 
-/** What each transaction does to the folders of a bucket. */
-const DEEDS = {
+/** The effect of each transaction on a bucket's parent znodes. */
+const EFFECTS = {
   submit: [['created', 'tasks']],
   submitTwo: [
     ['created', 'tasks'],
@@ -22,14 +22,14 @@ const DEEDS = {
   ],
 } as const;
 
-type Deed = keyof typeof DEEDS;
+type Transaction = keyof typeof EFFECTS;
 
-/** The stats of a bucket after these transactions, and their events. */
-function history(deeds: readonly Deed[]) {
+/** Returns a bucket's stats after these transactions, and their events. */
+function history(transactions: readonly Transaction[]) {
   const empty = { cversion: 0, numChildren: 0, pzxid: 1 };
   const stats = { name, tasks: { ...empty }, statuses: { ...empty } };
-  const events = deeds.flatMap((deed, at) =>
-    DEEDS[deed].map(([type, folder]): WatchedEvent => {
+  const events = transactions.flatMap((deed, at) =>
+    EFFECTS[deed].map(([type, folder]): WatchedEvent => {
       const [stat, zxid] = [stats[folder], at + 2];
       stat.cversion += 1;
       stat.numChildren += type === 'created' ? 1 : -1;
@@ -40,8 +40,8 @@ function history(deeds: readonly Deed[]) {
   return { stats: [stats], events };
 }
 
-/** Has known the bucket since it was empty, and was told these events. */
-function told(events: readonly WatchedEvent[]): BucketVersions {
+/** Returns versions that started with an empty bucket and received these events. */
+function afterEvents(events: readonly WatchedEvent[]): BucketVersions {
   const versions = new BucketVersions(layout);
   versions.catchUp(history([]).stats);
   for (const event of events) versions.count(event);
@@ -52,8 +52,8 @@ const NOTHING = { changed: [], rerun: [] };
 const CHANGED = { changed: [name], rerun: [] };
 const RERUN = { changed: [name], rerun: [name] };
 
-describe('the versions of buckets', () => {
-  test.each<[readonly Deed[], readonly Deed[], object]>([
+describe('BucketVersions', () => {
+  test.each<[readonly Transaction[], readonly Transaction[], object]>([
     [[], [], NOTHING],
     [['submit', 'finish', 'rerun', 'finish', 'delete'], [], NOTHING],
     [[], ['submit'], CHANGED],
@@ -62,33 +62,33 @@ describe('the versions of buckets', () => {
     [['submit', 'finish', 'rerun'], ['finish'], CHANGED],
     [['submit', 'finish'], ['rerun', 'finish'], RERUN],
     [['submitTwo', 'finish', 'finish'], ['rerun', 'delete', 'finish'], RERUN],
-  ])('told of %j but not of %j, know what they have missed, once', (seen, unseen, missed) => {
-    const versions = told(history(seen).events);
+  ])('after seeing %j and missing %j, reports the gap once', (seen, unseen, missed) => {
+    const versions = afterEvents(history(seen).events);
     const { stats } = history([...seen, ...unseen]);
     expect([versions.catchUp(stats), versions.catchUp(stats)]).toEqual([missed, NOTHING]);
   });
 
-  test('miss the second half of a transaction', () => {
+  test('detects a missed second half of a transaction', () => {
     const { events, stats } = history(['submitTwo']);
-    expect(told(events.slice(0, 1)).catchUp(stats)).toEqual(CHANGED);
+    expect(afterEvents(events.slice(0, 1)).catchUp(stats)).toEqual(CHANGED);
   });
 
-  test('miss what came before the last event', () => {
+  test('detects an event missed before the last one', () => {
     const { events, stats } = history(['submit', 'submit']);
-    expect(told(events.slice(1)).catchUp(stats)).toEqual(CHANGED);
+    expect(afterEvents(events.slice(1)).catchUp(stats)).toEqual(CHANGED);
   });
 
-  test('take no other history for theirs, though it has as many changes', () => {
-    expect(told(history(['submit', 'submit']).events).catchUp(history(['submitTwo']).stats)).toEqual(CHANGED);
+  test('detects a different history with the same number of changes', () => {
+    expect(afterEvents(history(['submit', 'submit']).events).catchUp(history(['submitTwo']).stats)).toEqual(CHANGED);
   });
 
-  test('do not trust events without a zxid', () => {
+  test('does not trust events without a zxid', () => {
     const { events, stats } = history(['submit']);
-    expect(told(events.map((event) => ({ ...event, zxid: -1 }))).catchUp(stats)).toEqual(CHANGED);
+    expect(afterEvents(events.map((event) => ({ ...event, zxid: -1 }))).catchUp(stats)).toEqual(CHANGED);
   });
 
-  test('trust nothing once events were dropped', () => {
-    const versions = told([]);
+  test('reports every bucket after events were dropped', () => {
+    const versions = afterEvents([]);
     versions.forget();
     expect(versions.catchUp(history([]).stats)).toEqual(RERUN);
   });

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { CachedValue } from '../src/cache/cached-value.ts';
 
-test('what changes while it is being read is read again, before anybody is told', async () => {
+test('CachedValue repeats a read that was invalidated while in flight', async () => {
   const answered = deferred();
   let stored = 'before';
   const read = async () => {

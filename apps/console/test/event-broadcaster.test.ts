@@ -6,7 +6,7 @@ import { silent } from '@reeve/base';
 import { atTestEnd } from '@reeve/testkit';
 import { EventBroadcaster } from '../src/http/event-broadcaster.ts';
 
-test('whoever has gone before anything is told takes no place', async () => {
+test('EventBroadcaster releases a subscriber that disconnected before it was added', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   atTestEnd(() => void server.close());
   await once(server, 'listening');

@@ -8,7 +8,7 @@ const limits: KeyLimits = new Map([
 ]);
 const load = (key: string, running: number, ready: number) => ({ key, running, ready });
 
-test('the fullest limited keys come first, and of equally full ones those for which most waits', () => {
+test('summarizeLimitedKeys() sorts by usage, then by ready tasks', () => {
   const keys = [
     load('customer:half', 2, 90),
     load('customer:big', 10, 0),
@@ -25,7 +25,7 @@ test('the fullest limited keys come first, and of equally full ones those for wh
     ['customer:idle', 1, true],
   ]);
   expect(found.limited).toBe(5);
-  // Families without a limit are there too, for whoever wants to set one; settings of other programs are not.
+  // Families without a limit are listed so that one can be set. Unrelated config keys are not.
   expect(found.families).toEqual([
     { family: 'customer', limit: 4, running: 16, ready: 97, setting: 'limits/customer/atOnce' },
     { family: 'api', running: 50, ready: 50, setting: 'limits/api/atOnce' },

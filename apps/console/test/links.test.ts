@@ -7,22 +7,22 @@ const fresh = withLinks([], [key], 0);
 const open = (links: typeof fresh, request: string, now = 1) => redeemLink(links, { key: key.key, request, now });
 const used = open(fresh, 'first').links;
 
-describe('a link', () => {
+describe('a sign-in link', () => {
   test.each([
-    ['that is new lets in whoever opens it', fresh, 'first', 1, { is: 'open', kind: 'operate' }],
-    ['lets in no second one', used, 'second', 2, { is: 'used' }],
-    ['lets the same request in again, whose answer was lost', used, 'first', LINK_MS, { is: 'open', kind: 'operate' }],
-    ['is over after a day', fresh, 'first', LINK_MS, { is: 'over' }],
-    ['of which nobody has heard lets nobody in', [], 'first', 1, { is: 'unknown' }],
+    ['can be redeemed once', fresh, 'first', 1, { is: 'open', kind: 'operate' }],
+    ['rejects a second request', used, 'second', 2, { is: 'used' }],
+    ['accepts the same request after a lost reply', used, 'first', LINK_MS, { is: 'open', kind: 'operate' }],
+    ['expires after a day', fresh, 'first', LINK_MS, { is: 'over' }],
+    ['that is unknown is rejected', [], 'first', 1, { is: 'unknown' }],
   ])('%s', (_, links, request, now, opened) => {
     expect(open(links, request, now).opened).toEqual(opened);
   });
 
-  test('that was used stays so when it is written again', () => {
+  test('stays used when it is added again', () => {
     expect(open(withLinks(used, [key], 5), 'second').opened).toEqual({ is: 'used' });
   });
 
-  test('lets in once at most, whatever others are made and opened, and their number has a bound', () => {
+  test('is redeemed at most once, and the number of stored links is bounded', () => {
     const steps = fc.array(fc.oneof(fc.constant('make' as const), fc.nat(300)), { maxLength: 600 });
     fc.assert(
       fc.property(steps, (all) => {

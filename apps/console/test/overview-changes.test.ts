@@ -15,7 +15,7 @@ const overview = fc
   )
   .map((all) => all as unknown as Overview);
 
-test('whoever knows an overview and is told what changes knows the next one', () => {
+test('withChanges() restores the overview that diffOverviews() compared', () => {
   fc.assert(
     fc.property(overview, overview, (before, after) => {
       const changes = diffOverviews(before, after);
@@ -24,7 +24,7 @@ test('whoever knows an overview and is told what changes knows the next one', ()
   );
 });
 
-test('of a thousand queues, only the one that has changed is told', () => {
+test('diffOverviews() includes only the changed queue among a thousand', () => {
   const many = Array.from({ length: 1_000 }, (_, at) => ({ queue: `q${at}`, waiting: 1_000 - at, running: 0 }));
   const before = { at: 1, masters: 1, queues: many } as unknown as Overview;
   const busy = { ...many[7], running: 1 } as QueueSummary;

@@ -4,10 +4,10 @@ import { findProblems } from '../src/overview/problems.ts';
 
 type Sources = Parameters<typeof findProblems>[0];
 
-/** A primary is there, and nobody has held anything. */
+/** A cluster with a primary and no pauses. */
 const QUIET = { primary: {}, pauses: new Map(), handlerPauses: new Map(), lateness: new Map(), workers: [] };
 
-/** One task waits in each of so many queues, for `code`; for some of them it is said how long that may be. */
+/** Finds the problems when one task waits in each of `queues` queues with reason `code`. */
 function problemsWith(queues: number, code: string, lateness: ReadonlyMap<string, number> = new Map()) {
   const now = 3_600_000;
   const waiting = Array.from({ length: queues }, (_, at) => ({
@@ -22,7 +22,18 @@ function problemsWith(queues: number, code: string, lateness: ReadonlyMap<string
   return findProblems({ index: new TaskIndex(), cluster, schedules: [], waiting, now, coordinators: undefined });
 }
 
-test('a coordinator that stays away is a problem, one that is started again is none', () => {
+test('findProblems() reports a parent and child that deadlock on a limit', () => {
+  expect(problemsWith(1, 'limit_held_by_parents')).toMatchObject([{ code: 'cannot_start', severity: 'error' }]);
+});
+
+test('findProblems() reports a primary whose terms keep failing', () => {
+  const primary = { masterId: 'a', failing: { terms: 3, reason: 'quota exceeded' } };
+  const cluster = { at: 0, value: { ...QUIET, primary } } as unknown as Sources['cluster'];
+  const sources = { index: new TaskIndex(), cluster, schedules: [], waiting: [], now: 0, coordinators: undefined };
+  expect(findProblems(sources)).toMatchObject([{ code: 'primary_failing', severity: 'error' }]);
+});
+
+test('findProblems() reports a missing coordinator only after a grace period', () => {
   const now = 60_000;
   const cluster = { at: now, value: QUIET } as unknown as Sources['cluster'];
   const member = { address: 'b:2181', problem: 'does not answer' };
@@ -37,7 +48,7 @@ test('a coordinator that stays away is a problem, one that is started again is n
   expect([...told('degraded', 59_000), ...told('no_quorum', 1_000)]).toEqual([]);
 });
 
-test('while none answers, it is said which coordinators are in what trouble, as far as that is known', () => {
+test('findProblems() names the unhealthy coordinators during an outage', () => {
   const told = (members: readonly object[]) => {
     const cluster = { at: 0, value: QUIET, away: { since: 0, reason: '' } } as unknown as Sources['cluster'];
     const coordinators = { status: 'no_quorum', members } as unknown as Sources['coordinators'];
@@ -54,19 +65,19 @@ test('while none answers, it is said which coordinators are in what trouble, as 
 test.each([
   ['queue_not_served', '996 more tasks cannot start, for 996 other reasons'],
   ['slots_busy', '996 other queues have high latency'],
-])('what a thousand queues have, such as %s, is told in five lines', (code, last) => {
+])('findProblems() summarizes %s in a thousand queues in five lines', (code, last) => {
   expect(problemsWith(5, code)).toHaveLength(5);
   const problems = problemsWith(1_000, code);
   expect(problems).toHaveLength(5);
   expect(problems.at(-1)).toMatchObject({ message: last, since: 4 });
 });
 
-test('a queue whose tasks wait for others with the same key is not late, one whose slots are held by parents is stuck', () => {
+test('findProblems() ignores a concurrency limit, but reports slots held by parents', () => {
   expect(problemsWith(1, 'key_limited')).toEqual([]);
   expect(problemsWith(1, 'slots_held_by_parents')).toMatchObject([{ code: 'cannot_start' }]);
 });
 
-test('what was paused or drained more than an hour ago may have been forgotten', () => {
+test('findProblems() reports pauses and drains older than an hour', () => {
   const now = 2 * 3_600_000;
   const [old, fresh] = [{ since: 1_000, by: 'ada', reason: 'new disk' }, { since: now - 1_000 }];
   const value = {
@@ -96,7 +107,7 @@ test('what was paused or drained more than an hour ago may have been forgotten',
   ]);
 });
 
-test('a queue is late when its oldest task has waited longer than was wished', () => {
+test('findProblems() reports a queue that exceeds its latency threshold', () => {
   const wishes = [3_600_000, 30_000, 600_000].map((lateMs, at) => [`q${at}`, lateMs] as const);
   const problems = problemsWith(4, 'slots_busy', new Map(wishes));
   expect(problems[0]?.advice).toBe('Reason: no worker serves queue q1.');

@@ -8,7 +8,7 @@ import { limitRequestTime } from '../src/http/request-timeout.ts';
 
 const MS_MAX = 1_000;
 
-/** Sends a body that goes on for longer than a whole one may take; tells how that ended. */
+/** Sends a body more slowly than the timeout allows, and returns the outcome. */
 async function sendSlowly(contentType: string): Promise<'answered' | 'cut off'> {
   const server = createServer((request, response) => {
     limitRequestTime(request, MS_MAX);
@@ -39,7 +39,7 @@ async function sendSlowly(contentType: string): Promise<'answered' | 'cut off'> 
   return ended.finally(() => clearInterval(timer));
 }
 
-test('a request has to arrive in time, but lines may come for as long as they like', async () => {
+test('limitRequestTime() closes a slow request, but not a slow stream of JSON lines', async () => {
   expect(await sendSlowly('application/json')).toBe('cut off');
   expect(await sendSlowly('application/x-ndjson')).toBe('answered');
 });

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { parseFreshness } from '../src/api/freshness.ts';
 import { SharedReads } from '../src/cache/shared-reads.ts';
 
-/** Reads that say how many there have been. */
+/** Returns a read that resolves to its call count. */
 function counter(): () => Promise<number> {
   let reads = 0;
   return async () => {
@@ -12,7 +12,7 @@ function counter(): () => Promise<number> {
   };
 }
 
-test('any number who ask each second, at whatever moments of it, cause as many reads as one', async () => {
+test('SharedReads reads as often for many polling clients as for one', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(fc.nat(999), { minLength: 1, maxLength: 20 }), async (offsets) => {
       const [shared, read] = [new SharedReads(), counter()];
@@ -23,7 +23,7 @@ test('any number who ask each second, at whatever moments of it, cause as many r
   );
 });
 
-test('what has changed is read anew at once, and nothing else', async () => {
+test('SharedReads rereads only the invalidated entry', async () => {
   const [shared, read] = [new SharedReads(), counter()];
   const both = () => Promise.all([shared.get('a', read, 0), shared.get('b', read, 0)]);
   expect(await both()).toEqual([1, 2]);
@@ -33,14 +33,14 @@ test('what has changed is read anew at once, and nothing else', async () => {
   expect(await both()).toEqual([4, 5]);
 });
 
-test('a failure is told to all of its period, and to nobody later', async () => {
+test('SharedReads shares a failure only within its period', async () => {
   const shared = new SharedReads();
   await expect(shared.get('a', () => Promise.reject(new RangeError('gone')), 0)).rejects.toThrow('gone');
   await expect(shared.get('a', counter(), 1_999)).rejects.toThrow('gone');
   expect(await shared.get('a', counter(), 2_000)).toBe(1);
 });
 
-test('beyond a hundred things, each reads for itself', async () => {
+test('SharedReads stops sharing above 100 entries', async () => {
   const [shared, read] = [new SharedReads(), counter()];
   for (let name = 1; name <= 101; name += 1) await shared.get(`${name}`, read, 0);
   expect([await shared.get('100', read, 0), await shared.get('101', read, 0)]).toEqual([100, 102]);
@@ -55,6 +55,6 @@ test.each([
   ['s-max-age=60', 'now'],
   ['max-age=2', 'recent'],
   ['no-transform, Max-Age="60"', 'recent'],
-])('Cache-Control: %s wants what is so %s', (header, freshness) => {
+])('parseFreshness(%j) is %s', (header, freshness) => {
   expect(parseFreshness(header)).toBe(freshness);
 });

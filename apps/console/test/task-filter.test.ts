@@ -3,7 +3,7 @@ import { filter } from '../src/api/schemas/task-filter.ts';
 
 const sinceOf = (since: string | number) => filter.safeParse({ since }).data?.since;
 
-describe('a time in a filter', () => {
+describe('time filters', () => {
   test.each<[string, number]>([
     ['2026-01-31T08:00:00Z', Date.UTC(2026, 0, 31, 8)],
     ['2026-01-31T08:00:00+01:00', Date.UTC(2026, 0, 31, 7)],
@@ -11,7 +11,7 @@ describe('a time in a filter', () => {
     ['2026-01-31', Date.UTC(2026, 0, 31)],
     ['2026-01-31 08:00', Date.UTC(2026, 0, 31, 8)],
     ['1769846400000', 1_769_846_400_000],
-  ])('may be %s', (text, time) => {
+  ])('accept %s', (text, time) => {
     expect(sinceOf(text)).toBe(time);
   });
 
@@ -23,7 +23,7 @@ describe('a time in a filter', () => {
   );
 });
 
-describe('tags in a filter', () => {
+describe('tag filters', () => {
   test.each<[object, object]>([
     [{ 'tag.customer': '42' }, { tag: { customer: ['42'] } }],
     [
@@ -31,7 +31,7 @@ describe('tags in a filter', () => {
       { tag: { customer: ['42', '43'], 'a.b': ['x'] }, queue: ['q'] },
     ],
     [{ tag: { customer: '42' } }, { tag: { customer: ['42'] } }],
-  ])('%j are %j', (given, meant) => {
+  ])('parse %j as %j', (given, meant) => {
     expect(filter.parse(given)).toEqual(meant);
   });
 
@@ -45,7 +45,7 @@ describe('tags in a filter', () => {
     unnamed,
     { 'tag.customer': many },
     { text: many },
-  ])('are refused where they are %j', (given) => {
+  ])('reject %j', (given) => {
     expect(filter.safeParse(given).success).toBe(false);
   });
 });

@@ -5,6 +5,6 @@ test.each([
   [40, 40],
   [250, 250],
   [30_000, 250],
-])('a reader whose batch took %d ms rests for %d', (tookMs, restMs) => {
+])('restMsAfter(%d) is %d', (tookMs, restMs) => {
   expect(restMsAfter(tookMs)).toBe(restMs);
 });

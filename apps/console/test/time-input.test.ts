@@ -7,7 +7,7 @@ const named = (text: string, clocks: TimeZoneChoice) => {
   return span && [span.from, span.to].map((at) => new Date(at).toISOString().slice(0, 19));
 };
 
-describe('a time that is typed', () => {
+describe('parseTime()', () => {
   test.each<[string, string, string]>([
     ['2h', '2026-12-23T23:30:00', '2026-12-23T23:30:00'],
     ['2 h ago', '2026-12-23T23:30:00', '2026-12-23T23:30:00'],
@@ -20,11 +20,11 @@ describe('a time that is typed', () => {
     ['2026-12-23 02:47', '2026-12-23T02:47:00', '2026-12-23T02:48:00'],
     ['2026-12-23T02:47+01:00', '2026-12-23T01:47:00', '2026-12-23T01:48:00'],
     ['2026-12-31', '2026-12-31T00:00:00', '2027-01-01T00:00:00'],
-  ])('as "%s" is from %s until %s', (text, from, to) => {
+  ])('parses "%s" as %s to %s', (text, from, to) => {
     expect(named(text, 'utc')).toEqual([from, to]);
   });
 
-  test('is one of the clocks that are meant', () => {
+  test('uses the requested time zone', () => {
     const minute = new Date(2026, 11, 23, 2, 47).getTime();
     expect(parseTime('2026-12-23 02:47', { now: NOW, clocks: 'local' })?.from).toBe(minute);
     const day = new Date(NOW);
@@ -42,7 +42,7 @@ describe('a time that is typed', () => {
     '99999999999999999',
     'noon',
     '',
-  ])('is none where it is "%s"', (text) => {
+  ])('rejects "%s"', (text) => {
     expect(named(text, 'utc')).toBeUndefined();
   });
 });

@@ -114,7 +114,9 @@ describe('the API', () => {
     expect(openapi).toBe('3.1.0');
     expect(paths['/api/v1/tasks']).toMatchObject({
       get: { parameters: expect.arrayContaining([expect.objectContaining({ name: 'state', in: 'query' })]) },
-      post: { requestBody: { content: { 'application/json': { schema: { anyOf: expect.any(Array) } } } } },
+      post: {
+        requestBody: { content: { 'application/json': { schema: { $ref: '#/components/schemas/TaskRequest' } } } },
+      },
     });
     expect(paths['/api/v1/tasks/{id}']).toMatchObject({
       put: { responses: { 200: { description: 'it was there already' }, 201: { description: 'done' } } },
@@ -165,7 +167,7 @@ test('tasks are found by their tags, by everybody who may read, and changed by t
   const change = { do: 'cancel', filter: { 'tag.customer': '42' } };
   expect(await it.ask('/tasks/change', change)).toMatchObject({ done: 1, tasks: 1 });
   await tasksOf('state=cancelled&tag.region=eu', 1);
-  expect(await it.ask('/tasks?tag=customer')).toMatchObject({ detail: '"tag": must name a tag: tag.customer=42' });
+  expect(await it.ask('/tasks?tag=customer')).toMatchObject({ detail: expect.stringContaining('tag.customer=42') });
   expect(await it.ask('/tasks', { handler: 'add', tags: { 'no tag': 'x' } })).toMatchObject({
     code: 'invalid_task',
     detail: expect.stringContaining('no tag'),
@@ -192,7 +194,7 @@ test('a task that repeats another one with changes names it, and is found by it'
   await tasksOf(`retryOf=${again}`, 0);
   const task = { handler: 'add', retryOf: taskId };
   expect(await it.ask('/schedules/again', { cron: '@daily', task }, 'PUT')).toMatchObject({
-    detail: expect.stringContaining('leave out "id", "delayMs", "retryOf" and "trace"'),
+    detail: expect.stringContaining('"retryOf"'),
   });
 });
 
@@ -231,7 +233,7 @@ test('tasks are found by what is in their payloads, by those who may see these',
     await it.send('/api/v1/tasks/change', { method: 'POST', headers, body }),
   ];
   for (const { status, body: told } of answers)
-    expect([status, JSON.parse(told)]).toMatchObject([403, { detail: expect.stringContaining('right "payloads"') }]);
+    expect([status, JSON.parse(told)]).toMatchObject([403, { detail: expect.stringContaining('"payloads" right') }]);
   await it.ask('/tasks/change', { do: 'cancel', filter: { text: 'z-4711' } });
   await tasksOf('state=cancelled&queue=searched', 2);
 });
@@ -273,7 +275,7 @@ test('schedules are made, changed and deleted, by whoever may submit their tasks
   const wrong = [
     [{ cron: '@weekly' }, /task/],
     [{ cron: '@weekly', task: { ...task, delayMs: 5 } }, /delayMs/],
-    [{ cron: '@weekly', task: { ...task, retris: 5 } }, /"task": "retris" is not known/],
+    [{ cron: '@weekly', task: { ...task, retris: 5 } }, /Unknown field "retris" in "task"/],
     [{ cron: '61 * * * *', task }, /61/],
     [{ corn: '@weekly', task }, /corn/],
   ] as const;
@@ -352,7 +354,9 @@ test('the first page knows that tasks wait for others with the same key', async 
   await eventually(async () => (await held()) !== undefined, { what: 'the reason is told', deadlineMs: 40_000 });
   expect(await held()).toMatchObject({
     tasks: 2,
-    message: expect.stringMatching(/^their keys are full; the first of them: serial:ada admits one task at a time: /),
+    message: expect.stringMatching(
+      /^blocked by a concurrency limit; oldest task: serial:ada admits one task at a time: /,
+    ),
   });
   await it.ask('/tasks/change', { do: 'cancel', filter: { handler: 'hold' } });
 });

@@ -22,7 +22,9 @@ const handlers = {
     return { file };
   },
   fetch: () => {
-    throw new Error('no route to host');
+    throw new Error('no route to host', {
+      cause: Object.assign(new Error('connect failed'), { code: 'EHOSTUNREACH' }),
+    });
   },
 };
 
@@ -329,7 +331,8 @@ described('console pages', () => {
     await choice.check();
     // The cause links to the tasks that it counts.
     await cause.getByRole('link', { name: 'fetch', exact: true }).click();
-    await page.locator('tr[data-task]').waitFor();
+    await page.locator('tr[data-task] .row-link').click();
+    await page.getByText('connect failed (EHOSTUNREACH)').first().waitFor();
     await page.context().close();
   });
 

@@ -1,4 +1,5 @@
 import type { TaskReport } from '@reeve/sdk';
+import { describeCauses } from '@reeve/tasks/task-error';
 import { useState } from 'preact/hooks';
 import { durationText, workflowName } from '../components/format.ts';
 import { GuardedButton } from '../components/guarded-button.tsx';
@@ -79,17 +80,7 @@ function Report({ task, reload }: { readonly task: TaskReport; readonly reload: 
       )}
       <Actions task={task} reload={reload} />
       {workflow !== undefined && <WorkflowSteps task={task} onRetry={reload} />}
-      {error && (
-        <section aria-labelledby="error">
-          <h2 id="error">Error</h2>
-          <p class="message">
-            <strong>{error.code}</strong> {error.message}
-          </p>
-          {error.stack && <Text name="Stack" text={error.stack} />}
-          {error.stderr && <Text name="Standard error" text={error.stderr} isOpen />}
-          {error.stdout && <Text name="Standard output" text={error.stdout} />}
-        </section>
-      )}
+      {error && <TaskError error={error} />}
       <Attempts task={task} />
       <div class="columns-2">
         <section aria-labelledby="payload">
@@ -120,6 +111,23 @@ function Report({ task, reload }: { readonly task: TaskReport; readonly reload: 
         <Copyable text={taskId} />
       </p>
     </article>
+  );
+}
+
+function TaskError({ error }: { readonly error: NonNullable<NonNullable<TaskReport['status']>['error']> }) {
+  const { code, message, errorCode, stack, stderr, stdout, stderrTruncated, stdoutTruncated } = error;
+  const causes = describeCauses(error);
+  return (
+    <section aria-labelledby="error">
+      <h2 id="error">Error</h2>
+      <p class="message">
+        <strong>{code}</strong> {message} {errorCode && <code>{errorCode}</code>}
+      </p>
+      {causes.length > 0 && <Text name="Causes" text={causes.join('\n')} isOpen />}
+      {stack && <Text name="Stack trace" text={stack} />}
+      {stderr && <Text name={`Standard error${stderrTruncated ? ' (truncated)' : ''}`} text={stderr} isOpen />}
+      {stdout && <Text name={`Standard output${stdoutTruncated ? ' (truncated)' : ''}`} text={stdout} />}
+    </section>
   );
 }
 

@@ -8,7 +8,11 @@ import { explainKinds, type WaitingKind } from './waiting.ts';
 
 /** Reasons that can hide a cause unknown to the index: a concurrency limit, or slots held by parent tasks. */
 const GENERAL_REASONS: ReadonlySet<string> = new Set(['next_in_line', 'slots_busy', 'queue_limited']);
-const DETAILED_REASONS: ReadonlySet<string> = new Set(['key_limited', 'slots_held_by_parents']);
+const DETAILED_REASONS: ReadonlySet<string> = new Set([
+  'key_limited',
+  'slots_held_by_parents',
+  'limit_held_by_parents',
+]);
 /** Tasks that have waited less than this are probably about to start. */
 const WAITED_MS = 5_000;
 /** Maximum task kinds to inspect, longest waiting first. */

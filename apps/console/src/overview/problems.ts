@@ -47,6 +47,7 @@ export function findProblems(sources: Sources): Problem[] {
   }
   return [
     ...missingPrimary(sources),
+    ...failingPrimary(sources),
     ...missingCoordinators(sources),
     ...unstartableTasks(sources),
     ...failing(sources),
@@ -68,6 +69,14 @@ function missingPrimary({ cluster }: Sources): readonly Problem[] {
       page: '/machines',
     },
   ];
+}
+
+function failingPrimary({ cluster }: Sources): readonly Problem[] {
+  const { masterId, failing } = cluster.value.primary ?? {};
+  if (failing === undefined) return [];
+  const message = `Primary master ${masterId} keeps failing, so tasks may not be assigned: ${failing.reason}`;
+  const advice = 'Look for "primary_failed" in the log of the master.';
+  return [{ code: 'primary_failing', severity: 'error', message, advice, page: '/machines' }];
 }
 
 /** Reports only a degraded ensemble. If no member responds, their ports may just be closed to the console. */
@@ -99,6 +108,7 @@ const PERSISTENT_REASONS: ReadonlySet<string> = new Set([
   'labels_not_offered',
   'memory_not_offered',
   'slots_held_by_parents',
+  'limit_held_by_parents',
 ]);
 
 /** Intentional waiting reasons, which do not count as latency. */

@@ -3,12 +3,12 @@ import { type ApiRoute, route } from '../api/route.ts';
 import { requireQueue } from '../auth/caller.ts';
 import * as schemas from './turn-schemas.ts';
 
-/** Fifty results of the greatest length, and some words. */
+/** Fits 50 results of the maximum size. */
 const TURN_BYTES_MAX = 16 * 1024 * 1024;
 
-const idOf = (params: Readonly<Record<string, string>>) => params.id ?? '';
+const workerIdParam = (params: Readonly<Record<string, string>>) => params.id ?? '';
 
-/** Workers in any language: they come, take turns, and leave. */
+/** The protocol for workers in any language: register, poll, unregister. */
 export const TURN_ROUTES: readonly ApiRoute[] = [
   route({
     method: 'POST',
@@ -16,7 +16,8 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     may: 'work',
     enforcesQueues: true,
     operationId: 'registerWorker',
-    summary: 'Registers a worker that speaks HTTP; it is given tasks from its first turn on',
+    summary: 'Register an HTTP worker',
+    description: 'The worker receives tasks from its first poll on.',
     body: schemas.registration,
     response: schemas.registered,
     status: 201,
@@ -38,11 +39,13 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     may: 'work',
     enforcesQueues: true,
     operationId: 'pollWorker',
-    summary: 'A turn of a worker: says what it has and what has ended, and is told what to run and what to end',
+    summary: 'Poll for tasks and report results',
+    description:
+      'Renews the lease. The request lists running and finished tasks, and the response lists tasks to start and to stop.',
     body: schemas.turnRequest,
     bodyBytesMax: TURN_BYTES_MAX,
     response: schemas.turnAnswer,
-    run: ({ state, params, body, ...patience }) => state.turnWorkers.turn(idOf(params), body, patience),
+    run: ({ state, params, body, ...patience }) => state.turnWorkers.turn(workerIdParam(params), body, patience),
   }),
   route({
     method: 'DELETE',
@@ -50,12 +53,13 @@ export const TURN_ROUTES: readonly ApiRoute[] = [
     may: 'work',
     enforcesQueues: true,
     operationId: 'unregisterWorker',
-    summary: 'A worker leaves: what it has goes to others at once',
+    summary: 'Unregister a worker',
+    description: 'Its unfinished tasks are reassigned immediately.',
     body: schemas.leaving,
     response: schemas.left,
     run: async ({ state, params, body }) => {
-      await state.turnWorkers.leave(idOf(params), body.lease);
-      return { workerId: idOf(params) };
+      await state.turnWorkers.leave(workerIdParam(params), body.lease);
+      return { workerId: workerIdParam(params) };
     },
   }),
 ];

@@ -7,46 +7,59 @@ const LABELS = z.record(z.string(), z.string());
 const LEASE_MS = { min: 4_000, max: 40_000, default: 30_000 };
 const WAIT_MS_MAX = 30_000;
 
-const fence = z.int().meta({ description: 'of the attempt, as it was told' });
+const fence = z.int().meta({ description: 'The fencing token received with the task.' });
 const taskId = z.string();
 
-/** What a worker says of itself when it comes. */
-export const registration = z.strictObject({
-  name: z.string().optional().meta({ description: 'the first part of its id' }),
-  handlers: z.array(z.string().min(1)).min(1).max(HANDLERS_MAX),
-  slots: z.int().min(1).max(SLOTS_MAX).optional().meta({ description: 'how many tasks it runs at a time; 4' }),
-  queues: z.array(z.string()).min(1).default(['default']),
-  fleet: z.string().optional(),
-  labels: LABELS.optional(),
-  memoryMb: z.int().min(1).optional().meta({ description: 'what it offers to each task' }),
-  host: z.string().max(255).optional(),
-  pid: z.int().min(0).optional(),
-  leaseMs: z
-    .int()
-    .min(LEASE_MS.min)
-    .max(LEASE_MS.max)
-    .default(LEASE_MS.default)
-    .meta({ description: 'so long after its last turn its tasks go to others' }),
-});
+export const registration = z
+  .strictObject({
+    name: z.string().optional().meta({ description: 'Prefix of the worker id.' }),
+    handlers: z
+      .array(z.string().min(1))
+      .min(1)
+      .max(HANDLERS_MAX)
+      .describe('Names of the handlers that the worker can run.'),
+    slots: z
+      .int()
+      .min(1)
+      .max(SLOTS_MAX)
+      .optional()
+      .meta({ description: 'Maximum number of concurrent tasks. Default: 4.' }),
+    queues: z.array(z.string()).min(1).default(['default']).describe('Queues to take tasks from.'),
+    fleet: z.string().optional().describe('Fleet name, for metrics.'),
+    labels: LABELS.optional().describe('Labels that tasks can require.'),
+    memoryMb: z.int().min(1).optional().meta({ description: 'Memory available to each task, in MiB.' }),
+    host: z.string().max(255).optional().describe('Host name.'),
+    pid: z.int().min(0).optional().describe('Process id.'),
+    leaseMs: z
+      .int()
+      .min(LEASE_MS.min)
+      .max(LEASE_MS.max)
+      .default(LEASE_MS.default)
+      .meta({ description: 'Lease duration. Without a poll for this long, the tasks of the worker are reassigned.' }),
+  })
+  .meta({ id: 'WorkerRegistration' });
 export type Registration = z.infer<typeof registration>;
 
-const lease = z.string().meta({ description: 'of the last answer that was taken' });
+const lease = z.string().meta({ description: 'The lease from the last response that the worker processed.' });
 const leaseMs = z
   .int()
-  .meta({ description: 'how long the tasks are its own, from when it sent the request: then it ends them' });
+  .meta({
+    description:
+      'Lease duration, counted from when the request was sent. When it expires, the worker must stop its tasks.',
+  });
 
-export const registered = z.object({ workerId: z.string(), lease, leaseMs });
+export const registered = z.object({ workerId: z.string(), lease, leaseMs }).meta({ id: 'RegisteredWorker' });
 
 const save = z
   .unknown()
   .optional()
-  .meta({ description: 'kept for the next attempt. Say it until a turn that has it is answered' });
+  .meta({ description: 'Checkpoint for the next attempt. Resend it until a poll that carries it is answered.' });
 
 const running = z.strictObject({
   taskId,
   fence,
-  progress: z.number().optional().meta({ description: 'how far it is, from 0 to 1' }),
-  note: z.string().optional().meta({ description: 'a few words about that' }),
+  progress: z.number().optional().meta({ description: 'Progress, from 0 to 1.' }),
+  note: z.string().optional().meta({ description: 'Short progress message.' }),
   save,
 });
 
@@ -67,59 +80,73 @@ const finished = z.strictObject({
       errors: z.array(nestedError).optional().meta({ description: 'The members of an error group' }),
     })
     .optional()
-    .meta({ description: 'it has failed' }),
-  again: z.literal('never').optional().meta({ description: 'no other attempt can help' }),
-  tryAfterMs: z.int().min(0).optional().meta({ description: 'the next attempt begins no earlier' }),
-  returned: z.literal(true).optional().meta({ description: 'the worker has not done it: it goes to others' }),
+    .meta({ description: 'Present if the attempt failed.' }),
+  again: z.literal('never').optional().meta({ description: 'Do not retry the task.' }),
+  tryAfterMs: z.int().min(0).optional().meta({ description: 'Delay before the next attempt.' }),
+  returned: z.literal(true).optional().meta({ description: 'The worker did not run the task. Reassign it.' }),
   save,
-  log: z.string().optional().meta({ description: 'what the attempt has written; its end is kept' }),
+  log: z.string().optional().meta({ description: 'Output of the attempt. Only its tail is stored.' }),
 });
 
-export const turnRequest = z.strictObject({
-  lease,
-  free: z.int().min(0).meta({ description: 'how many more tasks it wants' }),
-  waitMs: z.int().min(0).max(WAIT_MS_MAX).default(0).meta({ description: 'how long there may be nothing to tell' }),
-  phase: z.literal('draining').optional().meta({ description: 'it takes nothing new' }),
-  running: z.array(running).default([]).meta({ description: 'all that it has and has not ended' }),
-  finished: z.array(finished).default([]).meta({ description: 'what has ended since the last answered turn' }),
-});
+export const turnRequest = z
+  .strictObject({
+    lease,
+    free: z.int().min(0).meta({ description: 'Number of free slots.' }),
+    waitMs: z
+      .int()
+      .min(0)
+      .max(WAIT_MS_MAX)
+      .default(0)
+      .meta({ description: 'Long polling: wait up to this long for work.' }),
+    phase: z.literal('draining').optional().meta({ description: 'The worker accepts no new tasks.' }),
+    running: z.array(running).default([]).meta({ description: 'All unfinished tasks of the worker.' }),
+    finished: z.array(finished).default([]).meta({ description: 'Tasks that finished since the last answered poll.' }),
+  })
+  .meta({ id: 'PollRequest' });
 export type TurnRequest = z.infer<typeof turnRequest>;
 export type SaidRunning = z.infer<typeof running>;
 export type SaidFinished = z.infer<typeof finished>;
 
-export const turnAnswer = z.object({
-  lease,
-  leaseMs,
-  tasks: z
-    .array(
-      z.object({
-        taskId,
-        fence,
-        attempt: z.int().meta({ description: 'counted from 1' }),
-        handler: z.string(),
-        payload: z.unknown().optional(),
-        queue: z.string(),
-        timeoutMs: z.int().optional(),
-        once: z.literal(true).optional().meta({ description: 'it is never started twice' }),
-        saved: z.unknown().optional().meta({ description: 'what an earlier attempt has saved' }),
-        trace: z
-          .object({
-            traceparent: z.string(),
-            tracestate: z.string().optional(),
-            as: z.literal('child').optional().meta({ description: 'the span of the attempt is to be below it' }),
-          })
-          .optional()
-          .meta({ description: 'the span that has submitted it' }),
+export const turnAnswer = z
+  .object({
+    lease,
+    leaseMs,
+    tasks: z
+      .array(
+        z.object({
+          taskId,
+          fence,
+          attempt: z.int().meta({ description: 'Attempt number, starting at 1.' }),
+          handler: z.string(),
+          payload: z.unknown().optional(),
+          queue: z.string(),
+          timeoutMs: z.int().optional(),
+          once: z.literal(true).optional().meta({ description: 'Present for an at-most-once task.' }),
+          saved: z.unknown().optional().meta({ description: 'Checkpoint saved by an earlier attempt.' }),
+          trace: z
+            .object({
+              traceparent: z.string(),
+              tracestate: z.string().optional(),
+              as: z
+                .literal('child')
+                .optional()
+                .meta({ description: 'Make the span of the attempt a child of this span.' }),
+            })
+            .optional()
+            .meta({ description: 'Trace context of the submission.' }),
+        }),
+      )
+      .meta({ description: 'Tasks to start.' }),
+    finished: z
+      .array(z.object({ taskId, is: z.enum(['written', 'taken']) }))
+      .meta({
+        description: 'Outcome for each reported result. "taken" means that the task had already been reassigned.',
       }),
-    )
-    .meta({ description: 'to be run now' }),
-  finished: z
-    .array(z.object({ taskId, is: z.enum(['written', 'taken']) }))
-    .meta({ description: 'what has come of "finished". "taken": it came too late, the task was another worker\'s' }),
-  stop: z
-    .array(z.object({ taskId, why: z.enum(['cancelled', 'timed_out', 'taken']) }))
-    .meta({ description: 'what runs there and is to end' }),
-});
+    stop: z
+      .array(z.object({ taskId, why: z.enum(['cancelled', 'timed_out', 'taken']) }))
+      .meta({ description: 'Running tasks to stop.' }),
+  })
+  .meta({ id: 'PollResponse' });
 export type TurnAnswer = z.infer<typeof turnAnswer>;
 
 export const leaving = z.strictObject({ lease });

@@ -349,6 +349,8 @@ export const fleets = z
 export const hostSettings = z.object({ host: z.string(), drain: drain.optional() }).meta({ id: 'HostSettings' });
 export type HostSettings = z.infer<typeof hostSettings>;
 
+const errorsOmitted = count.optional().describe('Number of further members that "errors" leaves out.');
+
 const errorDetail = z
   .object({
     name: z.string().optional(),
@@ -360,6 +362,7 @@ const errorDetail = z
     get errors() {
       return z.array(errorDetail).optional();
     },
+    errorsOmitted,
   })
   .meta({ id: 'ErrorDetail', description: 'The cause of an error, or a member of an AggregateError.' });
 
@@ -370,6 +373,7 @@ const taskError = z
     errorCode: z.string().optional().describe('The "code" property of the thrown error, such as ECONNREFUSED.'),
     cause: errorDetail.optional(),
     errors: z.array(errorDetail).optional(),
+    errorsOmitted,
     stack: z.string().optional(),
     exitCode: z.int().optional(),
     signal: z.string().optional(),

@@ -34,7 +34,13 @@ function pickIssue(issues: readonly Issue[]): Issue | undefined {
   const issue = issues.find(({ code }) => code === 'unrecognized_keys') ?? issues[0];
   if (issue?.code !== 'invalid_union') return issue;
   const isWithin = ({ code, path }: Issue) => code === 'unrecognized_keys' || path.length > 0;
-  const [closest = [], next] = issue.errors.filter((form) => form.some(isWithin)).sort((a, b) => a.length - b.length);
-  const found = closest.length === next?.length ? undefined : pickIssue(closest);
+  const [closest = [], next] = issue.errors
+    .filter((form) => form.some(isWithin))
+    .sort((a, b) => countErrors(a) - countErrors(b));
+  const found = next !== undefined && countErrors(closest) === countErrors(next) ? undefined : pickIssue(closest);
   return found === undefined ? issue : { ...found, path: [...issue.path, ...found.path] };
+}
+
+function countErrors(issues: readonly Issue[]): number {
+  return issues.reduce((sum, issue) => sum + (issue.code === 'unrecognized_keys' ? issue.keys.length : 1), 0);
 }

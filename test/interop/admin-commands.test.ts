@@ -10,7 +10,7 @@ import {
   startReeveCoordinator,
 } from '@reeve/testkit';
 
-/** A server with an admin server and a client, whose doings are the same on each. */
+/** A server with its admin server and a client. The client does the same on both servers. */
 interface Side {
   readonly engine: EngineProcess;
   readonly adminPort: number;
@@ -25,7 +25,7 @@ async function side(start: (config: readonly string[]) => Promise<EngineProcess>
   const config = ['admin.enableServer=true', `admin.serverPort=${adminPort}`, 'admin.serverAddress=127.0.0.1'];
   const engine = await start(config);
   const client = await RawClient.open(engine.port);
-  // Its session is looked at by every test.
+  // Keeps the session alive, because every test inspects it.
   const beats = setInterval(() => void client.request('ping', {}), 3_000);
   atTestEnd(() => clearInterval(beats));
   await client.create('/here', 'x', 1);
@@ -48,7 +48,7 @@ async function answer({ adminPort }: Side, path: string, method = 'GET'): Promis
   return fetch(`http://127.0.0.1:${adminPort}${path}`, { method });
 }
 
-/** An answer's names, with the kind of each value; what stands under a name of the server's own choice is left out. */
+/** Reduces a response to its field names and value types. Entries under server-chosen names are dropped. */
 function shape(value: unknown): unknown {
   if (Array.isArray(value)) return value.slice(0, 1).map(shape);
   if (typeof value !== 'object' || value === null) return value === null ? 'null' : typeof value;
@@ -60,7 +60,7 @@ async function shapeOf(where: Side, command: string): Promise<unknown> {
   return shape(await (await answer(where, `/commands/${command}`)).json());
 }
 
-/** Commands whose fields are the same by name and kind. */
+/** Commands whose field names and types must match. */
 const alike = [
   'configuration',
   'connection_stat_reset',
@@ -90,7 +90,7 @@ const alike = [
 ];
 
 describe('an admin command', () => {
-  test.each(alike)('%s has the fields of ZooKeeper', async (command) => {
+  test.each(alike)('%s returns the same fields as ZooKeeper', async (command) => {
     expect(await shapeOf(ours, command)).toEqual(await shapeOf(apache, command));
   });
 
@@ -99,28 +99,25 @@ describe('an admin command', () => {
     expect(await mine.text()).toBe(await real.text());
   });
 
-  test.each(['GET', 'HEAD', 'POST', 'PUT', 'DELETE'])(
-    'is answered to %s with the status of ZooKeeper',
-    async (method) => {
-      for (const path of ['/commands', '/commands/ruok', '/commands/nonsense']) {
-        const { status } = await answer(apache, path, method);
-        expect((await answer(ours, path, method)).status).toBe(status);
-      }
-    },
-  );
+  test.each(['GET', 'HEAD', 'POST', 'PUT', 'DELETE'])("returns ZooKeeper's status code for %s", async (method) => {
+    for (const path of ['/commands', '/commands/ruok', '/commands/nonsense']) {
+      const { status } = await answer(apache, path, method);
+      expect((await answer(ours, path, method)).status).toBe(status);
+    }
+  });
 
-  test('is nowhere but below its path', async () => {
+  test('is served only below its path', async () => {
     expect((await answer(ours, '/')).status).toBe((await answer(apache, '/')).status);
   });
 
-  test('dump tells of sessions and ephemerals under the names of ZooKeeper', async () => {
+  test("dump reports sessions and ephemerals with ZooKeeper's field names", async () => {
     const names = async (where: Side) => Object.keys((await shapeOf(where, 'dump')) as object);
     expect(await names(ours)).toEqual(await names(apache));
     const session = BigInt.asIntN(64, BigInt(`0x${ours.client.ticket.sessionId}`));
     expect(await (await answer(ours, '/commands/dump')).text()).toContain(`"${session}": [`);
   });
 
-  test('environment has the names of ZooKeeper, but for those of Java', async () => {
+  test("environment has ZooKeeper's fields, except the Java ones", async () => {
     const names = async (where: Side) => Object.keys((await shapeOf(where, 'environment')) as object);
     const mine = await names(ours);
     expect((await names(apache)).filter((name) => !name.startsWith('java.') && !mine.includes(name))).toEqual([]);
@@ -128,7 +125,7 @@ describe('an admin command', () => {
 });
 
 describe('monitor', () => {
-  test('has no figure under a name that ZooKeeper does not have, but for our own', async () => {
+  test("uses ZooKeeper's metric names, apart from Reeve's own", async () => {
     const figures = async (where: Side) =>
       (await (await answer(where, '/commands/monitor')).json()) as Record<string, unknown>;
     const [real, mine] = [await figures(apache), await figures(ours)];
@@ -136,7 +133,7 @@ describe('monitor', () => {
     const foreign = Object.keys(mine).filter(
       (name) => !name.startsWith('reeve_') && !quantile.test(name) && !(name in real),
     );
-    // ZooKeeper tells of slow syncs in server_stats alone.
+    // ZooKeeper reports slow fsyncs only in server_stats.
     expect(foreign).toEqual(['fsync_threshold_exceed_count']);
     for (const name of Object.keys(mine))
       if (name in real) expect([name, typeof mine[name]]).toEqual([name, typeof real[name]]);
@@ -148,7 +145,7 @@ describe('monitor', () => {
 
 describe('a four-letter word', () => {
   test.each(['conf', 'dirs', 'dump', 'gtmk', 'hash', 'isro', 'ruok', 'srvr', 'stat', 'wchs', 'wchc', 'wchp'])(
-    '%s has the form of ZooKeeper',
+    "%s has ZooKeeper's format",
     async (word) => {
       const form = async ({ engine }: Side) =>
         (await fourLetterWord(engine.port, word))

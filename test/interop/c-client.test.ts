@@ -29,7 +29,7 @@ const named = [...table.matchAll(/\{"([^"]+)", \w+, (\w+)\}/g)].map(([, name = '
 const all = named.map(({ name }) => name);
 const ofOneServer = named.flatMap(({ name, place }) => (place === 'ALL_OF_SEVERAL' ? [] : [name]));
 
-/** What the cases are run against, and which of them. */
+/** A server, and the cases to run against it. */
 interface Subject {
   readonly name: string;
   readonly names: readonly string[];
@@ -66,10 +66,10 @@ describe("ZooKeeper's C client", () => {
   });
 });
 
-describe("ZooKeeper's shell in C (cli_mt), with Reeve as the server:", () => {
-  test('it does what is typed', async () => {
+describe("ZooKeeper's C shell (cli_mt) against Reeve", () => {
+  test('runs a sequence of commands', async () => {
     const engine = await startReeveCoordinator();
-    // Its two threads write between each other's words: the next line is typed when the last one was answered.
+    // Its two threads interleave their output, so each line is sent only after the previous one was answered.
     const typed = [
       ['create /c', /^\[\/c\]: rc = 0$/m],
       ['set /c data', /^\tversion=1\t/m],

@@ -5,7 +5,7 @@ import { SESSION_TIMEOUT_MS, SURVIVAL_DEADLINE_MS, survive } from '../e2e/chaos/
 
 describe('tasks under random faults', () => {
   test(
-    'on Apache ZooKeeper every task ends once, and a task to be run once is never started twice',
+    'on Apache ZooKeeper, every task finishes once and no at-most-once task starts twice',
     async () => survive(onEngine(await startApacheZooKeeper({ tickMs: SESSION_TIMEOUT_MS / 4 }))),
     SURVIVAL_DEADLINE_MS,
   );

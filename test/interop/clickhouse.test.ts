@@ -15,10 +15,10 @@ import { describeWith } from './foreign-cases.ts';
 const SERVER = '/usr/sbin/clickhouse-server';
 const DEADLINE_MS = 60_000;
 
-/** Runs a statement at one replica, and says what it answers. */
+/** Runs a statement on one replica and returns the output. */
 type Replica = (statement: string) => Promise<string>;
 
-/** Starts a server whose replicated tables use this ensemble; it ends with the test file. */
+/** Starts a ClickHouse server whose replicated tables use this ensemble. It is stopped after the test file. */
 async function startReplica(name: string, coordinators: Ensemble): Promise<Replica> {
   const directory = temporaryDirectory();
   const [http, tcp, toOthers] = await Promise.all([freePort(), freePort(), freePort()]);
@@ -49,41 +49,44 @@ async function startReplica(name: string, coordinators: Ensemble): Promise<Repli
   };
 }
 
-describeWith('clickhouse-server', SERVER)('ClickHouse replicates tables by three coordinators', () => {
-  let coordinators: Ensemble;
-  let ada: Replica;
-  let ben: Replica;
+describeWith('ClickHouse replicates tables through a Reeve ensemble', SERVER)(
+  'ClickHouse replicates tables by three coordinators',
+  () => {
+    let coordinators: Ensemble;
+    let ada: Replica;
+    let ben: Replica;
 
-  /** Writes numbers at one replica, as soon as it takes them, and waits until the other has all that were written. */
-  async function replicate(numbers: readonly number[], { from, to }: Readonly<Record<'from' | 'to', Replica>>) {
-    const values = numbers.map((number) => `(${number})`).join();
-    const write = async () => (await from(`INSERT INTO numbers VALUES ${values}`)) === '';
-    await eventually(write, { what: 'a replica takes a write', deadlineMs: DEADLINE_MS });
-    const all = await from('SELECT n FROM numbers ORDER BY n');
-    const arrived = async () => (await to('SELECT n FROM numbers ORDER BY n')) === all;
-    await eventually(arrived, { what: 'the other replica has it', deadlineMs: DEADLINE_MS });
-    return all.split('\n').map(Number);
-  }
+    /** Inserts numbers at one replica, retrying until it accepts them, and waits until the other replica has them all. */
+    async function replicate(numbers: readonly number[], { from, to }: Readonly<Record<'from' | 'to', Replica>>) {
+      const values = numbers.map((number) => `(${number})`).join();
+      const write = async () => (await from(`INSERT INTO numbers VALUES ${values}`)) === '';
+      await eventually(write, { what: 'a replica takes a write', deadlineMs: DEADLINE_MS });
+      const all = await from('SELECT n FROM numbers ORDER BY n');
+      const arrived = async () => (await to('SELECT n FROM numbers ORDER BY n')) === all;
+      await eventually(arrived, { what: 'the other replica has it', deadlineMs: DEADLINE_MS });
+      return all.split('\n').map(Number);
+    }
 
-  beforeAll(async () => {
-    coordinators = await startReeveEnsemble({ tickMs: 2_000 });
-    [ada, ben] = await Promise.all([startReplica('ada', coordinators), startReplica('ben', coordinators)]);
-    const engine = "ReplicatedMergeTree('/clickhouse/tables/numbers', '{replica}') ORDER BY n";
-    for (const replica of [ada, ben]) await replica(`CREATE TABLE numbers (n UInt64) ENGINE = ${engine}`);
-  }, DEADLINE_MS);
+    beforeAll(async () => {
+      coordinators = await startReeveEnsemble({ tickMs: 2_000 });
+      [ada, ben] = await Promise.all([startReplica('ada', coordinators), startReplica('ben', coordinators)]);
+      const engine = "ReplicatedMergeTree('/clickhouse/tables/numbers', '{replica}') ORDER BY n";
+      for (const replica of [ada, ben]) await replica(`CREATE TABLE numbers (n UInt64) ENGINE = ${engine}`);
+    }, DEADLINE_MS);
 
-  test('in both directions', async () => {
-    expect(await replicate([1, 2], { from: ada, to: ben })).toEqual([1, 2]);
-    expect(await replicate([3], { from: ben, to: ada })).toEqual([1, 2, 3]);
-  });
+    test('in both directions', async () => {
+      expect(await replicate([1, 2], { from: ada, to: ben })).toEqual([1, 2]);
+      expect(await replicate([3], { from: ben, to: ada })).toEqual([1, 2, 3]);
+    });
 
-  test(
-    'and goes on when the leader of the coordinators has died',
-    async () => {
-      await (await coordinators.leader()).kill();
-      expect(await replicate([4], { from: ada, to: ben })).toEqual([1, 2, 3, 4]);
-      expect(await replicate([5], { from: ben, to: ada })).toEqual([1, 2, 3, 4, 5]);
-    },
-    DEADLINE_MS,
-  );
-});
+    test(
+      'after the coordinator leader is killed',
+      async () => {
+        await (await coordinators.leader()).kill();
+        expect(await replicate([4], { from: ada, to: ben })).toEqual([1, 2, 3, 4]);
+        expect(await replicate([5], { from: ben, to: ada })).toEqual([1, 2, 3, 4, 5]);
+      },
+      DEADLINE_MS,
+    );
+  },
+);

@@ -20,7 +20,7 @@ function memberOf(client: Client): Promise<EngineProcess> {
   return eventually(search, { what: 'a member serves the session' });
 }
 
-test('a session moves to another member with its ephemerals, watches and mirrors', async () => {
+test('a session fails over to another member with its ephemerals, watches and mirrors', async () => {
   const servers = members.map(({ address }) => address).join();
   const client = await connect({ servers, sessionTimeoutMs: 8_000 });
   atTestEnd(() => client.close());

@@ -30,7 +30,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     root = await witness.create(`/session-${nth}`, null);
   });
 
-  /** A client behind the proxy, and the states it has gone through. */
+  /** Opens a client through the proxy and records its state changes. */
   async function open(
     sessionTimeoutMs = LASTING_MS,
     servers = proxy.address,
@@ -56,7 +56,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect((await client.exists(`${root}/e`))?.ephemeralOwner).toBe(id);
   });
 
-  test('is kept alive without requests', async () => {
+  test('stays alive while idle', async () => {
     const { client, states } = await open();
     const deadline = client.sessionDeadline;
     const outlived = () => client.sessionDeadline > deadline + 3_000;
@@ -65,7 +65,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(client.sessionDeadline).toBeLessThanOrEqual(monotonicClock.now() + LASTING_MS);
   });
 
-  test('a write whose answer is lost is unknown, though it took effect', async () => {
+  test('a write whose reply is lost has an unknown outcome, although it was applied', async () => {
     const { client } = await open();
     proxy.stall('to_client');
     const writing = client.create(`${root}/w`, null);
@@ -75,7 +75,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     await expect(writing).rejects.toMatchObject({ code: 'connection_loss', facts: { outcome: 'unknown' } });
   });
 
-  test('a read whose answer is lost is asked again', async () => {
+  test('a read whose reply is lost is retried', async () => {
     const { client } = await open();
     proxy.stall('to_client');
     const reading = client.getChildren(root);
@@ -85,7 +85,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(await reading).toEqual([]);
   });
 
-  test('a request made without a connection waits for one', async () => {
+  test('a request made while disconnected waits for the reconnect', async () => {
     const { client } = await open();
     await proxy.refuse();
     await hasState(client, 'suspended');
@@ -94,7 +94,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(await writing).toBe(`${root}/late`);
   });
 
-  test('a request fails at its deadline, as unknown when it was sent', async () => {
+  test('a request fails at its deadline, with an unknown outcome if it was sent', async () => {
     const { client } = await open();
     proxy.stall();
     const write = client.create(`${root}/w`, null, { timeoutMs: 50 });
@@ -105,7 +105,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(await client.getChildren(root)).toEqual(['w']);
   });
 
-  test('a request ends when its signal fires', async () => {
+  test('a request is aborted by its signal', async () => {
     const { client } = await open();
     const controller = new AbortController();
     proxy.stall();
@@ -119,7 +119,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(await client.exists(root)).toBeDefined();
   });
 
-  test('a silent connection is given up before the session can have expired', async () => {
+  test('a silent connection is dropped before the session can expire', async () => {
     const { client, states } = await open(3 * SESSION_MS);
     proxy.stall();
     await hasState(client, 'suspended');
@@ -130,7 +130,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(states).toEqual(['suspended', 'connected']);
   });
 
-  test('a process that is held up keeps its session as long as the server does', async () => {
+  test('a paused process keeps its session for as long as the server does', async () => {
     const { client, states } = await open();
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LASTING_MS * 0.4);
     expect(await client.exists(root)).toBeDefined();
@@ -139,7 +139,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(states).toEqual([]);
   });
 
-  test('goes on with another client, again and again, and ends when nobody takes it', async () => {
+  test('can be handed from client to client, and expires when no client resumes it', async () => {
     const { client } = await open(SESSION_MS, engine.address);
     await client.create(`${root}/e`, null, { mode: 'ephemeral' });
     let [last, session] = [client, client.sessionKey];
@@ -158,7 +158,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(late.state).toBe('expired');
   });
 
-  test('expires for good when it was out of touch for too long', async () => {
+  test('expires after a long disconnection', async () => {
     const { client, states } = await open(SESSION_MS);
     await client.create(`${root}/e`, null, { mode: 'ephemeral' });
     const watch = await client.watch(root, 'persistent', () => undefined);
@@ -175,7 +175,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     await expect(client.getData(root)).rejects.toMatchObject({ code: 'session_expired' });
   });
 
-  test('outlives a server that is killed and started again', async () => {
+  test('survives a server crash and restart', async () => {
     const { client, states } = await open(LASTING_MS, engine.address);
     await client.create(`${root}/e`, null, { mode: 'ephemeral' });
     await engine.kill();
@@ -186,7 +186,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect((await client.exists(`${root}/e`))?.ephemeralOwner).toBe(client.sessionId);
   }, 60_000);
 
-  test('finds the server that answers among those that do not', async () => {
+  test('finds the one reachable server in the list', async () => {
     const { client } = await open(
       LASTING_MS,
       `127.0.0.1:${await freePort()},${proxy.address},127.0.0.1:${await freePort()}`,
@@ -194,7 +194,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(await client.exists(root)).toBeDefined();
   });
 
-  test('presents its identities again after a reconnect', async () => {
+  test('authenticates again after a reconnect', async () => {
     const { client, states } = await open();
     await client.addAuth('digest', Buffer.from('bob:secret'));
     const acl = [{ perms: 31, id: { scheme: 'auth', id: '' } }];
@@ -204,7 +204,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(String((await client.getData(`${root}/private`)).data)).toBe('x');
   });
 
-  test('closing without a connection ends the client at once', async () => {
+  test('close() returns at once while disconnected', async () => {
     const { client } = await open();
     await proxy.refuse();
     await hasState(client, 'suspended');
@@ -214,7 +214,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     expect(client.state).toBe('closed');
   });
 
-  test('no server: connecting fails, a client waits', async () => {
+  test('without a server, connect() fails and a client keeps waiting', async () => {
     const servers = `127.0.0.1:${await freePort()}`;
     const attempt = connect({ servers, sessionTimeoutMs: 300 });
     await expect(attempt).rejects.toMatchObject({
@@ -228,7 +228,7 @@ describe.each(engineKinds)('a session with $name', ({ start }) => {
     await expect(first).rejects.toMatchObject({ code: 'client_closed' });
   });
 
-  test('with connections cut at any byte, every write is applied once or reported unknown', async () => {
+  test('with connections cut at random bytes, every write is applied once or reported as unknown', async () => {
     proxy.cutRandomly({ seed: 20_260_729, bytesMax: 3_000 });
     const { client } = await open();
     const outcomes = new Map<string, string>();

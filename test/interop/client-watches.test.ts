@@ -32,18 +32,18 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     told = [];
   });
 
-  /** Loses the connection while `meanwhile` happens, and comes back: the watches are armed again. */
+  /** Disconnects, runs `meanwhile`, and waits until the watches are set again. */
   async function away(meanwhile: () => Promise<unknown>): Promise<void> {
     await proxy.refuse();
     await eventually(() => client.state === 'suspended', { what: 'the session is suspended' });
     await meanwhile();
     await proxy.accept();
     await eventually(() => client.state === 'connected', { what: 'the session is connected' });
-    // Answered behind the packets that arm the watches: what another client does from here on is told.
+    // The sync is answered after the packets that set the watches, so later changes trigger events.
     await client.sync(root);
   }
 
-  test('one-shot watches tell once what happened next to what was read', async () => {
+  test('one-shot watches fire once for the next change', async () => {
     await witness.create(`${root}/a`, null);
     await client.getData(`${root}/a`, { watch: tell });
     await client.exists(`${root}/b`, { watch: tell });
@@ -59,7 +59,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     expect(told.length).toBe(3);
   });
 
-  test('a one-shot watch that was taken back tells nothing, and the server forgets it with the last listener', async () => {
+  test('a cancelled one-shot watch does not fire, and the server drops it with the last listener', async () => {
     const other = ({ type }: WatchedEvent) => told.push(`other ${type}`);
     await client.getData(root, { watch: tell });
     await client.getData(root, { watch: other });
@@ -78,7 +78,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     await toldIs('other data_changed', 'data_changed ');
   });
 
-  test('a one-shot watch that a read under way is about to arm is taken back too', async () => {
+  test('a one-shot watch can be cancelled while its read is in flight', async () => {
     const reading = Promise.all([client.getData(root, { watch: tell }), client.getChildren(root, { watch: tell })]);
     const unwatching = client.unwatch(root, tell);
     await Promise.all([reading, unwatching]);
@@ -89,17 +89,17 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     expect(told).toEqual([]);
   });
 
-  test('the watch of a read that nobody waits for any more is taken back when the answer comes', async () => {
+  test('the watch of an abandoned read is removed when the reply arrives', async () => {
     const gaveUp = new AbortController();
     const reading = client.getData(root, { watch: tell, signal: gaveUp.signal });
     gaveUp.abort();
     await expect(reading).rejects.toMatchObject({ code: 'aborted' });
-    // Behind the answer, and behind the removal that it has brought about.
+    // Waits for the reply, and then for the removal that it triggers.
     for (let i = 0; i < 2; i += 1) await client.sync(root);
     await expect(client.removeWatches(root, 'any')).rejects.toMatchObject({ code: 'no_watcher' });
   });
 
-  test('a one-shot watch beside a persistent one is taken back alone', async () => {
+  test('cancelling a one-shot watch leaves a persistent watch in place', async () => {
     const watch = await client.watch(root, 'persistent', ({ type }) => told.push(`always ${type}`));
     await client.getData(root, { watch: tell });
     await client.unwatch(root, tell);
@@ -111,7 +111,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     await expect(client.removeWatches(root, 'any')).rejects.toMatchObject({ code: 'no_watcher' });
   });
 
-  test('one-shot watches tell after a reconnect what they have missed', async () => {
+  test('one-shot watches fire after a reconnect for the changes they missed', async () => {
     for (const name of ['changed', 'deleted', 'same']) {
       await witness.create(`${root}/${name}`, null);
       await client.getData(`${root}/${name}`, { watch: tell });
@@ -127,7 +127,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     await eventually(() => told.at(-1) === 'data_changed /same', { what: 'the watch that nothing fired is armed' });
   });
 
-  test('more watches than fit in one packet are armed again', async () => {
+  test('more watches than fit in one packet are restored', async () => {
     const filler = 'x'.repeat(160);
     const names = Array.from({ length: 2_000 }, (_, i) => `${filler}-${i}`);
     await Promise.all(names.map((name) => client.exists(`${root}/${name}`, { watch: tell })));
@@ -136,7 +136,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     await toldIs(`created /${names[0]}`, `created /${names[1_999]}`);
   });
 
-  test('a recursive watch tells everything below its path in order, parts of a transaction in theirs', async () => {
+  test('a recursive watch reports every change below its path in order, including the parts of a transaction', async () => {
     const watch = await client.watch(root, 'persistent_recursive', tell);
     await witness.create(`${root}/a`, null);
     await witness.multi([
@@ -152,7 +152,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     expect(told.length).toBe(5);
   });
 
-  test('a persistent watch outlives deletion and reconnect, but is not told what it missed', async () => {
+  test('a persistent watch survives deletion and reconnect, but does not replay missed events', async () => {
     await client.watch(`${root}/p`, 'persistent', tell);
     await client.watch(root, 'persistent_recursive', tell);
     await witness.create(`${root}/p`, null);
@@ -162,7 +162,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     await toldIs('created /p', 'created /p', 'deleted /p', 'deleted /p');
   });
 
-  test('persistent and recursive listeners of one path are both served, whichever leaves first', async () => {
+  test('persistent and recursive listeners on one path both work, whichever is removed first', async () => {
     const recursive = await client.watch(root, 'persistent_recursive', tell);
     const persistent = await client.watch(root, 'persistent', tell);
     await witness.create(`${root}/a`, null);
@@ -177,7 +177,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     await expect(client.removeWatches(root, 'any')).rejects.toMatchObject({ code: 'no_watcher' });
   });
 
-  test('several listeners share the watch of the server until the last one leaves', async () => {
+  test('listeners share one server watch until the last is removed', async () => {
     const first = await client.watch(root, 'persistent', tell);
     const second = await client.watch(root, 'persistent', tell);
     await first.close();
@@ -187,7 +187,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     await expect(client.removeWatches(root, 'any')).rejects.toMatchObject({ code: 'no_watcher' });
   });
 
-  test('a one-shot watch leaves a persistent one on the same path armed', async () => {
+  test('a one-shot watch that fires leaves a persistent watch on the same path set', async () => {
     await client.watch(root, 'persistent_recursive', tell);
     const once: string[] = [];
     await client.getData(root, { watch: ({ type }) => once.push(type) });
@@ -199,7 +199,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     expect(once).toEqual(['children_changed', 'data_changed']);
   });
 
-  test('a one-shot watch outlives the persistent one it relied on', async () => {
+  test('a one-shot watch survives the removal of the persistent watch it relied on', async () => {
     const watch = await client.watch(root, 'persistent', () => undefined);
     await client.getData(root, { watch: tell });
     await watch.close();
@@ -207,7 +207,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     await toldIs('data_changed ');
   });
 
-  test('replies and events are seen in the order of the server', async () => {
+  test('replies and events arrive in server order', async () => {
     const seen: string[] = [];
     await witness.create(`${root}/a`, Buffer.from('0'));
     await client.watch(root, 'persistent_recursive', () => seen.push('event'));
@@ -224,7 +224,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
     expect(seen).toEqual(expected);
   });
 
-  test('the events of a watch can be iterated over', async () => {
+  test('a watch is an async iterable', async () => {
     const watch = await client.watch(root, 'persistent_recursive', () => undefined);
     const paths: string[] = [];
     const reading = (async () => {

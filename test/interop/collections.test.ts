@@ -56,7 +56,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
     return below.flat();
   }
 
-  /** Loses the answers of what is written until `written`, then the connection. */
+  /** Drops replies until `written` is true, then cuts the connection. */
   async function loseAnswer(written: () => Promise<boolean>, what: string): Promise<void> {
     await eventually(written, { what });
     proxy.cut();
@@ -67,7 +67,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
     const at = () => `${root}/counter`;
     const text = async () => String((await witness.getData(at())).data);
 
-    test('is exact when many add to it at once, and tells each of them another number', async () => {
+    test('stays exact under concurrent adds, and returns a distinct value to each caller', async () => {
       const counters = (await Promise.all([1, 2, 3].map(() => open(engine.address)))).map((c) => new Counter(c, at()));
       const told = await Promise.all(numbers(150).map((i) => (counters[i % 3] as Counter).add(1)));
       expect(new Set(told).size).toBe(150);
@@ -76,7 +76,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await tree(at())).toEqual([]);
     });
 
-    test('adds once although the answer is lost', async () => {
+    test('adds once when the reply is lost', async () => {
       const counter = new Counter(await open(proxy.address), at());
       await counter.add(2);
       await counter.add(-1);
@@ -86,7 +86,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect([await adding, await text()]).toEqual([6, '6']);
     });
 
-    test('adds once although the request was lost, and another one has added meanwhile', async () => {
+    test('adds once when the request is lost and another client adds meanwhile', async () => {
       const counter = new Counter(await open(proxy.address), at());
       const other = new Counter(witness, at());
       await counter.add(1);
@@ -99,7 +99,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await other.stop();
     });
 
-    test('is exact however often and wherever the connections are cut', async () => {
+    test('stays exact while connections are cut at random', async () => {
       proxy.cutRandomly({ seed: 4711, bytesMax: 4_000 });
       const counters = (await Promise.all([1, 2].map(() => open(proxy.address)))).map((c) => new Counter(c, at()));
       const adding = counters.map(async (counter) => {
@@ -110,7 +110,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(proxy.accepted).toBeGreaterThan(4);
     });
 
-    test('is set, goes below zero, and refuses what is no number or too large', async () => {
+    test('can be set, can go negative, and rejects non-numbers and overflow', async () => {
       const counter = new Counter(witness, at());
       await counter.set(-3);
       expect([await counter.add(1), await counter.get()]).toEqual([-2, -2]);
@@ -122,7 +122,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await expect(counter.add(1)).rejects.toMatchObject({ code: 'stopped' });
     });
 
-    test('tells who waits when the session is over, and gives up in time', async () => {
+    test('rejects waiting callers when the session ends, and honours its timeout', async () => {
       const client = await open(proxy.address, SESSION_MS);
       const counter = new Counter(client, at());
       await counter.add(1);
@@ -136,7 +136,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
     });
   });
 
-  test('a range of numbers gives each of them to one client only', async () => {
+  test('a number range gives each number to one client only', async () => {
     const clients = await Promise.all([1, 2].map(() => open(engine.address)));
     const ranges = clients.map((client) => new SequenceRange(client, { path: `${root}/last`, block: 7 }));
     const given = await Promise.all(ranges.flatMap((range) => numbers(50).map(() => range.next())));
@@ -155,7 +155,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       return { value, events };
     }
 
-    test('is seen by all, and changed by many at once without a loss', async () => {
+    test('is visible to all clients and loses no concurrent update', async () => {
       const clients = await Promise.all([1, 2, 3].map(() => open(engine.address)));
       const shares = await Promise.all(clients.map(share));
       const more = (data: Buffer) => bytes(String(Number(String(data)) + 1));
@@ -168,7 +168,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await tree(`${root}/value`)).toEqual([]);
     });
 
-    test('is written only over the version that was meant', async () => {
+    test('is written only over the expected version', async () => {
       const { value, events } = await share(await open(engine.address));
       const { version } = value.value;
       await witness.setData(`${root}/value`, bytes('other'));
@@ -179,7 +179,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(events.map((event) => event.kind === 'changed' && String(event.value.data))).toEqual(['other', 'mine']);
     });
 
-    test('is written once although the answer is lost, and followed over a lost connection', async () => {
+    test('is written once when the reply is lost, and is followed across a reconnect', async () => {
       const { value, events } = await share(await open(proxy.address));
       proxy.stall('to_client');
       const updating = value.update((data) => bytes(`${data}1`));
@@ -205,7 +205,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
   });
 
   describe('a barrier', () => {
-    test('holds all who wait until it is opened', async () => {
+    test('blocks all waiters until it is opened', async () => {
       const barrier = new Barrier(witness, `${root}/gates/north`);
       await barrier.wait({ timeoutMs: 0 });
       await barrier.close();
@@ -224,7 +224,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await Promise.all(waits);
     });
 
-    test('is waited for over a lost connection, and not beyond the session', async () => {
+    test('keeps waiting across a reconnect, but not after the session ends', async () => {
       const barrier = new Barrier(witness, `${root}/gate`);
       await barrier.close();
       const client = await open(proxy.address);
@@ -241,7 +241,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
     });
   });
 
-  test('a barrier does not keep whoever has no more time, also when the server says nothing', async () => {
+  test('a barrier wait times out even when the server is silent', async () => {
     const client = await open(proxy.address);
     const barrier = new Barrier(client, `${root}/gate`);
     const late = { code: 'deadline_exceeded' };
@@ -257,7 +257,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
   describe('a double barrier', () => {
     const member = (client: Client, members = 3) => new DoubleBarrier(client, { path: `${root}/race`, members });
 
-    test('lets all in together and out together, again and again', async () => {
+    test('lets all members enter and leave together, round after round', async () => {
       const clients = await Promise.all([1, 2, 3].map(() => open(engine.address)));
       const members = clients.map((client) => member(client));
       let inside = 0;
@@ -277,18 +277,18 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await tree(`${root}/race`)).toEqual([]);
     });
 
-    test('lets all in who come at once where a round has died, also who ends the old round too late', async () => {
+    test('admits concurrent members after a dead round, including one that cleans it up late', async () => {
       await witness.create(`${root}/race`, null);
       await witness.create(`${root}/race/ready`, null);
       const fast = member(await open(engine.address), 2);
       let entered: Promise<void> | undefined;
-      // Has seen that the round is dead, and is overtaken before it says so.
+      // The slow member has seen the dead round, and is overtaken before it deletes it.
       const meanwhile = () => (entered ??= fast.enter());
       await member(behind(await open(engine.address), 'multiRead', meanwhile), 2).enter();
       await entered;
     });
 
-    test('lets nobody in before there are enough, and forgets who gives up', async () => {
+    test('blocks until enough members have arrived, and removes members that give up', async () => {
       const [first, second] = [member(await open(engine.address)), member(await open(engine.address))];
       const waiting = first.enter();
       await expect(second.enter({ timeoutMs: 100 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
@@ -298,7 +298,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await Promise.all([waiting, ...others.map((client) => member(client).enter())]);
     });
 
-    test('does not wait for a member that died, and does not let others in by its round', async () => {
+    test('does not wait for a dead member, and does not admit others through its round', async () => {
       const mortal = await open(engine.address);
       const [survivor, dead] = [member(await open(engine.address), 2), member(mortal, 2)];
       await Promise.all([survivor.enter(), dead.enter()]);
@@ -313,7 +313,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await expect(member(witness, 2).enter({ timeoutMs: 100 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
     });
 
-    test('is entered once although the answer is lost', async () => {
+    test('is entered once when the reply is lost', async () => {
       await witness.create(`${root}/race`, null);
       const one = member(await open(proxy.address), 2);
       proxy.stall('to_client');
@@ -334,7 +334,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
     const entries = () => witness.getChildren(`${root}/queue/entries`);
     const left = async () => (await tree(`${root}/queue`)).filter((name) => /\d/.test(name));
 
-    test('gives what is most urgent first, and what came first of that', async () => {
+    test('delivers by priority, then in FIFO order', async () => {
       const queue = queueOf(await open(engine.address));
       await queue.put(bytes('late'), { priority: 500 });
       await queue.putMany([bytes('a'), bytes('b')]);
@@ -356,7 +356,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await left()).toEqual([]);
     });
 
-    test('gives each item to one of many who take at once', async () => {
+    test('delivers each item to exactly one of many concurrent consumers', async () => {
       const clients = await Promise.all([1, 2, 3].map(() => open(engine.address)));
       const queues = clients.map((client) => queueOf(client));
       await queues[0]?.putMany(numbers(200).map((i) => bytes(String(i))));
@@ -376,7 +376,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await left()).toEqual([]);
     });
 
-    test('wakes one of those who wait for each item, in their order', async () => {
+    test('wakes one waiting consumer per item, in order', async () => {
       const clients = await Promise.all([1, 2, 3].map(() => open(engine.address)));
       const got: string[] = [];
       for (const [i, client] of clients.entries()) {
@@ -393,7 +393,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(got).toEqual(['0 a', '1 b', '2 c']);
     });
 
-    test('an item comes back when it is given back, and when its consumer dies; attempts are counted', async () => {
+    test('requeues an item that is released or whose consumer dies, and counts attempts', async () => {
       const mortal = await open(engine.address);
       const [first, second] = [queueOf(mortal, { consumer: 'mortal' }), queueOf(await open(engine.address))];
       await second.put(bytes('poison'));
@@ -413,7 +413,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await entries()).toEqual([]);
     });
 
-    test('a consumer out of touch is told before another one can have the item', async () => {
+    test('notifies a disconnected consumer before another can take its item', async () => {
       const client = await open(proxy.address, SESSION_MS);
       const queue = queueOf(client);
       await queue.put(bytes('a'));
@@ -434,7 +434,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await expect(item.done()).rejects.toMatchObject({ code: 'lost' });
     });
 
-    test('an item that was lost out of touch is free when the session lives on', async () => {
+    test('frees an item that was lost while disconnected, if the session survives', async () => {
       const queue = queueOf(await open(proxy.address), { safetyMs: LASTING_MS });
       await queue.put(bytes('a'));
       const item = await queue.take();
@@ -444,7 +444,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(textOf(await queueOf(witness).take())).toBe('a');
     });
 
-    test('puts, takes and ends once although answers are lost', async () => {
+    test('puts, takes and acknowledges once when replies are lost', async () => {
       const client = await open(proxy.address);
       const queue = queueOf(client);
       await queue.put(bytes('a'));
@@ -468,7 +468,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await left()).toEqual([]);
     });
 
-    test('loses nothing and does nothing twice, however often and wherever the connections are cut', async () => {
+    test('loses and duplicates nothing while connections are cut at random', async () => {
       proxy.cutRandomly({ seed: 815, bytesMax: 6_000 });
       const [producer, ...consumers] = await Promise.all([1, 2, 3].map(() => open(proxy.address)));
       const queue = queueOf(producer as Client);
@@ -489,7 +489,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(proxy.accepted).toBeGreaterThan(6);
     });
 
-    test('keeps what is delayed until it is due, whoever waits', async () => {
+    test('holds delayed items until they are due', async () => {
       const queue = queueOf(await open(engine.address));
       await queue.put(bytes('later'), { delayMs: 2_000, priority: 1 });
       await queue.put(bytes('much later'), { delayMs: 3_600_000 });
@@ -502,7 +502,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await queue.stats()).toMatchObject({ ready: 0, taken: 2, delayed: 1 });
     });
 
-    test('a full one refuses, or lets wait one after the other', async () => {
+    test('when full, rejects producers or blocks them in order', async () => {
       const clients = await Promise.all([1, 2, 3].map(() => open(engine.address)));
       const [strict, patient, third] = clients.map((client, i) =>
         queueOf(client, { limit: 2, whenFull: i === 0 ? 'refuse' : 'wait' }),
@@ -523,7 +523,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await left()).toEqual([expect.stringMatching(/^entry-/), expect.stringMatching(/^entry-/)]);
     });
 
-    test('never holds more than its limit, however many put at once', async () => {
+    test('never exceeds its limit under concurrent puts', async () => {
       const clients = await Promise.all([1, 2, 3].map(() => open(engine.address)));
       const queues = clients.map((client) => queueOf(client, { limit: 10, whenFull: 'refuse' }));
       const put = await Promise.allSettled(queues.flatMap((queue) => numbers(8).map((i) => queue.put(bytes(`${i}`)))));
@@ -531,7 +531,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await entries()).toHaveLength(10);
     });
 
-    test('carries empty and long items, and refuses those that are too long', async () => {
+    test('carries empty and large items, and rejects oversized ones', async () => {
       const queue = queueOf(await open(engine.address));
       await queue.put(Buffer.alloc(0));
       await queue.putMany(numbers(4).map((i) => Buffer.alloc(1_000_000, i)));
@@ -545,7 +545,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await queue.stats()).toMatchObject({ ready: 0, taken: 0 });
     });
 
-    test('gives back what is held and ends who waits when it is stopped, and leaves no watch', async () => {
+    test('stop() releases held items, rejects waiters and removes its watches', async () => {
       const client = await open(engine.address);
       const queue = queueOf(client);
       await queue.putMany([bytes('a')]);
@@ -564,7 +564,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
         });
     });
 
-    test('is made anew when somebody has deleted it, and does not wait out of touch for who does not wait', async () => {
+    test('is recreated after deletion, and a non-blocking call does not wait while disconnected', async () => {
       const client = await open(proxy.address);
       const queue = queueOf(client);
       await queue.put(bytes('a'));
@@ -579,10 +579,10 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await expect(queue.take({ timeoutMs: 0 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
     });
 
-    test('made anew under the same names holds what was put then, whatever was read before', async () => {
+    test('does not serve prefetched items after it was deleted and recreated with the same names', async () => {
       const [queue, other] = [queueOf(await open(engine.address)), queueOf(witness)];
       await other.putMany(numbers(4).map((i) => bytes(`old ${i}`)));
-      // Takes one, and reads the others ahead.
+      // Takes one item and prefetches the others.
       await (await queue.take()).done();
       for (const _ of numbers(3)) await (await other.take()).done();
       for (const name of ['entries', 'taken']) await witness.delete(`${root}/queue/${name}`);
@@ -594,18 +594,18 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       }
     });
 
-    test('moves what is due to where it belongs, also when somebody has deleted that place', async () => {
+    test('moves due items into the queue, even if the target znode was deleted', async () => {
       const queue = queueOf(witness);
       await queue.put(bytes('before'));
       await (await queue.take()).done();
-      // By a clock that is slow, so that it is due already for who takes.
+      // The producer's clock is slow, so the item is already due for the consumer.
       const clock = { now: () => Date.now() - 60_000 };
       await queueOf(witness, { clock }).put(bytes('a'), { delayMs: 1_000 });
       await witness.delete(`${root}/queue/entries`);
       await (await queue.take({ timeoutMs: 5_000 })).done();
     });
 
-    test('an item that was given back cannot be done any more', async () => {
+    test('a released item cannot be acknowledged', async () => {
       const queue = queueOf(witness);
       await queue.putMany([bytes('a'), bytes('b')]);
       const [first, second] = [await queue.take(), await queue.take()];

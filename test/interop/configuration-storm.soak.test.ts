@@ -18,7 +18,7 @@ import {
 const SESSION_MS = 2_000;
 const PUBLISHES = 60;
 
-describe.each(Object.values(serviceKinds))('configuration in a storm on $name', ({ start }) => {
+describe.each(Object.values(serviceKinds))('configuration under random faults on $name', ({ start }) => {
   let service: Service;
   let everywhere: string;
   let proxy: FaultProxy;
@@ -57,7 +57,7 @@ describe.each(Object.values(serviceKinds))('configuration in a storm on $name', 
     return { follower, torn, seen };
   }
 
-  test('no follower ever sees half a publish, or goes back, and all see the last one', async () => {
+  test('no follower sees a partial publish or an older version, and all see the last one', async () => {
     const random = seededRandom(7);
     const followers = [1, 2, 3, 4].map((n) => follow(n % 2 === 0 ? everywhere : proxy.address, `f${n}`));
     await Promise.all(followers.map(({ follower }) => follower.start()));
@@ -97,7 +97,7 @@ describe.each(Object.values(serviceKinds))('configuration in a storm on $name', 
     await new ConfigPublisher(witness, { path, historyMax: 1_000 }).publish({ set: { 'left/n': n, 'right/n': n } });
   }
 
-  test('followers that are stopped at any moment leave no watch and no znode', async () => {
+  test('followers stopped at random times leak no watch or znode', async () => {
     const client = await connect({ servers: proxy.address, sessionTimeoutMs: 30_000, connectTimeoutMs: 500 });
     atTestEnd(() => client.close());
     const before = await tracesIn(service.members, witness);
@@ -111,12 +111,12 @@ describe.each(Object.values(serviceKinds))('configuration in a storm on $name', 
     };
     await Promise.all(Array.from({ length: 30 }, (_, i) => brief(i)));
     await client.sync('/');
-    // A parting that takes two seconds goes on by itself.
+    // Cleanup that takes longer than two seconds continues in the background.
     const left = async () => leftSince(before, await tracesIn(service.members, witness));
     await eventually(async () => expect(await left()).toEqual([]) === undefined, { what: 'nothing is left' });
   }, 60_000);
 
-  test('a roll-out goes on when the server that all need is killed and comes back', async () => {
+  test('a rollout continues after the leader is killed and restarted', async () => {
     const rollouts = new ConfigRollouts(witness, { path });
     const { follower, torn } = follow(everywhere, 'one');
     await follower.start();

@@ -31,7 +31,7 @@ import {
 import { z } from 'zod';
 import { LASTING_MS, SESSION_MS } from './session-times.ts';
 
-describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
+describe.each(engineKinds)('configuration on $name', ({ start }) => {
   let engine: Engine;
   let proxy: FaultProxy;
   let witness: Client;
@@ -88,7 +88,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
   });
 
   describe('a publish', () => {
-    test('reaches who follows the keys, with old and new values, and nobody else', async () => {
+    test('reaches only the followers of its keys, with old and new values', async () => {
       await publisher.publish({ set: { 'billing/limits/max': 5, 'billing/name': 'x', 'other/key': true } });
       const billing = follow(await open(engine.address));
       const other = follow(await open(engine.address), { follow: ['other/key'] });
@@ -114,7 +114,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect([billing.follower.version('billing/limits/max'), other.changes()]).toEqual([revision, []]);
     });
 
-    test('of several keys is seen as one, also by who follows several trees', async () => {
+    test('of several keys is atomic, also for followers of several trees', async () => {
       const { follower, changes } = follow(await open(engine.address), { follow: ['left', 'right'] });
       await follower.start();
       const torn: unknown[] = [];
@@ -127,7 +127,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect(changes().every((event) => event.changes.length === 2)).toBe(true);
     });
 
-    test('reaches who follows everything, in scopes that were not there before', async () => {
+    test('reaches root followers in newly created scopes', async () => {
       const { follower } = follow(await open(engine.address), { follow: [] });
       await follower.start();
       expect(follower.values.size).toBe(0);
@@ -137,7 +137,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect(Object.fromEntries(follower.values)).toEqual({ 'a/b': 'text', c: [1, null], 'd/e': { f: 1 } });
     });
 
-    test('is read as a whole, also when it makes a scope while that is read', async () => {
+    test('is read atomically, even if it creates a scope during the read', async () => {
       await publisher.publish({ set: { 'a/n': 1 } });
       let meanwhile = async () => {
         meanwhile = async () => undefined;
@@ -153,14 +153,14 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       ]);
     });
 
-    test('that expects another version is refused', async () => {
+    test('with a stale expected version is rejected', async () => {
       const first = await publisher.publish({ set: { 'billing/max': 1 } }, { expected: { 'billing/max': 0 } });
       await publisher.publish({ set: { 'billing/max': 2 } }, { expected: { 'billing/max': first.revision } });
       const late = publisher.publish({ set: { 'billing/max': 3 } }, { expected: { 'billing/max': first.revision } });
       await expect(late).rejects.toMatchObject({ code: 'version_conflict', facts: { found: 2 } });
     });
 
-    test('of many publishers at once is none lost', async () => {
+    test('is not lost among concurrent publishers', async () => {
       const clients = await Promise.all([1, 2, 3, 4].map(() => open(engine.address)));
       const all = clients.map(async (own, i) => {
         const one = new ConfigPublisher(own, { path });
@@ -171,7 +171,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect(versions.map(({ version }) => version)).toEqual(Array.from({ length: 40 }, (_, i) => 40 - i));
     });
 
-    test('is made once, and none is lost, while the connection is cut again and again', async () => {
+    test('is applied exactly once while the connection is cut repeatedly', async () => {
       const unlucky = new ConfigPublisher(await open(proxy.address), { path, historyMax: 100 });
       const random = seededRandom(5);
       const values = Array.from({ length: 40 }, (_, n) => n);
@@ -185,7 +185,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect(versions.map(({ value }) => value)).toEqual(values.toReversed());
     });
 
-    test('is called off by a signal', async () => {
+    test('is aborted by its signal', async () => {
       await publisher.publish({ set: { a: 1 } });
       const cut = new ConfigPublisher(await open(proxy.address), { path });
       await proxy.refuse();
@@ -202,7 +202,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       ['a value that is no JSON', { set: { 'a/b': Number.NaN } }, 'value_unfit'],
       ['nothing', {}, 'nothing_to_change'],
       ['more than a transaction takes', { set: { 'a/b': 'x'.repeat(500_000) } }, 'too_large'],
-    ])('of %s is refused', async (_what, changes, code) => {
+    ])('of %s is rejected', async (_what, changes, code) => {
       await publisher.publish({ set: { 'billing/max': 1 } });
       const publish = async () => publisher.publish(changes as never);
       await expect(publish()).rejects.toMatchObject({ code });
@@ -210,7 +210,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
   });
 
   describe('a schema', () => {
-    test('of a key or a tree refuses what does not fit, with the place and the reason', async () => {
+    test('on a key or a tree rejects invalid values, with the location and the reason', async () => {
       const schemas = new ConfigSchemas(witness, { path });
       await schemas.set('billing', {
         type: 'object',
@@ -242,7 +242,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
   });
 
   describe('the history', () => {
-    test('says who made what of a key, and when', async () => {
+    test('records the author, value and time of each change', async () => {
       await publisher.publish({ set: { 'billing/max': 1, 'billing/min': 0 } }, { comment: 'first' });
       await publisher.publish({ remove: ['billing/max'] });
       const versions = await new ConfigHistory(witness, { path }).list('billing/max');
@@ -253,7 +253,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect(Math.abs((versions[0]?.at ?? 0) - Date.now())).toBeLessThan(60_000);
     });
 
-    test('goes back to a version of several keys in one publish, and forward again', async () => {
+    test('rolls several keys back in one publish, and forward again', async () => {
       await publisher.publish({ set: { 'billing/a': 1, 'billing/b': 1 } });
       await publisher.publish({ set: { 'billing/a': 2, 'billing/c': 2 } });
       await publisher.publish({ remove: ['billing/b'] });
@@ -270,7 +270,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       });
     });
 
-    test('keeps so many versions and no more, and says when it does not reach back far enough', async () => {
+    test('keeps a limited number of versions, and reports when a version is too old', async () => {
       const brief = new ConfigPublisher(witness, { path, historyMax: 3 });
       for (let n = 1; n <= 6; n += 1) await brief.publish({ set: { 'billing/max': n } });
       expect(await witness.getChildren(`${path}/history/billing:max`)).toHaveLength(3);
@@ -279,7 +279,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
     });
   });
 
-  describe('a roll-out', () => {
+  describe('a rollout', () => {
     async function fleet() {
       const zones = ['a', 'a', 'b', 'b', 'b', 'b'];
       const followers = zones.map((zone, i) => follow(witness, { id: `host-${i}`, labels: { zone } }).follower);
@@ -293,7 +293,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
     const become = (followers: readonly ConfigFollower[], wanted: readonly unknown[]) =>
       eventually(() => values(followers).join() === wanted.join(), { what: `the values are ${wanted.join()}` });
 
-    test('reaches those with a label, then a share of all, then everybody', async () => {
+    test('reaches labelled followers, then a percentage, then all', async () => {
       const followers = await fleet();
       await rollouts.begin({ set: { 'billing/max': 2 } }, { labels: { zone: 'a' } }, { comment: 'try' });
       await become(followers, [2, 2, 1, 1, 1, 1]);
@@ -316,7 +316,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect(await rollouts.list()).toEqual([]);
     });
 
-    test('that is aborted gives back what was', async () => {
+    test('restores the previous values when aborted', async () => {
       const followers = await fleet();
       await rollouts.begin({ set: { 'billing/max': 2 } }, { labels: { zone: 'b' } });
       await become(followers, [1, 1, 2, 2, 2, 2]);
@@ -325,14 +325,14 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       await expect(rollouts.complete('billing/max')).rejects.toMatchObject({ code: 'rollout_unknown' });
     });
 
-    test('is not completed against a schema that came while it was under way', async () => {
+    test('cannot be completed if it violates a schema that was added meanwhile', async () => {
       await rollouts.begin({ set: { 'billing/max': 'many' } }, { share: 0.1 });
       await new ConfigSchemas(witness, { path }).set('billing', { additionalProperties: { type: 'number' } });
       await expect(rollouts.complete('billing/max')).rejects.toMatchObject({ code: 'value_invalid' });
       await rollouts.abort('billing');
     });
 
-    test('keeps others from its keys, but not from the keys beside them', async () => {
+    test('locks its own keys, but not their siblings', async () => {
       await publisher.publish({ set: { 'billing/max': 1 } });
       await rollouts.begin({ set: { 'billing/max': 2 } }, { share: 0.1 });
       await expect(publisher.publish({ set: { 'billing/max': 3 } })).rejects.toMatchObject({
@@ -351,7 +351,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
   });
 
   describe('a follower', () => {
-    test('whose connection was cut misses nothing', async () => {
+    test('misses nothing when its connection is cut', async () => {
       await publisher.publish({ set: { 'billing/max': 1 } });
       const { follower, events } = follow(await open(proxy.address));
       await follower.start();
@@ -367,7 +367,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       await has(follower, 'billing/max', 4);
     });
 
-    test('keeps its values when its session is over, and with a way to open sessions goes on', async () => {
+    test('keeps its values when its session ends, and continues if it can open a new one', async () => {
       await publisher.publish({ set: { 'billing/max': 1 } });
       const bound = follow(await open(proxy.address, SESSION_MS));
       const steady = follow(() => client(proxy.address, SESSION_MS));
@@ -386,7 +386,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       await eventually(async () => (await reports()) === 1, { what: 'it reports again' });
     });
 
-    test('is lost, and says why, when no further session can be opened', async () => {
+    test('is lost, with a reason, when it cannot open a new session', async () => {
       const own = [client(engine.address)];
       const { follower, events } = follow(() => own.pop() ?? fail());
       const fail = () => {
@@ -399,7 +399,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect(events.at(-2)).toEqual({ kind: 'lost', cause: expect.any(RangeError) });
     });
 
-    test('makes typed settings, which keep the last value that fitted', async () => {
+    test('provides typed settings that keep the last valid value', async () => {
       await publisher.publish({ set: { 'billing/limits/max': 5 } });
       const { follower } = follow(witness);
       const max = follower.follow('billing/limits/max', z.int().positive(), 1);
@@ -421,7 +421,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect([max.value, max.problem, all.value]).toEqual([1, undefined, { limits: { max: 0 } }]);
     });
 
-    test('starts from its file while no server answers, and catches up when one does', async () => {
+    test('starts from its cache file while no server is reachable, and catches up later', async () => {
       const file = join(temporaryDirectory(), 'known.json');
       await publisher.publish({ set: { 'billing/max': 1, 'billing/name': 'x' } });
       const before = follow(witness, { file });
@@ -437,7 +437,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect(changes()).toEqual([{ kind: 'changed', changes: [{ key: 'billing/max', before: 1, after: 2 }] }]);
     });
 
-    test('does not believe a file that is damaged', async () => {
+    test('ignores a damaged cache file', async () => {
       const file = join(temporaryDirectory(), 'known.json');
       await publisher.publish({ set: { 'billing/max': 1 } });
       const before = follow(witness, { file });
@@ -450,7 +450,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect(events).toContainEqual(expect.objectContaining({ kind: 'failed', what: 'file' }));
     });
 
-    test('takes all its watches and its report back when it stops', async () => {
+    test('removes its watches and its report when it stops', async () => {
       await publisher.publish({ set: { 'billing/max': 1 } });
       const own = await open(engine.address);
       const { follower } = follow(own, { follow: [] });
@@ -465,7 +465,7 @@ describe.each(engineKinds)('the configuration centre on $name', ({ start }) => {
       expect(follower.state).toBe('stopped');
     });
 
-    test('leaves nothing behind by itself: as many znodes as before', async () => {
+    test('leaks no znodes', async () => {
       await publisher.publish({ set: { 'billing/max': 1 } });
       const before = await below(path);
       const followers = Array.from({ length: 5 }, () => follow(witness).follower);

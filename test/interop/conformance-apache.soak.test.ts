@@ -1,4 +1,4 @@
 import { serviceKinds } from '@reeve/testkit';
-import { examineRecipesOn } from './conformance/conformance.ts';
+import { describeRecipesUnderFaults } from './conformance/conformance.ts';
 
-examineRecipesOn(serviceKinds.apache);
+describeRecipesUnderFaults(serviceKinds.apache);

@@ -19,7 +19,7 @@ import { LASTING_MS, SESSION_MS } from './session-times.ts';
 
 const ACTS_PER_ROUND = 20;
 
-describe.each(Object.values(serviceKinds))('discovery in a storm on $name', ({ start }) => {
+describe.each(Object.values(serviceKinds))('discovery under random faults on $name', ({ start }) => {
   let service: Service;
   let everywhere: string;
   let proxy: FaultProxy;
@@ -41,7 +41,7 @@ describe.each(Object.values(serviceKinds))('discovery in a storm on $name', ({ s
     proxy = await startFaultProxy((service.members[0] as Engine).port);
     nth += 1;
     root = await witness.create(`/storm-${nth}`, null);
-    // Kept, so that the service is not cleaned up as empty while traces are compared.
+    // A persistent parent keeps the empty service from being deleted while leaks are checked.
     await witness.create(`${root}/api`, null);
   });
 
@@ -56,7 +56,7 @@ describe.each(Object.values(serviceKinds))('discovery in a storm on $name', ({ s
 
   const inOrder = (instances: Iterable<ServiceInstance>) => [...instances].sort((a, b) => (a.id < b.id ? -1 : 1));
 
-  /** Waits for it: a parting that takes two seconds goes on by itself. */
+  /** Polls, because cleanup that takes longer than two seconds continues in the background. */
   const nothingIsLeft = (before: Traces) =>
     eventually(
       async () => expect(leftSince(before, await tracesIn(service.members, witness))).toEqual([]) === undefined,
@@ -67,7 +67,7 @@ describe.each(Object.values(serviceKinds))('discovery in a storm on $name', ({ s
 
   const present = async () => inOrder((await readService(witness, { root, service: 'api' })).instances);
 
-  test('the server that all need is killed: callers go on calling, and all is as before when it is back', async () => {
+  test('callers keep working while the leader is down, and the state is restored when it returns', async () => {
     const sessions = await openSessions(everywhere);
     const registration = registrationOf(sessions, 'a');
     const picker = new Picker(await openSessions(everywhere), { root, service: 'api' });
@@ -87,7 +87,7 @@ describe.each(Object.values(serviceKinds))('discovery in a storm on $name', ({ s
     await Promise.all([registration.stop(), picker.stop()]);
   }, 60_000);
 
-  test('whenever what has begun is stopped, nothing of it stays', async () => {
+  test('stopping at any point leaks nothing', async () => {
     const sessions = await openSessions();
     const before = await tracesIn(service.members, witness);
     const random = seededRandom(11);
@@ -104,7 +104,7 @@ describe.each(Object.values(serviceKinds))('discovery in a storm on $name', ({ s
     await nothingIsLeft(before);
   });
 
-  test('through cuts and expired sessions everybody knows at last who is there, and nothing stays', async () => {
+  test('views converge after cut connections and expired sessions, and nothing leaks', async () => {
     const before = await tracesIn(service.members, witness);
     const random = seededRandom(42);
     const [owners, callers] = [await openSessions(), await openSessions()];

@@ -70,8 +70,8 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
     return registration;
   }
 
-  /** What a view tells, in short. */
-  function told(view: { events: { subscribe(listener: (event: PickerEvent) => void): unknown } }): string[] {
+  /** Records a view's events in a short form. */
+  function recordEvents(view: { events: { subscribe(listener: (event: PickerEvent) => void): unknown } }): string[] {
     const all: string[] = [];
     view.events.subscribe((event) => all.push(shortly(event)));
     return all;
@@ -82,7 +82,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
 
   async function view(source: Client | Sessions): Promise<{ view: ServiceView; all: string[] }> {
     const followed = new ServiceView(source, { root, service: 'api' });
-    const all = told(followed);
+    const all = recordEvents(followed);
     await followed.start();
     return { view: followed, all };
   }
@@ -90,7 +90,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
   const becomes = (thing: { readonly state: string }, state: string) =>
     eventually(() => thing.state === state, { what: `the state is ${state}` });
 
-  /** The session of whoever goes through the proxy expires at the server. */
+  /** Expires the session of the client behind the proxy. */
   async function expire(id: string): Promise<void> {
     await proxy.refuse();
     await isGone(id);
@@ -100,7 +100,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
     eventually(async () => (await witness.exists(`${root}/api/${id}`)) === undefined, { what: `${id} is gone` });
 
   describe('a registration', () => {
-    test('is seen by others as it is, and gone with nothing left behind when it stops', async () => {
+    test('is visible to others, and leaves nothing behind when it stops', async () => {
       const before = await tracesIn([engine], witness);
       const client = await open(engine.address);
       const registration = await register(client, 'a', {
@@ -126,13 +126,13 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(leftSince(before, await tracesIn([engine], witness))).toEqual([]);
     });
 
-    test('leaves its service to the server to clean up: the znode is a container', async () => {
+    test('creates its service as a container, which the server deletes', async () => {
       const registration = await register(await open(engine.address), 'a');
       await registration.stop();
       await eventually(async () => (await listServices(witness, root)).length === 0, { what: 'the service is gone' });
     });
 
-    test('comes back when somebody deletes it', async () => {
+    test('is recreated when it is deleted', async () => {
       const registration = await register(await open(engine.address), 'a');
       const { all } = await view(witness);
       await witness.delete(registration.path);
@@ -140,7 +140,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       await becomes(registration, 'registered');
     });
 
-    test('comes back in another session when its own has expired, with what was said meanwhile', async () => {
+    test('is restored in a new session after expiry, with the updates made meanwhile', async () => {
       const sessions = await openSessions(proxy.address, SESSION_MS);
       const registration = registrationOf(sessions, 'a');
       const events: string[] = [];
@@ -157,7 +157,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(events).toEqual(['registered', 'interrupted', 'registered']);
     });
 
-    test('with one client ends with its session', async () => {
+    test("on a fixed client ends with that client's session", async () => {
       const client = await open(engine.address);
       const registration = registrationOf(client, 'a');
       const events: unknown[] = [];
@@ -169,7 +169,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       await registration.stop();
     });
 
-    test('is there and knows it, however often and wherever the connection was cut on the way', async () => {
+    test('succeeds while the connection is cut at random', async () => {
       const client = await open(proxy.address);
       proxy.cutRandomly({ seed: 4711, bytesMax: 700 });
       proxy.cut();
@@ -186,14 +186,14 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect((await readService(witness, { root, service: 'api' })).instances).toEqual([]);
     });
 
-    test('refuses an id that another session holds and keeps', async () => {
+    test('rejects an id that another live session holds', async () => {
       await register(await open(engine.address), 'a');
       const rival = registrationOf(await open(engine.address, SESSION_MS), 'a');
       await expect(rival.start()).rejects.toMatchObject({ code: 'name_taken' });
       expect(rival.state).toBe('lost');
     });
 
-    test('that is given up leaves nothing behind', async () => {
+    test('that is aborted leaves nothing behind', async () => {
       const first = await register(await open(engine.address), 'a');
       const before = await tracesIn([engine], witness);
       const client = await open(engine.address);
@@ -204,7 +204,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect([rival.state, first.state]).toEqual(['stopped', 'registered']);
     });
 
-    test('writes loads together, the latest one at last', async () => {
+    test('coalesces load updates and ends with the latest', async () => {
       const registration = await register(await open(engine.address), 'a', { loadEveryMs: 200 });
       const { view: seen } = await view(witness);
       for (let load = 1; load <= 100; load += 1) registration.reportLoad(load);
@@ -212,7 +212,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect((await witness.exists(registration.path))?.version).toBeLessThan(5);
     });
 
-    test('drains: is told to callers, then leaves', async () => {
+    test('announces that it is draining, then leaves', async () => {
       const registration = await register(await open(engine.address), 'a');
       const { all } = await view(witness);
       const hurry = new AbortController();
@@ -224,7 +224,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(registration.state).toBe('stopped');
     });
 
-    test('is down until its probe finds it well, and whenever it does not', async () => {
+    test('is down until its probe succeeds, and whenever the probe fails', async () => {
       let isWell = false;
       const check = async () => {
         if (!isWell) throw new Error('not yet');
@@ -240,7 +240,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
   });
 
   describe('a view', () => {
-    test('tells who appears, changes, goes and returns', async () => {
+    test('reports instances that appear, change, leave and return', async () => {
       const { view: seen, all } = await view(witness);
       const a = await register(await open(engine.address), 'a');
       const b = await register(await open(engine.address), 'b', { port: 81 });
@@ -251,7 +251,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect([...seen.instances.keys()]).toEqual(['a', 'b-again']);
     });
 
-    test('passes over what is no instance, and says so', async () => {
+    test('skips and reports znodes that are not instances', async () => {
       await register(await open(engine.address), 'a');
       await witness.create(`${root}/api/odd`, Buffer.from('{"address": 7}'));
       const { view: seen, all } = await view(witness);
@@ -264,7 +264,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(listing.instances.map(({ id }) => id)).toEqual(['a', 'odd']);
     });
 
-    test('of all services tells which come and go', async () => {
+    test('of all services reports added and removed services', async () => {
       const services = new ServicesView(await openSessions(proxy.address), { root });
       const all: string[] = [];
       services.events.subscribe((event) =>
@@ -287,7 +287,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       await services.stop();
     });
 
-    test('follows a service that is not there yet, and leaves no watch', async () => {
+    test('follows a service that does not exist yet, and leaks no watch', async () => {
       const before = await tracesIn([engine], witness);
       const { view: seen, all } = await view(await open(engine.address));
       expect([all, seen.instances.size]).toEqual([['ready'], 0]);
@@ -296,7 +296,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(seen.state).toBe('stopped');
     });
 
-    test('tells after a lost connection what it has missed', async () => {
+    test('reports the missed changes after a reconnect', async () => {
       const a = await register(await open(engine.address), 'a');
       await register(await open(engine.address), 'b');
       const { all } = await view(await open(proxy.address));
@@ -310,7 +310,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect([...all].sort()).toEqual(['+c', '-a', 'ready', 'stale']);
     });
 
-    test('goes on in another session when its own has expired', async () => {
+    test('continues in a new session after expiry', async () => {
       const a = await register(await open(engine.address), 'a');
       await register(await open(engine.address), 'b', { port: 82 });
       const sessions = await openSessions(proxy.address, SESSION_MS);
@@ -343,7 +343,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
     const calls = (picking: Picker, count: number) =>
       Promise.all(Array.from({ length: count }, () => picking.call(async ({ id }) => id)));
 
-    test('calls those that are up, in turn', async () => {
+    test('calls healthy instances round-robin', async () => {
       const client = await open(engine.address);
       for (const id of ['a', 'b']) await register(client, id);
       const leaving = await register(client, 'c');
@@ -355,11 +355,11 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       await leaving.stop();
     });
 
-    test('drops one that fails at once, tries another where it may, and takes it back after a time', async () => {
+    test('ejects a failing instance at once, retries on another if allowed, and readmits it later', async () => {
       const client = await open(engine.address);
       for (const id of ['a', 'b', 'c']) await register(client, id);
       const picking = await picker(witness, { ejectMs: 300 });
-      const events = told(picking);
+      const events = recordEvents(picking);
       const failing = async ({ id }: { id: string }) => {
         if (id === 'b') throw new Error('b is broken');
         return id;
@@ -373,7 +373,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect((await calls(picking, 3)).sort().join('')).toBe('abc');
     });
 
-    test('rather calls one that has failed than nobody', async () => {
+    test('falls back to an ejected instance when there is no other', async () => {
       const client = await open(engine.address);
       for (const id of ['a', 'b']) await register(client, id);
       const picking = await picker(witness);
@@ -384,13 +384,13 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(['a', 'b']).toContain(await picking.call(async ({ id }) => id));
     });
 
-    test('says when there is nobody to be called', async () => {
+    test('fails when there is no instance', async () => {
       const picking = await picker(witness);
       expect(picking.pick()).toBeUndefined();
       await expect(calls(picking, 1)).rejects.toMatchObject({ code: 'no_instance' });
     });
 
-    test('gives up a call in time, which speaks against the instance; one called off does not', async () => {
+    test('counts a timeout against the instance, but not an aborted call', async () => {
       await register(await open(engine.address), 'a');
       const picking = await picker(witness);
       const never = () => new Promise<never>(() => undefined);
@@ -401,7 +401,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(picking.ejected.size).toBe(1);
     });
 
-    test('calls nobody for who does not want it any more, and none after its stop', async () => {
+    test('makes no call that is already aborted, and none after stop()', async () => {
       await register(await open(engine.address), 'a');
       const picking = await picker(witness);
       const called: string[] = [];
@@ -412,7 +412,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(called).toEqual([]);
     });
 
-    test('does not blame an instance for calls to the one that had its name before', async () => {
+    test('does not count failures against a new instance with the same name', async () => {
       const client = await open(engine.address);
       const first = await register(client, 'a');
       const picking = await picker(witness);
@@ -426,7 +426,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(picking.ejected.size).toBe(0);
     });
 
-    test('works on with those it knew while no server is in touch, and forgives one that comes back anew', async () => {
+    test('uses the known instances while disconnected, and resets one that registers again', async () => {
       const a = await register(await openSessions(engine.address), 'a');
       const sessions = await openSessions(proxy.address);
       const picking = await picker(sessions);
@@ -443,7 +443,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
     });
   });
 
-  test('the server is killed and comes back: registrations and pickers live on', async () => {
+  test('registrations and pickers survive a server crash and restart', async () => {
     const sessions = await openSessions(engine.address);
     const registration = await register(sessions, 'a');
     const picking = new Picker(sessions, { root, service: 'api' });

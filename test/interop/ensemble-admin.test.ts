@@ -13,7 +13,7 @@ import {
 type Fields = Readonly<Record<string, unknown>>;
 type Role = 'leader' | 'follower' | 'observer';
 
-/** Three that vote and one that observes, each with an admin server, after a few writes. */
+/** Three participants and one observer, each with an admin server, after a few writes. */
 interface Side {
   readonly members: Readonly<Record<Role, EnsembleMember>>;
   ask(role: Role, command: string): Promise<Fields>;
@@ -60,7 +60,7 @@ beforeAll(async () => {
 
 const ROLES = ['leader', 'follower', 'observer'] as const;
 
-/** Names with the kind of each value; what ZooKeeper alone has is left out. */
+/** Reduces a response to its field names and value types, without ZooKeeper-only fields. */
 function shape(value: unknown): unknown {
   if (Array.isArray(value)) return value.slice(0, 1).map(shape);
   if (typeof value !== 'object' || value === null) return value === null ? 'null' : typeof value;
@@ -68,26 +68,26 @@ function shape(value: unknown): unknown {
   return Object.fromEntries(entries.map(([name, inner]) => [name, shape(inner)]).sort());
 }
 
-describe.each(ROLES)('of the %s, an admin command', (role) => {
+describe.each(ROLES)('admin commands on the %s', (role) => {
   test.each(['leader', 'observers', 'voting_view', 'zabstate', 'configuration', 'server_stats', 'is_read_only'])(
-    '%s has the fields of ZooKeeper',
+    '%s returns the same fields as ZooKeeper',
     async (command) => {
       expect(shape(await ours.ask(role, command))).toEqual(shape(await apache.ask(role, command)));
     },
   );
 
-  test('monitor has no figure under a name that ZooKeeper does not have, but for our own', async () => {
+  test("monitor uses ZooKeeper's metric names, apart from Reeve's own", async () => {
     const real = await apache.ask(role, 'monitor');
     const foreign = Object.keys(await ours.ask(role, 'monitor')).filter(
       (name) => !name.startsWith('reeve_') && !/^p\d+_/.test(name) && !(name in real),
     );
-    // Older ZooKeepers have followers; ZooKeeper tells of slow syncs in server_stats alone.
+    // Older ZooKeepers have `followers`. ZooKeeper reports slow fsyncs only in server_stats.
     expect(foreign).toEqual(
       role === 'leader' ? ['followers', 'fsync_threshold_exceed_count'] : ['fsync_threshold_exceed_count'],
     );
   });
 
-  test('tells what ZooKeeper does of the role, the votes and the state of agreement', async () => {
+  test('report the role, the votes and the ZAB state as ZooKeeper does', async () => {
     for (const { members, ask } of [ours, apache]) {
       const { id } = members[role];
       const zab = { myid: id, is_leader: role === 'leader', voting: role !== 'observer', zabstate: 'broadcast' };
@@ -99,7 +99,7 @@ describe.each(ROLES)('of the %s, an admin command', (role) => {
     }
   });
 
-  test('and srvr has the lines of ZooKeeper', async () => {
+  test('srvr has the same lines as in ZooKeeper', async () => {
     const lines = async ({ members }: Side) =>
       (await fourLetterWord(members[role].port, 'srvr'))
         .replace(/version: .*/, '')
@@ -108,7 +108,7 @@ describe.each(ROLES)('of the %s, an admin command', (role) => {
   });
 });
 
-test('an observer is told of by the leader, with what went to it, which is counted anew when asked', async () => {
+test('the leader reports an observer with its traffic counters, which can be reset', async () => {
   const told = async (where: Side) =>
     ((await where.ask('leader', 'observers')) as { observers: readonly Readonly<Record<string, number>>[] })
       .observers[0];

@@ -2,4 +2,4 @@ import { describe } from '@jest/globals';
 import { startApacheEnsemble } from '@reeve/testkit';
 import { ensembleCases } from '../e2e/coordinator/ensemble-cases.ts';
 
-describe('an ensemble of Apache ZooKeepers', () => void ensembleCases(startApacheEnsemble));
+describe('an Apache ZooKeeper ensemble', () => void ensembleCases(startApacheEnsemble));

@@ -2,30 +2,30 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { describe } from '@jest/globals';
 import { startProcess, TestkitError, type TestProcess } from '@reeve/testkit';
-import { type Served, type ServerDeed, ServerUnderTest } from './server-under-test.ts';
+import { type FaultRequest, type Served, ServerUnderTest } from './server-under-test.ts';
 
-/** How long one case of a program in another language may take, milliseconds. */
+/** The deadline for one case of a test program in another language. */
 export const CASE_DEADLINE_MS = 150_000;
 
 /** A test program in another language. */
 export interface ForeignProgram {
   readonly argv: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** What it tests, and may ask us to stop and start. */
+  /** The server under test, which the program may ask to stop and start. */
   readonly engine: Served;
 }
 
 /**
- * What a test program in another language finds out, case by case. It writes lines of JSON to standard output:
- * `{"case": name}` for a case that passed, `{"case": name, "why": text}` for one that failed, and
- * `{"engine": "stop" | "start" | "kill" | "pause" | "resume"}` to have something done to the server, of an ensemble to the
- * leader or the member `at` an address, which is answered by the line `done`. Other lines say nothing.
+ * Collects the results of a test program in another language. The program writes JSON lines: `{"case": name}` for a
+ * pass and `{"case": name, "why": text}` for a failure. `{"engine": "stop" | "start" | "kill" | "pause" | "resume"}`
+ * requests a fault and is answered with the line `done`. In an ensemble the fault hits the leader, or the member whose
+ * address is in `at`. Other lines are ignored.
  */
 export class ForeignCases {
   readonly #outcomes = new Map<string, string>();
   #process: TestProcess | undefined;
 
-  /** Starts the program; it ends with the test file. */
+  /** Starts the program. It is killed after the test file. */
   static async start({ argv, env = {}, engine }: ForeignProgram): Promise<ForeignCases> {
     const cases = new ForeignCases();
     const server = new ServerUnderTest(engine);
@@ -34,7 +34,7 @@ export class ForeignCases {
     return cases;
   }
 
-  /** `passed`, or what went wrong; waits until the program has come that far. */
+  /** Waits for a case, and returns `passed` or the failure. */
   async outcome(name: string): Promise<string> {
     const what = `the outcome of ${name} is reported`;
     const outcome = () => this.#outcomes.get(name);
@@ -51,14 +51,14 @@ export class ForeignCases {
   }
 }
 
-type SaidLine = ServerDeed | { readonly case: string; readonly why?: string };
+type SaidLine = FaultRequest | { readonly case: string; readonly why?: string };
 
 function parsed(line: string): SaidLine | undefined {
   return line.startsWith('{"') ? (JSON.parse(line) as SaidLine) : undefined;
 }
 
 /**
- * Refuses to go on without what other people's clients need.
+ * Checks that the files a third-party client needs are installed.
  *
  * @throws TestkitError `not_installed`
  */
@@ -70,10 +70,10 @@ export function requireFiles(packages: string, ...files: readonly string[]): voi
 }
 
 /**
- * The `describe` of cases that need a package which not every release of Debian has. Where there is none, they are skipped
- * and standard error says so.
+ * Returns a `describe` for cases that need a package which some Debian releases lack. On those releases the cases are
+ * skipped, with a note on standard error.
  *
- * @throws TestkitError `not_installed` where it can be installed
+ * @throws TestkitError `not_installed` if the package is available but not installed
  */
 export function describeWith(name: string, ...files: readonly string[]): typeof describe.skip {
   if (files.every((file) => existsSync(file))) return describe;

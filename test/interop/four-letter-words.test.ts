@@ -50,9 +50,9 @@ const conf = [
   /^serverId=\d+$/m,
 ];
 
-describe.each(engineKinds)('$name answers to monitoring:', ({ start }) => {
+describe.each(engineKinds)('four-letter words on $name:', ({ start }) => {
   let engine: Engine;
-  /** As the words write the session: without leading zeros. */
+  /** The session id as the four-letter words print it, without leading zeros. */
   let id: string;
 
   beforeAll(async () => {
@@ -78,33 +78,33 @@ describe.each(engineKinds)('$name answers to monitoring:', ({ start }) => {
     for (const pattern of [patterns].flat()) expect(said).toMatch(pattern);
   });
 
-  test('cons tells of each session what it did last and how long that took', async () => {
+  test("cons reports each session's last operation and latency", async () => {
     const known = `sid=${id},lop=\\w+,est=\\d+,to=10000,lcxid=0x[0-9a-f]+,lzxid=0x[0-9a-f]+,lresp=\\d+`;
     const took = 'llat=\\d+,minlat=\\d+,avglat=\\d+,maxlat=\\d+';
     const line = `^ /127\\.0\\.0\\.1:\\d+\\[\\d+\\]\\(queued=0,recved=\\d+,sent=\\d+,${known},${took}\\)$`;
     expect(await fourLetterWord(engine.port, 'cons')).toMatch(new RegExp(line, 'm'));
   });
 
-  test('dump tells sessions, their ephemerals and the connections', async () => {
+  test('dump lists sessions, ephemerals and connections', async () => {
     const said = await fourLetterWord(engine.port, 'dump');
     for (const head of ['SessionTracker dump:', 'ephemeral nodes dump:', 'Connections dump:'])
       expect(said).toContain(head);
     expect(said).toContain(`Sessions with Ephemerals (1):\n${id}:\n\t/here\n`);
   });
 
-  test('wchc and wchp tell who watches what', async () => {
+  test('wchc and wchp list watches by session and by path', async () => {
     expect(await fourLetterWord(engine.port, 'wchc')).toContain(`${id}\n\t/here`);
     expect(await fourLetterWord(engine.port, 'wchp')).toContain(`/here\n\t${id}`);
   });
 
-  test('srst and crst begin the counts again', async () => {
+  test('srst and crst reset the counters', async () => {
     expect(await fourLetterWord(engine.port, 'srst')).toBe('Server stats reset.\n');
     expect(await fourLetterWord(engine.port, 'srvr')).toMatch(/^Received: [01]$/m);
     expect(await fourLetterWord(engine.port, 'crst')).toBe('Connection stats reset.\n');
     expect(await fourLetterWord(engine.port, 'cons')).toContain(`recved=0,sent=0,sid=${id},`);
   });
 
-  test('letters that are no word end the connection', async () => {
+  test('an unknown word closes the connection', async () => {
     expect(await fourLetterWord(engine.port, 'abcd')).toBe('');
   });
 });
@@ -122,13 +122,13 @@ const membership = [
   ...[1, 2, 3].map((id) => new RegExp(`^server\\.${id}=\\S+:\\d+:\\d+:participant;127\\.0\\.0\\.1:\\d+$`, 'm')),
 ];
 
-/** What only a leader counts. */
+/** Metrics that only a leader has. */
 const learners = ['learners', 'synced_followers', 'synced_observers', 'pending_syncs'];
 
 describe.each([
   ['Apache ZooKeeper', startApacheEnsemble],
   ['Reeve', startReeveEnsemble],
-])('an ensemble of %s answers to monitoring:', (_, start) => {
+])('four-letter words on an ensemble of %s:', (_, start) => {
   let ensemble: Ensemble;
   let leader: Engine;
   let follower: Engine;
@@ -141,13 +141,13 @@ describe.each([
     await client.create('/here', 'x', CREATE_FLAGS.ephemeral);
   }, 90_000);
 
-  test('srvr tells that one leads and that the others follow', async () => {
+  test('srvr reports one leader and the followers', async () => {
     const said = await Promise.all(ensemble.members.map(({ port }) => fourLetterWord(port, 'srvr')));
     const modes = said.map((text) => /^Mode: (.+)$/m.exec(text)?.[1]);
     expect(modes.toSorted()).toEqual(['follower', 'follower', 'leader']);
   });
 
-  test('mntr tells what each member is, and of the leader who follows it', async () => {
+  test("mntr reports each member's role, and the leader's followers", async () => {
     const followers = await fourLetterWord(follower.port, 'mntr');
     expect(followers).toMatch(/^zk_server_state\tfollower$/m);
     expect(followers).toMatch(/^zk_peer_state\tfollowing - broadcast$/m);
@@ -159,12 +159,12 @@ describe.each([
     for (const key of learners) expect(leaders).toMatch(new RegExp(`^zk_${key}\t\\d`, 'm'));
   });
 
-  test('conf tells of all members', async () => {
+  test('conf lists all members', async () => {
     const said = await fourLetterWord(follower.port, 'conf');
     for (const pattern of membership) expect(said).toMatch(pattern);
   });
 
-  test('dump tells the ephemerals at a follower too, and the sessions at the leader', async () => {
+  test('dump lists ephemerals on followers too, and sessions on the leader', async () => {
     const said = await fourLetterWord(follower.port, 'dump');
     expect(said).toContain('\n\t/here\n');
     expect(await fourLetterWord(leader.port, 'dump')).toContain('SessionTracker dump:\n');

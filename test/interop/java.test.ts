@@ -1,19 +1,19 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { enginesForForeignClients, IS_THOROUGH, startApacheEnsemble, startReeveEnsemble } from '@reeve/testkit';
 import { CASE_DEADLINE_MS, type ForeignCases } from './foreign-cases.ts';
-import { type Chapter, casesOf, compileCases, requireJava, startChapter } from './java.ts';
+import { type CaseGroup, casesOf, compileCases, requireJava, startCaseGroup } from './java.ts';
 import type { Served } from './server-under-test.ts';
 
 requireJava();
 
-/** What the cases are run against, and which chapters: each chapter has one of its own. */
+/** A server, and the groups of cases to run. Each group gets its own server. */
 interface Subject {
   readonly name: string;
-  readonly chapters: readonly Chapter[];
+  readonly chapters: readonly CaseGroup[];
   start(): Promise<Served>;
 }
 
-/** Where servers are restarted: a session may outlast that, however slow the machine is. */
+/** Lets a session survive a server restart on a slow machine. */
 const lasting = ['maxSessionTimeout=60000'];
 
 const servers = enginesForForeignClients.flatMap(({ name, start }): readonly Subject[] => [
@@ -48,10 +48,10 @@ describe("ZooKeeper's and Curator's Java clients", () => {
     const runs = subjects.flatMap((subject) => subject.chapters.map((chapter) => ({ ...subject, chapter })));
     const running = new Map<(typeof runs)[number], ForeignCases>();
 
-    // All at the same time, because most of them wait.
+    // The groups run concurrently, because they mostly wait.
     beforeAll(async () => {
       const starting = runs.map(async (run) => {
-        running.set(run, await startChapter({ chapter: run.chapter, classes, engine: await run.start() }));
+        running.set(run, await startCaseGroup({ chapter: run.chapter, classes, engine: await run.start() }));
       });
       await Promise.all(starting);
     }, CASE_DEADLINE_MS);

@@ -10,34 +10,38 @@ const jars = [...names, 'curator-x-discovery', 'jackson-databind', 'jackson-core
 const here = fileURLToPath(new URL('./java/', import.meta.url));
 const sources = readdirSync(here).map((name) => `${here}${name}`);
 
-/** Where ZooKeeper's and Curator's classes are. */
+/** The class path of ZooKeeper and Curator. */
 export const classPath = jars.map((name) => `${JARS}/${name}.jar`).join(':');
 
-/** Little memory, and little work on code that soon ends. */
+/** Small heap and minimal JIT, for short-lived programs. */
 export const javaFlags = ['-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xshare:auto'];
 
 /**
- * The chapters of our cases in Java. Those with faults stop the server and run one by one, the others many at a time;
- * what an ensemble lives through begins with the faults of its leader.
+ * The groups of Java cases. Cases with faults stop the server and run one at a time; the others run concurrently.
+ * `ensemble` starts with leader faults.
  */
-export type Chapter = 'calm' | 'faults' | 'ensemble' | 'sasl';
+export type CaseGroup = 'calm' | 'faults' | 'ensemble' | 'sasl';
 
-/** The chapter of files that say so by their names; the others are calm. */
-const CHAPTER_OF_FILE: Readonly<Record<string, Chapter>> = { Fault: 'faults', Ensemble: 'ensemble', Sasl: 'sasl' };
+/** Maps file name prefixes to groups. All other files are `calm`. */
+const GROUP_BY_FILE_PREFIX: Readonly<Record<string, CaseGroup>> = {
+  Fault: 'faults',
+  Ensemble: 'ensemble',
+  Sasl: 'sasl',
+};
 
-/** The names of the cases of a chapter. */
-export function casesOf(chapter: Chapter): readonly string[] {
+/** Lists the case names of a group. */
+export function casesOf(chapter: CaseGroup): readonly string[] {
   const chapters = chapter === 'ensemble' ? ['faults', 'ensemble'] : [chapter];
   const texts = sources.filter((file) => chapters.includes(chapterOf(file))).map((file) => readFileSync(file, 'utf8'));
   return texts.flatMap((text) => [...text.matchAll(/cases\.add\("([^"]+)"/g)].map(([, name = '']) => name));
 }
 
-function chapterOf(file: string): Chapter {
-  return CHAPTER_OF_FILE[/(\w+)Cases\.java$/.exec(file)?.[1] ?? ''] ?? 'calm';
+function chapterOf(file: string): CaseGroup {
+  return GROUP_BY_FILE_PREFIX[/(\w+)Cases\.java$/.exec(file)?.[1] ?? ''] ?? 'calm';
 }
 
 /**
- * Refuses to go on without Java and the jars.
+ * Checks that Java and the jars are installed.
  *
  * @throws TestkitError `not_installed`
  */
@@ -47,7 +51,7 @@ export function requireJava(): void {
 }
 
 /**
- * Compiles our cases; the directory of the classes goes with the test file.
+ * Compiles the cases into a directory that is deleted after the test file.
  *
  * @throws TestkitError `process_failed`
  */
@@ -59,18 +63,17 @@ export async function compileCases(): Promise<string> {
   return classes;
 }
 
-/** What runs a chapter. */
-export interface ChapterOptions {
-  readonly chapter: Chapter;
+export interface CaseGroupOptions {
+  readonly chapter: CaseGroup;
   readonly engine: Served;
-  /** As `compileCases` says. */
+  /** The directory that `compileCases` returned. */
   readonly classes: string;
   /** Java system properties. */
   readonly properties?: readonly string[];
 }
 
-/** Starts the cases of a chapter against a server or an ensemble. */
-export function startChapter({ chapter, engine, classes, properties = [] }: ChapterOptions): Promise<ForeignCases> {
+/** Starts a group of cases against a server or an ensemble. */
+export function startCaseGroup({ chapter, engine, classes, properties = [] }: CaseGroupOptions): Promise<ForeignCases> {
   const { address } = new ServerUnderTest(engine);
   const flags = [...javaFlags, ...properties.map((property) => `-D${property}`)];
   const argv = ['java', ...flags, '-cp', `${classes}:${classPath}`, 'interop.Main', chapter, address];

@@ -7,16 +7,16 @@ import type { Served } from './server-under-test.ts';
 
 requireKazoo();
 
-/** Most of the suite waits, and so some of it can run at the same time. */
+/** The suite mostly waits, so it is split across processes. */
 const PROCESSES = 5;
 const settings = { tickMs: 2_000, config: ['reconfigEnabled=true'] };
 
-/** All that talk to one server, but for those of SASL. */
+/** All single-server tests except those for SASL. */
 const cases = readFileSync(new URL('./kazoo/cases.txt', import.meta.url), 'utf8')
   .trim()
   .split('\n');
 
-/** What stops servers in the middle of the others' tests. */
+/** Tests that stop the server, which would disturb other tests. */
 const stopping = cases.filter((name) => name.includes('::test_request_queuing_'));
 /** Single-server tests that are repeated against an ensemble. */
 const calm = IS_THOROUGH ? cases.filter((name) => !stopping.includes(name)) : [];
@@ -28,7 +28,7 @@ const severalServers = [
   'test_connection.py::TestReadOnlyMode::test_read_only',
 ];
 
-/** Who runs which test. */
+/** The process that runs each test. */
 type Running = Map<string, ForeignCases>;
 
 async function run(running: Running, engine: Promise<Served>, names: readonly string[]): Promise<void> {
@@ -36,18 +36,18 @@ async function run(running: Running, engine: Promise<Served>, names: readonly st
   for (const name of names) running.set(name, program);
 }
 
-/** Every so many'th of the names: one share for each process. */
+/** Distributes the names round-robin across the processes. */
 function shares(names: readonly string[]): readonly (readonly string[])[] {
   const length = Math.min(PROCESSES, names.length);
   return Array.from({ length }, (_, n) => names.filter((_, i) => i % PROCESSES === n));
 }
 
-/** One server for each process, because some tests stop it. */
+/** Each process gets its own server, because some tests stop it. */
 async function onCoordinators(running: Running): Promise<void> {
   await Promise.all(shares(cases).map((share) => run(running, startReeveCoordinator(settings), share)));
 }
 
-/** One ensemble for all that let it alone, and one whose members are stopped. */
+/** Starts one ensemble for the tests that stop members, and one for all others. */
 async function onEnsembles(running: Running): Promise<void> {
   const readOnly = ['readonlymode.enabled=true', 'localSessionsEnabled=true', 'localSessionsUpgradingEnabled=true'];
   const shaken = startReeveEnsemble({ ...settings, config: [...settings.config, ...readOnly] });
@@ -59,7 +59,7 @@ async function onEnsembles(running: Running): Promise<void> {
 describe.each([
   ['a coordinator', cases, onCoordinators],
   ['an ensemble', [...severalServers, ...reconfigurations, ...stopping, ...calm], onEnsembles],
-] as const)("kazoo's own tests pass with %s of Reeve as the server:", (_, names, start) => {
+] as const)("kazoo's own tests against Reeve (%s):", (_, names, start) => {
   const running: Running = new Map();
 
   beforeAll(() => start(running), CASE_DEADLINE_MS);

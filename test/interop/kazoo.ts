@@ -7,7 +7,7 @@ const PACKAGES = '/usr/lib/python3/dist-packages';
 const SUITE = `${PACKAGES}/kazoo/tests`;
 
 /**
- * Refuses to go on without kazoo, its tests and what runs them.
+ * Checks that kazoo, its tests and pytest are installed.
  *
  * @throws TestkitError `not_installed`
  */
@@ -15,7 +15,7 @@ export function requireKazoo(): void {
   requireFiles('python3-kazoo python3-pytest python3-pytest-timeout', SUITE, `${PACKAGES}/pytest_timeout.py`);
 }
 
-/** Runs these of kazoo's own tests, in their order, against a server or an ensemble. */
+/** Runs the given kazoo tests, in order, against a server or an ensemble. */
 export function startKazoo(engine: Served, cases: readonly string[]): Promise<ForeignCases> {
   const pytest = ['-m', 'pytest', '-q', '-p', 'kazoo_on_engine', '-p', 'no:cacheprovider', '-c', '/dev/null'];
   const limits = ['--timeout=60', '--timeout-method=signal', `--rootdir=${SUITE}`];

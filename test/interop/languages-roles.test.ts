@@ -9,7 +9,7 @@ jest.setTimeout(90_000);
 
 const authOf = (name: string) => `digest:${name}:${name}-secret`;
 
-describe.each(engineKinds)('with roles in effect on $name', ({ start: startEngine }) => {
+describe.each(engineKinds)('with roles enforced on $name', ({ start: startEngine }) => {
   let address: string;
   let reeve: Reeve;
   const keyFile = join(temporaryDirectory(), 'key');
@@ -23,7 +23,7 @@ describe.each(engineKinds)('with roles in effect on $name', ({ start: startEngin
     return child.stdout.trim();
   }
 
-  /** Where a console is that has the role of an operator. */
+  /** Starts a console with the operator role. */
   async function startConsole() {
     const argv = command('console', '--port', '0', '--json', '--key-file', keyFile);
     const process = await startProcess(argv, { env: env('root'), ready: /"readOnly".*\n/, readyDeadlineMs: 60_000 });
@@ -45,7 +45,7 @@ describe.each(engineKinds)('with roles in effect on $name', ({ start: startEngin
     atTestEnd(() => reeve.close());
   }, 120_000);
 
-  test.each(languages)('workers in $name do all with a key that allows no more than they need', async (language) => {
+  test.each(languages)('$name workers need only a least-privilege API key', async (language) => {
     const queue = language.name;
     const consoles = [await startConsole(), await startConsole()];
     const key = await run('token', 'create', `workers-in-${queue}`, '--may', 'work,submit', '--queue', queue);

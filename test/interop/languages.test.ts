@@ -26,7 +26,7 @@ beforeAll(async () => {
   key = await programKey(address);
 }, 60_000);
 
-/** A console that may be killed. */
+/** Starts a console process that a test can kill. */
 async function startConsole(keyFile: string) {
   const argv = command('console', '--connect', address, '--port', '0', '--json', '--key-file', keyFile);
   const process = await startProcess(argv, { ready: /"readOnly".*\n/, readyDeadlineMs: 60_000 });
@@ -34,13 +34,13 @@ async function startConsole(keyFile: string) {
   return { process, port, key };
 }
 
-/** So many states of 60,000 bytes are more than a console takes at once. */
+/** This many checkpoints of 60,000 bytes exceed a console's request limit. */
 const HOARDS = 300;
 
-/** Far more than the tasks of the first test need. */
+/** Far more polls than the first test's tasks need. */
 const TURNS_MAX = 150;
 
-/** How many turns workers have had at a console. */
+/** Returns the number of worker polls that a console has served. */
 async function turnsAt(port: number, key = ''): Promise<number> {
   const answer = await fetch(`http://127.0.0.1:${port}/metrics`, { headers: { authorization: `Bearer ${key}` } });
   const counts = (await answer.text()).matchAll(/^reeve_console_requests_total\{route="[^"]+\/turn".*\} (\d+)$/gm);
@@ -67,7 +67,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     };
   }, 90_000);
 
-  test('do all that handlers can, and leave when they are asked to', async () => {
+  test('support every handler feature, and shut down gracefully', async () => {
     const { port, key } = await startConsole(keyFile);
     const worker = await start('one', `http://127.0.0.1:${port}/#key=${key}`);
     const steps = await reeve.submit('steps', {}, { queue, retries: 5 });
@@ -105,7 +105,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     expect(await worker.exited).toEqual({ code: 0, signal: null });
   });
 
-  test('say each state until it is kept, in requests of a bounded size, whichever answers are lost', async () => {
+  test('resend each checkpoint until it is stored, in bounded requests, when responses are lost', async () => {
     const { port, key } = await startConsole(keyFile);
     const sizes: number[] = [];
     const lossy = await forgetAnswers(port, 7, (bytes) => sizes.push(bytes));
@@ -119,7 +119,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     const paths = tasks.map(({ taskId }) => layout.checkpoint(taskId as TaskId));
     const areKept = async () => (await existAll(client, paths)).every((isThere) => isThere);
     await eventually(areKept, { what: 'all states are kept', deadlineMs: 60_000 });
-    // What is kept is not said again: the worker has nothing to say but that it lives.
+    // Stored checkpoints are not resent, so the worker sends only heartbeats.
     await eventually(() => (sizes.at(-1) ?? 0) < 200_000, {
       what: 'it says no state any more',
       deadlineMs: 30_000,
@@ -147,7 +147,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     await worker.exited;
   });
 
-  test('go to the next console when theirs is frozen, and keep what they run', async () => {
+  test('fail over from a frozen console without losing running attempts', async () => {
     const [first, second] = [await startConsole(keyFile), await startConsole(keyFile)];
     const link = `http://127.0.0.1:${first.port},http://127.0.0.1:${second.port}/#key=${first.key}`;
     const worker = await start('mover', link, { LEASE_MS: '18000' });
@@ -161,7 +161,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
       what: 'its turns go there',
       deadlineMs: 30_000,
     });
-    // What it hears late does not take the worker back.
+    // The first console's late requests must not take the worker back.
     first.process.kill('SIGCONT');
     await eventually(async () => (await turnsAt(second.port, second.key)) > turns, {
       what: 'it stays there',
@@ -174,7 +174,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     await worker.exited;
   });
 
-  test('lose nothing and start nothing twice that may run only once, whatever dies, freezes or is not heard', async () => {
+  test('lose no task and never start an at-most-once task twice, under crashes, freezes and lost responses', async () => {
     const [first, second] = [await startConsole(keyFile), await startConsole(keyFile)];
     const ports = [await forgetAnswers(first.port, 5), await forgetAnswers(second.port, 5)];
     const link = `${ports.map((port) => `http://127.0.0.1:${port}`).join(',')}/#key=${first.key}`;
@@ -196,7 +196,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     expect(new Set(ran).size).toBe(ran.length);
     const outcomes = (await finish(notes)).map(({ outcome }) => outcome);
     const lost = outcomes.filter((outcome) => outcome === 'lost').length;
-    // No more than the two had in hand.
+    // At most the attempts that the two killed processes held.
     expect(lost).toBeLessThanOrEqual(8);
     expect(outcomes.filter((outcome) => outcome === 'succeeded')).toHaveLength(notes.length - lost);
 

@@ -9,14 +9,14 @@ import { atTestEnd, temporaryDirectory } from '@reeve/testkit';
 const here = fileURLToPath(new URL('.', import.meta.url));
 const clients = fileURLToPath(new URL('../../clients', import.meta.url));
 
-/** A language that there is a client for. */
+/** A language that has a worker client. */
 export interface Language {
   readonly name: string;
-  /** Makes the worker of the tests ready, and says how it is started. */
+  /** Builds the test worker and returns its command. */
   prepare(): { readonly argv: readonly string[]; readonly env?: Readonly<Record<string, string>> };
 }
 
-/** Each with the same handlers. */
+/** Every language implements the same handlers. */
 export const languages: readonly Language[] = [
   {
     name: 'Python',
@@ -28,7 +28,7 @@ export const languages: readonly Language[] = [
   { name: 'Go', prepare: () => ({ argv: [buildGo(join(here, 'languages/main.go'))] }) },
 ];
 
-/** Builds a program with our package beside it, as people have it, after `go vet`. */
+/** Runs `go vet` and builds a program with the Go client vendored beside it, as users do. */
 function buildGo(main: string): string {
   const module = temporaryDirectory();
   mkdirSync(join(module, 'reeve'));
@@ -42,7 +42,7 @@ function buildGo(main: string): string {
   return join(module, 'abroad');
 }
 
-/** Stands before a console, and throws every so many'th answer away. Gives the port, and tells of the size of requests. */
+/** Starts a proxy for a console that drops every nth response. Returns its port and reports request sizes. */
 export async function forgetAnswers(
   port: number,
   every: number,

@@ -56,7 +56,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
   describe('a mutex', () => {
     const mutexOf = (client: Client) => new Mutex(client, { path });
 
-    test('is held by one at a time, in the order in which they came, with a fence that grows', async () => {
+    test('is exclusive and FIFO, with increasing fencing tokens', async () => {
       const clients = await Promise.all([open(), open(), open()]);
       const waiting: Promise<Lease>[] = [];
       for (const [at, client] of clients.entries()) {
@@ -76,7 +76,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       expect(new Set(fences).size).toBe(3);
     });
 
-    test('has the names of Curator and says who holds and who waits', async () => {
+    test("uses Curator's znode names, and lists the holder and the waiters", async () => {
       const lease = await mutexOf(witness).acquire();
       expect(lease.path).toMatch(/\/_c_[-0-9a-f]{36}-lock-0000000000$/);
       const other = new Mutex(await open(), { path, data: Buffer.from('other') });
@@ -92,7 +92,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       expect(await other.participants()).toEqual([]);
     });
 
-    test('who tries once, waits for a time or is called off gets nothing and leaves nothing', async () => {
+    test('a failed try, a timeout or an abort leaves nothing behind', async () => {
       const lease = await mutexOf(witness).acquire();
       const client = await open();
       const before = await tracesIn([engine], witness);
@@ -111,7 +111,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await (await rival.acquire({ timeoutMs: 0 })).release();
     });
 
-    test('the same owner gets it again at once, and it is free after the last release', async () => {
+    test('is reentrant for the same owner, and is freed by the last release', async () => {
       const mutex = mutexOf(witness);
       const owner = {};
       const [first, second] = await Promise.all([mutex.acquire({ owner }), mutex.acquire({ owner })]);
@@ -126,7 +126,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await (await mutex.acquire({ timeoutMs: 0 })).release();
     });
 
-    test('an acquire outlives another one of its owner that gives up', async () => {
+    test('an acquire continues when another acquire of the same owner gives up', async () => {
       const lease = await mutexOf(witness).acquire();
       const mutex = mutexOf(await open());
       const off = new AbortController();
@@ -140,7 +140,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await lineIs(0);
     });
 
-    test('whoever holds it is told when somebody asks for it, now or before', async () => {
+    test('notifies the holder of a revocation request, including an earlier one', async () => {
       const lease = await mutexOf(witness).acquire();
       const told: LeaseEvent[] = [];
       lease.events.subscribe((event) => told.push(event));
@@ -157,7 +157,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await second.release();
     });
 
-    test('work that is run while it is held gives back what it returns, and the lock whatever it throws', async () => {
+    test("run() returns the callback's result, and releases the lock if it throws", async () => {
       const mutex = mutexOf(witness);
       expect(await mutex.run(({ fence }) => fence > 0)).toBe(true);
       const failing = mutex.run(async () => Promise.reject(new RangeError('too much')));
@@ -170,14 +170,14 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await (await mutex.acquire({ timeoutMs: 0 })).release();
     });
 
-    /** Stands in line behind a holder, who must know of its loss when the lock is handed over. */
+    /** Queues behind a holder, which must know of its loss by the time the lock is handed over. */
     const handOver = async (first: Lease): Promise<Lease> => {
       const second = await mutexOf(witness).acquire();
       expect(first.state).toBe('lost');
       return second;
     };
 
-    test('a holder out of touch is told before its session can have expired, and the next gets it after', async () => {
+    test('a disconnected holder loses its lease before its session can expire, and the next acquires afterwards', async () => {
       const lease = await mutexOf(await open(proxy.address, SESSION_MS)).acquire();
       const told: LeaseEvent[] = [];
       lease.events.subscribe((event) => told.push(event));
@@ -193,7 +193,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       expect(lease.state).toBe('lost');
     });
 
-    test('a holder whose server is silent, while its connection stands, is told as well', async () => {
+    test('a holder also loses its lease when the server is silent on an open connection', async () => {
       const lease = await mutexOf(await open(proxy.address, SESSION_MS)).acquire();
       const next = handOver(lease);
       await lineIs(2);
@@ -202,7 +202,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await (await goesTo(next)).release();
     });
 
-    test('is held over a lost connection', async () => {
+    test('stays held across a reconnect', async () => {
       const client = await open(proxy.address);
       const lease = await mutexOf(client).acquire();
       const before = proxy.accepted;
@@ -214,7 +214,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await lineIs(0);
     });
 
-    test('what was released, or given up, out of touch is free when a server is reached again', async () => {
+    test('a release or abort while disconnected takes effect after the reconnect', async () => {
       const client = await open(proxy.address);
       const before = await tracesIn([engine], witness);
       const lease = await mutexOf(client).acquire();
@@ -238,7 +238,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       );
     });
 
-    test('an acquire that is called off before its creation is answered leaves nothing', async () => {
+    test('an acquire aborted before its create is answered leaves nothing behind', async () => {
       await witness.create(path, null);
       const client = await open(proxy.address);
       const off = new AbortController();
@@ -252,7 +252,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await lineIs(0);
     });
 
-    test('everyone gets it once, however often the connections are cut', async () => {
+    test('every contender acquires once while connections are cut at random', async () => {
       proxy.cutRandomly({ seed: 1234, bytesMax: 4_000 });
       const clients = await Promise.all([open(proxy.address), open(proxy.address), open()]);
       let inside = 0;
@@ -275,7 +275,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       expect(proxy.accepted).toBeGreaterThan(3);
     });
 
-    test('ends with the session, for who holds and for who waits', async () => {
+    test('fails the holder and the waiters when the session ends', async () => {
       const holder = await open();
       const waiter = await open();
       const lease = await mutexOf(holder).acquire();
@@ -289,10 +289,10 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
     });
   });
 
-  describe('a lock for reading and writing', () => {
+  describe('a read-write lock', () => {
     const lockOf = (client: Client) => new ReadWriteLock(client, { path });
 
-    test('many read at once, one writes, and who comes later does not overtake who waits', async () => {
+    test('allows many readers or one writer, in FIFO order', async () => {
       const [a, b, c] = [lockOf(await open()), lockOf(await open()), lockOf(await open())];
       const readers = await Promise.all([a.read.acquire(), b.read.acquire()]);
       const writing = c.write.acquire();
@@ -315,7 +315,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await (await goesTo(late)).release();
     });
 
-    test('who writes may read as well, and reads on when it has written', async () => {
+    test('lets a writer take the read lock and keep it after releasing the write lock', async () => {
       const lock = lockOf(witness);
       const owner = 'the editor';
       const write = await lock.write.acquire({ owner });
@@ -331,7 +331,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await (await goesTo(next)).release();
     });
 
-    test('has the names of Curator', async () => {
+    test("uses Curator's znode names", async () => {
       const lock = lockOf(witness);
       const read = await lock.read.acquire();
       expect(read.path).toMatch(/\/_c_[-0-9a-f]{36}-__READ__0000000000$/);
@@ -344,7 +344,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
     const semaphoreOf = (client: Client, leases = 2) => new Semaphore(client, { path, leases });
     const leases = () => `${path}/leases`;
 
-    test('so many hold at once, and a release lets in who has waited longest', async () => {
+    test('admits up to its limit, and a release admits the longest waiter', async () => {
       const [a, b, c] = [semaphoreOf(await open()), semaphoreOf(await open()), semaphoreOf(await open())];
       const held = await Promise.all([a.acquire(), b.acquire()]);
       const first = c.acquire();
@@ -364,7 +364,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await lineIs(0, `${path}/locks`);
     });
 
-    test('who gives up leaves nothing', async () => {
+    test('a waiter that gives up leaves nothing behind', async () => {
       const semaphore = semaphoreOf(witness, 1);
       const lease = await semaphore.acquire();
       const rival = semaphoreOf(await open(), 1);
@@ -385,7 +385,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await rival.run(async () => undefined, { timeoutMs: 0 });
     });
 
-    test('how many may hold changes for all who wait', async () => {
+    test('a changed limit applies to all waiters', async () => {
       const [a, b] = [semaphoreOf(await open(), 1), semaphoreOf(await open(), 1)];
       const held = [await a.acquire()];
       const waiting = [b.acquire(), b.acquire()];
@@ -401,7 +401,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await (await a.acquire({ timeoutMs: 0 })).release();
     });
 
-    test('never more hold than may, however often the connections are cut', async () => {
+    test('never exceeds its limit while connections are cut at random', async () => {
       proxy.cutRandomly({ seed: 99, bytesMax: 5_000 });
       const clients = await Promise.all([open(proxy.address), open(proxy.address), open(), open()]);
       let inside = 0;
@@ -424,10 +424,10 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
     });
   });
 
-  describe('several locks together', () => {
+  describe('a multi-lock', () => {
     const paths = (...names: string[]) => names.map((name) => `${path}/${name}`);
 
-    test('one has all or none', async () => {
+    test('acquires all locks or none', async () => {
       const one = await new Mutex(witness, { path: `${path}/b` }).acquire();
       const multi = new MultiLock(await open(), { paths: paths('c', 'b', 'a') });
       await expect(multi.acquire({ timeoutMs: 0 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
@@ -443,7 +443,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await lineIs(0, `${path}/c`);
     });
 
-    test('who wants some of the same never waits for each other', async () => {
+    test('does not deadlock on overlapping sets', async () => {
       const sets = [paths('a', 'b'), paths('b', 'c'), paths('c', 'a')];
       let turns = 0;
       const rounds = async (mine: readonly string[]) => {

@@ -45,7 +45,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
     const member = (client: Client, name: string, says: string) =>
       new GroupMember(client, { group: `${root}/workers`, name, data: bytes(says) });
 
-    test('is seen as its members join, change and leave', async () => {
+    test('reports members that join, change and leave', async () => {
       const client = await open(engine.address);
       const first = member(client, 'w1', 'hello');
       await first.start();
@@ -64,7 +64,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       await group.stop();
     });
 
-    test('a member that somebody deletes joins again', async () => {
+    test('a deleted member rejoins', async () => {
       const { group, told } = view(witness);
       await group.start();
       const one = member(await open(engine.address), 'w1', 'hello');
@@ -80,7 +80,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       await group.stop();
     });
 
-    test('a name is waited for while an earlier session may still end, and refused while it lives', async () => {
+    test('waits for a name whose previous session may still expire, and rejects a name that stays in use', async () => {
       const earlier = await open(proxy.address, SESSION_MS);
       const lives = member(earlier, 'w1', 'earlier');
       await lives.start();
@@ -94,7 +94,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       expect([heir.state, rival.state]).toEqual(['joined', 'lost']);
     });
 
-    test('who gives up waiting for a name leaves the holder and no watch of its own', async () => {
+    test('giving up on a name leaves its holder alone and leaks no watch', async () => {
       const holder = member(await open(engine.address), 'w1', 'holder');
       await holder.start();
       const client = await open(engine.address);
@@ -106,7 +106,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       expect(String((await witness.getData(rival.path)).data)).toBe('holder');
     });
 
-    test('a member whose creation was not answered has joined all the same', async () => {
+    test('a member joins even if the reply to its create is lost', async () => {
       await witness.create(`${root}/workers`, null);
       const one = member(await open(proxy.address), 'w1', 'hello');
       proxy.stall('to_client');
@@ -119,7 +119,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       expect(await witness.getChildren(`${root}/workers`)).toEqual(['w1']);
     });
 
-    test('every member sees the same list, whoever loses its connection meanwhile', async () => {
+    test('all members converge on the same list after lost connections', async () => {
       const clients = await Promise.all(
         [proxy.address, engine.address, engine.address].map((servers) => open(servers)),
       );
@@ -135,7 +135,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
   });
 
   describe('a persistent ephemeral', () => {
-    test('keeps what it is told to say, also when it is told so while the znode is away', async () => {
+    test('keeps its latest data, even if it is set while the znode is missing', async () => {
       const client = await open(engine.address);
       const kept = new PersistentEphemeral(client, { path: `${root}/deep/down`, data: bytes('1') });
       await kept.start();
@@ -149,7 +149,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       await expect(client.removeWatches(kept.path, 'any')).rejects.toMatchObject({ code: 'no_watcher' });
     });
 
-    test('ends with its session, and says so', async () => {
+    test('reports when its session ends', async () => {
       const kept = new PersistentEphemeral(await open(proxy.address, SESSION_MS), {
         path: `${root}/e`,
         data: bytes('1'),
@@ -167,7 +167,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       await expect(kept.update(bytes('2'))).rejects.toMatchObject({ code: 'session_over' });
     });
 
-    test('does not touch what another session has put in its place', async () => {
+    test('does not modify a znode that another session created in its place', async () => {
       const kept = new PersistentEphemeral(await open(engine.address), { path: `${root}/e`, data: bytes('1') });
       await kept.start();
       await witness.multi([

@@ -13,7 +13,7 @@ import { reeve } from '../e2e/fleet.ts';
 
 const guide = new URL('../../docs/migration/zookeeper.md', import.meta.url);
 
-/** The commands of the guide, in order, as words. */
+/** Returns the guide's commands in order, as argv arrays. */
 function commands(): readonly (readonly string[])[] {
   const lines = readFileSync(guide, 'utf8').match(/^\$ reeve .*$/gm) ?? [];
   return lines.map((line) => line.split(' ').slice(2));
@@ -25,7 +25,7 @@ async function client(servers: string): Promise<Client> {
   return opened;
 }
 
-test('the commands of the guide bring a tree to Reeve and back', async () => {
+test("the guide's commands migrate a tree to Reeve and back", async () => {
   const [zookeeper, coordinator] = await Promise.all([startApacheZooKeeper(), startReeveCoordinator()]);
   const identities = join(temporaryDirectory(), 'super.txt');
   writeFileSync(identities, 'digest:super:test\n');
@@ -39,7 +39,7 @@ test('the commands of the guide bring a tree to Reeve and back', async () => {
   const [atZookeeper, atReeve] = [await client(zookeeper.address), await client(coordinator.address)];
   await atZookeeper.create('/app', Buffer.from('1'));
   await atZookeeper.create('/app/container', null, { mode: 'container' });
-  // What clients do between one step and the next, by the number of the step.
+  // Client activity between steps, by step number.
   const meanwhile: Readonly<Record<number, () => Promise<unknown>>> = {
     1: async () => expect(await atReeve.exists('/app')).toBeUndefined(),
     2: () => atZookeeper.setData('/app', Buffer.from('2')),

@@ -11,7 +11,7 @@ import {
   startFaultProxy,
 } from '@reeve/testkit';
 
-/** Nobody is to lose it, though the machine be held up: the longest that the servers grant. */
+/** The longest timeout that the servers grant, so that a loaded machine does not expire a session. */
 const SESSION_MS = 10_000;
 const bytes = (text: string) => Buffer.from(text);
 
@@ -66,7 +66,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
     return mirror;
   }
 
-  /** All that `client` sees below `path`, with its data. */
+  /** Lists every znode below `path` that `client` can see, with its data. */
   async function contents(client: Client, path: string): Promise<readonly string[]> {
     const [names, { data }] = await Promise.all([client.getChildren(path), client.getData(path)]);
     const below = await Promise.all(names.map((name) => contents(client, `${path}/${name}`)));
@@ -77,7 +77,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
     [...mirror.paths()].map((path) => `${path}=${mirror.get(path)?.data}`).sort();
 
   describe('a mirror of paths', () => {
-    test('has the whole picture when it is ready, and follows it in order', async () => {
+    test('is complete when ready, and applies changes in order', async () => {
       for (const name of ['a', 'a/1', 'b', 'b/2', 'b/2/deep']) await witness.create(`${root}/${name}`, null);
       const mirror = await follow(await open(engine.address));
       expect([...told].sort()).toEqual(['+', '+/a', '+/a/1', '+/b', '+/b/2', 'ready']);
@@ -99,7 +99,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       expect(told.length).toBe(5);
     });
 
-    test('follows a root that is not there yet', async () => {
+    test('follows a root that does not exist yet', async () => {
       await witness.delete(root);
       const mirror = await follow(await open(engine.address));
       expect([mirror.has(root), mirror.state]).toEqual([false, 'ready']);
@@ -107,7 +107,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       await toldIs('ready', '+', '+/a');
     });
 
-    test('misses nothing that happens while it makes its first picture', async () => {
+    test('misses no change during its initial load', async () => {
       const busy = await open(engine.address);
       const names = Array.from({ length: 300 }, (_, i) => `${i % 10}`);
       for (let i = 0; i < 10; i += 1) await witness.create(`${root}/${i}`, null);
@@ -139,7 +139,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       expect(new Set(balance.values())).toEqual(new Set([0, 1]));
     });
 
-    test('after a lost connection tells the differences, then that all is right again', async () => {
+    test('reports the differences after a reconnect, then that it is in sync', async () => {
       for (const name of ['a', 'a/1', 'b', 'b/2']) await witness.create(`${root}/${name}`, null);
       const mirror = await follow(await open(proxy.address));
       told.length = 0;
@@ -156,7 +156,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       await eventually(() => told.at(-1) === '+/c/5', { what: 'it follows on' });
     });
 
-    test('is right at the end, however often and wherever the connection is cut', async () => {
+    test('converges while the connection is cut at random', async () => {
       proxy.cutRandomly({ seed: 4711, bytesMax: 6_000 });
       const mirror = await follow(await open(proxy.address));
       for (let i = 0; i < 400; i += 1) {
@@ -172,7 +172,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       expect(proxy.accepted).toBeGreaterThan(3);
     });
 
-    test('ends with the session, and says so', async () => {
+    test('reports when its session ends', async () => {
       const client = await open(engine.address);
       const mirror = await follow(client);
       await client.close();
@@ -180,7 +180,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       await expect(follow(client)).rejects.toMatchObject({ code: 'session_over' });
     });
 
-    test('gives up waiting for its first picture in time, and leaves nothing behind', async () => {
+    test('times out on its initial load and leaks nothing', async () => {
       const watched = async () => (await fourLetterWord(engine.port, 'wchp')).includes(`${root}\n`);
       const other = await follow(await open(engine.address));
       expect(await watched()).toBe(true);
@@ -195,7 +195,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       await eventually(async () => !(await watched()), { what: 'nobody watches the root' });
     });
 
-    test('can be iterated over, until it is stopped', async () => {
+    test('is an async iterable until it is stopped', async () => {
       const mirror = new TreeMirror(await open(engine.address), { root });
       const seen: string[] = [];
       const reading = (async () => {
@@ -211,7 +211,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
   });
 
   describe('a mirror of data', () => {
-    test('tells what was there before and what is there now, in the order of the service', async () => {
+    test('reports old and new data in server order', async () => {
       await witness.create(`${root}/a`, bytes('1'));
       const mirror = await keep(await open(engine.address));
       expect(told).toEqual(['+=null', '+/a=1', 'ready']);
@@ -229,7 +229,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       expect(mirrored(mirror)).toEqual([`${root}/b=x`, `${root}=null`]);
     });
 
-    test('finds out what changed, and what lives another life, while it was out of touch', async () => {
+    test('detects znodes that changed or were recreated while it was disconnected', async () => {
       for (const name of ['a', 'a/1', 'b', 'c']) await witness.create(`${root}/${name}`, bytes(name));
       const mirror = await keep(await open(proxy.address));
       await proxy.refuse();
@@ -245,7 +245,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       expect(mirrored(mirror)).toEqual(await contents(witness, root));
     });
 
-    test('is right at the end, however often and wherever the connection is cut', async () => {
+    test('converges while the connection is cut at random', async () => {
       proxy.cutRandomly({ seed: 815, bytesMax: 8_000 });
       const mirror = await keep(await open(proxy.address));
       for (let i = 0; i < 300; i += 1) {
@@ -264,7 +264,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       expect(proxy.accepted).toBeGreaterThan(3);
     });
 
-    test('leaves out what it may not read', async () => {
+    test('omits znodes that it may not read', async () => {
       const own = { scheme: 'digest', auth: bytes('a:b') };
       await witness.addAuth(own.scheme, own.auth);
       const acl = [{ perms: 31, id: { scheme: 'auth', id: '' } }];
@@ -279,7 +279,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
     });
   });
 
-  test('a mirror of one znode follows it from absence through changes to absence', async () => {
+  test('a mirror of one znode follows its creation, changes and deletion', async () => {
     const path = `${root}/one`;
     const mirror = new NodeMirror(await open(engine.address), { path });
     mirror.events.subscribe(tell);
@@ -297,7 +297,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
     expect(mirror.znode).toBeUndefined();
   });
 
-  test('a mirror of children knows their names, and their data where it is asked to', async () => {
+  test('a mirror of children has their names, and optionally their data', async () => {
     await witness.create(`${root}/a`, bytes('1'));
     await witness.create(`${root}/a/deep`, bytes('no'));
     const client = await open(proxy.address);

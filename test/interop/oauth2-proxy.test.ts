@@ -8,11 +8,11 @@ import { accepts, atTestEnd, freePort, startProcess, temporaryDirectory } from '
 import { startConsole, type TestConsole } from '../e2e/console-stage.ts';
 import { describeWith } from './foreign-cases.ts';
 
-/** Where `.ci/install-peers` puts it. */
+/** The location that `.ci/install-peers` installs to. */
 const PROGRAM = join(homedir(), '.cache/reeve-peers/bin/oauth2-proxy');
 const PASSWORD = 'correct horse';
 
-/** A proxy before a console, and what a browser that has logged in there sends to it. */
+/** Starts a proxy in front of a console, logs in, and returns the browser's headers. */
 async function logIn(): Promise<{
   readonly behind: TestConsole;
   readonly ask: (path: string, init?: object) => Promise<Response>;
@@ -42,7 +42,7 @@ async function logIn(): Promise<{
 }
 
 describeWith('oauth2-proxy', PROGRAM)('behind oauth2-proxy', () => {
-  test('people look by their login, change things by a link, and are told what happens', async () => {
+  test('a login grants read access, a link grants write access, and events stream through', async () => {
     const { behind, ask } = await logIn();
     const pretended = { headers: { 'x-forwarded-user': 'eve' } };
     expect(await (await ask('/session', pretended)).json()).toEqual({ name: 'ada', may: ['read', 'payloads'] });

@@ -12,7 +12,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
   let witness: Client;
   let path: string;
   let nth = 0;
-  /** Who works on what, as the members themselves believe; and the highest fence of each name. */
+  /** The owner of each name according to the members, and each name's highest fencing token. */
   let working: Map<string, string>;
   let fences: Map<string, number>;
   let overlaps: string[];
@@ -44,7 +44,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
     fences.set(name, fence);
   }
 
-  /** A member that works on what it is assigned, and gives back at once what it is asked for. */
+  /** Starts a member that releases revoked shares at once. */
   async function join(client: Client, member: string, more: Partial<PartitionerOptions> = {}) {
     const partitioner = new WorkPartitioner(client, { path, member, names, settleMs: 50, ...more });
     partitioner.events.subscribe((event) => {
@@ -71,7 +71,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
     await partitioner.stop();
   }
 
-  test('is even, moves as members come and go, and no name is ever worked on by two', async () => {
+  test('is balanced, rebalances as members join and leave, and never gives a name two owners', async () => {
     const first = await join(await open(engine.address), 'm1');
     await isSplit([first], 12);
     const second = await join(await open(engine.address), 'm2');
@@ -85,7 +85,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
     expect(overlaps).toEqual([]);
   });
 
-  test('waits for a member to finish what it must give up', async () => {
+  test('waits for a member to release a revoked name', async () => {
     const first = new WorkPartitioner(await open(engine.address), { path, member: 'm1', names, settleMs: 50 });
     const revoked: Share[] = [];
     first.events.subscribe((event) => {
@@ -102,7 +102,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
     expect([...second.shares.keys()]).toEqual([revoked[0]?.name]);
   });
 
-  test('takes a name from a member that does not give it back in time, and tells it so', async () => {
+  test('takes a name from a member that releases too late, and notifies it', async () => {
     const lost: string[] = [];
     const first = new WorkPartitioner(await open(engine.address), { path, member: 'm1', names, handOverMs: 100 });
     first.events.subscribe((event) => {
@@ -116,7 +116,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
     expect(overlaps).toEqual([]);
   });
 
-  test('goes on without a member that is out of touch, which knows in time and comes back', async () => {
+  test('reassigns the names of a disconnected member, which notices in time and rejoins', async () => {
     const away = await join(await open(proxy.address, SESSION_MS), 'away');
     const here = await join(await open(engine.address), 'here');
     await isSplit([away, here], 6, 6);
@@ -131,7 +131,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
     expect(overlaps).toEqual([]);
   });
 
-  test('comes through a storm of cuts with every name owned once', async () => {
+  test('ends with one owner per name after random connection cuts', async () => {
     proxy.cutRandomly({ seed: 99, bytesMax: 8_000 });
     const members = await Promise.all(
       ['m1', 'm2', 'm3'].map(async (member) => join(await open(proxy.address), member)),
@@ -148,7 +148,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
     expect(overlaps).toEqual([]);
   }, 60_000);
 
-  test('splits other names when it is told to, and leaves nothing behind in the end', async () => {
+  test('repartitions when the names change, and leaks nothing', async () => {
     const client = await open(engine.address);
     const first = await join(client, 'm1');
     await isSplit([first], 12);

@@ -4,12 +4,12 @@ import { describeWithPatroni, PatroniMember } from './patroni.ts';
 
 const DEADLINE_MS = 90_000;
 
-describeWithPatroni('Patroni keeps one primary of PostgreSQL by three coordinators', () => {
+describeWithPatroni('Patroni on a Reeve ensemble', () => {
   let coordinators: Ensemble;
   let ada: PatroniMember;
   let ben: PatroniMember;
 
-  /** Writes a row at one, and waits until the other has it. */
+  /** Inserts a row on one member and waits until the other has it. */
   async function replicate(row: string, { from, to }: Readonly<Record<'from' | 'to', PatroniMember>>): Promise<void> {
     await from.sql(`INSERT INTO rows VALUES ('${row}')`);
     const arrived = async () => (await to.sql('SELECT name FROM rows')).includes(row);
@@ -27,7 +27,7 @@ describeWithPatroni('Patroni keeps one primary of PostgreSQL by three coordinato
   }, DEADLINE_MS);
 
   test(
-    'hands over on request',
+    'switches over on request',
     async () => {
       expect(await ada.switchOver({ to: ben })).toBe('Successfully switched over to "ben"');
       await Promise.all([ben.becomes('master'), ada.becomes('replica')]);
@@ -37,7 +37,7 @@ describeWithPatroni('Patroni keeps one primary of PostgreSQL by three coordinato
   );
 
   test(
-    'fails over when the primary dies together with the leader of the coordinators',
+    'fails over when the primary and the coordinator leader die together',
     async () => {
       const leader = await coordinators.leader();
       await Promise.all([ben.kill(), leader.kill()]);
@@ -50,7 +50,7 @@ describeWithPatroni('Patroni keeps one primary of PostgreSQL by three coordinato
   );
 
   test(
-    'has none while all coordinators are dead, and one again when they are back',
+    'has no primary while all coordinators are down, and elects one when they return',
     async () => {
       await Promise.all(coordinators.members.map((member) => member.kill()));
       await ada.becomes('replica');

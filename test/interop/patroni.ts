@@ -6,25 +6,25 @@ import { atTestEnd, freePort, startProcess, type TestProcess, temporaryDirectory
 import { describeWith } from './foreign-cases.ts';
 
 const PATRONI = '/usr/bin/patroni';
-/** Where Debian has a directory for each version of PostgreSQL. */
+/** Debian keeps one directory per PostgreSQL version here. */
 const POSTGRES = '/usr/lib/postgresql';
-/** PostgreSQL refuses to run as root: then this user of Debian's package runs it. */
+/** PostgreSQL refuses to run as root, so root runs it as this user from Debian's package. */
 const SERVER_USER = 'postgres';
 
-/** Seconds. Patroni's defaults are 30, 10 and 10; with these a fail-over takes seconds. */
+/** In seconds. Patroni's defaults are 30, 10 and 10; these values make failover fast. */
 const timing = { ttl: 5, loop_wait: 1, retry_timeout: 3 };
 
 const run = promisify(execFile);
 
 /**
- * The `describe` of cases that need Patroni and PostgreSQL.
+ * A `describe` for cases that need Patroni and PostgreSQL.
  *
  * @throws TestkitError `not_installed`
  */
 export const describeWithPatroni = describeWith('patroni', PATRONI, POSTGRES, '/usr/lib/python3/dist-packages/kazoo');
 
-/** What Patroni says of a member: https://patroni.readthedocs.io/en/latest/rest_api.html */
-interface Standing {
+/** A member's status: https://patroni.readthedocs.io/en/latest/rest_api.html */
+interface MemberStatus {
   readonly role: string;
   readonly state: string;
 }
@@ -34,7 +34,7 @@ interface Ports {
   readonly server: number;
 }
 
-/** A PostgreSQL server and the Patroni that looks after it, as on a machine of their own. */
+/** A PostgreSQL server and its Patroni agent. */
 export class PatroniMember {
   readonly name: string;
   readonly #directory = temporaryDirectory();
@@ -49,7 +49,7 @@ export class PatroniMember {
     if (asRoot()) execFileSync('chown', [SERVER_USER, this.#directory]);
   }
 
-  /** Starts one that finds the others, and who is primary, in the service at `connect`. */
+  /** Starts a member that uses the coordinators at `connect`. */
   static async start(name: string, connect: string): Promise<PatroniMember> {
     const [api, server] = await Promise.all([freePort(), freePort()]);
     const member = new PatroniMember(name, connect, { api, server });
@@ -57,7 +57,7 @@ export class PatroniMember {
     return member;
   }
 
-  /** Starts it, again on the same data. */
+  /** Starts or restarts the member on the same data. */
   async start(): Promise<void> {
     const file = join(this.#directory, 'patroni.json');
     writeFileSync(file, JSON.stringify(this.#configuration()));
@@ -66,38 +66,38 @@ export class PatroniMember {
     atTestEnd(() => this.kill());
   }
 
-  /** Ends both as a machine does that loses power: Patroni would start a server that ends alone again. */
+  /** Kills both processes, as a power failure would. Patroni would restart a server that died alone. */
   async kill(): Promise<void> {
     this.#process?.kill('SIGKILL');
     const server = this.#serverProcess();
     if (server !== undefined) process.kill(server, 'SIGQUIT');
-    // The server has inherited the output of Patroni, which ends when both have ended.
+    // The server inherited Patroni's output, which closes only when both have exited.
     await this.#process?.exited;
   }
 
-  /** What it is at present; undefined while it does not say. */
-  async #standing(): Promise<Standing | undefined> {
+  /** Returns the member's status, or undefined if it does not respond. */
+  async #fetchStatus(): Promise<MemberStatus | undefined> {
     const answer = await fetch(`http://127.0.0.1:${this.#ports.api}/patroni`).catch(() => undefined);
-    return answer === undefined ? undefined : ((await answer.json()) as Standing);
+    return answer === undefined ? undefined : ((await answer.json()) as MemberStatus);
   }
 
-  /** Waits until it runs in this role; `master` is Patroni's word for the primary. */
+  /** Waits until the member runs in this role. `master` is Patroni's term for the primary. */
   async becomes(role: 'master' | 'replica'): Promise<this> {
     const awaited = { deadlineMs: 60_000, what: `${this.name} becomes ${role}` };
     await this.#process?.until(async () => {
-      const standing = await this.#standing();
+      const standing = await this.#fetchStatus();
       return standing?.state === 'running' && standing.role === role;
     }, awaited);
     return this;
   }
 
-  /** Hands the role of the primary over, and says what Patroni answers. */
+  /** Requests a switchover and returns Patroni's response. */
   async switchOver({ to }: { readonly to: PatroniMember }): Promise<string> {
     const body = JSON.stringify({ leader: this.name, candidate: to.name });
     return (await fetch(`http://127.0.0.1:${this.#ports.api}/switchover`, { method: 'POST', body })).text();
   }
 
-  /** Runs a statement, and says what it answers. */
+  /** Runs a statement and returns its output. */
   async sql(statement: string): Promise<string> {
     const to = ['-h', '127.0.0.1', '-p', String(this.#ports.server), '-U', 'postgres', '-d', 'postgres'];
     const { stdout } = await run(join(binaries(), 'psql'), [...to, '-X', '-A', '-t', '-q', '-c', statement]);
@@ -123,7 +123,7 @@ export class PatroniMember {
         authentication: { superuser: { username: 'postgres' }, replication: { username: 'postgres' } },
         parameters: { unix_socket_directories: this.#directory, fsync: 'off' },
         use_pg_rewind: true,
-        // Where the log of a killed primary cannot be wound back, it begins with a copy: who leads is what is tested here.
+        // If a killed primary cannot be rewound, it starts from a fresh copy. The test is about leadership only.
         remove_data_directory_on_rewind_failure: true,
         remove_data_directory_on_diverged_timelines: true,
       },
@@ -134,7 +134,7 @@ export class PatroniMember {
     return join(this.#directory, 'data');
   }
 
-  /** The process of PostgreSQL, in a group of its own, while there is one. */
+  /** Returns the pid of PostgreSQL, which runs in its own process group. */
   #serverProcess(): number | undefined {
     try {
       const pid = Number.parseInt(readFileSync(join(this.#data, 'postmaster.pid'), 'utf8'), 10);
@@ -150,7 +150,7 @@ function asRoot(): boolean {
   return process.getuid?.() === 0;
 }
 
-/** The directory with the programs of the newest PostgreSQL. */
+/** Returns the bin directory of the newest PostgreSQL. */
 function binaries(): string {
   const versions = readdirSync(POSTGRES).sort((a, b) => Number(b) - Number(a));
   return join(POSTGRES, versions[0] as string, 'bin');

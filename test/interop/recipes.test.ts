@@ -41,7 +41,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
   const becomes = (client: Client, state: string) =>
     eventually(() => client.state === state, { what: `the session is ${state}` });
 
-  test('a path is made with everything above it, and made again without complaint', async () => {
+  test('a path is created with its parents, idempotently', async () => {
     await ensurePath(witness, `${root}/a/b/c`);
     await ensurePath(witness, `${root}/a/b/c`);
     expect(await witness.getChildren(`${root}/a/b`)).toEqual(['c']);
@@ -59,7 +59,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
     const leads = (election: LeaderElection) =>
       eventually(() => election.state === 'leading', { what: 'the candidate leads' });
 
-    test('elects the first in line, and the next one when it withdraws', async () => {
+    test('elects the first candidate, and the next when it withdraws', async () => {
       const clients = await Promise.all([1, 2, 3].map(() => open(engine.address)));
       const candidates = clients.map((client, i) => stand(client, String(i)));
       for (const { election } of candidates) await election.start();
@@ -85,7 +85,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
       expect(String(data)).toBe('1');
     });
 
-    test('a change wakes only the next in line', async () => {
+    test('a change wakes only the next candidate', async () => {
       const clients = await Promise.all([1, 2, 3].map(() => open(engine.address)));
       const [first, second, third] = clients.map((client, i) => stand(client, String(i)).election);
       for (const election of [first, second, third]) await election?.start();
@@ -96,7 +96,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
       await leads(third as LeaderElection);
     });
 
-    test('a leader leads on over a lost connection', async () => {
+    test('a leader keeps leading across a reconnect', async () => {
       const client = await open(proxy.address);
       const { election, events } = stand(client, 'a');
       await election.start();
@@ -108,7 +108,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
       expect([election.state, events.length]).toEqual(['leading', 1]);
     });
 
-    test('a leader out of touch stops before its session can have expired, and another is elected after', async () => {
+    test('a disconnected leader steps down before its session can expire, and another is elected afterwards', async () => {
       const client = await open(proxy.address, SESSION_MS);
       const { election, events } = stand(client, 'a');
       await election.start();
@@ -122,7 +122,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
       await leads(other.election);
     });
 
-    test('a leader that stopped leading out of touch withdraws when its session lives on', async () => {
+    test('a leader that stepped down while disconnected withdraws if its session survives', async () => {
       const client = await open(proxy.address);
       const options = { path: `${root}/masters`, data: bytes('a'), safetyMs: LASTING_MS };
       const election = new LeaderElection(client, options);
@@ -136,7 +136,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
       await eventually(none, { what: 'the candidate is gone' });
     });
 
-    test('a candidate whose creation was not answered stands once', async () => {
+    test('a candidate is registered once when the reply to its create is lost', async () => {
       await witness.create(`${root}/masters`, null);
       const client = await open(proxy.address);
       const { election } = stand(client, 'a');
@@ -151,7 +151,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
       expect(await witness.getChildren(`${root}/masters`)).toHaveLength(1);
     });
 
-    test('is lost when somebody deletes the candidate, and with the session', async () => {
+    test('is lost when the candidate znode is deleted or the session ends', async () => {
       const client = await open(engine.address);
       const deleted = stand(client, 'a');
       await deleted.election.start();

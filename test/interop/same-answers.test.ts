@@ -18,10 +18,10 @@ import {
 } from '@reeve/wire';
 import fc from 'fast-check';
 
-/** Requests of one history; each history goes on with the znodes of the one before. */
+/** Requests per history. Each history starts from the znodes of the previous one. */
 const STEPS = 150;
 
-type Asked = readonly [op: OpName, request: unknown];
+type Request = readonly [op: OpName, request: unknown];
 
 // Bob has the password `pw`.
 const BOBS = 'bob:ikIaKsbtGweaHnb/jKn7OHqbunM=';
@@ -60,53 +60,53 @@ const flags = fc.constantFrom(0, 0, 0, 1, 2, 3, 7);
 const ttlFlags = fc.constantFrom(CREATE_FLAGS.persistent_with_ttl, CREATE_FLAGS.persistent_sequential_with_ttl);
 const ttl = fc.constantFrom(0, 10_000_000, 2 ** 40);
 
-// Not compared, because Apache ZooKeeper 3.8 answers them in ways that nobody wants: a check outside a multi (no answer
-// at all), create2 inside a multi (as create), deleteContainer (always refused), TTL -1 (the server ends itself).
+// Not compared, because Apache ZooKeeper 3.8 mishandles them: a check outside a multi (no reply), create2 inside a
+// multi (treated as create), deleteContainer (always refused), and TTL -1 (the server exits).
 const create = fc.record({ path, data, acl: list, flags });
 const write = fc.oneof(
-  { weight: 6, arbitrary: create.map((request): Asked => ['create', request]) },
-  { weight: 4, arbitrary: fc.record({ path, version }).map((request): Asked => ['delete', request]) },
-  { weight: 4, arbitrary: fc.record({ path, data, version }).map((request): Asked => ['setData', request]) },
+  { weight: 6, arbitrary: create.map((request): Request => ['create', request]) },
+  { weight: 4, arbitrary: fc.record({ path, version }).map((request): Request => ['delete', request]) },
+  { weight: 4, arbitrary: fc.record({ path, data, version }).map((request): Request => ['setData', request]) },
 );
-const check = fc.record({ path, version }).map((request): Asked => ['check', request]);
+const check = fc.record({ path, version }).map((request): Request => ['check', request]);
 const part = fc.oneof({ weight: 5, arbitrary: write }, { weight: 1, arbitrary: check });
 const parts = fc
   .array(part, { maxLength: 5 })
   .map((all) => all.map(([op, request]) => ({ op, ...(request as object) })));
 
-const reads = (watch: fc.Arbitrary<boolean>): fc.Arbitrary<Asked> =>
+const reads = (watch: fc.Arbitrary<boolean>): fc.Arbitrary<Request> =>
   fc
     .tuple(fc.constantFrom<OpName>('exists', 'getData', 'getChildren', 'getChildren2'), fc.record({ path, watch }))
-    .map(([op, request]): Asked => [op, request]);
+    .map(([op, request]): Request => [op, request]);
 const others = fc.oneof(
-  create.map((request): Asked => ['create2', request]),
-  fc.record({ path, data, acl: list, flags: ttlFlags, ttl }).map((request): Asked => ['createTTL', request]),
-  fc.record({ path, acl: list, version }).map((request): Asked => ['setACL', request]),
-  parts.map((request): Asked => ['multi', request]),
+  create.map((request): Request => ['create2', request]),
+  fc.record({ path, data, acl: list, flags: ttlFlags, ttl }).map((request): Request => ['createTTL', request]),
+  fc.record({ path, acl: list, version }).map((request): Request => ['setACL', request]),
+  parts.map((request): Request => ['multi', request]),
   fc
     .array(fc.record({ op: fc.constantFrom('getData', 'getChildren'), path, watch: fc.constant(false) }), {
       maxLength: 4,
     })
-    .map((request): Asked => ['multiRead', request]),
+    .map((request): Request => ['multiRead', request]),
   fc
     .tuple(fc.constantFrom<OpName>('getACL', 'sync', 'getAllChildrenNumber'), fc.record({ path }))
-    .map(([op, request]): Asked => [op, request]),
-  fc.constantFrom('', '/', '/f/a', '/nowhere').map((prefixPath): Asked => ['getEphemerals', { prefixPath }]),
-  fc.constant<Asked>(['whoAmI', {}]),
-  fc.constant<Asked>(['reconfig', { joiningServers: '', leavingServers: '3', newMembers: '', curConfigId: -1 }]),
-  fc.constant<Asked>(['auth', { type: 0, scheme: 'digest', auth: Buffer.from('bob:pw') }]),
+    .map(([op, request]): Request => [op, request]),
+  fc.constantFrom('', '/', '/f/a', '/nowhere').map((prefixPath): Request => ['getEphemerals', { prefixPath }]),
+  fc.constant<Request>(['whoAmI', {}]),
+  fc.constant<Request>(['reconfig', { joiningServers: '', leavingServers: '3', newMembers: '', curConfigId: -1 }]),
+  fc.constant<Request>(['auth', { type: 0, scheme: 'digest', auth: Buffer.from('bob:pw') }]),
   fc
     .record({ path, type: fc.constantFrom(...Object.values(WATCHER_TYPES), 9) })
-    .map((request): Asked => ['removeWatches', request]),
+    .map((request): Request => ['removeWatches', request]),
 );
 
-// One client arms watches that fire once, the other persistent ones: both at one path of one connection replace each
-// other in 3.8 (ZOOKEEPER-4466), and stand side by side in later versions and in Reeve.
+// One client sets one-shot watches and the other persistent ones. On one path and connection, the two kinds replace
+// each other in 3.8 (ZOOKEEPER-4466), but coexist in later versions and in Reeve.
 const once = fc.oneof(
   { weight: 6, arbitrary: write },
   { weight: 5, arbitrary: reads(fc.boolean()) },
   { weight: 4, arbitrary: others },
-  { weight: 1, arbitrary: missedSince().map((request): Asked => ['setWatches', request]) },
+  { weight: 1, arbitrary: missedSince().map((request): Request => ['setWatches', request]) },
 );
 const lasting = fc.oneof(
   { weight: 6, arbitrary: write },
@@ -116,9 +116,9 @@ const lasting = fc.oneof(
     weight: 2,
     arbitrary: fc
       .record({ path, mode: fc.constantFrom(...Object.values(ADD_WATCH_MODES), 2) })
-      .map((request): Asked => ['addWatch', request]),
+      .map((request): Request => ['addWatch', request]),
   },
-  { weight: 1, arbitrary: armedBefore().map((request): Asked => ['setWatches2', request]) },
+  { weight: 1, arbitrary: armedBefore().map((request): Request => ['setWatches2', request]) },
 );
 const step = fc.oneof(fc.tuple(fc.constant(0), once), fc.tuple(fc.constant(1), lasting));
 
@@ -136,8 +136,7 @@ function armedBefore(): fc.Arbitrary<object> {
     .map((watches) => ({ ...none, ...watches }));
 }
 
-// A quota is set and taken away whole, on one path: 3.8 counts what it should not when only half of it is there, or one
-// lies within another, until it starts anew.
+// Quotas are set and removed atomically, on one path. With a partial or nested quota, 3.8 miscounts until it restarts.
 const QUOTA = '/zookeeper/quota/f/a';
 const limits = fc
   .constantFrom(
@@ -148,7 +147,7 @@ const limits = fc
   )
   .map((text) => Buffer.from(text));
 
-function whole(op: 'create' | 'delete', text?: Buffer): Asked {
+function whole(op: 'create' | 'delete', text?: Buffer): Request {
   const rest = op === 'create' ? { acl: OPEN_ACL, flags: 0 } : { version: -1 };
   const part = (name: string, content: Buffer | null) => ({ op, path: `${QUOTA}/${name}`, data: content, ...rest });
   return ['multi', [part('zookeeper_limits', text ?? null), part('zookeeper_stats', null)]];
@@ -157,21 +156,23 @@ function whole(op: 'create' | 'delete', text?: Buffer): Asked {
 const quotas = fc.oneof(
   fc
     .constantFrom('/zookeeper/quota/f', QUOTA)
-    .map((at): Asked => ['create', { path: at, data: null, acl: OPEN_ACL, flags: 0 }]),
+    .map((at): Request => ['create', { path: at, data: null, acl: OPEN_ACL, flags: 0 }]),
   limits.map((text) => whole('create', text)),
   fc.constant(whole('delete')),
-  limits.map((text): Asked => ['setData', { path: `${QUOTA}/zookeeper_limits`, data: text, version: -1 }]),
+  limits.map((text): Request => ['setData', { path: `${QUOTA}/zookeeper_limits`, data: text, version: -1 }]),
   fc
     .constantFrom('zookeeper_limits', 'zookeeper_stats')
-    .map((name): Asked => ['getData', { path: `${QUOTA}/${name}`, watch: false }]),
-  fc.constant<Asked>(['getData', { path: `${QUOTA}/zookeeper_stats`, watch: true }]),
+    .map((name): Request => ['getData', { path: `${QUOTA}/${name}`, watch: false }]),
+  fc.constant<Request>(['getData', { path: `${QUOTA}/zookeeper_stats`, watch: true }]),
 );
 const limited = fc
   .oneof({ weight: 3, arbitrary: step }, { weight: 2, arbitrary: fc.tuple(fc.constant(0), quotas) })
   .filter(([, asked]) => !changesTwice(asked));
 
-/** 3.8 weighs the second change of a multi by what the first one will have made of the znode; Reeve by what is there. */
-function changesTwice([op, request]: Asked): boolean {
+/**
+ * 3.8 checks the second change in a multi against the result of the first. Reeve checks it against the stored znode.
+ */
+function changesTwice([op, request]: Request): boolean {
   const paths = op === 'multi' ? (request as { path: string }[]).map((one) => one.path) : [];
   return new Set(paths).size < paths.length;
 }
@@ -189,8 +190,8 @@ class Subject {
     return new Subject([await RawClient.open(port), await RawClient.open(port)]);
   }
 
-  /** Asks, then waits until both clients have heard whatever there was to hear. */
-  async hear(who: number, [op, request]: Asked): Promise<string> {
+  /** Sends a request, then waits until both clients have received all resulting events. */
+  async sendAndCollect(who: number, [op, request]: Request): Promise<string> {
     const said: Said[] = [await (this.clients[who] as RawClient).ask(op, request)];
     for (const client of this.clients) said.push(await client.ask('ping', {}));
     return this.#comparable(
@@ -215,7 +216,7 @@ class Subject {
   }
 }
 
-/** Names and identities come in no particular order. */
+/** Child names and identities have no defined order. */
 function sorted(body: unknown): unknown {
   if (Array.isArray(body)) return body.map(sorted);
   if (typeof body !== 'object' || body === null) return body;
@@ -252,13 +253,13 @@ describe.each(settings)('Reeve and Apache ZooKeeper, $title,', ({ config, steps,
     engines = await Promise.all([startApacheZooKeeper(options), startReeveCoordinator(options)]);
   }, 60_000);
 
-  // On a failure, the seed is in the title and the steps before it are the same every time.
+  // The seed is in the title, and the steps are the same in every run.
   test.each(Array.from({ length: seeds }, (_, seed) => seed))(
-    'say the same, zxids and notifications included, to the random requests of seed %i',
+    'return the same replies, zxids and events for the random requests of seed %i',
     async (seed) => {
       const subjects = await Promise.all(engines.map(Subject.of));
       for (const [who, asked] of fc.sample(steps, { seed, numRuns: STEPS })) {
-        const heard = await Promise.all(subjects.map((subject) => subject.hear(who, asked)));
+        const heard = await Promise.all(subjects.map((subject) => subject.sendAndCollect(who, asked)));
         expect({ asked, heard: heard[1] }).toEqual({ asked, heard: heard[0] });
       }
       for (const subject of subjects) await subject.leave();

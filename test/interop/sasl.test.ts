@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { startApacheZooKeeper, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { CASE_DEADLINE_MS, type ForeignCases } from './foreign-cases.ts';
-import { casesOf, compileCases, requireJava, startChapter } from './java.ts';
+import { casesOf, compileCases, requireJava, startCaseGroup } from './java.ts';
 import { requireKazoo, startKazoo } from './kazoo.ts';
 
 requireJava();
 requireKazoo();
 
 const MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
-/** The passwords that the server knows, kazoo's among them, and what Java's clients say. */
+/** The server's users, including kazoo's, and the credentials of the Java clients. */
 const JAAS = `
   Server { ${MODULE} user_super="super_secret" user_jaasuser="jaas_password" user_ann="pw" user_bob="hi"; };
   Ann { ${MODULE} username="ann" password="pw"; };
@@ -32,7 +32,7 @@ async function startEngines(jaasProperty: string) {
   };
 }
 
-describe('names that are proven by SASL', () => {
+describe('SASL authentication', () => {
   let java: Readonly<Record<(typeof ENGINES)[number], ForeignCases>>;
   let kazoo: ForeignCases;
 
@@ -43,12 +43,12 @@ describe('names that are proven by SASL', () => {
     const properties = [`java.security.auth.login.config=${file}`];
     const started = await startEngines(properties[0] as string);
     const start = (engine: (typeof ENGINES)[number]) =>
-      startChapter({ chapter: 'sasl', classes, properties, engine: started[engine] });
+      startCaseGroup({ chapter: 'sasl', classes, properties, engine: started[engine] });
     java = { 'Apache ZooKeeper': await start('Apache ZooKeeper'), Reeve: await start('Reeve') };
     kazoo = await startKazoo(started.Reeve, kazooCases);
   }, CASE_DEADLINE_MS);
 
-  describe.each(ENGINES)('by Java clients to %s:', (engine) => {
+  describe.each(ENGINES)('of Java clients to %s:', (engine) => {
     test.each(casesOf('sasl'))(
       '%s',
       async (name) => expect(await java[engine].outcome(name)).toBe('passed'),
@@ -57,7 +57,7 @@ describe('names that are proven by SASL', () => {
   });
 
   test.each(kazooCases)(
-    "by kazoo's own tests to Reeve: %s",
+    "in kazoo's own tests: %s",
     async (name) => expect(await kazoo.outcome(name)).toBe('passed'),
     CASE_DEADLINE_MS,
   );

@@ -1,22 +1,22 @@
 import { type Engine, Ensemble } from '@reeve/testkit';
 
-/** What other people's clients are run against: one server, or an ensemble. */
+/** A standalone server or an ensemble. */
 export type Served = Engine | Ensemble;
 
-/** What a program in another language may ask us to do to a server. */
-export interface ServerDeed {
+/** A fault that a test program requests. */
+export interface FaultRequest {
   readonly engine: 'stop' | 'start' | 'kill' | 'pause' | 'resume';
-  /** Which member of an ensemble, by its address. The leader unless given, or the one that was last felled. */
+  /** The address of an ensemble member. Default: the member that is down, or else the leader. */
   readonly at?: string;
 }
 
-/** The server or the ensemble that a program in another language tests, and may ask us to do something to. */
+/** Performs the faults that a test program in another language requests. */
 export class ServerUnderTest {
   /** A connect string. */
   readonly address: string;
   readonly #members: readonly Engine[];
   readonly #leader: () => Promise<Engine>;
-  /** What went down by the last deed that named no member: it comes back by the next. */
+  /** The member that the last request without `at` took down. The next such request brings it back. */
   #down: Engine | undefined;
 
   constructor(served: Served) {
@@ -25,7 +25,7 @@ export class ServerUnderTest {
     this.#leader = async () => (served instanceof Ensemble ? served.leader() : served);
   }
 
-  async perform({ engine: deed, at }: ServerDeed): Promise<void> {
+  async perform({ engine: deed, at }: FaultRequest): Promise<void> {
     const named = () => this.#members.find(({ address }) => address === at) as Engine;
     const member = at === undefined ? (this.#down ?? (await this.#leader())) : named();
     await member[deed]();

@@ -1,5 +1,5 @@
-/** Of clients whose session ends in a test: short, because that is waited for. Milliseconds. */
+/** A short timeout for sessions that a test waits to expire. */
 export const SESSION_MS = 2_000;
 
-/** Of whoever is not to lose it, though the machine be held up: the longest that servers with ticks of 500 ms grant. */
+/** The longest timeout that a server with 500 ms ticks grants, for sessions that must survive a loaded machine. */
 export const LASTING_MS = 10_000;

@@ -17,7 +17,7 @@ const PASSWORD = 'secret';
 const SUBJECT = '/C=DE/O=Acme, Inc./CN=alice';
 const NAME = 'CN=alice,O=Acme\\, Inc.,C=DE';
 
-/** Where each engine serves TLS. */
+/** The TLS address of each server. */
 let secure: Readonly<Record<'Apache ZooKeeper' | 'Reeve', string>>;
 let authority: CertificateAuthority;
 let alice: IssuedCertificate;
@@ -45,7 +45,7 @@ beforeAll(async () => {
   secure = { 'Apache ZooKeeper': `127.0.0.1:${ports[0]}`, Reeve: `127.0.0.1:${ports[1]}` };
 }, CASE_DEADLINE_MS);
 
-/** ZooKeeper's own shell with a certificate, for one command. */
+/** Runs one command in ZooKeeper's shell with a client certificate. */
 async function shell(address: string, stores: readonly string[], command: readonly string[]): Promise<string> {
   const properties = [
     'zookeeper.client.secure=true',
@@ -75,9 +75,9 @@ const stores = (): Readonly<Record<'PKCS12' | 'PEM', readonly string[]>> => ({
   PEM: [`zookeeper.ssl.keyStore.location=${alice.both}`, 'zookeeper.ssl.keyStore.type=PEM'],
 });
 
-describe("ZooKeeper's own client by TLS", () => {
+describe("ZooKeeper's client over TLS", () => {
   test.each(['PKCS12', 'PEM'] as const)(
-    'is known to Reeve by its certificate, from a key store of type %s',
+    'is identified by its certificate, from a %s key store',
     async (type) => {
       expect(await shell(secure.Reeve, stores()[type], ['whoami'])).toContain(`x509: ${NAME}`);
     },
@@ -85,7 +85,7 @@ describe("ZooKeeper's own client by TLS", () => {
   );
 
   test(
-    'gives znodes to the owner of a certificate',
+    'can restrict znodes to the owner of a certificate',
     async () => {
       const { PKCS12 } = stores();
       await shell(secure.Reeve, PKCS12, ['create', '/theirs', 'data', 'auth::cdrwa']);
@@ -96,8 +96,8 @@ describe("ZooKeeper's own client by TLS", () => {
   );
 });
 
-describe("Reeve's client by TLS", () => {
-  test.each(['Apache ZooKeeper', 'Reeve'] as const)('is known to %s by the same name', async (engine) => {
+describe("Reeve's client over TLS", () => {
+  test.each(['Apache ZooKeeper', 'Reeve'] as const)('gets the same identity from %s', async (engine) => {
     const { key, cert } = alice;
     const tls = { ca: readFileSync(authority.cert), cert: readFileSync(cert), key: readFileSync(key) };
     const client = await connect({ servers: secure[engine], tls, sessionTimeoutMs: 30_000 });

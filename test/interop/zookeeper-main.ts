@@ -2,7 +2,7 @@ import { startProcess, type TestProcess, temporaryDirectory } from '@reeve/testk
 import { classPath, javaFlags } from './java.ts';
 
 const MAIN = ['java', ...javaFlags, '-cp', classPath, 'org.apache.zookeeper.ZooKeeperMain'];
-/** What `printwatches` prints; it changes nothing and so marks the end of what the command before it printed. */
+/** The output of `printwatches`. The command has no effect, so it marks the end of the previous command's output. */
 const END = /^printwatches is /;
 const ANSWER_DEADLINE_MS = 30_000;
 
@@ -23,14 +23,14 @@ export class ZooKeeperMain {
     return shell;
   }
 
-  /** Runs one command in a shell of its own. */
+  /** Runs one command in a new shell. */
   static async once(address: string, ...command: readonly string[]): Promise<{ code: number | null; printed: string }> {
     const shell = await startProcess(errorsToo([...MAIN, '-server', address, ...command]));
     const { code } = await shell.exited;
     return { code, printed: shell.stdout };
   }
 
-  /** What the command prints, without the watch events. */
+  /** Runs a command and returns its output, without watch events. */
   async ask(command: string): Promise<string> {
     this.#lines.length = 0;
     const ended = this.#ended;
@@ -47,7 +47,7 @@ export class ZooKeeperMain {
     this.#events.splice(this.#events.indexOf(event), 1);
   }
 
-  /** Says `quit` and waits for the end. */
+  /** Sends `quit` and waits for the exit. */
   async quit(): Promise<void> {
     this.#running.write('quit');
     await this.#running.exited;
@@ -65,7 +65,7 @@ export class ZooKeeperMain {
   }
 }
 
-/** The shell prints refusals to standard error, in an order that counts. */
+/** Merges standard error into standard output, because the order of error messages matters. */
 function errorsToo(argv: readonly string[]): readonly string[] {
   return ['sh', '-c', 'exec "$@" 2>&1', 'sh', ...argv];
 }

@@ -6,12 +6,12 @@ import { ZooKeeperMain } from './zookeeper-main.ts';
 
 requireJava();
 
-/** Two people at two shells. */
+/** Two users, each with a shell. */
 type Who = 'ann' | 'bob';
-/** A command, with what its output must contain and, after `never`, must not. */
+/** A command, the output it must contain and, after `never`, output it must not contain. */
 type Typed = readonly [who: Who, command: string, prints: RegExp | readonly RegExp[], never?: RegExp];
-/** An event that a watch must tell of. */
-type JsonRequest = readonly [who: Who, event: string];
+/** A watch event that a user must receive. */
+type ExpectedEvent = readonly [who: Who, event: string];
 
 const NOTHING = /^\n*$/;
 const ANYTHING = /(?:)/;
@@ -80,7 +80,7 @@ const CHANGING: readonly Typed[] = [
   ['ann', 'stat /t/d', NO_NODE],
 ];
 
-const WATCHING: readonly (Typed | JsonRequest)[] = [
+const WATCHING: readonly (Typed | ExpectedEvent)[] = [
   ['bob', 'sync /t', /^Sync is OK$/m],
   ['bob', 'get -w /t', /^v4$/m],
   ['ann', 'set /t w1', NOTHING],
@@ -161,7 +161,7 @@ const QUOTAS: readonly Typed[] = [
   ['ann', 'listquota /t/q', /does not exist/],
 ];
 
-/** A leader counts what it has applied itself, and another member may be quicker: the next write is then let through. */
+/** A leader counts only what it has applied. Another member may be ahead, in which case the next write is accepted. */
 const HARD_QUOTAS: readonly Typed[] = [
   ['ann', 'create /t/h', /^Created/m],
   ['ann', 'setquota -N 2 /t/h', ANYTHING, /exception/i],
@@ -183,7 +183,7 @@ const members = [1, 2, 3].map(
   (id) => new RegExp(`^server\\.${id}=127.0.0.1:\\d+:\\d+:participant;127.0.0.1:\\d+$`, 'm'),
 );
 
-const reconfiguring: readonly (Typed | JsonRequest)[] = [
+const reconfiguring: readonly (Typed | ExpectedEvent)[] = [
   ['ann', 'config', [...members, /^version=[0-9a-f]+$/m]],
   ['ann', 'config -c', /^[0-9a-f]+ 127\.0\.0\.1:\d+,127\.0\.0\.1:\d+,127\.0\.0\.1:\d+$/m],
   ['bob', 'config -s', [/^version=/m, /^dataVersion = -?\d+$/m]],
@@ -210,7 +210,7 @@ const chapters = {
   quotas: QUOTAS,
 };
 
-function stepsOf(all: Readonly<Record<string, readonly (Typed | JsonRequest)[]>>) {
+function stepsOf(all: Readonly<Record<string, readonly (Typed | ExpectedEvent)[]>>) {
   return Object.entries(all).flatMap(([chapter, steps]) =>
     steps.map((step, i) => ({
       step,
@@ -238,7 +238,7 @@ describe.each([
       return { ann: first?.address ?? '', bob: second?.address ?? '' };
     },
   },
-])("ZooKeeper's own shell, with $name of Reeve as the server:", ({ steps, places }) => {
+])("ZooKeeper's shell against Reeve ($name):", ({ steps, places }) => {
   let address: string;
   let shells: Readonly<Record<Who, ZooKeeperMain>>;
 
@@ -261,7 +261,7 @@ describe.each([
   );
 
   test(
-    'what was ephemeral goes when ann quits',
+    'ephemeral znodes are deleted when ann quits',
     async () => {
       await shells.ann.quit();
       const gone = async () => NO_NODE.test(await shells.bob.ask('stat /t/e'));
@@ -281,7 +281,7 @@ describe.each([
     });
   });
 
-  test('a path in the address is the root', async () => {
+  test('a path in the connect string acts as the root', async () => {
     const { printed } = await ZooKeeperMain.once(`${address}/one`, 'ls', '/');
     expect(printed).toMatch(/^\[\]$/m);
   });

@@ -2,28 +2,31 @@ import type { JsonRequest } from '../../json-lines/json-line-process.ts';
 import type { Library } from './member.ts';
 import type { Visit } from './reeve/room.ts';
 
-/** How one library takes part: with which recipe, and as what. */
+/** One library's recipe and lock mode. */
 export interface Seat {
   readonly library: Library;
   readonly kind: string;
   readonly options?: JsonRequest;
-  /** `exclusive` unless given. */
+  /** Default: `exclusive`. */
   readonly as?: Visit['as'];
 }
 
-/** Recipes of several libraries that stand in one line: each must wait for the one before it, the first for the last. */
+/**
+ * Recipes from several libraries that share one lock queue. Each must wait for the previous one, and the first for the
+ * last.
+ */
 export interface Line {
   readonly title: string;
   readonly seats: readonly [Seat, Seat, ...Seat[]];
-  /** Where their znodes are, below the path. */
+  /** The subpath of their znodes. */
   readonly below?: string;
-  /** How many of those who share may have it at once; all of them unless given. */
+  /** The maximum number of shared holders. Default: unlimited. */
   readonly shares?: number;
 }
 
 /**
- * Every line that programs of several libraries share. kazoo's ReadLock is not among them: it waits for the last writer
- * in line, also for one that came later, which waits for it (kazoo 2.8, `Lock._get_predecessor`).
+ * Every lock queue that several libraries can share. kazoo's ReadLock is left out: it waits for the last writer in the
+ * queue, even a later one that is waiting for it (kazoo 2.8, `Lock._get_predecessor`).
  */
 export const LINES: readonly Line[] = [
   {
@@ -104,7 +107,7 @@ export const LINES: readonly Line[] = [
   },
 ];
 
-/** Who is killed, and who of another library waits for what it has. */
+/** A holder that is killed, and a waiter from another library. */
 export interface Death {
   readonly title: string;
   readonly line: Line;
@@ -112,7 +115,7 @@ export interface Death {
   readonly heir: Seat;
 }
 
-/** Every death that somebody waits for. */
+/** Every pair in which the waiter is blocked by the holder. */
 export const deaths: readonly Death[] = LINES.flatMap((line) =>
   line.seats.flatMap((victim) =>
     line.seats
@@ -121,7 +124,7 @@ export const deaths: readonly Death[] = LINES.flatMap((line) =>
   ),
 );
 
-/** Two that share need not wait for each other, unless there is but one share. */
+/** Two shared holders do not block each other unless there is only one share. */
 function waitsFor({ shares }: Line, ...seats: readonly Seat[]): boolean {
   return shares === 1 || seats.some(({ as }) => as !== 'shared');
 }

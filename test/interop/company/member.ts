@@ -5,15 +5,13 @@ import { classPath, javaFlags } from '../java.ts';
 
 const MS_PER_S = 1000;
 
-/** Whose recipes a member uses. */
 export type Library = 'curator' | 'kazoo' | 'reeve';
 
-/** What a member of a mixed company is started with. */
 export interface MemberOptions {
   /** `host:port` of the server. */
   readonly address: string;
   readonly sessionMs: number;
-  /** Where the compiled classes of our programs in Java are. */
+  /** The directory of the compiled Java programs. */
   readonly classes: string;
 }
 
@@ -29,7 +27,7 @@ const commands: Readonly<Record<Library, (options: MemberOptions) => readonly st
   reeve: ({ address, sessionMs }) => [process.execPath, ours, address, String(sessionMs)],
 };
 
-/** A process that works with one library's recipes, as it is told, and can be killed. */
+/** A client process that runs one library's recipes on request. */
 export class Member {
   readonly library: Library;
   readonly #process: JsonLineProcess;
@@ -40,7 +38,7 @@ export class Member {
     this.#process = process;
   }
 
-  /** Starts one with a session; it ends with the test file. */
+  /** Starts the process and opens its session. It is killed after the test file. */
   static async start(library: Library, options: MemberOptions): Promise<Member> {
     return new Member(library, await JsonLineProcess.start(library, commands[library](options)));
   }
@@ -53,13 +51,13 @@ export class Member {
     return tool;
   }
 
-  /** Ends it with SIGKILL. */
+  /** Sends SIGKILL. */
   kill(): Promise<void> {
     return this.#process.kill();
   }
 }
 
-/** One recipe of a member at one path. What it is told, it does one after the other. */
+/** One recipe on one path in a client process. It runs requests in order. */
 export class Tool {
   readonly #process: JsonLineProcess;
   readonly #name: string;
@@ -69,7 +67,7 @@ export class Tool {
     this.#name = name;
   }
 
-  /** Resolves with the answer, which may take as long as somebody else holds what was asked for. */
+  /** Resolves with the response. An acquire blocks for as long as another client holds the lock. */
   ask(what: string, told: JsonRequest = {}): Promise<unknown> {
     return this.#process.ask({ ...told, tool: this.#name, what });
   }

@@ -1,15 +1,15 @@
 import { Barrier, DoubleBarrier } from '@reeve/recipes';
 import { Drill, pause, Rendezvous, type Turn, unlessStorm } from './drill.ts';
 
-/** What holds everybody back. */
+/** Checks for barriers. */
 export function barrierDrills(): readonly Drill[] {
   return [new BarrierDrill(), new DoubleBarrierDrill()];
 }
 
-/** The first party closes and opens; the others wait, and give up at times. */
+/** The first client closes and opens the barrier. The others wait, and sometimes give up. */
 class BarrierDrill extends Drill {
   #passed = 0;
-  /** Whether it is certainly closed, and since which closing. */
+  /** Set while the barrier is certainly closed, with the number of that closing. */
   #closed: { readonly closing: number } | undefined;
   #closings = 0;
   readonly #closedForAll = new Rendezvous();
@@ -65,7 +65,7 @@ class BarrierDrill extends Drill {
   async #pass(barrier: Barrier, turn: Turn, patience: { readonly always?: true } = {}): Promise<void> {
     const { client, over, random, name } = turn;
     const givesUp = patience.always === undefined && random() < 0.5;
-    // What the server in touch knows may be old; this begins with what is known now.
+    // The connected server may be stale, so start from what is known now.
     const before = this.#closed;
     await client.sync(this.root);
     await barrier.wait({ signal: over, ...(givesUp && { timeoutMs: Math.floor(random() * 200) }) });
@@ -75,7 +75,7 @@ class BarrierDrill extends Drill {
   }
 }
 
-/** Three of five go in together and out together; in the end all of them. */
+/** Three of five clients enter and leave together. In the final round, all five do. */
 class DoubleBarrierDrill extends Drill {
   #entered = 0;
   #arrived = 0;
@@ -91,7 +91,7 @@ class DoubleBarrierDrill extends Drill {
   }
 
   override get keeps(): readonly string[] {
-    // `ready` goes with the next round where all members of the last one have died.
+    // If all members of a round die, `ready` stays until the next round removes it.
     return [this.root, `${this.root}/storm`, `${this.root}/storm/ready`, `${this.root}/calm`];
   }
 

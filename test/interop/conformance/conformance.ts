@@ -14,11 +14,11 @@ import { sharedDrills } from './shared-drills.ts';
 const { REEVE_STORM_SECONDS = '8', REEVE_DRILLS = '' } = process.env;
 const stormMs = Number(REEVE_STORM_SECONDS) * 1_000;
 const PARTIES = 5;
-/** What an examination takes besides its storm, milliseconds, at the very most. */
-const OTHERWISE_MS_MAX = 120_000;
+/** The maximum time for setup and final checks. */
+const OVERHEAD_MS_MAX = 120_000;
 
-/** Examines all recipes on a service of this kind. */
-export function examineRecipesOn(kind: ServiceKind): void {
+/** Defines tests of all recipes under random faults on this kind of service. */
+export function describeRecipesUnderFaults(kind: ServiceKind): void {
   const drills = allDrills().filter(({ claim }) => claim.includes(REEVE_DRILLS));
 
   describe(`on ${kind.name}, under random faults`, () => {
@@ -28,14 +28,14 @@ export function examineRecipesOn(kind: ServiceKind): void {
       const service = await kind.start({ tickMs: TICK_MS });
       outcome = await examine({ service, drills, seed: TEST_SEED, stormMs, parties: PARTIES });
       console.info(report(outcome, drills));
-    }, stormMs + OTHERWISE_MS_MAX);
+    }, stormMs + OVERHEAD_MS_MAX);
 
     test.each(drills)('$claim', (drill) => {
       expect(drill.violations).toEqual([]);
       expect(drill.deeds).toBeGreaterThan(0);
     });
 
-    test('nothing is left behind, no znode, no watch and no listener', () => {
+    test('no znode, watch or listener is leaked', () => {
       expect(outcome.left).toEqual([]);
     });
   });

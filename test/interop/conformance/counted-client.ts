@@ -1,12 +1,12 @@
 import type { Client } from '@reeve/client';
 
-/** A client, and how many listen to its session through it. */
+/** A client and its number of session listeners. */
 export interface CountedClient {
   readonly client: Client;
   readonly listeners: () => number;
 }
 
-/** Counts who listens to a session: a recipe that has stopped must not. */
+/** Counts session listeners, because a stopped recipe must remove its own. */
 export function counted(client: Client): CountedClient {
   const listening = new Set<() => void>();
   const onSession: Client['onSession'] = (listener) => {
@@ -21,7 +21,7 @@ export function counted(client: Client): CountedClient {
     get(target, name) {
       if (name === 'onSession') return onSession;
       const value = Reflect.get(target, name, target);
-      // Private members are those of the client, not of what stands before it.
+      // Methods are bound to the real client, because private fields do not work through a proxy.
       return typeof value === 'function' ? value.bind(target) : value;
     },
   });

@@ -4,27 +4,27 @@ import type { Client } from '@reeve/client';
 import { reasonOf } from '@reeve/recipes';
 import type { Traces } from '@reeve/testkit';
 
-/** One session of one party, as a drill sees it. */
+/** One session of one client, as passed to a drill. */
 export interface Turn {
-  /** Who plays: the name of the party. */
+  /** The client's name. */
   readonly name: string;
   readonly client: Client;
   readonly random: Random;
-  /** How many parties there are. */
+  /** The number of clients. */
   readonly parties: number;
-  /** Fires when the session has ended or the storm is over: the drill must end soon. */
+  /** Aborts when the session ends or the faults stop. The drill must then finish promptly. */
   readonly over: AbortSignal;
 }
 
-/** What there is to judge by, when nobody else does anything any more. */
-export interface Court {
+/** The context for the final checks, when all clients have stopped. */
+export interface FinalCheckContext {
   readonly witness: Client;
-  /** Another one, for who wants the same as the witness. */
+  /** A second client, which contends with the witness. */
   readonly rival: Client;
   traces(): Promise<Traces>;
 }
 
-/** Failures that a storm explains: whoever meets them tries again. */
+/** Error codes that injected faults can cause. The caller retries. */
 const explained: ReadonlySet<string | undefined> = new Set([
   'aborted',
   'auth_failed',
@@ -39,11 +39,11 @@ const explained: ReadonlySet<string | undefined> = new Set([
   'stopped',
 ]);
 
-/** One recipe under examination: what its users do in a storm, and what must be true of it. */
+/** A check of one recipe: the workload to run under faults, and the invariants that must hold. */
 export abstract class Drill {
-  /** What is claimed of the recipe, as a sentence. */
+  /** The invariant, used as the test title. */
   readonly claim: string;
-  /** The znode that the drill has for itself. */
+  /** The znode reserved for this drill. */
   readonly root: string;
   readonly #violations: string[] = [];
 
@@ -52,40 +52,39 @@ export abstract class Drill {
     this.root = root;
   }
 
-  /** What was seen that must never happen. */
   get violations(): readonly string[] {
     return this.#violations;
   }
 
-  /** How often something was done that the claim is about: a claim about nothing is not proven. */
+  /** The number of operations that exercised the invariant. Zero means that the drill proved nothing. */
   abstract get deeds(): number;
 
-  /** Uses the recipe until `over` fires, and stops it. One that meets failures that a storm explains may reject. */
+  /** Uses the recipe until `over` aborts, then stops it. May reject with errors that faults explain. */
   abstract play(turn: Turn): Promise<void>;
 
-  /** The storm is over, and all parties do this at the same time: each must get what it wants, and then stops. */
+  /** Runs on all clients at once after the faults stop. Each must make progress and then stop. */
   abstract finish(turn: Turn): Promise<void>;
 
-  /** When everybody has finished and stopped: looks at what is left. */
-  async judge(_court: Court): Promise<void> {}
+  /** Checks the final state after all clients have stopped. */
+  async judge(_court: FinalCheckContext): Promise<void> {}
 
-  /** The znodes that stay when everybody has stopped, as the documentation says; `root` unless there are more. */
+  /** The znodes that are documented to remain after all clients stop. Default: `root`. */
   get keeps(): readonly string[] {
     return [this.root];
   }
 
-  /** Remembers something that must never happen. */
+  /** Records a violation. */
   violated(what: string): void {
     this.#violations.push(what);
   }
 }
 
-/** Whether a storm explains this failure. */
+/** Whether an injected fault can explain this error. */
 export function isExplained(error: unknown): boolean {
   return explained.has(codeOf(error));
 }
 
-/** The answer, or `undefined` where it failed for a reason that a storm explains. */
+/** Returns the result, or `undefined` if the work failed because of an injected fault. */
 export async function unlessStorm<T>(work: Promise<T>): Promise<T | undefined> {
   try {
     return await work;
@@ -95,12 +94,12 @@ export async function unlessStorm<T>(work: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** Waits for a time drawn by chance, and no longer than the turn lasts. */
+/** Sleeps for a random time, or until the turn is over. */
 export async function pause({ random, over }: Pick<Turn, 'random' | 'over'>, msMax: number): Promise<void> {
   await sleep(random() * msMax, undefined, { signal: over }).catch(() => undefined);
 }
 
-/** A place where everybody waits for everybody else, each by its name; once. */
+/** A single-use barrier at which named clients wait for each other. */
 export class Rendezvous {
   readonly #there = new Set<string>();
   readonly #complete = new AbortController();

@@ -3,18 +3,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@reeve/base';
 import { type Client, connect, isFinal } from '@reeve/client';
 import { eventually, leftSince, type Service, seededRandom, tracesIn } from '@reeve/testkit';
-import { type Court, type Drill, isExplained, pause, type Turn, unlessStorm } from './drill.ts';
-import { type Party, placeParty } from './party.ts';
-import { storm } from './storm.ts';
+import { type Drill, type FinalCheckContext, isExplained, pause, type Turn, unlessStorm } from './drill.ts';
+import { injectFaults } from './inject-faults.ts';
+import { createParty, type Party } from './party.ts';
 
-/** How long a drill may take to stop when it must, milliseconds: what is held is given back within two seconds. */
+/** The time a drill may take to stop. Held locks are released within two seconds. */
 const STOP_MS_MAX = 10_000;
-/** How long everybody waits for what they want when the storm is over, milliseconds. */
+/** The time that clients have to make progress after the faults stop. */
 const FINISH_MS_MAX = 20_000;
-/** Sessions that end by chance on a machine with much to do, when there is no storm any more. */
+/** Sessions may still expire on a loaded machine after the faults stop. */
 const SESSIONS_MAX = 5;
 
-/** Who is examined, and how. */
 export interface ExaminationOptions {
   readonly service: Service;
   readonly drills: readonly Drill[];
@@ -23,30 +22,36 @@ export interface ExaminationOptions {
   readonly stormMs: number;
 }
 
-/** What an examination has shown besides what its drills know. */
+/** Results in addition to those that the drills record. */
 export interface Outcome {
-  /** What the storm did, in order. */
+  /** The injected faults, in order. */
   readonly deeds: readonly string[];
-  /** Sessions of all parties: those beyond one for each have followed on one that expired. */
+  /** The total number of sessions. Each beyond one per client replaced an expired session. */
   readonly sessions: number;
-  /** Znodes, watches and listeners that were left when everything had stopped. */
+  /** The znodes, watches and listeners that were leaked. */
   readonly left: readonly string[];
 }
 
-/** Has parties use all recipes at once through a storm; then everybody gets what they want, stops, and is judged. */
+/** Runs all recipes concurrently under random faults, then lets every client finish, and checks the result. */
 export async function examine(options: ExaminationOptions): Promise<Outcome> {
   const { service, drills, seed, stormMs } = options;
   const servers = service.members.map(({ address }) => address).join();
   const before = await asWitness(servers, (witness) => tracesIn(service.members, witness));
   const parties = await Promise.all(
     Array.from({ length: options.parties }, (_, at) =>
-      placeParty(service, { name: `party-${at + 1}`, random: seededRandom(seed * 100 + at) }),
+      createParty(service, { name: `party-${at + 1}`, random: seededRandom(seed * 100 + at) }),
     ),
   );
   const calm = new AbortController();
   setMaxListeners(Number.POSITIVE_INFINITY, calm.signal);
   const playing = everyone(parties, drills, (party, drill) => playOn({ party, drill, parties }, calm.signal));
-  const deeds = await storm({ service, parties, seed: seed * 100, durationMs: stormMs, blowEveryMs: 5_000 });
+  const deeds = await injectFaults({
+    service,
+    parties,
+    seed: seed * 100,
+    durationMs: stormMs,
+    serverFaultEveryMs: 5_000,
+  });
   calm.abort();
   await playing;
   await everyone(parties, drills, (party, drill) => finish({ party, drill, parties }));
@@ -54,7 +59,7 @@ export async function examine(options: ExaminationOptions): Promise<Outcome> {
     const traces = () => tracesIn(service.members, witness);
     await judge(drills, { witness, servers, traces });
     const kept = { ...before, znodes: new Set([...before.znodes, ...drills.flatMap(({ keeps }) => keeps)]) };
-    return leftAtLast(async () => {
+    return findLeaks(async () => {
       const listening = parties.filter(({ listeners }) => listeners > 0);
       return [
         ...leftSince(kept, await traces()),
@@ -66,7 +71,7 @@ export async function examine(options: ExaminationOptions): Promise<Outcome> {
   return { deeds, left, sessions: parties.reduce((sum, { sessions }) => sum + sessions, 0) };
 }
 
-/** Sessions for looking are opened when there is something to see: none of them must outlast a storm. */
+/** Opens a session only for the inspection, so that it need not survive the faults. */
 async function asWitness<T>(servers: string, look: (witness: Client) => Promise<T>): Promise<T> {
   const witness = await connect({ servers });
   try {
@@ -78,7 +83,7 @@ async function asWitness<T>(servers: string, look: (witness: Client) => Promise<
 
 async function judge(
   drills: readonly Drill[],
-  { servers, ...court }: Omit<Court, 'rival'> & { readonly servers: string },
+  { servers, ...court }: Omit<FinalCheckContext, 'rival'> & { readonly servers: string },
 ): Promise<void> {
   await asWitness(servers, async (rival) => {
     for (const drill of drills) {
@@ -101,7 +106,7 @@ async function everyone(
   await Promise.all(parties.flatMap((party) => drills.map((drill) => act(party, drill))));
 }
 
-/** Plays in one session after the other until it is calm. */
+/** Runs the drill in one session after another until the faults stop. */
 async function playOn(player: Player, calm: AbortSignal): Promise<void> {
   const { drill, party } = player;
   while (!calm.aborted) {
@@ -116,7 +121,7 @@ async function playOn(player: Player, calm: AbortSignal): Promise<void> {
   }
 }
 
-/** Has everybody get what they want; on another session where one has ended all the same. */
+/** Runs the drill's final phase, on a new session if the current one expires. */
 async function finish(player: Player): Promise<void> {
   const { drill, party } = player;
   const over = new AbortController();
@@ -137,11 +142,17 @@ async function finish(player: Player): Promise<void> {
 function turnOf({ party, parties }: Player, weather: 'storm' | 'calm', others: AbortSignal): Turn {
   const { name, random } = party;
   const client = party.client(weather);
-  return { client, name, random, parties: parties.length, over: AbortSignal.any([others, endOf(client, others)]) };
+  return {
+    client,
+    name,
+    random,
+    parties: parties.length,
+    over: AbortSignal.any([others, abortOnSessionEnd(client, others)]),
+  };
 }
 
-/** Fires when the session of this client has ended, or when it is not asked any more. */
-function endOf(client: Client, others: AbortSignal): AbortSignal {
+/** Returns a signal that aborts when the client's session ends or `others` aborts. */
+function abortOnSessionEnd(client: Client, others: AbortSignal): AbortSignal {
   const ended = new AbortController();
   const look = () => {
     if (isFinal(client.state)) ended.abort();
@@ -160,8 +171,8 @@ function untilFired(signal: AbortSignal): Promise<void> {
   });
 }
 
-/** What is left when sessions that were lost have had the time to expire. */
-async function leftAtLast(look: () => Promise<readonly string[]>): Promise<readonly string[]> {
+/** Returns the leaks that remain after lost sessions have had time to expire. */
+async function findLeaks(look: () => Promise<readonly string[]>): Promise<readonly string[]> {
   let left: readonly string[] = ['unknown things: nobody could look'];
   const nothing = async () => {
     left = await look();

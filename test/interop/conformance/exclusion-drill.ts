@@ -1,32 +1,32 @@
 import { CheckedStore, eventually, type Holder, Holders, leftSince } from '@reeve/testkit';
-import { type Court, Drill, pause, type Turn, unlessStorm } from './drill.ts';
+import { Drill, type FinalCheckContext, pause, type Turn, unlessStorm } from './drill.ts';
 import { SESSION_MS } from './party.ts';
 
-/** A right that somebody was given. */
+/** An acquired lock, lease or leadership. */
 export interface Held {
   readonly fence: number;
-  /** May change the store, which nobody else may use meanwhile; or only looks at it, which others may as well. */
+  /** An exclusive holder writes to the store. Shared holders only read it. */
   readonly share: 'exclusive' | 'shared';
-  /** Which of several things it is about, where a right may be about several. */
+  /** The resources covered, for locks that cover several. */
   readonly about?: readonly string[];
-  /** Whether it says that it holds. */
+  /** Whether the recipe reports it as held. */
   holds(): boolean;
-  /** Gives it back. */
+  /** Releases it. */
   end(): Promise<void>;
 }
 
-/** How long somebody waits for a right. */
-export interface Patience {
+/** The timeout and abort signal of an acquire. */
+export interface WaitOptions {
   readonly signal: AbortSignal;
   readonly timeoutMs?: number;
 }
 
-/** How one kind of right is asked for, with the znode that stands for it. */
-export type Ask = (turn: Turn, path: string, patience: Patience) => Promise<Held>;
+/** Acquires one kind of lock at a path. */
+export type Acquire = (turn: Turn, path: string, waitOptions: WaitOptions) => Promise<Held>;
 
 type Presence = Holder & Pick<Held, 'share' | 'about'>;
 
-/** Which of several may hold at once. */
+/** Rules for which holders may overlap. */
 export const together = {
   one: (all: readonly Presence[]) => all.length <= 1,
   readersOrOneWriter: (all: readonly Presence[]) => all.length <= 1 || all.every(({ share }) => share === 'shared'),
@@ -37,27 +37,27 @@ export const together = {
   atMost: (count: number) => (all: readonly Presence[]) => all.length <= count,
 };
 
-/** What is special about one kind of right. */
-export interface ExclusionFacts {
+/** Describes one kind of lock. */
+export interface LockDescription {
   readonly claim: string;
   readonly root: string;
-  readonly ask: Ask;
+  readonly ask: Acquire;
   readonly allowed: (all: readonly Presence[]) => boolean;
-  /** Whether a holder is alone, so that the fence can refuse who comes late. */
+  /** `fenced` if a holder is exclusive, so that the store can reject stale fencing tokens. */
   readonly store: 'fenced' | 'none';
-  /** How many may hold at once who all ask for the same; 1 unless given. */
+  /** The number of concurrent holders of the same kind. Default: 1. */
   readonly seats?: number;
-  /** Znodes below the root that stay, as the documentation says; none unless given. */
+  /** Znodes below the root that are documented to remain. Default: none. */
   readonly keeps?: readonly string[];
 }
 
-/** Everybody wants the same right, gives up at times, and holds on to it too long at others. */
+/** All clients contend for one lock. They sometimes give up, and sometimes hold it too long. */
 export class ExclusionDrill extends Drill {
-  readonly #facts: ExclusionFacts;
+  readonly #facts: LockDescription;
   readonly #holders: Holders<Presence>;
   readonly #store = new CheckedStore();
 
-  constructor(facts: ExclusionFacts) {
+  constructor(facts: LockDescription) {
     super(facts);
     this.#facts = facts;
     this.#holders = new Holders(facts.allowed);
@@ -77,7 +77,7 @@ export class ExclusionDrill extends Drill {
 
   override async play(turn: Turn): Promise<void> {
     while (!turn.over.aborted) {
-      const held = await unlessStorm(this.#ask(turn, patienceOf(turn)));
+      const held = await unlessStorm(this.#ask(turn, drawWaitOptions(turn)));
       if (held !== undefined) await this.#use(turn, held);
       await pause(turn, 100);
     }
@@ -89,11 +89,11 @@ export class ExclusionDrill extends Drill {
     await held.end();
   }
 
-  /** Who gives up waiting must leave nothing behind, not even while the right is held by somebody else. */
-  override async judge({ witness, rival, traces }: Court): Promise<void> {
+  /** A client that gives up must leave nothing behind, even while another client holds the lock. */
+  override async judge({ witness, rival, traces }: FinalCheckContext): Promise<void> {
     const { seats = 1 } = this.#facts;
     const signal = AbortSignal.timeout(10_000);
-    // Always the same draw: everybody asks for the same.
+    // A constant random value makes every client request the same kind of lock.
     const turn = { name: 'witness', parties: 1, over: signal, random: () => 0.65 };
     const held: Held[] = [];
     while (held.length < seats) held.push(await this.#ask({ ...turn, client: witness }, { signal }));
@@ -110,9 +110,9 @@ export class ExclusionDrill extends Drill {
     for (const one of held) await one.end();
   }
 
-  async #ask(turn: Turn, patience: Patience): Promise<Held> {
+  async #ask(turn: Turn, waitOptions: WaitOptions): Promise<Held> {
     const { ask, root } = this.#facts;
-    const held = await ask(turn, root, patience);
+    const held = await ask(turn, root, waitOptions);
     this.#holders.enter({ ...held, name: turn.name, believes: () => held.holds() });
     return held;
   }
@@ -128,14 +128,14 @@ export class ExclusionDrill extends Drill {
       this.violated(`${turn.name} reads with fence ${held.fence} while somebody writes`);
     }
     if (turn.random() < 0.05) {
-      // One that does not look at what it holds, and is slow: only the fence stands against it.
+      // Simulates a slow holder that ignores its lease. Only the fencing token stops it.
       await pause(turn, 2 * SESSION_MS);
       if (held.share === 'exclusive') this.#store.write({ writer: turn.name, fence: held.fence });
     }
     await held.end();
   }
 
-  /** Out of touch, whoever holds goes on for as long as it may: until it is told otherwise, or in touch again. */
+  /** While disconnected, the holder keeps writing until it loses the lock or reconnects. */
   async #insist(turn: Turn, held: Held): Promise<void> {
     while (turn.client.state !== 'connected' && held.holds() && !turn.over.aborted) {
       this.#write(turn, held);
@@ -150,8 +150,8 @@ export class ExclusionDrill extends Drill {
   }
 }
 
-/** Most wait; some give up after a time or at any moment. */
-function patienceOf({ random, over }: Turn): Patience {
+/** Most clients wait indefinitely. Some time out or abort at a random point. */
+function drawWaitOptions({ random, over }: Turn): WaitOptions {
   const draw = random();
   if (draw < 0.4) return { signal: over };
   if (draw < 0.5) return { signal: over, timeoutMs: 0 };

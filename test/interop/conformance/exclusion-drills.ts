@@ -10,12 +10,12 @@ import {
   untilUnwanted,
 } from '@reeve/recipes';
 import type { Drill, Turn } from './drill.ts';
-import { type Ask, ExclusionDrill, type Held, type Patience, together } from './exclusion-drill.ts';
-import { pick } from './storm.ts';
+import { type Acquire, ExclusionDrill, type Held, together, type WaitOptions } from './exclusion-drill.ts';
+import { pick } from './inject-faults.ts';
 
 const LEASES = 2;
 
-/** Everything of which only one, or so many, may have it at once. */
+/** Checks for locks, semaphores and elections. */
 export function exclusionDrills(): readonly Drill[] {
   return [
     new ExclusionDrill({
@@ -28,7 +28,7 @@ export function exclusionDrills(): readonly Drill[] {
     new ExclusionDrill({
       claim: 'a mutex has one holder at a time, and who held it before is refused by the fence',
       root: '/mutex',
-      ask: async ({ client }, path, patience) => heldBy(await new Mutex(client, { path }).acquire(patience)),
+      ask: async ({ client }, path, waitOptions) => heldBy(await new Mutex(client, { path }).acquire(waitOptions)),
       allowed: together.one,
       store: 'fenced',
     }),
@@ -42,8 +42,8 @@ export function exclusionDrills(): readonly Drill[] {
     new ExclusionDrill({
       claim: 'a semaphore has as many holders as it has leases, and never more',
       root: '/semaphore',
-      ask: async ({ client }, path, patience) => {
-        return heldBy(await new Semaphore(client, { path, leases: LEASES }).acquire(patience));
+      ask: async ({ client }, path, waitOptions) => {
+        return heldBy(await new Semaphore(client, { path, leases: LEASES }).acquire(waitOptions));
       },
       allowed: together.atMost(LEASES),
       seats: LEASES,
@@ -61,7 +61,7 @@ export function exclusionDrills(): readonly Drill[] {
   ];
 }
 
-async function lead({ client, name }: Turn, path: string, { signal, timeoutMs }: Patience): Promise<Held> {
+async function lead({ client, name }: Turn, path: string, { signal, timeoutMs }: WaitOptions): Promise<Held> {
   const election = new LeaderElection(client, { path, data: Buffer.from(name) });
   const elected = new Promise<number>((resolve, reject) => {
     election.events.subscribe((event) => {
@@ -85,23 +85,23 @@ function heldBy(lease: Lease, share: Held['share'] = 'exclusive'): Held {
   return { fence: lease.fence, share, holds: () => lease.state === 'held', end: () => lease.release() };
 }
 
-const readOrWrite: Ask = async ({ client, random }, path, patience) => {
+const readOrWrite: Acquire = async ({ client, random }, path, waitOptions) => {
   const { read, write } = new ReadWriteLock(client, { path });
-  if (random() < 0.6) return heldBy(await read.acquire(patience), 'shared');
-  if (random() < 0.7) return heldBy(await write.acquire(patience));
-  // One that writes, and then only reads, without letting go in between.
+  if (random() < 0.6) return heldBy(await read.acquire(waitOptions), 'shared');
+  if (random() < 0.7) return heldBy(await write.acquire(waitOptions));
+  // Downgrades from a write lock to a read lock without releasing in between.
   const owner = {};
-  const writing = await write.acquire({ ...patience, owner });
+  const writing = await write.acquire({ ...waitOptions, owner });
   try {
-    return heldBy(await read.acquire({ ...patience, owner }), 'shared');
+    return heldBy(await read.acquire({ ...waitOptions, owner }), 'shared');
   } finally {
     await writing.release();
   }
 };
 
-const severalOfThem: Ask = async ({ client, random }, path, patience) => {
+const severalOfThem: Acquire = async ({ client, random }, path, waitOptions) => {
   const left = pick(['a', 'b', 'c'], random);
   const about = ['a', 'b', 'c'].filter((name) => name !== left);
   const lock = new MultiLock(client, { paths: about.map((name) => `${path}/${name}`) });
-  return { ...heldBy(await lock.acquire(patience)), about };
+  return { ...heldBy(await lock.acquire(waitOptions)), about };
 };

@@ -10,19 +10,19 @@ import {
 } from '@reeve/recipes';
 import { eventually } from '@reeve/testkit';
 import { Drill, isExplained, pause, Rendezvous, type Turn, unlessStorm } from './drill.ts';
-import { pick } from './storm.ts';
+import { pick } from './inject-faults.ts';
 
-/** What follows znodes, and groups of members. */
+/** Checks for mirrors and groups. */
 export function mirrorDrills(): readonly Drill[] {
   return [new MirrorDrill(), new GroupDrill()];
 }
 
-/** How long a picture may take to be right when all is calm, milliseconds: less than a drill may take to stop. */
+/** The time a mirror may take to converge after the faults stop. It is shorter than a drill's stop deadline. */
 const RIGHT_MS_MAX = 6_000;
 
 const names = ['a', 'b', 'c', 'd'];
 
-/** Everybody changes a tree at random, and follows it; whose mirror lives when it is calm must be right. */
+/** All clients modify and mirror one tree. Every surviving mirror must converge. */
 class MirrorDrill extends Drill {
   #events = 0;
   #compared = 0;
@@ -72,7 +72,7 @@ class MirrorDrill extends Drill {
     };
   }
 
-  /** Remembers which paths are there by what is told, and that each is told of in its turn. */
+  /** Rebuilds the set of paths from the events, and checks that they arrive in a valid order. */
   #listen(tree: TreeMirror<'kept'>, name: string): ReadonlySet<string> {
     const there = new Set<string>();
     const wrong = (event: MirrorEvent<'kept'> & { path: string }) =>
@@ -124,11 +124,11 @@ interface Pictures {
   readonly tree: TreeMirror<'kept'>;
   readonly children: ChildrenMirror;
   readonly node: NodeMirror;
-  /** The paths that follow from the events. */
+  /** The paths derived from the events. */
   readonly told: ReadonlySet<string>;
 }
 
-/** Compares by text: what differs is looked for by people. */
+/** Compares as text, which makes differences readable. */
 function sameAs({ tree, children, node, told }: Pictures, there: ReadonlyMap<string, string>, root: string): boolean {
   const mirrored = [...tree.paths()].map((path) => [path, String(tree.get(path)?.data ?? '')]);
   const isTree = sorted(mirrored.map(String)) === sorted([...there].map(String));
@@ -142,7 +142,7 @@ function sorted(lines: readonly string[]): string {
   return [...lines].sort().join('\n');
 }
 
-/** Every path from `root` on, with its data. */
+/** Reads every path below `root` with its data. */
 async function contents(client: Coordination, root: string): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   const collect = async (path: string): Promise<void> => {
@@ -153,7 +153,7 @@ async function contents(client: Coordination, root: string): Promise<ReadonlyMap
   return found;
 }
 
-/** Everybody is a member and sees the others; somebody deletes members at times. */
+/** Every client joins a group and watches the others. Members are sometimes deleted. */
 class GroupDrill extends Drill {
   #joined = 0;
   readonly #present = new Rendezvous();
@@ -187,7 +187,7 @@ class GroupDrill extends Drill {
     await Promise.all([member.stop(), view.stop()]);
   }
 
-  /** Whoever lives is a member again, however often somebody has deleted it. */
+  /** A live member must rejoin however often it is deleted. */
   async #isThere(client: Client, member: GroupMember): Promise<void> {
     const isThere = async () => {
       if (isFinal(client.state)) return true;

@@ -3,20 +3,20 @@ import { type Share, WorkPartitioner } from '@reeve/recipes';
 import { CheckedStore, eventually, type Holder, Holders } from '@reeve/testkit';
 import { Drill, pause, Rendezvous, type Turn, unlessStorm } from './drill.ts';
 
-/** Work that is split over everybody. */
+/** Checks for the partitioner. */
 export function partitionDrills(): readonly Drill[] {
   return [new PartitionDrill()];
 }
 
 const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 
-/** What is known of one name: who owns it, and what was written for it. */
+/** The owners of one name, and the writes made for it. */
 interface Ownership {
   readonly holders: Holders<Holder>;
   readonly store: CheckedStore;
 }
 
-/** Everybody takes part; shares that are revoked are given back after a while, or too late. */
+/** Every client takes part. Revoked shares are released after a delay, sometimes too late. */
 class PartitionDrill extends Drill {
   readonly #owned = new Map<string, Ownership>(
     names.map((name) => [name, { holders: new Holders((all) => all.length <= 1), store: new CheckedStore() }]),
@@ -70,7 +70,7 @@ class PartitionDrill extends Drill {
     const partitioner = new WorkPartitioner(client, options);
     partitioner.events.subscribe((event) => {
       if (event.kind === 'assigned') this.#begin(turn, event.share);
-      // Now and then somebody is too slow: then the share is taken away.
+      // Sometimes the release is too slow, and the share is taken by force.
       if (event.kind === 'revoked') this.#giveBack(turn, event.share).catch((error) => this.violated(String(error)));
     });
     return partitioner;
@@ -91,7 +91,7 @@ class PartitionDrill extends Drill {
   #write(member: string, share: Share): void {
     if (share.state !== 'held') return;
     const { store } = this.#owned.get(share.name) as Ownership;
-    // One member may own a name several times, by several sessions: each of them is another writer.
+    // A member may own a name in several sessions. Each session counts as a separate writer.
     const writer = `${member} ${share.path}`;
     if (store.write({ writer, fence: share.fence }) === 'late') this.violated(`${member} is late for ${share.name}`);
   }

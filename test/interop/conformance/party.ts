@@ -3,19 +3,19 @@ import { type Client, createClient, isFinal } from '@reeve/client';
 import { type FaultProxy, type Service, startFaultProxy } from '@reeve/testkit';
 import { type CountedClient, counted } from './counted-client.ts';
 
-/** A tick of the service, milliseconds. */
+/** The server's `tickTime`. */
 export const TICK_MS = 250;
-/** The session time-out of all parties in a storm, milliseconds: so short that sessions do expire. */
+/** The session timeout under faults. It is short, so that sessions do expire. */
 export const SESSION_MS = 6 * TICK_MS;
 
-/** Of sessions that must not end by chance, on a machine with much to do: the longest that the service grants. */
+/** The longest session timeout that the server grants, for sessions that must survive a loaded machine. */
 const CALM_SESSION_MS = 20 * TICK_MS;
 
-/** One user of the service, behind a network of its own that may do anything to its connections. */
+/** A client of the service, behind its own fault proxies. */
 export class Party {
   readonly name: string;
   readonly random: Random;
-  /** One before each member of the service. */
+  /** One proxy per server. */
   readonly network: readonly FaultProxy[];
   readonly #clients: CountedClient[] = [];
   #weather: 'storm' | 'calm' = 'storm';
@@ -26,14 +26,14 @@ export class Party {
     this.network = facts.network;
   }
 
-  /** How many sessions it has had. */
+  /** The number of sessions opened so far. */
   get sessions(): number {
     return this.#clients.length;
   }
 
   /**
-   * A client whose session has not ended; another one when that of the last has. It may not be connected. For calm times
-   * one whose session is long, beside the last one of the storm.
+   * Returns a client with a live session, opening a new one if needed. It may be disconnected. `calm` returns a
+   * separate client with a long session timeout.
    */
   client(weather: 'storm' | 'calm'): Client {
     const sessionTimeoutMs = weather === 'storm' ? SESSION_MS : CALM_SESSION_MS;
@@ -47,7 +47,7 @@ export class Party {
     return one.client;
   }
 
-  /** How many listen to its sessions. */
+  /** The number of listeners on its sessions. */
   get listeners(): number {
     return this.#clients.reduce((sum, { listeners }) => sum + listeners(), 0);
   }
@@ -57,8 +57,8 @@ export class Party {
   }
 }
 
-/** Places a party before a service. */
-export async function placeParty(service: Service, facts: Pick<Party, 'name' | 'random'>): Promise<Party> {
+/** Creates a client with a proxy for each server. */
+export async function createParty(service: Service, facts: Pick<Party, 'name' | 'random'>): Promise<Party> {
   const network = await Promise.all(service.members.map(({ port }) => startFaultProxy(port)));
   return new Party({ ...facts, network });
 }

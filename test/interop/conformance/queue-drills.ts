@@ -1,35 +1,34 @@
 import { codeOf } from '@reeve/base';
 import type { Client } from '@reeve/client';
 import { Queue, type QueueItem, reasonOf } from '@reeve/recipes';
-import { type Court, Drill, isExplained, pause, Rendezvous, type Turn, unlessStorm } from './drill.ts';
+import { Drill, type FinalCheckContext, isExplained, pause, Rendezvous, type Turn, unlessStorm } from './drill.ts';
 
-/** What is put by some and taken by others. */
+/** Checks for queues. */
 export function queueDrills(): readonly Drill[] {
   return [new QueueDrill()];
 }
 
-/** What is known of one item, by its number. */
-interface Fate {
+/** The known state of one item. */
+interface ItemState {
   put: 'in_doubt' | 'put';
-  /** How often it was acknowledged that it is done, and how often that was asked and not answered. */
+  /** The number of confirmed acknowledgements, and of those with an unknown outcome. */
   done: number;
   doneInDoubt: number;
-  /** Who has it, or had it last. */
+  /** The current or last holder. */
   holder: QueueItem | undefined;
-  /** Whether the holder believes to have it: not any more when it has begun to end it. */
+  /** Whether the holder considers the item its own. This ends when it starts to acknowledge or release. */
   believes: 'no' | 'yes';
 }
 
-/** Whether somebody waits whatever it takes. */
-interface Patience {
+interface WaitOptions {
   readonly always?: true;
 }
 
-/** Failures after which it is certain that nothing was put. */
+/** Error codes that guarantee that nothing was put. */
 const notPut: ReadonlySet<string | undefined> = new Set(['session_over', 'stopped']);
 
 class QueueDrill extends Drill {
-  readonly #fates: Fate[] = [];
+  readonly #fates: ItemState[] = [];
   readonly #drained = new Rendezvous();
 
   constructor() {
@@ -67,7 +66,7 @@ class QueueDrill extends Drill {
     const queue = new Queue(client, { path: this.root });
     await this.#put(queue, turn, { always: true });
     for (;;) {
-      // Longer than it takes a session of the storm to expire, or an item to be given back.
+      // Longer than a session takes to expire or an item takes to be released.
       const item = await queue.take({ signal: over, timeoutMs: 2_500 }).catch((error) => {
         if (codeOf(error) === 'deadline_exceeded' && !over.aborted) return undefined;
         throw error;
@@ -80,7 +79,7 @@ class QueueDrill extends Drill {
     await queue.stop();
   }
 
-  override async judge({ witness }: Court): Promise<void> {
+  override async judge({ witness }: FinalCheckContext): Promise<void> {
     for (const [number, { put, done, doneInDoubt }] of this.#fates.entries()) {
       if (done > 1) this.violated(`the item ${number} was done ${done} times`);
       if (put === 'put' && done + doneInDoubt === 0) this.violated(`the item ${number} was lost`);
@@ -90,7 +89,7 @@ class QueueDrill extends Drill {
     await this.#judgeOrder(witness);
   }
 
-  /** Undisturbed, the most urgent come first, and of these who came first. */
+  /** Without faults, items are delivered by priority and then in FIFO order. */
   async #judgeOrder(witness: Client): Promise<void> {
     const queue = new Queue(witness, { path: this.root });
     const priorities = [7, 3, 900, 3, 0, 100, 7];
@@ -106,8 +105,8 @@ class QueueDrill extends Drill {
     if (taken.join() !== expected) this.violated(`taken in the order ${taken.join()}`);
   }
 
-  async #put(queue: Queue, { over, random }: Turn, patience: Patience = {}): Promise<void> {
-    const fate: Fate = { put: 'in_doubt', done: 0, doneInDoubt: 0, holder: undefined, believes: 'no' };
+  async #put(queue: Queue, { over, random }: Turn, patience: WaitOptions = {}): Promise<void> {
+    const fate: ItemState = { put: 'in_doubt', done: 0, doneInDoubt: 0, holder: undefined, believes: 'no' };
     const number = this.#fates.push(fate) - 1;
     const delay = random() < 0.2 ? { delayMs: random() * 300 } : {};
     const givesUp = patience.always === undefined && random() < 0.1;
@@ -129,16 +128,16 @@ class QueueDrill extends Drill {
     const item = await queue.take({ signal: over, ...impatient });
     const fate = this.#taken(item, turn);
     await pause(turn, 60);
-    // Out of touch, it is held for as long as it may be.
+    // While disconnected, hold the item for as long as the recipe allows.
     while (turn.client.state !== 'connected' && item.state === 'held' && !over.aborted) await pause(turn, 60);
     if (random() < 0.85) return this.#end(fate, item);
     fate.believes = 'no';
     await item.giveBack();
   }
 
-  #taken(item: QueueItem, { name }: Turn): Fate {
+  #taken(item: QueueItem, { name }: Turn): ItemState {
     const number = Number(String(item.data));
-    const fate = this.#fates[number] as Fate;
+    const fate = this.#fates[number] as ItemState;
     const { holder } = fate;
     if (fate.done > 0) this.violated(`${name} is given the item ${number}, which is done`);
     const isHeld = fate.believes === 'yes' && holder?.state === 'held';
@@ -151,7 +150,7 @@ class QueueDrill extends Drill {
     return fate;
   }
 
-  async #end(fate: Fate, item: QueueItem): Promise<void> {
+  async #end(fate: ItemState, item: QueueItem): Promise<void> {
     fate.believes = 'no';
     try {
       await item.done();

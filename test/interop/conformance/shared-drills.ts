@@ -1,14 +1,14 @@
 import { codeOf } from '@reeve/base';
 import { Counter, SequenceRange, SharedValue } from '@reeve/recipes';
 import { eventually } from '@reeve/testkit';
-import { type Court, Drill, isExplained, pause, Rendezvous, type Turn, unlessStorm } from './drill.ts';
+import { Drill, type FinalCheckContext, isExplained, pause, Rendezvous, type Turn, unlessStorm } from './drill.ts';
 
-/** What everybody shares: numbers and values. */
+/** Checks for counters and shared values. */
 export function sharedDrills(): readonly Drill[] {
   return [new CounterDrill(), new SequenceDrill(), new SharedValueDrill()];
 }
 
-/** Failures after which it is certain that nothing was written. */
+/** Error codes that guarantee that nothing was written. */
 const notDone: ReadonlySet<string | undefined> = new Set(['session_over', 'stopped']);
 
 class CounterDrill extends Drill {
@@ -40,7 +40,7 @@ class CounterDrill extends Drill {
     await counter.stop();
   }
 
-  override async judge({ witness }: Court): Promise<void> {
+  override async judge({ witness }: FinalCheckContext): Promise<void> {
     const counter = new Counter(witness, this.root);
     const value = await counter.get();
     await counter.stop();
@@ -138,7 +138,7 @@ class SharedValueDrill extends Drill {
     await value.stop();
   }
 
-  override async judge({ witness }: Court): Promise<void> {
+  override async judge({ witness }: FinalCheckContext): Promise<void> {
     const count = Number(String((await witness.getData(this.root)).data));
     if (count >= this.#made.size && count <= this.#made.size + this.#inDoubt) return;
     this.violated(`${this.#made.size} updates, ${this.#inDoubt} in doubt, but it is ${count}`);

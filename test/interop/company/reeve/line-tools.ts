@@ -1,15 +1,15 @@
 import type { Client } from '@reeve/client';
 import { LeaderElection, type Lease, type Lock, Mutex, ReadWriteLock, Semaphore } from '@reeve/recipes';
 import { visit } from './room.ts';
-import type { JsonRequest, Tool } from './tool.ts';
+import type { Tool, ToolRequest } from './tool.ts';
 
-/** What is had until it is given back. */
-interface Had {
+/** A lock or lease that is held until released. */
+interface Releasable {
   release(): Promise<void>;
 }
 
-/** What others stand in line for as well. */
-export const lineKinds: Readonly<Record<string, (client: Client, told: JsonRequest) => Tool>> = {
+/** The recipes that queue for ownership. */
+export const lineKinds: Readonly<Record<string, (client: Client, told: ToolRequest) => Tool>> = {
   election: (client, { path, name }) => held(() => lead(client, path, name)),
   mutex: (client, { path, name }) => locked(new Mutex(client, { path, ...(name !== undefined && { name }) })),
   readers: (client, { path }) => locked(new ReadWriteLock(client, { path }).read),
@@ -20,9 +20,9 @@ export const lineKinds: Readonly<Record<string, (client: Client, told: JsonReque
   },
 };
 
-/** What can be had and given back, and had in turns with others. */
-function held(acquire: () => Promise<Had>): Tool {
-  const all: Had[] = [];
+/** Builds a tool that can acquire, release, and contend in a loop. */
+function held(acquire: () => Promise<Releasable>): Tool {
+  const all: Releasable[] = [];
   return {
     acquire: async () => {
       all.push(await acquire());
@@ -55,7 +55,7 @@ function locked(lock: Lock): Tool {
   };
 }
 
-async function lead(client: Client, path: string, name: string): Promise<Had> {
+async function lead(client: Client, path: string, name: string): Promise<Releasable> {
   const election = new LeaderElection(client, { path, name, data: Buffer.from('reeve') });
   const elected = new Promise<void>((resolve, reject) => {
     election.events.subscribe((event) => (event.kind === 'elected' ? resolve() : reject(new Error(event.reason))));

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { readdir, readFile, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** `exclusive`: nobody else may be inside; `shared`: others of this kind may, at most so many at once. */
+/** An `exclusive` visitor must be alone. `shared` visitors may overlap, up to `limit`. */
 export interface Visit {
   readonly room: string;
   readonly as: 'exclusive' | 'shared';
@@ -10,9 +10,9 @@ export interface Visit {
 }
 
 /**
- * Goes into a directory that is guarded by a lock of several programs: leaves a file there while it is inside, and
- * writes down (`met-…`) whom it met that must not be there at the same time. `CompanyRoom.java` and `company.py` do the
- * same; whoever is there alone counts itself in the file `count`.
+ * Simulates a critical section in a directory. The visitor keeps a file there while it is inside, and writes a `met-…`
+ * file if it finds a visitor that the lock should have excluded. Exclusive visitors increment the file `count`.
+ * `CompanyRoom.java` and `company.py` do the same.
  */
 export async function visit({ room, as, limit = Number.POSITIVE_INFINITY }: Visit): Promise<void> {
   const own = join(room, `${as}-${randomUUID()}`);
@@ -34,13 +34,13 @@ async function look({ room, as, limit }: Required<Visit>): Promise<void> {
   if (!isFine) await writeFile(join(room, `met-${as}-${alone}-${shared}-${randomUUID()}`), '');
 }
 
-/** Makes a directory such a room. */
+/** Initialises a directory for `visit`. */
 export async function openRoom(room: string): Promise<string> {
   await writeFile(join(room, 'count'), '0');
   return room;
 }
 
-/** How often somebody was alone there, and who met whom, which should be nobody. */
+/** Returns the number of exclusive visits, and the violations of mutual exclusion. */
 export async function roomFacts(room: string): Promise<{ readonly count: number; readonly met: readonly string[] }> {
   const met = (await readdir(room)).filter((name) => name !== 'count');
   return { count: Number(await readFile(join(room, 'count'), 'utf8')), met };

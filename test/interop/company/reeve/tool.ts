@@ -1,7 +1,7 @@
 import type { Visit } from './room.ts';
 
-/** One line that a member is told. */
-export interface JsonRequest {
+/** A request to a client process. */
+export interface ToolRequest {
   readonly id: number;
   readonly tool: string;
   readonly what: string;
@@ -23,5 +23,5 @@ export interface JsonRequest {
   readonly metadata: Readonly<Record<string, unknown>>;
 }
 
-/** One recipe at one path: what it can be told. */
-export type Tool = Readonly<Record<string, (told: JsonRequest) => unknown>>;
+/** The operations of one recipe on one path. */
+export type Tool = Readonly<Record<string, (told: ToolRequest) => unknown>>;

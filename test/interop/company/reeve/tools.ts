@@ -12,9 +12,9 @@ import {
   SharedValue,
 } from '@reeve/recipes';
 import { lineKinds } from './line-tools.ts';
-import type { JsonRequest, Tool } from './tool.ts';
+import type { Tool, ToolRequest } from './tool.ts';
 
-const kinds: Readonly<Record<string, (client: Client, told: JsonRequest) => Tool | Promise<Tool>>> = {
+const kinds: Readonly<Record<string, (client: Client, told: ToolRequest) => Tool | Promise<Tool>>> = {
   ...lineKinds,
   group,
   node,
@@ -26,14 +26,14 @@ const kinds: Readonly<Record<string, (client: Client, told: JsonRequest) => Tool
   services,
 };
 
-/** Opens what was asked for. */
-export async function openTool(client: Client, told: JsonRequest): Promise<Tool> {
+/** Opens the requested recipe. */
+export async function openTool(client: Client, told: ToolRequest): Promise<Tool> {
   const open = kinds[told.kind];
   if (open === undefined) throw new RangeError(`Reeve has no ${told.kind}`);
   return open(client, told);
 }
 
-function group(client: Client, { path, name }: JsonRequest): Tool {
+function group(client: Client, { path, name }: ToolRequest): Tool {
   const member = new GroupMember(client, { group: path, name, data: Buffer.from(name) });
   const view = new GroupView(client, { group: path });
   return {
@@ -49,12 +49,12 @@ function group(client: Client, { path, name }: JsonRequest): Tool {
   };
 }
 
-function node(client: Client, { path, data }: JsonRequest): Tool {
+function node(client: Client, { path, data }: ToolRequest): Tool {
   const kept = new PersistentEphemeral(client, { path, data: Buffer.from(data) });
   return { start: () => kept.start(), close: () => kept.stop() };
 }
 
-async function value(client: Client, { path, initial }: JsonRequest): Promise<Tool> {
+async function value(client: Client, { path, initial }: ToolRequest): Promise<Tool> {
   const shared = new SharedValue(client, { path, initial: Buffer.from(initial) });
   await shared.start();
   return {
@@ -65,7 +65,7 @@ async function value(client: Client, { path, initial }: JsonRequest): Promise<To
   };
 }
 
-function counter(client: Client, { path }: JsonRequest): Tool {
+function counter(client: Client, { path }: ToolRequest): Tool {
   const shared = new Counter(client, path);
   return {
     get: () => shared.get(),
@@ -75,17 +75,17 @@ function counter(client: Client, { path }: JsonRequest): Tool {
   };
 }
 
-function barrier(client: Client, { path }: JsonRequest): Tool {
+function barrier(client: Client, { path }: ToolRequest): Tool {
   const shared = new Barrier(client, path);
   return { close: () => shared.close(), open_up: () => shared.open(), wait: () => shared.wait() };
 }
 
-function doubleBarrier(client: Client, { path, size }: JsonRequest): Tool {
+function doubleBarrier(client: Client, { path, size }: ToolRequest): Tool {
   const shared = new DoubleBarrier(client, { path, members: size });
   return { enter: () => shared.enter(), leave: () => shared.leave() };
 }
 
-function queue(client: Client, { path }: JsonRequest): Tool {
+function queue(client: Client, { path }: ToolRequest): Tool {
   const shared = new Queue(client, { path });
   const taken: QueueItem[] = [];
   const take = async (timeoutMs: number) => {
@@ -113,7 +113,7 @@ function queue(client: Client, { path }: JsonRequest): Tool {
 
 const MS_PER_S = 1000;
 
-function services(client: Client, { path }: JsonRequest): Tool {
+function services(client: Client, { path }: ToolRequest): Tool {
   const registrations = new Map<string, Registration>();
   return {
     register: async ({ name, instance, address, port, metadata }) => {

@@ -6,7 +6,7 @@ import { atTestEnd, childrenIn, engineKinds } from '@reeve/testkit';
 const ADDITIONS = 40;
 const SESSIONS = 4;
 
-describe.each(engineKinds)('counters against each other on $name', ({ start }) => {
+describe.each(engineKinds)('contending counters on $name', ({ start }) => {
   let clients: readonly Client[];
   let nth = 0;
 
@@ -31,7 +31,7 @@ describe.each(engineKinds)('counters against each other on $name', ({ start }) =
 
   const left = async (path: string) => (await childrenIn(clients[0] as Client, path)).length;
 
-  test('count exactly, and leave nothing behind', async () => {
+  test('count exactly and leak nothing', async () => {
     const { path, all } = counters();
     await addAll(all);
     expect(await all[0]?.get()).toBe(ADDITIONS * SESSIONS);
@@ -39,7 +39,7 @@ describe.each(engineKinds)('counters against each other on $name', ({ start }) =
     expect(await left(path)).toBe(0);
   });
 
-  test('who is stopped while it waits for its turn leaves nothing behind', async () => {
+  test('leak nothing when stopped while waiting for the lock', async () => {
     const { path, all } = counters();
     const adding = all.map((counter) => addAll([counter]).catch(() => undefined));
     await all[0]?.add(1);
@@ -48,7 +48,7 @@ describe.each(engineKinds)('counters against each other on $name', ({ start }) =
     expect(await left(path)).toBe(0);
   });
 
-  test('are not held up for ever by one that has its turn and does nothing', async () => {
+  test('are not blocked forever by a stalled lock holder', async () => {
     const { path, all } = counters();
     await all[0]?.add(1);
     const asleep = clients[0] as Client;

@@ -6,47 +6,47 @@ import { compileCases, requireJava } from '../java.ts';
 import { requireKazoo } from '../kazoo.ts';
 import { type Library, Member } from './member.ts';
 
-/** Short, because a test waits for the end of those that are killed. */
+/** Short, because tests wait for the sessions of killed processes to expire. */
 const SESSION_MS = 3_000;
 const TICK_MS = 500;
 
-/** How long a company may take to gather, milliseconds: compilers and a few processes start. */
+/** Setup compiles Java and starts several processes. */
 export const START_MS_MAX = 120_000;
 
 const LIBRARIES: readonly Library[] = ['curator', 'kazoo', 'reeve'];
 
-/** One member of each library. */
+/** One client process per library. */
 export type Company = Readonly<Record<Library, Member>>;
 
-/** A server and those who share its znodes; what it holds is there when the tests begin. */
-export class Gathered {
-  /** Looks on. */
+/** A server and one client per library. The fields are set before the tests start. */
+export class MixedClients {
+  /** A client for inspecting the tree. */
   witness!: Client;
   company!: Company;
   #address = '';
   #classes = '';
   #paths = 0;
 
-  /** One more member on the same server, to be killed. */
+  /** Starts an extra client on the same server, for a test to kill. */
   one(library: Library): Promise<Member> {
     return Member.start(library, { address: this.#address, sessionMs: SESSION_MS, classes: this.#classes });
   }
 
-  /** Another company on the same server, to be killed. */
+  /** Starts an extra set of clients on the same server, for a test to kill. */
   async another(): Promise<Company> {
     const members = await Promise.all(LIBRARIES.map((library) => this.one(library)));
     return Object.fromEntries(members.map((member) => [member.library, member])) as Company;
   }
 
-  /** A path that nobody has used, below one that is not there yet. */
+  /** An unused path whose parent does not exist yet. */
   get freshPath(): string {
     this.#paths += 1;
     return `/company-${this.#paths}/shared`;
   }
 
   /**
-   * A path that nobody has used, whose znode stays. kazoo's Lock needs that: it looks whether the line is there, and then
-   * joins it, while servers remove the line that our recipes and Curator's make when they find it empty.
+   * Creates an unused persistent path. kazoo's Lock checks that its parent exists and then joins, but the server may
+   * delete the empty containers that Reeve and Curator create in between.
    */
   async standingPath(): Promise<string> {
     const path = this.freshPath;
@@ -54,7 +54,7 @@ export class Gathered {
     return this.witness.create(path, null);
   }
 
-  /** Begins. @param classes our programs in Java, compiled */
+  /** Starts the server and the clients. `classes` is the directory of the compiled Java programs. */
   async gather(start: EngineKind['start'], classes: string): Promise<void> {
     const { address } = await start({ tickMs: TICK_MS });
     this.#address = address;
@@ -68,14 +68,14 @@ export class Gathered {
 let compiled: Promise<string> | undefined;
 
 /**
- * Gathers a company before the tests of the `describe` that calls it.
+ * Sets up the server and clients before the tests of the enclosing `describe`.
  *
- * @throws TestkitError `not_installed` when a library is missing
+ * @throws TestkitError `not_installed` if a library is missing
  */
-export function gathered(start: EngineKind['start']): Gathered {
+export function setUpMixedClients(start: EngineKind['start']): MixedClients {
   requireJava();
   requireKazoo();
-  const here = new Gathered();
+  const here = new MixedClients();
   beforeAll(async () => {
     compiled ??= compileCases();
     await here.gather(start, await compiled);

@@ -1,15 +1,15 @@
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { enginesForForeignClients, eventually, temporaryDirectory } from '@reeve/testkit';
-import { type Company, gathered, START_MS_MAX } from './company/gathered.ts';
 import { type Death, deaths, LINES, type Line, type Seat } from './company/lines.ts';
 import type { Tool } from './company/member.ts';
+import { type Company, START_MS_MAX, setUpMixedClients } from './company/mixed-clients.ts';
 import { openRoom, roomFacts } from './company/reeve/room.ts';
 
 const ROUNDS = 15;
 const TURN_MS_MAX = 30_000;
 
-describe.each(enginesForForeignClients)('one line of several libraries on $name', ({ start }) => {
-  const here = gathered(start);
+describe.each(enginesForForeignClients)('locks shared by several libraries on $name', ({ start }) => {
+  const here = setUpMixedClients(start);
 
   const pathFor = ({ seats }: Line) =>
     seats.some(({ library }) => library === 'kazoo') ? here.standingPath() : here.freshPath;
@@ -17,13 +17,13 @@ describe.each(enginesForForeignClients)('one line of several libraries on $name'
   const take = (from: Company, { library, kind, options }: Seat, path: string) =>
     from[library].open(kind, path, { limit: 1, ...options });
 
-  /** Waits until so many stand in a line. An empty one may be gone: the servers remove it after a time. */
+  /** Waits until the lock has `many` contenders. The server may have removed an empty container. */
   async function stand({ below = '' }: Line, path: string, many: number): Promise<void> {
     const inLine = async () => (await here.witness.exists(`${path}${below}`))?.numChildren ?? 0;
     await eventually(async () => (await inLine()) === many, { what: `${many} stand in line` });
   }
 
-  /** Has one wait for what another one has; says what became of its wish so far. */
+  /** Starts an acquire that must block, and returns its state. */
   async function waits(line: Line, path: string, tool: Tool) {
     const wish = { had: false, granted: Promise.resolve() };
     wish.granted = tool.ask('acquire').then(() => {
@@ -38,7 +38,7 @@ describe.each(enginesForForeignClients)('one line of several libraries on $name'
     const exclusive = line.seats.filter(({ as }) => as !== 'shared').length;
 
     test(
-      'take turns, and never meet',
+      'provide mutual exclusion',
       async () => {
         const path = await pathFor(line);
         const room = await openRoom(temporaryDirectory());
@@ -73,11 +73,11 @@ describe.each(enginesForForeignClients)('one line of several libraries on $name'
     );
   });
 
-  test("kazoo's Lock as it is and Curator's InterProcessMutex know nothing of each other", async () => {
+  test("kazoo's default Lock and Curator's InterProcessMutex do not exclude each other", async () => {
     const path = await here.standingPath();
     const kazoo = await here.company.kazoo.open('mutex', path);
     const curator = await here.company.curator.open('mutex', path);
-    // Curator compares whole names where it does not find its own words: so all of kazoo's come after its numbers.
+    // Without its own marker, Curator compares whole names, so kazoo's znodes all sort after its own.
     await kazoo.ask('acquire');
     await curator.ask('acquire');
     for (const tool of [kazoo, curator]) await tool.ask('release');
@@ -86,7 +86,7 @@ describe.each(enginesForForeignClients)('one line of several libraries on $name'
   describe('when a process is killed', () => {
     const granted = new Map<Death, Promise<void>>();
 
-    // All at once, because all of them wait for a session to end.
+    // The cases run concurrently, because each waits for a session to expire.
     beforeAll(async () => {
       const mortal = await here.another();
       for (const death of deaths) {
@@ -100,7 +100,7 @@ describe.each(enginesForForeignClients)('one line of several libraries on $name'
     }, START_MS_MAX);
 
     test.each(deaths.map((death) => ({ ...death, death })))(
-      '$heir.library has it after $victim.library: $title',
+      '$heir.library acquires after $victim.library: $title',
       ({ death }) => granted.get(death),
       TURN_MS_MAX,
     );

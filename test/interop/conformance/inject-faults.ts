@@ -4,8 +4,8 @@ import { type Service, seededRandom } from '@reeve/testkit';
 import type { Party } from './party.ts';
 import { SESSION_MS } from './party.ts';
 
-/** What may be done to the connections of one party, for a time. */
-const harms = {
+/** Temporary faults for one client's connections. */
+const networkFaults = {
   cut: async ({ network }) => {
     for (const proxy of network) proxy.cut();
   },
@@ -36,7 +36,7 @@ const harms = {
     await forAWhile(SESSION_MS * 2);
     for (const proxy of network) proxy.resume();
   },
-  // A port that nobody listens on for a time may be somebody else's afterwards: so this one cuts instead of refusing.
+  // Another process could take a closed port, so this fault resets connections instead of refusing them.
   'be away for longer than a session lives': async ({ network }, { forAWhile }) => {
     for (const proxy of network) proxy.cutRandomly({ seed: 0, bytesMax: 1 });
     for (const proxy of network) proxy.cut();
@@ -46,8 +46,8 @@ const harms = {
   },
 } as const satisfies Readonly<Record<string, (party: Party, means: Means) => Promise<void>>>;
 
-/** What may be done to one server. */
-const blows = {
+/** Faults for one server. */
+const serverFaults = {
   kill: async (service, { random, forAWhile }) => {
     const victim = await victimIn(service, random);
     await victim.kill();
@@ -64,23 +64,23 @@ const blows = {
 
 interface Means {
   readonly random: Random;
-  /** Waits for a time drawn by chance, so many milliseconds at most. */
+  /** Sleeps for a random time of at most `msMax`. */
   forAWhile(msMax: number): Promise<void>;
 }
 
-/** What storms over whom, and until when. */
-export interface StormOptions {
+/** The targets and the duration of the faults. */
+export interface FaultOptions {
   readonly service: Service;
   readonly parties: readonly Party[];
   readonly seed: number;
   readonly durationMs: number;
-  /** Milliseconds between two blows at a server, on average. */
-  readonly blowEveryMs: number;
+  /** The mean interval between server faults. */
+  readonly serverFaultEveryMs: number;
 }
 
-/** Harms every party's network and strikes the servers at random moments; when it resolves, all is well again. */
-export async function storm(options: StormOptions): Promise<readonly string[]> {
-  const { service, parties, seed, durationMs, blowEveryMs } = options;
+/** Injects network and server faults at random. All faults are healed when it resolves. */
+export async function injectFaults(options: FaultOptions): Promise<readonly string[]> {
+  const { service, parties, seed, durationMs, serverFaultEveryMs } = options;
   const began = Date.now();
   const deeds: string[] = [];
   const rage = async <T>(whom: T, name: string, { deedsOf, everyMs, seed }: Rage<T>) => {
@@ -91,7 +91,7 @@ export async function storm(options: StormOptions): Promise<readonly string[]> {
       await means.forAWhile(2 * everyMs);
       const at = Date.now() - began;
       if (at >= durationMs) return;
-      // Dealt like cards: none comes twice before all have come.
+      // Draws without replacement, so every fault occurs before any repeats.
       if (deck.length === 0) deck.push(...Object.keys(deedsOf));
       const [what = ''] = deck.splice(Math.floor(random() * deck.length), 1);
       deeds.push(`${(at / 1_000).toFixed(1)} s, ${name}: ${what}`);
@@ -99,8 +99,10 @@ export async function storm(options: StormOptions): Promise<readonly string[]> {
     }
   };
   await Promise.all([
-    ...parties.map((party, at) => rage(party, party.name, { deedsOf: harms, everyMs: 700, seed: seed + at + 1 })),
-    rage(service, 'a server', { deedsOf: blows, everyMs: blowEveryMs, seed }),
+    ...parties.map((party, at) =>
+      rage(party, party.name, { deedsOf: networkFaults, everyMs: 700, seed: seed + at + 1 }),
+    ),
+    rage(service, 'a server', { deedsOf: serverFaults, everyMs: serverFaultEveryMs, seed }),
   ]);
   return deeds;
 }
@@ -115,7 +117,6 @@ async function victimIn(service: Service, random: Random) {
   return random() < 0.6 ? service.leader() : pick(service.members, random);
 }
 
-/** One of `choices`, by chance. */
 export function pick<T>(choices: readonly T[], random: Random): T {
   return choices[Math.floor(random() * choices.length)] as T;
 }

@@ -1,19 +1,19 @@
 import { describe, expect, test } from '@jest/globals';
 import { childrenIn, enginesForForeignClients, eventually, temporaryDirectory } from '@reeve/testkit';
-import { gathered } from './company/gathered.ts';
 import type { Library, Tool } from './company/member.ts';
+import { setUpMixedClients } from './company/mixed-clients.ts';
 import { openRoom, roomFacts } from './company/reeve/room.ts';
 
 const INCREMENTS = 40;
 const TURN_MS_MAX = 30_000;
 
-/** Which of the others take part beside us. */
+/** The libraries that take part besides Reeve's. */
 type Others = readonly Exclude<Library, 'reeve'>[];
 
 describe.each(enginesForForeignClients)('znodes shared by several libraries on $name', ({ start }) => {
-  const here = gathered(start);
+  const here = setUpMixedClients(start);
 
-  /** A tool of each, at one path. */
+  /** Opens one recipe per library on the same path. */
   async function tools(others: Others, kind: string, options: Readonly<Record<string, unknown>> = {}) {
     const path = here.freshPath;
     const all = [...others, 'reeve'] as const;
@@ -24,7 +24,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
   const increment = (all: readonly Tool[]) =>
     Promise.all(all.map((tool) => tool.ask('increments', { rounds: INCREMENTS })));
 
-  test("Curator's SharedValue: nobody's change is lost, and all see the last", async () => {
+  test("Curator's SharedValue: no update is lost, and all clients see the last", async () => {
     const { tools: all } = await tools(['curator'], 'value', { initial: '0' });
     await increment(all);
     for (const tool of all) {
@@ -34,14 +34,14 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
 
   test("kazoo's Counter: no addition is lost", async () => {
     const { tools: all } = await tools(['kazoo'], 'counter');
-    // Ours makes the znode, in a form that kazoo can read.
+    // Reeve creates the znode, in a format that kazoo can read.
     expect(await all.at(-1)?.ask('get')).toBe(0);
     await increment(all);
     for (const tool of all) expect(await tool.ask('get')).toBe(INCREMENTS * 2);
   });
 
   test(
-    "Curator's DistributedBarrier and kazoo's Barrier: whoever closes it holds all, whoever opens it frees all",
+    "Curator's DistributedBarrier and kazoo's Barrier: any library can close and open it for all",
     async () => {
       const { path, tools: all } = await tools(['curator', 'kazoo'], 'barrier');
       for (const [i, closing] of all.entries()) {
@@ -77,7 +77,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
   );
 
   test(
-    "Curator's GroupMember: each sees the other come and go",
+    "Curator's GroupMember: each side sees the other join and leave",
     async () => {
       const path = here.freshPath;
       const { curator, reeve } = here.company;
@@ -103,11 +103,11 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
   );
 
   test(
-    "kazoo's Party: each sees the other come and go",
+    "kazoo's Party: each side sees the other join and leave",
     async () => {
       const path = here.freshPath;
       const theirs = await here.company.kazoo.open('group', path, { name: 'theirs' });
-      // A name that kazoo takes for one of its own.
+      // A name that kazoo recognises as a party member.
       const ours = await here.company.reeve.open('group', path, { name: 'ours__party__' });
       for (const tool of [theirs, ours]) await tool.ask('join');
       await eventually(
@@ -130,7 +130,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
     TURN_MS_MAX,
   );
 
-  test("Curator's PersistentNode: who wants the same znode has it when the other one gives it up", async () => {
+  test("Curator's PersistentNode: the other library takes the znode once it is released", async () => {
     const path = here.freshPath;
     const says = async (text: string) => {
       const is = async () => String((await here.witness.getData(path)).data) === text;
@@ -153,7 +153,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
   test.each([
     ['curator', 'reeve'],
     ['reeve', 'curator'],
-  ] as const)('a mutex: %s asks %s to give it back', async (asking, holding) => {
+  ] as const)('a mutex: %s asks %s to release it', async (asking, holding) => {
     const path = here.freshPath;
     const holder = await here.company[holding].open('mutex', path);
     await holder.ask('acquire');
@@ -164,7 +164,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
   });
 
   test(
-    "Curator's InterProcessSemaphoreV2 with a SharedCount: both follow the count, and never are more at work",
+    "Curator's InterProcessSemaphoreV2 with a SharedCount: both libraries follow the limit",
     async () => {
       const path = here.freshPath;
       const options = { limit: 1, limitPath: `${path}/count` };
@@ -195,7 +195,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
     TURN_MS_MAX,
   );
 
-  describe("a queue that is kazoo's LockingQueue", () => {
+  describe("a queue shared with kazoo's LockingQueue", () => {
     async function queues() {
       const path = here.freshPath;
       const kazoo = await here.company.kazoo.open('queue', path);
@@ -203,7 +203,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
       return { path, kazoo, reeve };
     }
 
-    test('each takes what the other has put, the most urgent first', async () => {
+    test("each side takes the other's items in priority order", async () => {
       const { kazoo, reeve } = await queues();
       for (const [from, to] of [
         [kazoo, reeve],
@@ -216,7 +216,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
       }
     });
 
-    test('what one holds, the other does not get, until it is given back', async () => {
+    test('a held item is unavailable to the other side until it is released', async () => {
       const { kazoo, reeve } = await queues();
       for (const [holder, other] of [
         [kazoo, reeve],
@@ -233,7 +233,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
     });
 
     test(
-      'of what both put and take at once, each item is taken once',
+      'each item is taken once under concurrent puts and takes',
       async () => {
         const { path, kazoo, reeve } = await queues();
         const items = Array.from({ length: 60 }, (_, i) => String(i));
@@ -251,7 +251,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
       ['kazoo', 'reeve'],
       ['reeve', 'kazoo'],
     ] as const)(
-      'what %s held when it was killed comes back to %s',
+      'an item held by a killed %s is redelivered to %s',
       async (victim, heir) => {
         const { path, reeve } = await queues();
         const mortal = await here.one(victim);
@@ -271,7 +271,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
   describe("Curator's ServiceDiscovery", () => {
     const service = { name: 'api', address: '10.0.0.7', port: 8080 };
 
-    test('each sees the instances of the other, and reads what they say', async () => {
+    test("each side sees and parses the other's instances", async () => {
       const {
         path,
         tools: [theirs, ours],
@@ -292,7 +292,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
       expect(await here.witness.getChildren(`${path}/api`)).toHaveLength(2);
     });
 
-    test('one that drains is not enabled for Curator, and one that leaves is gone for both', async () => {
+    test('a draining instance is disabled for Curator, and one that leaves disappears for both', async () => {
       const {
         tools: [theirs, ours],
       } = await tools(['curator'], 'services');
@@ -310,7 +310,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
       ['curator', 'reeve'],
       ['reeve', 'curator'],
     ] as const)(
-      'an instance of %s that is killed is gone for %s',
+      'a killed instance of %s disappears for %s',
       async (victim, other) => {
         const path = here.freshPath;
         const mortal = await here.one(victim);

@@ -7,35 +7,33 @@ import { RIGHTS, type Right } from '@reeve/console/rights';
 import { atTestEnd } from '@reeve/testkit';
 import { findViolations } from './console/openapi-check.ts';
 
-/** What a console has answered. */
 interface Answered {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
 }
 
-/** What to ask, as a browser or a program would say it. */
 export interface Asking {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Buffer;
 }
 
-/** A console of a test, with keys of programs. Its links have them too: they let in as many browsers as a test needs. */
+/** A console for a test, with API keys. Its links carry API keys, so they work in any number of browsers. */
 export interface TestConsole extends RunningConsole {
   readonly key: string;
   readonly readOnlyKey: string;
-  /** The links as people get them: each works once. */
+  /** The real, single-use links. */
   readonly onceLinks: readonly [operate: string, read: string];
   /** Sends a request without adding credentials, and checks the response against the OpenAPI document. */
   readonly send: (path: string, asking?: Asking) => Promise<Answered>;
-  /** Asks the API as a page does that was let in by the link. */
+  /** Calls the API with a full-access browser session. */
   readonly ask: <T = Record<string, unknown>>(path: string, body?: unknown, method?: string) => Promise<T>;
 }
 
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
-/** Starts a console in this process, on a free port; it ends with the test. */
+/** Starts an in-process console on a free port, until the test ends. */
 export async function startConsole(connect: string, more: Partial<ConsoleOptions> = {}): Promise<TestConsole> {
   const secret = randomBytes(32);
   const place = { connect, root: '/reeve', namespace: 'default', host: '127.0.0.1', port: 0 };
@@ -71,7 +69,7 @@ export async function startConsole(connect: string, more: Partial<ConsoleOptions
   return { ...running, ...links, onceLinks, key, readOnlyKey, send, ask };
 }
 
-/** Opens a link as a browser does, and gives the cookie that it has from then on. */
+/** Redeems a link as a browser does, and returns the session cookie. */
 export async function enter(send: TestConsole['send'], link: string): Promise<string> {
   const body = JSON.stringify({ key: link.split('#key=')[1] });
   const headers = { 'content-type': 'application/json', 'sec-fetch-site': 'same-origin' };
@@ -79,9 +77,9 @@ export async function enter(send: TestConsole['send'], link: string): Promise<st
   return answer.headers['set-cookie']?.[0]?.split(';')[0] ?? '';
 }
 
-/** `fetch` would not say another `Host`. */
+/** Uses `node:http` because `fetch` cannot set the `Host` header. */
 function sendTo(port: number, path: string, { method = 'GET', headers = {}, body }: Asking = {}): Promise<Answered> {
-  // Node says the length of a body by itself, but for that of a DELETE.
+  // Node.js sets Content-Length automatically, except for DELETE.
   const length = body === undefined ? {} : { 'content-length': `${Buffer.byteLength(body)}` };
   return new Promise((resolve, reject) => {
     const asked = { host: '127.0.0.1', port, path, method, headers: { ...length, ...headers }, agent: false };

@@ -36,14 +36,14 @@ test('findProblems() reports a primary whose terms keep failing', () => {
 test('findProblems() reports a missing coordinator only after a grace period', () => {
   const now = 60_000;
   const cluster = { at: now, value: QUIET } as unknown as Sources['cluster'];
-  const member = { address: 'b:2181', problem: 'does not answer' };
+  const member = { address: 'b:2181', problem: 'is unreachable' };
   const told = (status: string, since: number) => {
     const coordinators = { status, since, members: [{ address: 'a:2181', problem: '' }, member] };
     const view = coordinators as unknown as Sources['coordinators'];
     return findProblems({ index: new TaskIndex(), cluster, schedules: [], waiting: [], now, coordinators: view });
   };
   expect(told('degraded', 1_000)).toMatchObject([
-    { code: 'coordinator_missing', message: 'Coordinator b:2181 does not answer', since: 1_000 },
+    { code: 'coordinator_missing', message: 'Coordinator b:2181 is unreachable', since: 1_000 },
   ]);
   expect([...told('degraded', 59_000), ...told('no_quorum', 1_000)]).toEqual([]);
 });
@@ -55,9 +55,9 @@ test('findProblems() names the unhealthy coordinators during an outage', () => {
     return findProblems({ index: new TaskIndex(), cluster, schedules: [], waiting: [], now: 1, coordinators })[0]
       ?.advice;
   };
-  const silent = { address: 'b:2181', problem: 'does not answer' };
-  expect(told([{ address: 'a:2181', problem: 'follows nobody' }, silent])).toBe(
-    'a:2181 follows nobody, b:2181 does not answer.',
+  const silent = { address: 'b:2181', problem: 'is unreachable' };
+  expect(told([{ address: 'a:2181', problem: 'has no leader' }, silent])).toBe(
+    'a:2181 has no leader, b:2181 is unreachable.',
   );
   expect(told([{ address: 'a:2181', problem: '' }])).toBe('Run "reeve coordinator status" for details.');
 });
@@ -112,8 +112,8 @@ test('findProblems() reports a queue that exceeds its latency threshold', () => 
   const problems = problemsWith(4, 'slots_busy', new Map(wishes));
   expect(problems[0]?.advice).toBe('Reason: no worker serves queue q1.');
   expect(problems.map(({ code, message }) => `${code}: ${message}`)).toEqual([
-    'late: Queue q1 is behind: its oldest task has waited for more than 30s, the time set for this queue',
-    'late: Queue q2 is behind: its oldest task has waited for more than 10m, the time set for this queue',
-    'late: Queue q3 is behind: its oldest task has waited for 60 minutes',
+    'late: Queue q1 has high latency: its oldest task has waited more than 30s, its configured threshold',
+    'late: Queue q2 has high latency: its oldest task has waited more than 10m, its configured threshold',
+    'late: Queue q3 has high latency: its oldest task has waited 60 minutes',
   ]);
 });

@@ -35,7 +35,7 @@ beforeAll(async () => {
   it = await startConsole(reeve.connect);
 }, 90_000);
 
-/** The tasks that fit, as soon as there are so many. */
+/** Waits until `count` tasks match the filter, and returns them. */
 async function tasksOf(filter: string, count: number): Promise<TaskPage['tasks']> {
   let page: TaskPage | undefined;
   await eventually(
@@ -48,14 +48,14 @@ async function tasksOf(filter: string, count: number): Promise<TaskPage['tasks']
   return page?.tasks ?? [];
 }
 
-describe('the API', () => {
+describe('the HTTP API', () => {
   test('submits a task and waits for its result', async () => {
     const { taskId } = await it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 2 } });
     const report = await it.ask(`/tasks/${taskId}?waitMs=30000`);
     expect(report).toMatchObject({ state: 'succeeded', status: { result: 3 } });
   });
 
-  test('says where the task is that it has made', async () => {
+  test('returns the URL of a new task in the Location header', async () => {
     const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/json' };
     const body = JSON.stringify({ handler: 'add', payload: { a: 1, b: 2 } });
     const made = await it.send('/api/v1/tasks', { method: 'POST', headers, body });
@@ -63,7 +63,7 @@ describe('the API', () => {
     expect([made.status, made.headers.location]).toEqual([201, `/api/v1/tasks/${taskId}`]);
   });
 
-  test('makes one task of one id, however often it is told, and refuses another under that id', async () => {
+  test('creates one task per id, and rejects a different task with that id', async () => {
     const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/json' };
     const submit = async (id: string, task: object) => {
       const body = JSON.stringify({ handler: 'add', ...task });
@@ -82,7 +82,7 @@ describe('the API', () => {
     await it.ask(`/tasks/${unique}/cancel`, {});
   });
 
-  test('takes a task a line, and says of each what came of it', async () => {
+  test('accepts JSON lines and answers each line', async () => {
     const lines = [
       '{"handler":"add","payload":{"a":1,"b":1},"queue":"default"}',
       '{"handler":',
@@ -103,13 +103,13 @@ describe('the API', () => {
     ]);
   });
 
-  test('says that there is no such task, schedule or call', async () => {
+  test('responds with 404 for an unknown task, schedule or route', async () => {
     expect(await it.ask(`/tasks/${newTaskId()}?waitMs=1000`)).toMatchObject({ status: 404, code: 'task_unknown' });
     expect(await it.ask('/schedules/none')).toMatchObject({ status: 404, code: 'schedule_unknown' });
     expect(await it.ask('/nothing')).toMatchObject({ status: 404, code: 'not_found' });
   });
 
-  test('describes itself: each call with the schemas that check it', async () => {
+  test('serves an OpenAPI document with parameters and schemas', async () => {
     const { openapi, paths } = await it.ask<{ openapi: string; paths: Record<string, object> }>('/openapi.json');
     expect(openapi).toBe('3.1.0');
     expect(paths['/api/v1/tasks']).toMatchObject({
@@ -124,8 +124,8 @@ describe('the API', () => {
   });
 });
 
-describe('tasks that fail for one cause', () => {
-  test('are one line, are counted before they are retried, and later ones are left alone', async () => {
+describe('tasks that fail with the same cause', () => {
+  test('are grouped, previewed, and retried without touching later failures', async () => {
     const write = () => it.ask('/tasks', { handler: 'write', payload: { to: 'disk' } });
     await Promise.all([write(), write(), write()]);
     await tasksOf('state=failed&handler=write', 3);
@@ -155,7 +155,7 @@ describe('tasks that fail for one cause', () => {
   });
 });
 
-test('tasks are found by their tags, by everybody who may read, and changed by them', async () => {
+test('tags filter task lists and bulk changes', async () => {
   const submit = (customer: string) =>
     it.ask('/tasks', { handler: 'nobody', queue: 'tagged', tags: { customer, region: 'eu' } });
   const [{ taskId }] = await Promise.all([submit('42'), submit('421')]);
@@ -175,7 +175,7 @@ test('tasks are found by their tags, by everybody who may read, and changed by t
   await it.ask('/tasks/change', { do: 'cancel', filter: { queue: 'tagged' } });
 });
 
-test('tasks are found by the one that has submitted them, however its id is written', async () => {
+test('the parent filter accepts a task id in any case', async () => {
   const submit = (payload: number) => it.ask('/tasks', { handler: 'album', payload });
   const [{ taskId }] = await Promise.all([submit(2), submit(1)]);
   await tasksOf(`state=succeeded&parent=${String(taskId).toUpperCase()}`, 2);
@@ -186,7 +186,7 @@ test('tasks are found by the one that has submitted them, however its id is writ
   expect(await it.ask('/tasks?parent=album')).toMatchObject({ code: 'invalid_task' });
 });
 
-test('a task that repeats another one with changes names it, and is found by it', async () => {
+test('the retryOf filter finds an edited rerun', async () => {
   const { taskId } = await it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 2 } });
   const { taskId: again } = await it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 3 }, retryOf: taskId });
   expect(await it.ask(`/tasks/${again}?waitMs=30000`)).toMatchObject({ spec: { retryOf: taskId } });
@@ -198,7 +198,7 @@ test('a task that repeats another one with changes names it, and is found by it'
   });
 });
 
-test('tasks are found by the release that ran them', async () => {
+test('the release filter finds tasks by the release of their worker', async () => {
   const place = { connect: reeve.connect, queues: ['released'], signals: [], drainMs: 1 };
   const worker = await runWorker({ ...place, labels: { release: '4f2a' }, handlers: { print: () => 'printed' } });
   atTestEnd(() => worker.stop());
@@ -216,7 +216,7 @@ test('tasks are found by the release that ran them', async () => {
   await eventually(isFound, { what: 'a console finds it that has never seen the worker', deadlineMs: 40_000 });
 });
 
-test('tasks are found by what is in their payloads, by those who may see these', async () => {
+test('the text filter searches payloads and requires the "payloads" right', async () => {
   const payload = { order: 'Z-4711', to: 'Ada Lovelace' };
   const { taskId } = await it.ask('/tasks', { handler: 'nobody', queue: 'searched', payload });
   expect(await tasksOf('text=ada%20love&queue=searched', 1)).toMatchObject([{ taskId }]);
@@ -238,7 +238,7 @@ test('tasks are found by what is in their payloads, by those who may see these',
   await tasksOf('state=cancelled&queue=searched', 2);
 });
 
-test('the same header Idempotency-Key makes one task, and refuses another', async () => {
+test('Idempotency-Key creates one task and rejects a different one', async () => {
   const id = newTaskId();
   const send = (key: string, body: object = {}) => {
     const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/json', 'idempotency-key': key };
@@ -257,7 +257,7 @@ test('the same header Idempotency-Key makes one task, and refuses another', asyn
   expect(again).toEqual({ taskId: first?.taskId, joined: true });
   expect(other?.taskId).not.toBe(first?.taskId);
   for (const taskId of [id, first?.taskId, other?.taskId]) await it.ask(`/tasks/${taskId}/cancel`, {});
-  // It holds when the task is over as well.
+  // The key stays in effect after the task has finished.
   await it.ask(`/tasks/${first?.taskId}?waitMs=30000`);
   expect(JSON.parse((await send('order-7')).body)).toEqual(again);
   expect(await send('order-7', { payload: 1 })).toMatchObject({ status: 409 });
@@ -265,7 +265,7 @@ test('the same header Idempotency-Key makes one task, and refuses another', asyn
   expect(await send(' ')).toMatchObject({ status: 400 });
 });
 
-test('schedules are made, changed and deleted, by whoever may submit their tasks', async () => {
+test('schedules can be created, replaced and deleted with the rights to submit their task', async () => {
   const put = (body: object) => it.ask('/schedules/weekly', body, 'PUT');
   const task = { handler: 'write', payload: 1 };
   expect(await put({ cron: '@weekly', task })).toMatchObject({ result: 'created', next: expect.any(Array) });
@@ -289,7 +289,7 @@ test('schedules are made, changed and deleted, by whoever may submit their tasks
   expect(await it.ask('/schedules/weekly', undefined, 'DELETE')).toMatchObject({ code: 'schedule_unknown' });
 });
 
-describe('a backfill of a schedule', () => {
+describe('a backfill', () => {
   const day = { from: '2026-01-01', until: '2026-01-02' };
   const backfill = (body: object) => it.ask('/schedules/hourly/backfill', body);
 
@@ -298,7 +298,7 @@ describe('a backfill of a schedule', () => {
     await it.ask('/schedules/hourly', { cron: '0 * * * *', timeZone: 'Europe/Berlin', overlap: 'allow', task }, 'PUT');
   });
 
-  test('is counted first, then submitted once, however often it is sent, and kept among the changes', async () => {
+  test('can be previewed, is idempotent, and is audited', async () => {
     const [firstAt, lastAt] = [Date.UTC(2025, 11, 31, 23), Date.UTC(2026, 0, 1, 22)];
     const told = { name: 'hourly', tasks: 24, firstAt, lastAt };
     expect(await backfill({ ...day, dryRun: true })).toEqual(told);
@@ -318,20 +318,20 @@ describe('a backfill of a schedule', () => {
     ['a time without an end after its beginning', { ...day, until: '2025-12-31' }, /not after its beginning/],
     ['what is no time', { ...day, from: 'last week' }, /write 2026-12-31/],
     ['a time that is not over', { from: Date.now(), until: Date.now() + 7_200_000 }, /is not over yet/],
-  ])('is refused for %s, already when it is counted', async (_, body, detail) => {
+  ])('is rejected for %s, even as a dry run', async (_, body, detail) => {
     const refused = { status: 400, detail: expect.stringMatching(detail) };
     expect(await backfill({ ...body, dryRun: true })).toMatchObject(refused);
     expect(await backfill(body)).toMatchObject(refused);
   });
 
-  test('is refused to whoever may only look', async () => {
+  test('is rejected for a read-only key', async () => {
     const headers = { authorization: `Bearer ${it.readOnlyKey}`, 'content-type': 'application/json' };
     const asking = { method: 'POST', headers, body: JSON.stringify({ ...day, dryRun: true }) };
     expect(await it.send('/api/v1/schedules/hourly/backfill', asking)).toMatchObject({ status: 403 });
   });
 });
 
-test('tasks that nobody can run are named as a problem, and cancelled by a filter', async () => {
+test('tasks without a worker are reported as a problem and can be cancelled in bulk', async () => {
   await Promise.all([1, 2].map((payload) => it.ask('/tasks', { handler: 'thumbnail', payload, queue: 'images' })));
   await tasksOf('state=waiting&queue=images', 2);
   const problem = async () => {
@@ -346,7 +346,7 @@ test('tasks that nobody can run are named as a problem, and cancelled by a filte
   expect(status).toMatchObject({ cancellation: { by: 'the console', reason: 'no such handler' } });
 });
 
-test('the first page knows that tasks wait for others with the same key', async () => {
+test('the overview reports tasks blocked by a concurrency limit', async () => {
   const submit = () => it.ask('/tasks', { handler: 'hold', keys: ['serial:ada'] });
   await Promise.all([submit(), submit(), submit()]);
   await tasksOf('state=running&handler=hold', 1);
@@ -361,7 +361,7 @@ test('the first page knows that tasks wait for others with the same key', async 
   await it.ask('/tasks/change', { do: 'cancel', filter: { handler: 'hold' } });
 });
 
-test('tasks that wait are moved to a queue that is served, and deleted when they have ended', async () => {
+test('waiting tasks can be moved to another queue, and finished ones deleted', async () => {
   const submit = () => it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 1 }, queue: 'slow' });
   const [one, two] = await Promise.all([submit(), submit()]);
   await tasksOf('state=waiting&queue=slow', 2);
@@ -387,7 +387,7 @@ test('tasks that wait are moved to a queue that is served, and deleted when they
   await tasksOf('state=succeeded&handler=add', 0);
 });
 
-test('every console finds a task in the queue that it was moved to by one of them', async () => {
+test('a move through one console is visible on all consoles', async () => {
   const other = await startConsole(reeve.connect);
   await it.ask('/tasks', { handler: 'add', queue: 'here' });
   const countIn = async (queue: string) => (await other.ask<TaskPage>(`/tasks?queue=${queue}`)).tasks.length;
@@ -400,7 +400,7 @@ test('every console finds a task in the queue that it was moved to by one of the
   await eventually(async () => (await countIn('there')) === 1, { what: 'the other console has heard of it' });
 });
 
-test('tasks that were there before the console are known as well', async () => {
+test('a console indexes tasks submitted before it started', async () => {
   const later = await startConsole(reeve.connect);
   const groups = ({ ask }: TestConsole) => ask<object>('/tasks/groups?by=state,handler');
   await eventually(async () => !('reading' in (await groups(later))), {
@@ -409,7 +409,7 @@ test('tasks that were there before the console are known as well', async () => {
   expect(await groups(later)).toEqual(await groups(it));
 });
 
-test('where there are more tasks than it keeps, a console says since when it has all', async () => {
+test('a console with a full index reports completeTo', async () => {
   const small = await startConsole(reeve.connect, { tasksMax: 10 });
   await Promise.all(Array.from({ length: 12 }, () => it.ask('/tasks', { handler: 'add', payload: { a: 1, b: 1 } })));
   const page = () => small.ask<TaskPage>('/tasks?state=succeeded&handler=add');
@@ -420,7 +420,7 @@ test('where there are more tasks than it keeps, a console says since when it has
   expect(await it.ask<TaskPage>('/tasks')).not.toHaveProperty('completeTo');
 });
 
-test('while no coordinator answers all stays as it was, and is right again soon after', async () => {
+test('a console serves stale data during a coordinator outage and catches up afterwards', async () => {
   const proxy = await startFaultProxy(Number(reeve.connect.split(':')[1]));
   const cutOff = await startConsole(proxy.address);
   const overview = () => cutOff.ask<Overview>('/overview');
@@ -435,7 +435,7 @@ test('while no coordinator answers all stays as it was, and is right again soon 
   expect({ tasks, list: await cutOff.ask('/tasks') }).toEqual({ tasks: before.tasks, list });
   expect((await cutOff.send('/healthz')).status).toBe(503);
 
-  // Longer than its session lasts: the watch is gone, and tells nothing of this one.
+  // The outage outlasts the session, so the watch is lost and misses this task.
   const { taskId } = await it.ask('/tasks', { handler: 'add', payload: { a: 3, b: 3 } });
   await sleep(8_000);
   proxy.resume();

@@ -18,7 +18,7 @@ beforeAll(async () => {
   connect = started.connect;
 }, 60_000);
 
-/** Starts a console, and does something while it runs. */
+/** Runs a callback while a console process is running. */
 async function during<T>(words: readonly string[], work: (link: string) => Promise<T>): Promise<T> {
   const argv = reeve('console', '--connect', connect, '--port', '0', '--json', ...words);
   const running = await startProcess(argv, { ready: /"console":.*\n/, readyDeadlineMs: 60_000 });
@@ -47,7 +47,7 @@ async function isLetIn(link: string, cookie: string): Promise<boolean> {
 }
 
 describe('reeve console', () => {
-  test('knows the browsers of before by its key file, which only its owner can read, and none without', async () => {
+  test('keeps sessions across restarts only with a key file, which only its owner can read', async () => {
     const file = join(temporaryDirectory(), 'key');
     const cookie = await during(['--key-file', file], enter);
     expect(await during(['--key-file', file], (link) => isLetIn(link, cookie))).toBe(true);
@@ -55,13 +55,13 @@ describe('reeve console', () => {
     expect(await during([], (link) => isLetIn(link, cookie))).toBe(false);
   });
 
-  test('gives links to where people reach it', async () => {
+  test('prints links with the public URL', async () => {
     expect(await during(['--public-url', 'https://reeve.example.com'], async (link) => link)).toMatch(
       /^https:\/\/reeve\.example\.com\/#key=/,
     );
   });
 
-  test('lets people in where a quota allows no more data: that is when they need it', async () => {
+  test("allows signing in when the namespace's quota is exhausted", async () => {
     const { address } = await startReeveCoordinator({ config: ['enforceQuota=true'] });
     const client = await openSession({ servers: address });
     atTestEnd(() => client.close());
@@ -71,7 +71,7 @@ describe('reeve console', () => {
     expect(await during(['--connect', address], enter)).toMatch(/^reeve-/);
   });
 
-  test('refuses what would send keys in the clear, and files that hold no key', async () => {
+  test('rejects options that would send keys unencrypted, and invalid key files', async () => {
     expect(await refusal('--host', '*')).toMatch(/API keys would be sent unencrypted.*--plain/s);
     const file = join(temporaryDirectory(), 'notes');
     writeFileSync(file, 'buy milk\n');
@@ -79,7 +79,7 @@ describe('reeve console', () => {
     expect(await refusal('--public-url', 'reeve.example.com')).toMatch(/Invalid console URL/);
   });
 
-  test('refuses origins that are none or that others can pretend to be, and a name that nobody may say', async () => {
+  test('rejects invalid or spoofable origins, and a user header without a trusted proxy', async () => {
     for (const origin of ['*', 'http://app.example.com', 'https://app.example.com/page'])
       expect(await refusal('--allow-origin', origin)).toContain('Invalid origin');
     expect(await refusal('--behind-proxy', 'proxy.internal')).toMatch(/Invalid proxy address.*10\.0\.0\.5/s);

@@ -31,7 +31,7 @@ interface Listening {
   readonly end: () => void;
 }
 
-/** Listens until the test ends; what it was told grows. */
+/** Subscribes until the test ends. The returned list grows as events arrive. */
 async function listen(query: string, key = it.key): Promise<Listening> {
   const gone = new AbortController();
   atTestEnd(() => gone.abort());
@@ -55,7 +55,7 @@ async function listen(query: string, key = it.key): Promise<Listening> {
   return { status, told, end: () => gone.abort() };
 }
 
-test('events tell what becomes of a task', async () => {
+test('the event stream reports the state changes of a task', async () => {
   const id = newTaskId();
   const { told } = await listen(`?task=${id}`);
   await it.ask(`/tasks/${id}`, { handler: 'add', payload: { a: 2, b: 2 } }, 'PUT');
@@ -67,7 +67,7 @@ test('events tell what becomes of a task', async () => {
   expect(kinds()).toEqual(['waiting', 'assigned', 'finished']);
 });
 
-describe('events about workers', () => {
+describe('worker events', () => {
   let told: readonly Told[];
   const count = (name: string) => told.filter(({ event }) => event === name).length;
   const kinds = () => told.filter(({ event }) => event === 'worker').map(({ data }) => data.kind);
@@ -77,7 +77,7 @@ describe('events about workers', () => {
     await eventually(() => count('armed') === 2, { what: 'the workers are followed' });
   });
 
-  test('tell who comes and goes, and nothing else, to whoever asks for them', async () => {
+  test('report joining and leaving workers, only to their subscribers', async () => {
     const others = await listen('');
     const worker = await runWorker({ connect: reeve.connect, handlers, queues: ['rare'], signals: [], drainMs: 1 });
     atTestEnd(() => worker.stop());
@@ -91,7 +91,7 @@ describe('events about workers', () => {
     expect(others.told.filter(({ event }) => event === 'worker')).toEqual([]);
   });
 
-  test('tell some of many at once, and then that all is to be read again', async () => {
+  test('are replaced by an "armed" event above the rate limit', async () => {
     const client = await connect({ servers: reeve.connect });
     atTestEnd(() => client.close());
     const before = { armed: count('armed'), worker: count('worker') };
@@ -106,25 +106,25 @@ describe('events about workers', () => {
   });
 });
 
-test('events are told of what there is', async () => {
+test('the event stream rejects an unknown topic', async () => {
   expect(await it.ask('/events?about=tasks')).toMatchObject({
     status: 400,
-    detail: '"about": must be one or more of overview, workers, with commas between them',
+    detail: expect.stringContaining('overview, workers'),
   });
 });
 
-describe('when a key has as many event streams as it may have', () => {
+describe('when an API key has reached its limit of event streams', () => {
   const ends: (() => void)[] = [];
 
   beforeAll(async () => {
     for (let at = 0; at < 20; at += 1) ends.push((await listen('')).end);
   });
 
-  test('it is told to come back, and others are heard', async () => {
+  test('it gets 429, and other keys still connect', async () => {
     const headers = { authorization: `Bearer ${it.key}` };
     const refused = await it.send('/api/v1/events', { headers });
     expect([refused.status, refused.headers['retry-after']]).toEqual([429, '1']);
-    expect(JSON.parse(refused.body)).toMatchObject({ detail: 'more than 20 event streams of one key at a time' });
+    expect(JSON.parse(refused.body)).toMatchObject({ code: 'too_many_requests' });
     const { told, end } = await listen('', it.readOnlyKey);
     await eventually(() => told.length > 0, { what: 'another key is told something' });
     end();
@@ -140,7 +140,7 @@ describe('when a key has as many event streams as it may have', () => {
     await page.getByText('crowded').first().waitFor();
   });
 
-  test('there is room again as soon as one has ended', async () => {
+  test('closing a stream frees a slot', async () => {
     ends[0]?.();
     await eventually(async () => (await listen('')).status === 200, { what: 'it is let in' });
   });

@@ -19,11 +19,11 @@ const handlers = {
 let box: TestReeve;
 let reeve: Reeve;
 let proxy: FaultProxy;
-/** Reaches the coordinator through the proxy. */
+/** Connects to the coordinator through the proxy. */
 let cutOff: TestConsole;
-/** Changes tasks meanwhile. */
+/** Changes tasks during the outage. */
 let other: TestConsole;
-/** How many buckets each comparison of `cutOff` has listed. */
+/** The number of buckets listed by each resynchronization of `cutOff`. */
 const listed: number[] = [];
 
 beforeAll(async () => {
@@ -38,7 +38,7 @@ beforeAll(async () => {
   await eventually(() => listed.length > 0, { what: 'the console has listed all tasks' });
 });
 
-/** Waits until a console shows a task so; `undefined`: not at all. */
+/** Waits until a console shows the task with these fields, or not at all for `undefined`. */
 async function shows(it: TestConsole, taskId: TaskId, wanted: Record<string, unknown> | undefined): Promise<void> {
   const isSo = async () => {
     const shown = (await it.ask<TaskPage>('/tasks?limit=200')).tasks.find((task) => task.taskId === taskId);
@@ -49,7 +49,7 @@ async function shows(it: TestConsole, taskId: TaskId, wanted: Record<string, unk
   await eventually(isSo, { what: `the console shows ${JSON.stringify(wanted)}`, deadlineMs: 30_000 });
 }
 
-/** Submits a task, which is alone to have its tag, and waits until both consoles show it so. */
+/** Submits a task with a unique tag, and waits until both consoles show it. */
 async function known(tag: string, state: string, options: SubmitOptions = {}) {
   const task = await reeve.submit('work', null, { ...options, tags: { tag } });
   for (const it of [cutOff, other]) await shows(it, task.taskId, { state, spec: { tags: { tag } } });
@@ -63,7 +63,7 @@ async function change(tag: string, order: object): Promise<void> {
   expect(answer.body).toContain('"done":1');
 }
 
-/** Does something while the console is cut off, and says how many buckets it lists when it is back. */
+/** Runs a callback while the console is disconnected. Returns how many buckets it lists after reconnecting. */
 async function unseen(deed: () => Promise<unknown>): Promise<number | undefined> {
   const before = listed.length;
   await proxy.refuse();
@@ -72,8 +72,8 @@ async function unseen(deed: () => Promise<unknown>): Promise<number | undefined>
   return listed[before];
 }
 
-describe('a console that was cut off from the coordinator', () => {
-  test('lists no bucket where it has missed nothing, whatever it has followed before', async () => {
+describe('a console that reconnects to the coordinator', () => {
+  test('lists no bucket if it missed nothing', async () => {
     const again = await known('twice', 'succeeded');
     await again.retry().then(() => again.finished());
     await known('deleted', 'succeeded');
@@ -83,7 +83,7 @@ describe('a console that was cut off from the coordinator', () => {
     await shows(cutOff, last.taskId, { state: 'succeeded' });
   });
 
-  test('shows a task that came and ended meanwhile, and lists its bucket alone', async () => {
+  test('shows a task that was submitted and finished during the gap, listing only its bucket', async () => {
     const ids: TaskId[] = [];
     const buckets = await unseen(async () => {
       const task = await reeve.submit('work', null);
@@ -94,14 +94,14 @@ describe('a console that was cut off from the coordinator', () => {
     await shows(cutOff, ids[0] as TaskId, { state: 'succeeded', spec: { queue: 'default' } });
   });
 
-  test('forgets one that was deleted, and keeps the others', async () => {
+  test('removes a deleted task and keeps the others', async () => {
     const [goes, stays] = [await known('goes', 'succeeded'), await known('stays', 'succeeded')];
     await unseen(() => change('goes', { do: 'delete' }));
     await shows(cutOff, goes.taskId, undefined);
     await shows(cutOff, stays.taskId, { state: 'succeeded' });
   });
 
-  test('shows the new end of one that was run again', async () => {
+  test('shows the new outcome of a retried task', async () => {
     isBroken = true;
     const task = await known('again', 'failed');
     isBroken = false;
@@ -112,7 +112,7 @@ describe('a console that was cut off from the coordinator', () => {
   test.each([
     ['still waits', 'elsewhere', 'waiting'],
     ['has run there', 'default', 'succeeded'],
-  ])('shows the new queue of one that was moved and %s', async (_, queue, state) => {
+  ])('shows the new queue of a task that was moved and %s', async (_, queue, state) => {
     const task = await known(queue, 'waiting', { queue: 'nowhere' });
     await unseen(async () => {
       await change(queue, { do: 'move', to: queue });
@@ -121,7 +121,7 @@ describe('a console that was cut off from the coordinator', () => {
     await shows(cutOff, task.taskId, { state, spec: { queue } });
   });
 
-  test('shows, as one that saw it happen, that a task which was started early waits for no time', async () => {
+  test('shows no delay for a task that was started early', async () => {
     const task = await known('early', 'waiting', { queue: 'nowhere', delayMs: HOUR_MS });
     await shows(cutOff, task.taskId, { notBefore: expect.any(Number) });
     await unseen(() => task.start());

@@ -28,20 +28,15 @@ const codeOf = ({ body }: { readonly body: string }) => (JSON.parse(body) as { r
 const bearer = (key: string) => ({ authorization: `Bearer ${key}` });
 const TASK = { argv: ['true'] };
 
-describe('a console refuses', () => {
+describe('a console rejects', () => {
   test.each<[string, () => Asking, number, string]>([
-    ['whoever has no key', () => ({}), 401, 'no_key'],
+    ['a request without a key', () => ({}), 401, 'no_key'],
     ['a wrong key', () => ({ headers: bearer('reeve_wrong') }), 401, 'no_key'],
-    ['a cookie that it has not made', () => ({ headers: { cookie: `${cookie}x` } }), 401, 'no_key'],
-    ['another kind of login', () => ({ headers: { authorization: 'Basic eDp5' } }), 401, 'no_key'],
+    ['a forged cookie', () => ({ headers: { cookie: `${cookie}x` } }), 401, 'no_key'],
+    ['another authorization scheme', () => ({ headers: { authorization: 'Basic eDp5' } }), 401, 'no_key'],
+    ['a write with a read-only key', () => json('POST', TASK, bearer(it.readOnlyKey)), 403, 'not_allowed'],
     [
-      'to change anything for a key that may only look',
-      () => json('POST', TASK, bearer(it.readOnlyKey)),
-      403,
-      'not_allowed',
-    ],
-    [
-      'a name that is not its own, with the right key',
+      'an unknown host name, even with a valid key',
       () => ({ headers: { host: 'evil.example', ...bearer(it.key) } }),
       421,
       'host_refused',
@@ -59,20 +54,10 @@ describe('a console refuses', () => {
       'other_origin',
     ],
     ['another origin', () => json('POST', TASK, { cookie, origin: 'http://127.0.0.1:1' }), 403, 'other_origin'],
+    ['a read from another origin', () => ({ headers: { cookie, origin: 'http://evil.example' } }), 403, 'other_origin'],
+    ['a write with a cookie but no origin', () => json('POST', TASK, { cookie }), 403, 'other_origin'],
     [
-      'another origin that only reads',
-      () => ({ headers: { cookie, origin: 'http://evil.example' } }),
-      403,
-      'other_origin',
-    ],
-    [
-      'a cookie that changes things, sent by nobody knows whom',
-      () => json('POST', TASK, { cookie }),
-      403,
-      'other_origin',
-    ],
-    [
-      'what a form of any page can send',
+      'a form content type',
       () => ({
         method: 'POST',
         headers: { 'content-type': 'text/plain', ...bearer(it.key) },
@@ -88,37 +73,27 @@ describe('a console refuses', () => {
       'too_large',
     ],
     [
-      'a number that would become another',
+      'a number that would lose precision',
       () => ({ ...json('POST', 0, bearer(it.key)), body: '{"handler":"a","payload":12345678901234567890}' }),
       400,
       'invalid_argument',
     ],
-    [
-      'a field that it does not know',
-      () => json('POST', { handler: 'a', paylod: 1 }, bearer(it.key)),
-      400,
-      'invalid_argument',
-    ],
-    [
-      'a task that cannot be',
-      () => json('POST', { handler: 'a', queue: 'no queue' }, bearer(it.key)),
-      400,
-      'invalid_task',
-    ],
+    ['an unknown field', () => json('POST', { handler: 'a', paylod: 1 }, bearer(it.key)), 400, 'invalid_argument'],
+    ['an invalid task', () => json('POST', { handler: 'a', queue: 'no queue' }, bearer(it.key)), 400, 'invalid_task'],
   ])('%s', async (_, asking, status, code) => {
     const answer = await it.send('/api/v1/tasks', asking());
     expect({ status: answer.status, code: codeOf(answer) }).toEqual({ status, code });
     expect(answer.headers['content-type']).toMatch(/^application\/problem\+json/);
   });
 
-  test('guessing of keys, and still lets in the right one', async () => {
+  test('repeated invalid keys, while still accepting a valid one', async () => {
     const guesses = [];
     for (let at = 0; at < 12; at += 1) guesses.push(await it.send('/api/v1/tasks', { headers: bearer(`reeve_${at}`) }));
     expect(guesses.at(-1)).toMatchObject({ status: 429, headers: { 'retry-after': '60' } });
     expect((await it.send('/api/v1/tasks', { headers: bearer(it.key) })).status).toBe(200);
   });
 
-  test('a request that does not come to an end', async () => {
+  test('a request that never completes', async () => {
     const socket = connectSocket(it.port, '127.0.0.1');
     socket.write('GET /api/v1/tasks HTTP/1.1\r\nHost: localhost\r\n');
     const closed = new Promise((resolve) => socket.on('close', resolve));
@@ -127,7 +102,7 @@ describe('a console refuses', () => {
     await closed;
   });
 
-  test('more streams of events than a key may have', async () => {
+  test('event streams above the limit of an API key', async () => {
     const { port, key } = it;
     const gone = new AbortController();
     const stream = () => fetch(`http://127.0.0.1:${port}/api/v1/events`, { headers: bearer(key), signal: gone.signal });
@@ -137,8 +112,8 @@ describe('a console refuses', () => {
   });
 });
 
-describe('a console lets in', () => {
-  test('its own page, by the cookie that it has given for the key', async () => {
+describe('a console accepts', () => {
+  test('the session cookie from its own pages', async () => {
     const { host, ...own } = { host: `127.0.0.1:${it.port}`, cookie };
     for (const sender of [{ 'sec-fetch-site': 'same-origin' }, { origin: `http://${host}` }]) {
       const answer = await it.send('/api/v1/tasks', json('POST', TASK, { ...own, ...sender }));
@@ -146,17 +121,17 @@ describe('a console lets in', () => {
     }
   });
 
-  test('a cookie that no script can read, and no other site sends', async () => {
+  test('a key in exchange for an HttpOnly, SameSite cookie', async () => {
     const { headers } = await it.send('/api/v1/session', json('POST', { key: it.key }));
     expect(headers['set-cookie']?.[0]).toMatch(/; HttpOnly; SameSite=Strict; Max-Age=2592000$/);
   });
 
-  test('whoever asks whether it is well, and tells nothing else', async () => {
+  test('health checks without a key, and reveals nothing else', async () => {
     expect(await it.send('/healthz')).toMatchObject({ status: 200, body: 'ok\n' });
   });
 });
 
-describe('a page of another origin', () => {
+describe('a cross-origin page', () => {
   const origin = 'https://app.example.com';
   const sender = { origin, 'sec-fetch-site': 'cross-site' };
   const preflight = (from: string) => {
@@ -169,7 +144,7 @@ describe('a page of another origin', () => {
     other = await startConsole(connect, { allowOrigins: [origin] });
   });
 
-  test('that was allowed uses the API with a key, and is told why where it may not', async () => {
+  test('from an allowed origin can use the API with a key and read errors', async () => {
     const allowed = { 'access-control-allow-origin': origin };
     const asked = await preflight(origin);
     expect(asked).toMatchObject({ status: 204, headers: allowed });
@@ -181,7 +156,7 @@ describe('a page of another origin', () => {
     expect(done.headers).not.toHaveProperty('access-control-allow-credentials');
   });
 
-  test('that was allowed gets nowhere by a cookie, and is given none', async () => {
+  test('from an allowed origin can neither use nor obtain a cookie', async () => {
     const entered = await other.send('/api/v1/session', json('POST', { key: other.key }));
     const own = entered.headers['set-cookie']?.[0]?.split(';')[0] ?? '';
     const headers = { ...sender, cookie: own };
@@ -191,7 +166,7 @@ describe('a page of another origin', () => {
     expect(codeOf(await other.send('/api/v1/session', json('POST', { key: other.key }, sender)))).toBe('other_origin');
   });
 
-  test('that nobody has named is refused, also with a key', async () => {
+  test('from another origin is rejected even with a key', async () => {
     const foreign = 'https://evil.example';
     const answers = [
       await preflight(foreign),
@@ -205,7 +180,7 @@ describe('a page of another origin', () => {
   });
 });
 
-test('who comes by a proxy that logs people in may look, and what they do by the link has their name', async () => {
+test('a proxy user can read, and their changes are audited under their name', async () => {
   const proxy = { addresses: ['127.0.0.1'], header: 'X-Forwarded-Email' };
   const behind = await startConsole(connect, { proxy });
   const ada = { 'x-forwarded-email': 'ada@example.com', 'sec-fetch-site': 'same-origin' };
@@ -217,11 +192,11 @@ test('who comes by a proxy that logs people in may look, and what they do by the
   expect((await behind.send('/api/v1/tasks', json('POST', TASK, { ...ada, cookie: own }))).status).toBe(201);
   const { entries } = await behind.ask<AuditLog>('/audit');
   expect(entries[0]).toMatchObject({ by: 'ada@example.com', call: 'POST /tasks' });
-  // Where no proxy was named, a header is nothing.
+  // Without a trusted proxy, the header is ignored.
   expect(codeOf(await it.send('/api/v1/tasks', { headers: ada }))).toBe('no_key');
 });
 
-test('a page may run and show only what comes from the console', async () => {
+test('pages have a content security policy that allows only the console', async () => {
   const { headers, status } = await it.send('/tasks?state=failed');
   expect(status).toBe(200);
   const policy = String(headers['content-security-policy']);
@@ -229,7 +204,7 @@ test('a page may run and show only what comes from the console', async () => {
   expect(policy).not.toMatch(/unsafe|\*/);
 });
 
-test('to see the first page takes less than 100 kB', async () => {
+test('the overview page loads less than 100 kB', async () => {
   const { port } = it;
   const page = await (await fetch(`http://127.0.0.1:${port}/`)).text();
   const files = [...page.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path]) => `http://127.0.0.1:${port}${path}`);

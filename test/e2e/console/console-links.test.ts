@@ -31,8 +31,8 @@ const newLink = async (...words: readonly string[]) => (await run('console', 'li
 const whoIs = async (cookie: string, { send }: TestConsole = consoles[0]) =>
   JSON.parse((await send('/api/v1/session', { headers: { cookie } })).body) as { may?: string[]; detail?: string };
 
-describe('a link to the console', () => {
-  test('lets in one browser, however many open it, at whichever console', async () => {
+describe('a sign-in link', () => {
+  test('signs in one browser, even when several open it on different consoles', async () => {
     const link = await newLink();
     expect(link).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/#key=link_[\w-]{43}$/);
     const cookies = await Promise.all([...consoles, ...consoles, ...consoles].map(({ send }) => enter(send, link)));
@@ -41,7 +41,7 @@ describe('a link to the console', () => {
     for (const one of consoles) expect((await whoIs(cookie, one)).may).toContain('operate');
   });
 
-  test('is as good at a console that was started since, and used there if it was used before', async () => {
+  test('keeps its state on a console started later', async () => {
     const [used, fresh] = [await newLink(), await newLink()];
     await enter(consoles[0].send, used);
     const later = await startConsole(connect);
@@ -51,20 +51,20 @@ describe('a link to the console', () => {
     ]);
   });
 
-  test('can be for somebody who may only look, and programs are told of it what they need to know', async () => {
+  test('can be read-only, and is described in JSON output', async () => {
     const { stdout } = await run('console', 'link', '--view', '--json');
     const { console: link, ...rest } = JSON.parse(stdout) as { readonly console: string };
     expect(rest).toEqual({ host: expect.any(String), expiresAt: expect.any(Number) });
     expect((await whoIs(await enter(consoles[0].send, link))).may).toEqual(['read', 'payloads']);
   });
 
-  test('is no key for programs, and that is said', async () => {
+  test('is rejected as an API key, with an explanation', async () => {
     const headers = { authorization: `Bearer ${(await newLink()).split('#key=')[1]}` };
     const { status, body } = await consoles[0].send('/api/v1/tasks', { headers });
     expect({ status, body }).toEqual({ status: 401, body: expect.stringContaining('reeve token create') });
   });
 
-  test('cannot be guessed at the expense of the coordinators', async () => {
+  test('cannot be guessed in a way that loads the coordinators', async () => {
     const port = Number(connect.split(':')[1]);
     const asked = async () => Number(/^Received: (\d+)$/m.exec(await fourLetterWord(port, 'srvr'))?.[1]);
     const before = await asked();
@@ -74,7 +74,7 @@ describe('a link to the console', () => {
     expect(await enter(consoles[0].send, await newLink())).toMatch(/^reeve-/);
   });
 
-  test('is not to be had where no console runs', async () => {
+  test('cannot be created without a running console', async () => {
     await run('namespaces', 'create', 'quiet');
     const { code, stderr } = await run('console', 'link', '--namespace', 'quiet');
     expect({ code, stderr }).toEqual({
@@ -83,7 +83,7 @@ describe('a link to the console', () => {
     });
   });
 
-  test('leaves nothing behind where its namespace was deleted while a console ran', async () => {
+  test('does not re-create a namespace that was deleted while the console ran', async () => {
     const client = await openSession({ servers: connect });
     const store = new LinkStore(client, '/reeve/namespaces/gone');
     await expect(store.announce('a-console', { url: 'http://127.0.0.1:1', host: 'here' })).rejects.toThrow(/gone/);
@@ -105,7 +105,7 @@ describe('a link to the console', () => {
     }
     const stranger = await other.newPage();
     await stranger.goto(link);
-    await stranger.getByText('this link was used already: each lets in one browser').waitFor();
+    await stranger.getByText('This link has already been used').waitFor();
     await stranger.getByText('reeve console link').waitFor();
     await stranger.getByLabel('Console link or API key').fill(await newLink());
     await stranger.keyboard.press('Enter');

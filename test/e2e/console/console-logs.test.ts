@@ -21,7 +21,7 @@ beforeAll(async () => {
   await worker.ready();
 }, 90_000);
 
-/** Submits a line for the shell that writes, waits for a file, and writes more. */
+/** Submits a shell command that writes, waits for a file, and writes more. */
 async function submit(before: string, after: string, more: object = {}) {
   const until = join(temporaryDirectory(), 'until');
   const line = `${before}; until [ -e ${until} ]; do sleep 0.1; done; ${after}`;
@@ -39,15 +39,15 @@ async function logOf(taskId: string, query = '') {
 
 const NUMBERS = Array.from({ length: 20_000 }, (_, at) => `${at + 1}\n`).join('');
 
-describe('the log of a task', () => {
-  test('can be followed over all attempts, and read in parts from both ends', async () => {
+describe('task logs', () => {
+  test('can be followed across attempts and read by range from either end', async () => {
     const { taskId, goOn } = await submit('echo begins', 'seq 20000; exit $((2 - REEVE_ATTEMPT))', {
       retries: 1,
       backoffMs: 1,
     });
     await eventually(async () => (await logOf(taskId)).text === 'begins\n', { what: 'it says what is there' });
     expect((await logOf(taskId)).place).toBe('1 0 7 running');
-    // It has answered when it knows which attempt to begin with: the next may start at any moment.
+    // Once the response has begun, the first attempt is fixed, so the next one may start at any time.
     const headers = { authorization: `Bearer ${it.key}` };
     const followed = await fetch(`http://127.0.0.1:${it.port}/api/v1/tasks/${taskId}/logs?follow`, { headers });
     goOn();

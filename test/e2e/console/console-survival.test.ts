@@ -12,7 +12,7 @@ jest.setTimeout(240_000);
 
 const HANDLERS = fileURLToPath(new URL('../fixtures/ledger-handlers.mjs', import.meta.url));
 const TASKS = Number(process.env.CONSOLE_RETRIES ?? 2_000);
-/** The bar is two seconds; a machine that is busy with other tests has more. */
+/** The target is two seconds. The allowance is for a loaded test machine. */
 const RIGHT_AGAIN_MS = 10_000;
 
 let coordinator: Engine;
@@ -40,7 +40,7 @@ beforeAll(async () => {
 }, 240_000);
 
 async function failed(count: number): Promise<void> {
-  // The change below asks for the handler: the console knows it when it has read what was asked of a task.
+  // The change below filters by handler, which the console knows only after reading the specs.
   const isSo = async () => {
     const { tasks, reading } = await it.ask<TaskGroupsAnswer>('/tasks/groups?state=failed&handler=work');
     return tasks === count && reading === undefined;
@@ -48,13 +48,13 @@ async function failed(count: number): Promise<void> {
   await eventually(isSo, { what: `${count} tasks have failed`, deadlineMs: 120_000 });
 }
 
-/** How often each task was started. */
+/** Number of starts per task. */
 function starts(): readonly number[] {
   return [...readLedgers(directory).values()].map((task) => task.starts.length);
 }
 
-describe('what the console does survives', () => {
-  test('the death of the primary: each task of a change is run again exactly once', async () => {
+describe('a bulk retry survives', () => {
+  test('the crash of the primary, and retries each task exactly once', async () => {
     const { primary } = await it.ask<Overview>('/overview');
     const answer = await fetch(`http://127.0.0.1:${it.port}/api/v1/tasks/change`, {
       method: 'POST',

@@ -36,7 +36,7 @@ async function keyOf(name: string, ...words: readonly string[]): Promise<string>
   return stdout.trim();
 }
 
-/** What a key gets for a request: the status, and the code where it is refused. */
+/** Sends a request with a key. Returns the status and, for an error, its code. */
 async function answerTo(key: string, [method, path, body]: readonly [string, string, object?]) {
   const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json' };
   const { status, body: text } = await it.send(`/api/v1${path}`, {
@@ -47,7 +47,7 @@ async function answerTo(key: string, [method, path, body]: readonly [string, str
   return { status, json: JSON.parse(text) as Record<string, unknown> };
 }
 
-/** Waits for the first words of an answer that goes on; what it gives waits for its end, however that comes. */
+/** Waits for a streaming response to begin. Returns a function that waits for it to end. */
 async function begin(path: string, asking: RequestInit): Promise<() => Promise<void>> {
   const { body } = await fetch(`http://127.0.0.1:${it.port}/api/v1${path}`, asking);
   const reader = (body as ReadableStream<Uint8Array>).getReader();
@@ -56,7 +56,7 @@ async function begin(path: string, asking: RequestInit): Promise<() => Promise<v
     try {
       while (!(await reader.read()).done);
     } catch {
-      // It was broken off.
+      // The server closed the connection.
     }
   };
 }
@@ -70,14 +70,14 @@ const REQUESTS = {
 } as const;
 type Named = keyof typeof REQUESTS;
 
-describe('a token', () => {
+describe('an API key', () => {
   test.each<[string, readonly Named[]]>([
     ['read', ['read']],
     ['submit', ['submit']],
     ['submit,commands', ['submit', 'commands']],
     ['read,operate', ['read', 'operate']],
     ['admin', ['admin']],
-  ])('for %s allows that and nothing else', async (may, allowed) => {
+  ])('with the rights %s allows only their operations', async (may, allowed) => {
     const key = await keyOf(`only-${may.replace(',', '-')}`, '--may', may);
     const answers = await Promise.all(Object.values(REQUESTS).map((request) => answerTo(key, request)));
     const names = Object.keys(REQUESTS) as Named[];
@@ -85,7 +85,7 @@ describe('a token', () => {
     for (const { status, json } of answers) if (status >= 300) expect(json).toMatchObject({ code: 'not_allowed' });
   });
 
-  test('without the right "payloads" sees tasks, but not what is in them', async () => {
+  test('without the "payloads" right sees tasks but not their data', async () => {
     const key = await keyOf('curious', '--may', 'read');
     const { json } = await answerTo(key, ['GET', `/tasks/${mailId}`]);
     expect(json).toMatchObject({ state: 'succeeded', omitted: ['payload', 'result', 'log'] });
@@ -94,7 +94,7 @@ describe('a token', () => {
     expect(all.json).toMatchObject({ status: { result: { secret: 'a secret' } } });
   });
 
-  test('without it sees no payload of a schedule either', async () => {
+  test('without the "payloads" right does not see the payload of a schedule', async () => {
     const session = await openReeve({ connect });
     atTestEnd(() => session.close());
     const task = { handler: 'add', payload: 'a secret' };
@@ -112,7 +112,7 @@ describe('a token', () => {
     expect(await it.ask('/schedules/nightly')).toMatchObject({ task: { work: { payload: 'a secret' } } });
   });
 
-  test('for one queue replaces no task of another that has the same unique key', async () => {
+  test('for one queue cannot replace a task of another through its deduplication key', async () => {
     const key = await keyOf('replacer', '--may', 'submit', '--queue', 'pictures');
     // biome-ignore lint/suspicious/noThenProperty: the option of the SDK has this name, and is never a function.
     const task = { handler: 'nobody', unique: { key: 'cat.png', then: 'replace' } };
@@ -125,7 +125,7 @@ describe('a token', () => {
     expect(await replace('pictures')).toMatchObject({ status: 201 });
   });
 
-  test('that is revoked ends what it has begun: events, and a slow change', async () => {
+  test('that is revoked closes its event streams and bulk changes', async () => {
     const lines = Array.from({ length: 30 }, () => it.ask('/tasks', { handler: 'nobody', queue: 'slow' }));
     await Promise.all(lines);
     const listed = async () => (await it.ask<TaskPage>('/tasks?queue=slow&state=waiting')).tasks.length;
@@ -142,7 +142,7 @@ describe('a token', () => {
     expect(await listed()).toBeGreaterThan(0);
   });
 
-  test('for one queue knows no task of another', async () => {
+  test('for one queue cannot see tasks of another', async () => {
     const key = await keyOf('images', '--may', 'read,submit,operate', '--queue', 'images');
     const submitted = await answerTo(key, ['POST', '/tasks', { handler: 'add', queue: 'images' }]);
     expect(submitted.status).toBe(201);
@@ -166,7 +166,7 @@ describe('a token', () => {
     expect(counted.json).toMatchObject({ tasks: 0 });
   });
 
-  test('makes no message that Reeve would sign, nor does any other key', async () => {
+  test('cannot submit to the notification queue', async () => {
     const task = { handler: 'reeve.notify', payload: { to: 'https://example.com/', event: {} } };
     const orders = [
       ['/tasks', { ...task, queue: 'reeve-notify' }],
@@ -175,7 +175,7 @@ describe('a token', () => {
     for (const [path, order] of orders) expect(await it.ask(path, order)).toMatchObject({ code: 'not_allowed' });
   });
 
-  test('says who has cancelled a task', async () => {
+  test('is recorded as the author of a cancellation', async () => {
     const key = await keyOf('ci', '--may', 'submit,operate');
     const { json } = await answerTo(key, ['POST', '/tasks', { handler: 'nobody', queue: 'nowhere' }]);
     await answerTo(key, ['POST', `/tasks/${json.taskId}/cancel`, {}]);
@@ -184,7 +184,7 @@ describe('a token', () => {
     });
   });
 
-  test('is shown once, lies in the tree as a hash alone, and lets nobody in when it is revoked or over', async () => {
+  test('is shown once, is stored as a hash, and is rejected once revoked or expired', async () => {
     const key = await keyOf('short', '--may', 'read');
     expect((await answerTo(key, REQUESTS.read)).status).toBe(200);
     await eventually(async () => /short .*ago/.test((await run('token', 'list')).stdout), { what: 'its use is told' });
@@ -199,7 +199,7 @@ describe('a token', () => {
     expect((await answerTo(await keyOf('over', '--may', 'read'), REQUESTS.read)).status).toBe(200);
   });
 
-  test('is listed for a month when its time is over, and then removed', async () => {
+  test('stays listed for 30 days after it expires', async () => {
     const direct = await openReeve({ connect });
     const { link, layout } = getSession(direct);
     const names = async () =>
@@ -221,7 +221,7 @@ describe('a token', () => {
     await direct.close();
   });
 
-  test('gives away no right that it does not have', async () => {
+  test('cannot grant a right that it lacks', async () => {
     const key = await keyOf('helper', '--may', 'admin,read');
     const made = await answerTo(key, ['POST', '/tokens', { name: 'reader', may: ['read'], expiresInMs: 60_000 }]);
     expect(made).toMatchObject({ status: 201, json: { name: 'reader', createdBy: 'helper' } });
@@ -234,7 +234,7 @@ describe('a token', () => {
   });
 });
 
-test('while some wait for their tasks, others are served', async () => {
+test('long polls do not block other requests', async () => {
   const { taskId } = await it.ask('/tasks', { handler: 'nobody', queue: 'nowhere' });
   const waiting: Promise<Record<string, unknown>>[] = [];
   while (waiting.length < 100) {
@@ -245,12 +245,12 @@ test('while some wait for their tasks, others are served', async () => {
   expect(answers.filter(({ state }) => state !== 'waiting')).toEqual([]);
 });
 
-test('whoever has too much under way is refused, and others are served', async () => {
+test('a key above its concurrency limit is rejected while other keys are served', async () => {
   const { key } = await it.ask<{ readonly key: string }>('/tokens', { name: 'greedy', may: ['read', 'submit'] });
   const gone = new AbortController();
   const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/x-ndjson' };
   const submit = () => {
-    // Lines that never come to an end.
+    // These streams of lines never end.
     const body = new ReadableStream({ start: (lines) => lines.enqueue(Buffer.from('\n')) });
     const asked = { method: 'POST', headers, body, duplex: 'half', signal: gone.signal } as const;
     return fetch(`http://127.0.0.1:${it.port}/api/v1/tasks`, asked).catch(() => undefined);
@@ -265,7 +265,7 @@ test('whoever has too much under way is refused, and others are served', async (
   await eventually(async () => (await status(key)) === 200, { what: 'it is served again', deadlineMs: 30_000 });
 });
 
-test('nobody pushes out what others have changed by a change that says much', async () => {
+test('a large audit entry does not push other entries out', async () => {
   await it.ask('/tasks', { handler: 'add', queue: 'before' });
   const names = Array.from({ length: 100 }, (_, at) => `${at}`.padEnd(256, 'x'));
   const filter = { queue: names, handler: names, command: names, schedule: names, worker: names, host: names };
@@ -278,7 +278,7 @@ test('nobody pushes out what others have changed by a change that says much', as
   ]);
 });
 
-test('who has changed what is kept, with its filter, also when the console ends', async () => {
+test('the audit log keeps changes with their filter after the console stops', async () => {
   const other = await startConsole(connect);
   await other.ask('/tasks', { handler: 'add', queue: 'audited' });
   await other.ask('/tasks', { handler: 'add', queue: 'audited' });
@@ -297,7 +297,7 @@ test('who has changed what is kept, with its filter, also when the console ends'
   expect((await run('token', 'audit')).stdout).toMatch(/the console +POST \/tasks\/change +.*audited/);
 });
 
-test('whatever a console has answered is among the changes, also when it is killed in that moment', async () => {
+test('every acknowledged change is audited, even if the console is killed immediately', async () => {
   const keyFile = join(temporaryDirectory(), 'key');
   const command = reeve('console', '--connect', connect, '--port', '0', '--json', '--key-file', keyFile);
   const victim = await startProcess(command, { ready: /"readOnly".*\n/, readyDeadlineMs: 60_000 });
@@ -314,7 +314,7 @@ test('whatever a console has answered is among the changes, also when it is kill
   expect(counts.reduce((sum, times) => sum + times, 0)).toBe(50);
 }, 90_000);
 
-test('a key that was made elsewhere lets in at once, however lately the console has read all keys', async () => {
+test('a key created elsewhere works immediately, despite the cache', async () => {
   const elsewhere = await openReeve({ connect });
   atTestEnd(() => elsewhere.close());
   const { link, layout } = getSession(elsewhere);

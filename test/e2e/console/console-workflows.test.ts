@@ -33,14 +33,14 @@ beforeAll(async () => {
   it = await startConsole(reeve.connect);
 }, 90_000);
 
-/** Submits the workflow, and waits for its end. */
+/** Submits the workflow and waits for it to finish. */
 async function run(name: string, input: number): Promise<string> {
   const { taskId } = await it.ask<{ readonly taskId: string }>('/workflows', { name, workflow, input });
   await it.ask(`/tasks/${taskId}?waitMs=30000`);
   return taskId;
 }
 
-/** How the steps stand, as soon as they stand so. */
+/** Waits until the steps have the expected states. */
 async function stepsAre(taskId: string, wanted: readonly object[]): Promise<void> {
   const isSo = async () => {
     const { steps } = await it.ask<WorkflowReport>(`/workflows/${taskId}`);
@@ -51,7 +51,7 @@ async function stepsAre(taskId: string, wanted: readonly object[]): Promise<void
 }
 
 describe('a workflow over HTTP', () => {
-  test('is submitted, seen, and goes on where it failed, or from a step', async () => {
+  test('can be submitted, inspected, and retried from its failure or from a step', async () => {
     broken.add(2);
     const taskId = await run('numbers', 4);
     const failed = { name: 'each', after: ['list'], state: 'failed', tasks: { succeeded: 3, failed: 1 } };
@@ -68,11 +68,11 @@ describe('a workflow over HTTP', () => {
     expect(await it.ask(`/workflows/${taskId}/retry`, { from: 'nothing' })).toMatchObject({
       status: 400,
       detail: 'Unknown step "nothing".',
-      advice: 'Its steps are list, each, last, clean.',
+      advice: expect.stringContaining('list, each, last, clean'),
     });
     expect(await it.ask(`/workflows/${taskId}/retry`, {})).toEqual({ taskId, done: 'retried' });
     await it.ask(`/tasks/${taskId}?waitMs=30000`);
-    // Of the two tasks for an item, the later one counts.
+    // An item has two tasks now, and the later one counts.
     const good = (name: string) => ({ name, state: 'succeeded' });
     await stepsAre(taskId, [good('list'), { ...good('each'), tasks: { succeeded: 4 } }, good('last'), good('clean')]);
 
@@ -88,7 +88,7 @@ describe('a workflow over HTTP', () => {
     ]);
   });
 
-  test('is one line for all its runs, with the latest', async () => {
+  test('is listed once, with its latest run', async () => {
     await run('often', 0);
     const latest = await run('often', 1);
     const runs = async () => (await it.ask<Workflows>('/workflows')).workflows.find(({ name }) => name === 'often');
@@ -96,7 +96,7 @@ describe('a workflow over HTTP', () => {
     expect(await runs()).toMatchObject({ latest: { taskId: latest, state: 'succeeded' } });
   });
 
-  test('is one however often it is sent with a key, and says what is wrong with it', async () => {
+  test('is created once per Idempotency-Key, and is validated', async () => {
     const headers = { authorization: `Bearer ${it.key}`, 'content-type': 'application/json' };
     const send = async (body: object, key: string) => {
       const asking = { method: 'POST', headers: { ...headers, 'idempotency-key': key }, body: JSON.stringify(body) };
@@ -114,7 +114,7 @@ describe('a workflow over HTTP', () => {
     const wrong = [
       [{ name: 'a b', workflow }, 'Invalid workflow name "a b"'],
       [{ name: 'a' }, '"workflow": must be an object with "steps"'],
-      [{ name: 'a', workflow, retries: 3 }, '"retries" is not known'],
+      [{ name: 'a', workflow, retries: 3 }, 'Unknown field "retries"'],
       [
         { name: 'a', workflow: { steps: { b: { task: { handler: 'c', timout: '5m' } } } } },
         'Step b: Unknown task option "timout"',
@@ -128,7 +128,7 @@ describe('a workflow over HTTP', () => {
       expect(await send(body, 'b')).toMatchObject({ status: 400, detail: expect.stringContaining(detail) });
   });
 
-  test('is neither another task nor one that does not exist', async () => {
+  test('is not found under an ordinary or unknown task id', async () => {
     const { taskId } = await it.ask('/tasks', { handler: 'work' });
     expect(await it.ask(`/workflows/${taskId}`)).toMatchObject({
       status: 400,
@@ -141,7 +141,7 @@ describe('a workflow over HTTP', () => {
   });
 });
 
-describe('whoever submits a workflow', () => {
+describe('a caller who submits a workflow', () => {
   const inner = (task: object) => ({ workflow: { steps: { inner: { task } } } });
   const within = (payload: unknown) => ({ handler: 'workflow:inner', queue: 'images', payload });
   const inImages = { handler: 'work', queue: 'images' };
@@ -154,7 +154,7 @@ describe('whoever submits a workflow', () => {
     ['a workflow with a command', within(inner({ argv: ['true'], queue: 'images' })), 403],
     ['a workflow that comes from elsewhere', within({ $from: 'input' }), 403],
     ['a workflow with a task that comes from elsewhere', within(inner({ $from: 'input' })), 403],
-  ])('needs what each of its steps needs: %s', async (_, task, status) => {
+  ])('needs the rights for each step: %s', async (_, task, status) => {
     const name = `key-${newTaskId()}`;
     const { key } = await it.ask<{ key: string }>('/tokens', { name, may: ['submit'], queues: ['images'] });
     const headers = { authorization: `Bearer ${key}`, 'content-type': 'application/json' };
@@ -169,12 +169,12 @@ describe('whoever submits a workflow', () => {
     }
   });
 
-  test('makes no message that Reeve would sign', async () => {
+  test('cannot submit a step to the notification queue', async () => {
     const steps = { tell: { task: { handler: 'reeve.notify', queue: 'reeve-notify' } } };
     expect(await it.ask('/workflows', { name: 'tell', workflow: { steps } })).toMatchObject({ code: 'not_allowed' });
   });
 
-  test('sees of it what the key may see', async () => {
+  test('sees only what the API key allows', async () => {
     const taskId = await run('secret', 1);
     const { key } = await it.ask<{ key: string }>('/tokens', { name: 'looks', may: ['read'] });
     const { body } = await it.send(`/api/v1/workflows/${taskId}`, { headers: { authorization: `Bearer ${key}` } });

@@ -57,8 +57,8 @@ function typesOf(received: readonly Received[]): readonly string[] {
   return received.map(({ event }) => `${event.data.taskId} ${event.type}`).toSorted();
 }
 
-describe('whoever is named when a task is submitted', () => {
-  test('is told of its end, whoever writes that, by a signed message', async () => {
+describe('the webhook of a task', () => {
+  test('receives a signed message for every kind of outcome', async () => {
     const { url, received } = await startReceiver();
     const notify = `${url}/hook?for=me`;
     const begun = join(temporaryDirectory(), 'begun');
@@ -71,7 +71,7 @@ describe('whoever is named when a task is submitted', () => {
     ]);
     await cancelled?.cancel({ by: 'ada', reason: 'nobody needs it' });
     await reeve.submitCommand(['true'], { queue: 'nobody', unique: REPLACING });
-    // It counts as running from when it is assigned, but is lost only if it has begun.
+    // A task counts as running once assigned, but is lost only if it has started.
     await eventually(() => existsSync(begun), { what: 'the long task has begun' });
     await worker.kill();
     worker.start();
@@ -94,7 +94,7 @@ describe('whoever is named when a task is submitted', () => {
     });
   });
 
-  test('is told again after an answer that is none, by the same task, and of each end of a task that runs again', async () => {
+  test('is retried with the same message id, and called again after the task is retried', async () => {
     const answers = [500, 302, 200, 200];
     const { url, received } = await startReceiver(() => answers.shift() ?? 200);
     const id = await run('submit', '--notify', url, '--wait', '--json', '--', 'true');
@@ -107,7 +107,26 @@ describe('whoever is named when a task is submitted', () => {
     expect(new Set(received.map(({ headers }) => headers['webhook-id'])).size).toBe(2);
   });
 
-  test('is told once of each of many tasks, while one primary after the other is killed', async () => {
+  test('gets escaped chat text, and no message until its Retry-After has passed', async () => {
+    const { url, received } = await startReceiver(() => ({ status: 429, headers: { 'retry-after': '7200' } }));
+    const postponed = async () => {
+      const { tasks } = await console.ask<TaskPage>('/tasks?queue=reeve-notify&state=waiting');
+      return tasks.filter(({ notBefore = 0 }) => notBefore > Date.now() + 3_600_000);
+    };
+    for (const count of [1, 2]) {
+      await reeve.submitCommand(['<!channel>'], { notify: url });
+      await eventually(async () => (await postponed()).length === count, {
+        what: 'it is postponed',
+        deadlineMs: 30_000,
+      });
+    }
+    expect(received.map(({ body }) => JSON.parse(body).text)).toEqual([
+      expect.stringMatching(/^&lt;!channel&gt; failed[^<]*$/),
+    ]);
+    for (const { taskId } of await postponed()) await reeve.task(taskId).cancel();
+  });
+
+  test('is called once for each of many tasks while primaries are killed', async () => {
     const { url, received } = await startReceiver();
     const count = 300;
     const handles = await reeve.submitAll(
@@ -127,7 +146,7 @@ describe('whoever is named when a task is submitted', () => {
     );
   });
 
-  test('is not told at an address of this machine that --notify-to does not name, and the console says why', async () => {
+  test('is not called at a private address missing from --notify-to', async () => {
     const { url, received } = await startReceiver(undefined, '127.0.0.2');
     await reeve.submitCommand(['true'], { notify: url });
     const refused = async () => {
@@ -140,7 +159,7 @@ describe('whoever is named when a task is submitted', () => {
     expect(received).toEqual([]);
   });
 
-  test('knows the sender by what the documentation says', async () => {
+  test('can verify the signature as the documentation describes', async () => {
     const page = readFileSync(new URL('../../../docs/guides/webhooks.md', import.meta.url), 'utf8');
     const port = await freePort();
     const file = join(temporaryDirectory(), 'receiver.mjs');
@@ -154,14 +173,14 @@ describe('whoever is named when a task is submitted', () => {
     expect(receiver.stdout).not.toContain('forged');
   });
 
-  test('has to be an address', async () => {
+  test('must be a URL', async () => {
     const submit = (notify: string) => reeve.submitCommand(['true'], { notify });
     for (const notify of ['ops', 'ftp://example.com', 'https://me:secret@example.com'])
       await expect(submit(notify)).rejects.toMatchObject({ code: 'invalid_task' });
   });
 });
 
-test('a console can sign that no coordinator answers before it has told anybody of anything', async () => {
+test('a console caches the signing secret before its first notification', async () => {
   const own = await startReeve();
   atTestEnd(own.stop);
   await startConsole(own.connect, { notifyTo: ['127.0.0.1'] });
@@ -173,7 +192,7 @@ test('a console can sign that no coordinator answers before it has told anybody 
   await eventually(isRead, { what: 'it has asked for the secret', deadlineMs: 20_000 });
 });
 
-test('whoever wants to know of problems is told when one begins, by one of several consoles', async () => {
+test('a new problem is reported to a target by only one of several consoles', async () => {
   await startConsole(engine.address, { notifyTo: ['127.0.0.1'] });
   await reeve.submitCommand(['true'], { queue: 'forgotten' });
   const isShown = async () =>

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { atTestEnd } from '@reeve/testkit';
 
-/** A message that has arrived. */
+/** A received webhook. */
 export interface Received {
   readonly path: string;
   readonly headers: IncomingHttpHeaders;
@@ -16,14 +16,21 @@ export interface Received {
   };
 }
 
-/** Takes webhooks on a free port of this machine until the test ends. `answer` gives the status of each answer. */
-export async function startReceiver(answer: (message: Received) => number = () => 204, host = '127.0.0.1') {
+interface Answer {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** Receives webhooks on a free local port until the test ends. `answer` chooses each response. */
+export async function startReceiver(answer: (message: Received) => number | Answer = () => 204, host = '127.0.0.1') {
   const received: Received[] = [];
   const server = createServer(async (request, response) => {
     const body = await text(request);
     const message = { path: request.url ?? '', headers: request.headers, body, event: JSON.parse(body) };
     received.push(message);
-    response.writeHead(answer(message), { location: '/elsewhere' }).end();
+    const chosen = answer(message);
+    const { status, headers } = typeof chosen === 'number' ? { status: chosen, headers: {} } : chosen;
+    response.writeHead(status, { location: '/elsewhere', ...headers }).end();
   });
   await new Promise<void>((resolve) => server.listen(0, host, resolve));
   atTestEnd(() => new Promise<void>((resolve) => void server.close(() => resolve())));
@@ -31,7 +38,7 @@ export async function startReceiver(answer: (message: Received) => number = () =
   return { url: `http://${host}:${port}`, received };
 }
 
-/** Whether a message is signed with this secret, as the documentation has receivers check it. */
+/** Verifies a signature the way the documentation tells receivers to. */
 export function isSigned({ headers, body }: Received, secret: string): boolean {
   const { 'webhook-id': id, 'webhook-timestamp': timestamp, 'webhook-signature': signatures = '' } = headers;
   const key = Buffer.from(secret.replace('whsec_', ''), 'base64');

@@ -170,11 +170,11 @@ describe.each(EXECUTORS)('AttemptPool with the $name executor', ({ name, createP
       expect([pool.running, pool.extraSlots]).toEqual([2, 2]);
     });
 
-    test('takeUnstarted() hands back a running workflow without a result', async () => {
+    test('takeUnstarted() ends a running workflow as an attempt that another worker continues', async () => {
       const held = await hold();
-      expect(pool.takeUnstarted()).toEqual([held.spec]);
+      expect(pool.takeUnstarted()).toEqual([]);
       await pool.idle();
-      expect(held.results).toEqual([]);
+      expect(held.results).toMatchObject([{ kind: 'failed', retry: 'reassign' }]);
     });
     return;
   }

@@ -66,16 +66,12 @@ export class WorkflowExecutor implements Executor {
   }
 
   /**
-   * A workflow keeps no state here, so it can move at any time. One that is winding down is recorded as an attempt instead:
-   * the attempt number tells the next worker that there are steps to clean up.
+   * A workflow keeps no state here, so it can move at any time. It is recorded as a stopped attempt and not handed back: if it
+   * is cancelled before the next worker has it, only that record tells the primary that there are steps to clean up.
    */
   reclaim(): readonly AttemptSpec[] {
-    for (const [spec, { isCancelled, attempt }] of this.#running) {
-      if (isCancelled || attempt?.isHalted === true) this.abort(spec, 'draining');
-    }
-    const specs = [...this.#running.keys()];
-    for (const spec of specs) this.#remove(spec);
-    return specs;
+    for (const spec of this.#running.keys()) this.abort(spec, 'draining');
+    return [];
   }
 
   async #run(spec: AttemptSpec, running: RunningWorkflow): Promise<AttemptResult> {

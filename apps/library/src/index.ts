@@ -1,3 +1,3 @@
-/** What programs import as `reeve`. */
+/** The main entry point, `reeve`. */
 export * from '@reeve/sdk';
 export * from './worker.ts';

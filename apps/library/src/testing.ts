@@ -1,3 +1,3 @@
-/** What tests of handlers, and of programs that use Reeve, import as `reeve/testing`. */
+/** `reeve/testing`: helpers for testing handlers and applications. */
 export { type HandlerRun, type RunHandlerOptions, runHandler } from './testing/run-handler.ts';
 export { type StartReeveOptions, startReeve, type TestReeve } from './testing/start-reeve.ts';

@@ -9,14 +9,14 @@ export type {
 } from '@reeve/execution/in-process-options';
 
 /**
- * Runs handlers in this very process, many at a time, as a worker of Reeve. Resolves when it takes tasks; a session that is
- * lost later is followed by another.
+ * Starts a worker that runs handlers concurrently in this process. Resolves when it accepts tasks. It reconnects by
+ * itself if its session is lost.
  *
  * @example
  * const worker = await runWorker({ handlers: { resize }, concurrency: 50 });
  */
 export async function runWorker(options: ProgramWorkerOptions): Promise<ProgramWorker> {
-  // Programs that only submit tasks need none of it.
+  // Loaded lazily, because applications that only submit tasks do not need it.
   const { runInProcess } = await import('@reeve/execution/in-process');
   return runInProcess(options);
 }

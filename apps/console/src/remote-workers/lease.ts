@@ -9,25 +9,25 @@ const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CIPHER = 'aes-256-gcm';
 
-/** What a worker gives back with each turn, so that no console needs to remember it. */
+/** State that the worker sends back with each poll, so that any console can serve it. */
 export interface Lease {
   readonly workerId: string;
   readonly session: SessionKey;
   readonly leaseMs: number;
-  /** What the worker has, once it has taken the answer that this came with. */
+  /** The worker's tasks after the response that carried this lease. */
   readonly tasks: readonly TakenTask[];
-  /** What it was told to end by that answer, and why. */
+  /** The stop requests in that response. */
   readonly stops: readonly string[];
 }
 
-/** The key that all consoles of a namespace seal leases with; made by the first that needs it. */
+/** The key with which all consoles of a namespace encrypt leases. The first console that needs it creates it. */
 export async function leaseKey(client: Coordination, root: string): Promise<Buffer> {
   const path = `${root}/lease-key`;
   for (;;) {
     try {
       const { data } = await client.getData(path);
       if (data?.length === KEY_BYTES) return data;
-      // Whoever takes it away ends the leases that there are.
+      // Replacing the key invalidates all leases.
       await client.delete(path);
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
@@ -38,7 +38,7 @@ export async function leaseKey(client: Coordination, root: string): Promise<Buff
   }
 }
 
-/** Makes a text of a lease that says nothing to anybody else. */
+/** Encrypts and authenticates a lease. */
 export function sealLease(key: Buffer, lease: Lease): string {
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(CIPHER, key, nonce);
@@ -46,7 +46,7 @@ export function sealLease(key: Buffer, lease: Lease): string {
   return Buffer.concat([nonce, cipher.getAuthTag(), sealed]).toString('base64url');
 }
 
-/** @throws ApiError `worker_gone` for what no console of this namespace has sealed */
+/** @throws ApiError `worker_gone` if no console of this namespace issued the lease */
 export function openLease(key: Buffer, text: string): Lease {
   const bytes = Buffer.from(text, 'base64url');
   const [nonce, tag] = [bytes.subarray(0, NONCE_BYTES), bytes.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES)];
@@ -56,11 +56,11 @@ export function openLease(key: Buffer, text: string): Lease {
     const opened = [decipher.update(bytes.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()];
     return JSON.parse(Buffer.concat(opened).toString()) as Lease;
   } catch {
-    throw workerGone('no console of this namespace has made this lease');
+    throw workerGone('the lease was not issued by a console of this namespace');
   }
 }
 
 export function workerGone(reason: string): ApiError {
-  const advice = 'End what it runs, and register anew with POST /workers.';
-  return new ApiError({ code: 'worker_gone', advice }, `the worker is gone: ${reason}`);
+  const advice = 'Stop its running tasks, and register again with POST /workers.';
+  return new ApiError({ code: 'worker_gone', advice }, `The worker is not registered: ${reason}`);
 }

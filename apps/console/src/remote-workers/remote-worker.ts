@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Deferred, deferred, type Logger } from '@reeve/base';
-import { setTimeout, sleep } from '@reeve/base/timers';
+import { withTimeout } from '@reeve/base/async';
+import { setTimeout } from '@reeve/base/timers';
 import { type Client, monotonicClock } from '@reeve/client';
 import {
   type AttemptSpec,
@@ -10,171 +11,181 @@ import {
   WorkerSession,
   type WorkerSettings,
 } from '@reeve/execution';
-import { type GivenTask, RemotePool, RemoteWorkerStore } from '@reeve/execution/remote';
+import { type DeliveredTask, RemotePool, RemoteWorkerStore } from '@reeve/execution/remote';
 import { ReeveError } from '@reeve/sdk';
 import { type CompletionResult, TaskStore } from '@reeve/task-store';
 import { CHECKPOINT_BYTES_MAX, type Layout, type TaskId, type WorkerRecord } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import type { Lease } from './lease.ts';
-import { endOf } from './reported-result.ts';
-import type { SaidFinished, SaidRunning, TurnAnswer, TurnRequest } from './turn-schemas.ts';
+import { parseReportedResult } from './reported-result.ts';
+import type { ReportedFinished, ReportedRunning, TurnAnswer, TurnRequest } from './turn-schemas.ts';
 
-/** What a worker of another machine is served with. */
-export interface RemoteWorkerParts {
-  /** Of its session. */
+export interface RemoteWorkerOptions {
+  /** Holds the worker's session. */
   readonly client: Client;
   readonly layout: Layout;
   readonly logger: Logger;
-  /** As it was registered. */
+  /** The worker's registration. */
   readonly record: WorkerRecord;
-  /** With which it came here. */
+  /** The lease of the worker's first request to this console. */
   readonly lease: Lease;
   readonly onAttempt: WorkerSettings['onAttempt'];
-  /** Nothing more can be done for it here: its next turn goes on elsewhere, or anew. */
-  readonly onOver: () => void;
+  /** This console can no longer serve the worker. Its next poll resumes the session or starts a new one. */
+  readonly onClosed: () => void;
 }
 
-/** How an answer is waited for. */
-export interface Patience {
-  /** Fires when nobody waits for it any more. */
+/** The HTTP request behind a long poll. */
+export interface WaitOptions {
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
-  /** Waits without counting among the requests that are worked on. */
+  /** Waits without counting against the limit on concurrent requests. */
   readonly whileWaiting: <T>(wait: () => Promise<T>) => Promise<T>;
 }
 
-/** The answer to a turn, and what the worker knows once it has taken it. */
-export type Turned = Omit<TurnAnswer, 'lease'> & { readonly knows: Pick<Lease, 'tasks' | 'stops'> };
+/** The response to a poll, and the contents of the next lease. */
+export type PollResult = Omit<TurnAnswer, 'lease'> & { readonly nextLease: Pick<Lease, 'tasks' | 'stops'> };
 
-/** The turn was not heard, or only in part: it does no harm to say it again. */
+/** The poll was not processed, or only in part. It is safe to repeat. */
 export function interrupted(cause?: unknown): ReeveError {
-  const advice = 'Say the same again.';
-  const message = 'the session of the worker was interrupted: another console has it, or no coordinator answers';
+  const advice = 'Repeat the request.';
+  const message = 'The worker session was interrupted: another console took it over, or no coordinator is reachable';
   return new ReeveError({ code: 'unreachable', advice }, message, { cause });
 }
 
-/** So much of its lease a turn may wait: the next one is answered in time even if this answer is lost. */
+/** The share of the lease that a poll may wait. If its response is lost, the next poll is still in time. */
 const WAIT_SHARE = 1 / 3;
-/** Of its lease, so much is left for a worker to end what it runs. */
+/** The share of the lease that is reserved for the worker to stop its tasks. */
 const MARGIN_SHARE = 0.1;
 const GRACE_MS = 2_000;
 const WITHDRAW_MS_MAX = 1_000;
 
-/** A worker that speaks HTTP, for as long as it comes to this console: its session is held here, and its tasks are told. */
+/** Holds the session of an HTTP worker while it polls this console. */
 export class RemoteWorker {
-  readonly #parts: RemoteWorkerParts;
+  readonly #options: RemoteWorkerOptions;
   readonly #pool: RemotePool;
   readonly #store: RemoteWorkerStore;
   readonly #session: WorkerSession;
-  /** What waits to be written. */
-  readonly #endings = new Map<string, Deferred<CompletionResult>>();
-  /** How far tasks are, as it was shown last. */
-  readonly #shown = new Map<string, string>();
+  /** Results that are being written. */
+  readonly #completions = new Map<string, Deferred<CompletionResult>>();
+  /** The latest published progress of each task. */
+  readonly #progress = new Map<string, string>();
   #turn: symbol | undefined;
-  #bell = deferred();
-  #state: 'here' | 'over' = 'here';
+  #changed = deferred();
+  #isClosed = false;
 
-  constructor(parts: RemoteWorkerParts) {
-    const { client, layout, logger, record, lease, onAttempt } = parts;
-    this.#parts = parts;
+  constructor(options: RemoteWorkerOptions) {
+    const { client, layout, logger, record, lease, onAttempt } = options;
+    this.#options = options;
     const { workerId } = lease;
     this.#store = new RemoteWorkerStore(client, workerId, layout);
     this.#pool = new RemotePool({
       taken: lease.tasks,
       graceMs: GRACE_MS,
-      onEnd: (execution, end) => this.#session.ended(execution, end),
-      announceStart: (execution) => this.#session.announceStart(execution),
-      onNews: () => this.#ring(),
+      onEnd: (spec, end) => this.#session.ended(spec, end),
+      announceStart: (spec) => this.#session.announceStart(spec),
+      onChange: () => this.#notify(),
     });
     const { slots, queues, fleet, labels, memoryMb: memoryMaxMb, host, pid } = record;
     const name = workerId.replace(/-[^-]*$/, '');
     const memory = memoryMaxMb === undefined ? {} : { memoryMaxMb };
-    const asked = { connect: '', root: layout.root, name, slots, queues, fleet, labels, ...memory, onAttempt, logger };
+    const request = {
+      connect: '',
+      root: layout.root,
+      name,
+      slots,
+      queues,
+      fleet,
+      labels,
+      ...memory,
+      onAttempt,
+      logger,
+    };
     this.#session = new WorkerSession({
       client,
       store: this.#store,
       pool: this.#pool,
-      settings: completeSettings({ ...asked, graceMs: GRACE_MS }),
+      settings: completeSettings({ ...request, graceMs: GRACE_MS }),
       handlers: () => record.handlers,
       startedAt: record.startedAt,
       logger,
-      onLost: () => this.#over(),
+      onLost: () => this.#close(),
       remote: { host, pid, onReleased: (taskId, result) => this.#released(taskId, result) },
     });
     client.onSession(({ to }) => {
-      // Another console may have it now: to connect again would take it away from there.
-      if (to !== 'connected') this.#over();
+      // Another console may have taken over the session, and reconnecting would take it back.
+      if (to !== 'connected') this.#close();
     });
   }
 
-  /** Reads what it has been given. */
+  /** Loads the worker's assignments. */
   async begin(): Promise<void> {
     await this.#session.begin();
   }
 
-  /** Takes what the worker says, and answers as soon as there is something to tell it. */
-  async turn(asked: TurnRequest, lease: Lease, patience: Patience): Promise<Turned> {
+  /** Processes the worker's report, and responds as soon as there is a new task or stop request. */
+  async turn(request: TurnRequest, lease: Lease, waitOptions: WaitOptions): Promise<PollResult> {
     const arrivedAt = monotonicClock.now();
     const turn = Symbol('turn');
     this.#turn = turn;
-    // A newer turn ends the one that waits.
-    this.#ring();
-    if (asked.phase === 'draining') void this.#session.drain();
+    // A newer poll ends the one that is waiting.
+    this.#notify();
+    if (request.phase === 'draining') void this.#session.drain();
     const [finished] = await Promise.all([
-      Promise.all(asked.finished.map((one) => this.#end(one))),
-      Promise.all(asked.running.map((one) => this.#hear(one))),
+      Promise.all(request.finished.map((one) => this.#onFinished(one))),
+      Promise.all(request.running.map((one) => this.#onRunning(one))),
     ]);
-    const waitMs = finished.length > 0 ? 0 : Math.min(asked.waitMs, lease.leaseMs * WAIT_SHARE);
-    const isOpen = () => this.#turn === turn && !patience.signal.aborted;
-    const news = await this.#news({ asked, lease, until: arrivedAt + waitMs, isOpen }, patience);
-    const leaseMs = this.#parts.client.sessionDeadline - arrivedAt - lease.leaseMs * MARGIN_SHARE;
-    return { ...news, finished, leaseMs: Math.max(0, Math.floor(leaseMs)) };
+    const waitMs = finished.length > 0 ? 0 : Math.min(request.waitMs, lease.leaseMs * WAIT_SHARE);
+    const isOpen = () => this.#turn === turn && !waitOptions.signal.aborted;
+    const updates = await this.#waitForUpdates({ request, lease, until: arrivedAt + waitMs, isOpen }, waitOptions);
+    const leaseMs = this.#options.client.sessionDeadline - arrivedAt - lease.leaseMs * MARGIN_SHARE;
+    return { ...updates, finished, leaseMs: Math.max(0, Math.floor(leaseMs)) };
   }
 
   /**
-   * Lets go of it. `resting`: nothing has come from it for a while, so it is given nothing until it comes again. `moving`:
-   * another console may go on at once. `leaving`: it is gone for good, and what it has goes to others.
+   * Stops serving the worker. `resting`: it has not polled for a while, and gets no tasks until it does. `moving`:
+   * another console may continue at once. `leaving`: it has unregistered, and its tasks are reassigned.
    */
   async release(how: 'resting' | 'moving' | 'leaving'): Promise<void> {
-    if (this.#state === 'over') return;
-    const { client } = this.#parts;
+    if (this.#isClosed) return;
+    const { client } = this.#options;
     if (how !== 'moving') {
       void this.#session.drain();
       if (how === 'leaving') this.#pool.returnAll();
-      await Promise.race([this.#session.flushed(), sleep(WITHDRAW_MS_MAX, { ref: false })]);
-      // Answers come in the order of the requests: behind this one, all is written.
+      await withTimeout(this.#session.flushed(), WITHDRAW_MS_MAX);
+      // Replies arrive in request order, so all earlier writes are done after this one.
       await this.#store.announcedAt({ timeoutMs: WITHDRAW_MS_MAX }).catch(() => undefined);
     }
     if (how === 'leaving') {
       this.#session.end();
       await client.close();
     }
-    this.#over();
+    this.#close();
   }
 
-  #over(): void {
-    if (this.#state === 'over') return;
-    this.#state = 'over';
+  #close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#session.end();
     void this.#pool.abortAll();
     const error = interrupted();
-    for (const ending of this.#endings.values()) ending.reject(error);
-    this.#ring();
-    this.#parts.onOver();
+    for (const completion of this.#completions.values()) completion.reject(error);
+    this.#notify();
+    this.#options.onClosed();
   }
 
-  #ring(): void {
-    this.#bell.resolve();
-    this.#bell = deferred();
+  #notify(): void {
+    this.#changed.resolve();
+    this.#changed = deferred();
   }
 
-  async #news({ asked, lease, until, isOpen }: Waiting, { signal, whileWaiting }: Patience) {
-    const running = attemptsOf(asked.running);
-    const taken = attemptsOf(lease.tasks);
+  async #waitForUpdates({ request, lease, until, isOpen }: PendingPoll, { signal, whileWaiting }: WaitOptions) {
+    const running = toFences(request.running);
+    const taken = toFences(lease.tasks);
     for (;;) {
-      const bell = this.#bell.promise;
-      const tasks = isOpen() ? await this.#pool.take({ running, taken, free: asked.free }) : [];
-      if (this.#state === 'over') throw interrupted();
-      const stop = asked.running.flatMap(({ taskId, fence }) => {
+      const changed = this.#changed.promise;
+      const tasks = isOpen() ? await this.#pool.take({ running, taken, free: request.free }) : [];
+      if (this.#isClosed) throw interrupted();
+      const stop = request.running.flatMap(({ taskId, fence }) => {
         const why = this.#pool.reasonToStop(taskId, fence);
         return why === undefined ? [] : [{ taskId, why }];
       });
@@ -182,40 +193,41 @@ export class RemoteWorker {
       const isNew = tasks.length > 0 || stops.some((one) => !lease.stops.includes(one));
       const leftMs = until - monotonicClock.now();
       if (!isNew && leftMs > 0 && isOpen()) {
-        await whileWaiting(() => ringing(bell, leftMs, signal));
+        await whileWaiting(() => waitForChange(changed, leftMs, signal));
         continue;
       }
-      const still = asked.running.flatMap(({ taskId, fence }) => this.#pool.given(taskId, fence) ?? []);
+      const still = request.running.flatMap(({ taskId, fence }) => this.#pool.given(taskId, fence) ?? []);
       const has = [...still, ...tasks].map(({ taskId, fence, batch, at }) => ({ taskId, fence, batch, at }));
-      return { tasks: tasks.map(told), stop, knows: { tasks: has, stops } };
+      return { tasks: tasks.map(toApiTask), stop, nextLease: { tasks: has, stops } };
     }
   }
 
-  /** Takes the end of an attempt, and says when that is on disk. */
-  async #end(said: SaidFinished): Promise<TurnAnswer['finished'][number]> {
-    const { taskId, fence } = said;
+  /** Finishes an attempt. Resolves when the result is durable. */
+  async #onFinished(reported: ReportedFinished): Promise<TurnAnswer['finished'][number]> {
+    const { taskId, fence } = reported;
     const running = this.#pool.given(taskId, fence);
-    if (running !== undefined) await this.#save(said, running.execution);
-    // Another turn may have said the same meanwhile.
+    if (running !== undefined) await this.#save(reported, running.spec);
+    // A concurrent poll may have reported the same result meanwhile.
     const given = this.#pool.given(taskId, fence);
-    const ending = this.#endings.get(taskId) ?? deferred<CompletionResult>();
+    const completion = this.#completions.get(taskId) ?? deferred<CompletionResult>();
     if (given !== undefined) {
-      this.#endings.set(taskId, ending);
-      this.#endGiven(said, given);
-    } else if (!this.#endings.has(taskId)) return { taskId, is: await this.#fateOf(taskId as TaskId) };
-    return { taskId, is: await ending.promise };
+      this.#completions.set(taskId, completion);
+      this.#finishDelivered(reported, given);
+    } else if (!this.#completions.has(taskId)) return { taskId, is: await this.#lookUpResult(taskId as TaskId) };
+    return { taskId, is: await completion.promise };
   }
 
-  #endGiven(said: SaidFinished, given: GivenTask): void {
-    const { execution, at } = given;
-    if (said.log !== undefined) this.#session.onOutput(execution, [{ at: Date.now(), stream: 'log', text: said.log }]);
-    if (said.returned === true && execution.repeat === 'once') this.#pool.takeBack(given);
-    else this.#pool.end(given, endOf(said, at));
+  #finishDelivered(reported: ReportedFinished, given: DeliveredTask): void {
+    const { spec, at } = given;
+    if (reported.log !== undefined)
+      this.#session.onOutput(spec, [{ at: Date.now(), stream: 'log', text: reported.log }]);
+    if (reported.returned === true && spec.repeat === 'once') this.#pool.takeBack(given);
+    else this.#pool.end(given, parseReportedResult(reported, at));
   }
 
-  /** What was said before, in a turn whose answer was lost, is as it was written then. */
-  async #fateOf(taskId: TaskId): Promise<CompletionResult> {
-    const tasks = new TaskStore(this.#parts.client, this.#parts.layout);
+  /** For a result that is repeated because the response was lost: looks up whether it was written. */
+  async #lookUpResult(taskId: TaskId): Promise<CompletionResult> {
+    const tasks = new TaskStore(this.#options.client, this.#options.layout);
     const [[status], [retry]] = await Promise.all([tasks.readStatuses([taskId]), tasks.readRetries([taskId])]);
     const last = status?.kind === 'found' ? status.value.workerId : undefined;
     const before = retry?.kind === 'found' ? retry.value.history?.at(-1)?.workerId : undefined;
@@ -223,49 +235,48 @@ export class RemoteWorker {
   }
 
   #released(taskId: string, result: CompletionResult | 'handed_back'): void {
-    this.#endings.get(taskId)?.resolve(result === 'taken' ? 'taken' : 'written');
-    this.#endings.delete(taskId);
-    this.#shown.delete(taskId);
+    this.#completions.get(taskId)?.resolve(result === 'taken' ? 'taken' : 'written');
+    this.#completions.delete(taskId);
+    this.#progress.delete(taskId);
   }
 
-  async #hear(said: SaidRunning): Promise<void> {
-    const given = this.#pool.given(said.taskId, said.fence);
+  async #onRunning(reported: ReportedRunning): Promise<void> {
+    const given = this.#pool.given(reported.taskId, reported.fence);
     if (given === undefined) return;
-    const { execution } = given;
-    const { progress: fraction, note = '' } = said;
-    if (fraction !== undefined && this.#shown.get(said.taskId) !== `${fraction} ${note}`) {
-      this.#shown.set(said.taskId, `${fraction} ${note}`);
-      this.#session.tellProgress(execution, { fraction: clampFraction(fraction), note: toProgressNote(note) });
+    const { spec } = given;
+    const { progress: fraction, note = '' } = reported;
+    if (fraction !== undefined && this.#progress.get(reported.taskId) !== `${fraction} ${note}`) {
+      this.#progress.set(reported.taskId, `${fraction} ${note}`);
+      this.#session.tellProgress(spec, { fraction: clampFraction(fraction), note: toProgressNote(note) });
     }
-    await this.#save(said, execution);
+    await this.#save(reported, spec);
   }
 
-  async #save(said: SaidRunning | SaidFinished, execution: AttemptSpec): Promise<void> {
-    // Workers say it in each turn: what is on disk already is not written again.
-    if (!('save' in said) || isDeepStrictEqual(said.save, execution.checkpoint?.state)) return;
-    const bytes = Buffer.byteLength(JSON.stringify(said.save));
+  async #save(reported: ReportedRunning | ReportedFinished, spec: AttemptSpec): Promise<void> {
+    // Workers repeat the state in each poll, so an unchanged one is skipped.
+    if (!('save' in reported) || isDeepStrictEqual(reported.save, spec.checkpoint?.state)) return;
+    const bytes = Buffer.byteLength(JSON.stringify(reported.save));
     if (bytes > CHECKPOINT_BYTES_MAX) {
-      const message = `the state of task ${said.taskId} takes ${bytes} bytes, at most ${CHECKPOINT_BYTES_MAX}`;
+      const message = `The state of task ${reported.taskId} is ${bytes} bytes as JSON; the limit is ${CHECKPOINT_BYTES_MAX}`;
       throw new ApiError({ code: 'invalid_argument' }, message);
     }
-    await this.#session.save(execution, said.save);
+    await this.#session.save(spec, reported.save);
   }
 }
 
-interface Waiting {
-  readonly asked: TurnRequest;
+interface PendingPoll {
+  readonly request: TurnRequest;
   readonly lease: Lease;
   readonly until: number;
   readonly isOpen: () => boolean;
 }
 
-function attemptsOf(tasks: readonly { readonly taskId: string; readonly fence: number }[]) {
+function toFences(tasks: readonly { readonly taskId: string; readonly fence: number }[]) {
   return new Map(tasks.map(({ taskId, fence }) => [taskId, fence]));
 }
 
-/** A task in the words of the API. */
-function told({ taskId, fence, execution }: GivenTask): TurnAnswer['tasks'][number] {
-  const { attempt, work, queue, timeoutMs, repeat, checkpoint, trace } = execution;
+function toApiTask({ taskId, fence, spec }: DeliveredTask): TurnAnswer['tasks'][number] {
+  const { attempt, work, queue, timeoutMs, repeat, checkpoint, trace } = spec;
   const { handler, payload } = work.kind === 'handler' ? work : { handler: '', payload: undefined };
   return {
     taskId,
@@ -281,12 +292,12 @@ function told({ taskId, fence, execution }: GivenTask): TurnAnswer['tasks'][numb
   };
 }
 
-/** Until the bell rings, the time is up or nobody waits any more. */
-async function ringing(bell: Promise<void>, ms: number, signal: AbortSignal): Promise<void> {
+/** Resolves on a change, on the timeout, or when the client disconnects. */
+async function waitForChange(changed: Promise<void>, ms: number, signal: AbortSignal): Promise<void> {
   const over = deferred();
   const timer = setTimeout(over.resolve, ms);
   signal.addEventListener('abort', over.resolve as () => void, { once: true });
-  await Promise.race([bell, over.promise]);
+  await Promise.race([changed, over.promise]);
   clearTimeout(timer);
   signal.removeEventListener('abort', over.resolve as () => void);
 }

@@ -1,15 +1,18 @@
 import { type AttemptResult, clipTaskError } from '@reeve/execution';
-import { returnedAt } from '@reeve/execution/remote';
-import type { SaidFinished } from './turn-schemas.ts';
+import { reassignedResult } from '@reeve/execution/remote';
+import type { ReportedFinished } from './turn-schemas.ts';
 
-/** Codes by which Reeve itself says how an attempt has ended. */
-const OURS: ReadonlySet<string> = new Set(['worker_lost', 'cancelled', 'timed_out']);
+/** Error codes that only Reeve itself may set. */
+const RESERVED_CODES: ReadonlySet<string> = new Set(['worker_lost', 'cancelled', 'timed_out']);
 
-/** What a worker's words mean for an attempt that it was told of at `startedAt`. */
-export function endOf({ result, error, again, tryAfterMs, returned }: SaidFinished, startedAt: number): AttemptResult {
-  if (returned === true) return returnedAt(startedAt);
+/** Converts the result that a worker reports. */
+export function parseReportedResult(
+  { result, error, again, tryAfterMs, returned }: ReportedFinished,
+  startedAt: number,
+): AttemptResult {
+  if (returned === true) return reassignedResult(startedAt);
   if (error === undefined) return { kind: 'succeeded', result, startedAt };
   const { code = 'handler_failed' } = error;
-  const told = clipTaskError({ ...error, code: OURS.has(code) ? 'handler_failed' : code });
-  return { kind: 'failed', error: told, retry: again === 'never' ? 'never' : 'policy', startedAt, tryAfterMs };
+  const clipped = clipTaskError({ ...error, code: RESERVED_CODES.has(code) ? 'handler_failed' : code });
+  return { kind: 'failed', error: clipped, retry: again === 'never' ? 'never' : 'policy', startedAt, tryAfterMs };
 }

@@ -104,8 +104,8 @@ export const turnRequest = z
   })
   .meta({ id: 'PollRequest' });
 export type TurnRequest = z.infer<typeof turnRequest>;
-export type SaidRunning = z.infer<typeof running>;
-export type SaidFinished = z.infer<typeof finished>;
+export type ReportedRunning = z.infer<typeof running>;
+export type ReportedFinished = z.infer<typeof finished>;
 
 export const turnAnswer = z
   .object({

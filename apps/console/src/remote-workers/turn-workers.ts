@@ -10,27 +10,26 @@ import { requireRoomForWorker, WorkerStore } from '@reeve/task-store';
 import { decodeWorker, type Layout, type WorkerRecord } from '@reeve/tasks';
 import { ApiError } from '../api/api-error.ts';
 import { type Lease, leaseKey, openLease, sealLease, workerGone } from './lease.ts';
-import { interrupted, type Patience, RemoteWorker } from './remote-worker.ts';
+import { interrupted, RemoteWorker, type WaitOptions } from './remote-worker.ts';
 import type { Registration, TurnAnswer, TurnRequest } from './turn-schemas.ts';
 
-/** So many workers come to one console; each has a connection to a coordinator. */
+/** Per console. Each worker has its own connection to a coordinator. */
 const WORKERS_MAX = 500;
-/** A worker that says nothing for so long is given nothing new: at most, and of its lease. */
-const REST = { msMax: 3_000, share: 1 / 5 };
+/** A worker that has not polled for this time, or this share of its lease, gets no new tasks. */
+const IDLE = { msMax: 3_000, share: 1 / 5 };
 
-/** How the sessions of workers are opened. */
-export interface TurnWorkersParts {
+export interface TurnWorkersOptions {
   readonly servers: string;
   readonly auth?: ClientOptions['auth'] | undefined;
   readonly tls?: ClientOptions['tls'] | undefined;
   readonly layout: Layout;
-  /** Called for each attempt whose end is written. */
+  /** Called for each attempt whose result was recorded. */
   readonly onAttempt: WorkerSettings['onAttempt'];
   readonly logger: Logger;
 }
 
-/** What happens to requests when the session goes elsewhere, or its server dies. */
-const PASSING: ReadonlySet<string> = new Set([
+/** Errors that occur when the session moves to another console, or its coordinator dies. */
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'connection_loss',
   'client_closed',
   'session_moved',
@@ -38,39 +37,41 @@ const PASSING: ReadonlySet<string> = new Set([
   'deadline_exceeded',
 ]);
 
-interface Here {
+interface Connected {
   readonly worker: Promise<RemoteWorker>;
-  /** Turns that are under way. */
+  /** Polls in progress. */
   turns: number;
-  rest?: NodeJS.Timeout;
-  /** It is let go of: whoever comes meanwhile begins anew behind that. */
+  idleTimer?: NodeJS.Timeout;
+  /** Set while the worker is being released. A poll that arrives meanwhile waits, and then resumes the session. */
   released?: Promise<void>;
 }
 
 /**
- * The workers that come to this console by HTTP. What matters of them lies with the coordinators and in the lease that
- * each of them brings along, so that any console can go on with any of them.
+ * The HTTP workers that poll this console. Their state is in the coordinator and in the lease that each request
+ * carries, so any console can serve any worker.
  */
 export class TurnWorkers {
-  readonly #parts: TurnWorkersParts;
-  readonly #here = new Map<string, Here>();
+  readonly #options: TurnWorkersOptions;
+  readonly #workers = new Map<string, Connected>();
   #key: Promise<Buffer> | undefined;
 
-  constructor(parts: TurnWorkersParts) {
-    this.#parts = parts;
+  constructor(parts: TurnWorkersOptions) {
+    this.#options = parts;
   }
 
-  /** Registers a worker. It is given tasks from its first turn on: before, nobody knows whether it has heard of this. */
-  async register(said: Registration): Promise<Pick<TurnAnswer, 'lease' | 'leaseMs'> & { readonly workerId: string }> {
-    const { layout } = this.#parts;
-    this.#requireRoom();
-    const record = recordOf(said);
+  /** Registers a worker. It gets tasks only from its first poll on, because this response may be lost. */
+  async register(
+    registration: Registration,
+  ): Promise<Pick<TurnAnswer, 'lease' | 'leaseMs'> & { readonly workerId: string }> {
+    const { layout } = this.#options;
+    this.#requireCapacity();
+    const record = buildRecord(registration);
     return this.#translated(async () => {
-      const client = await this.#open(said.leaseMs);
+      const client = await this.#open(registration.leaseMs);
       try {
         await requireRoomForWorker(client, layout);
         const key = await this.#leaseKey(client);
-        const workerId = `${said.name ?? nameOfHost(record.host)}-${randomBytes(5).toString('hex')}`;
+        const workerId = `${registration.name ?? toWorkerName(record.host)}-${randomBytes(5).toString('hex')}`;
         await new WorkerStore(client, workerId, layout).register(record);
         const { sessionKey: session, sessionTimeoutMs: leaseMs } = client;
         client.detach();
@@ -82,74 +83,77 @@ export class TurnWorkers {
     });
   }
 
-  /** @throws ApiError `worker_gone` when its lease has ended */
-  async turn(workerId: string, asked: TurnRequest, patience: Patience): Promise<TurnAnswer> {
+  /** @throws ApiError `worker_gone` if the lease has expired */
+  async turn(workerId: string, request: TurnRequest, waitOptions: WaitOptions): Promise<TurnAnswer> {
     return this.#translated(async () => {
       const key = await this.#leaseKey();
-      const lease = leaseOf(key, asked.lease, workerId);
-      if (!this.#here.has(workerId)) await requireListener(patience);
-      const here = await this.#reach(lease);
-      here.turns += 1;
-      clearTimeout(here.rest);
+      const lease = verifyLease(key, request.lease, workerId);
+      if (!this.#workers.has(workerId)) await requireConnectedClient(waitOptions);
+      const connected = await this.#getOrResume(lease);
+      connected.turns += 1;
+      clearTimeout(connected.idleTimer);
       try {
-        const { knows, ...answer } = await (await here.worker).turn(asked, lease, patience);
-        return { ...answer, lease: sealLease(key, { ...lease, ...knows }) };
+        const { nextLease, ...answer } = await (await connected.worker).turn(request, lease, waitOptions);
+        return { ...answer, lease: sealLease(key, { ...lease, ...nextLease }) };
       } finally {
-        here.turns -= 1;
-        if (here.turns === 0) this.#restLater(here, lease);
+        connected.turns -= 1;
+        if (connected.turns === 0) this.#releaseWhenIdle(connected, lease);
       }
     });
   }
 
-  /** The worker leaves: what it has goes to others at once. */
+  /** Unregisters a worker. Its tasks are reassigned at once. */
   async leave(workerId: string, text: string): Promise<void> {
     await this.#translated(async () => {
-      const lease = leaseOf(await this.#leaseKey(), text, workerId);
-      const here = this.#here.get(workerId);
-      await here?.released;
-      if (here === undefined || here.released !== undefined)
+      const lease = verifyLease(await this.#leaseKey(), text, workerId);
+      const connected = this.#workers.get(workerId);
+      await connected?.released;
+      if (connected === undefined || connected.released !== undefined)
         await endSession(this.#clientOptions(lease), lease.session);
-      else await this.#release(here, 'leaving');
+      else await this.#release(connected, 'leaving');
     });
   }
 
-  /** Leaves them all to other consoles. */
+  /** Releases all sessions for other consoles. */
   async stop(): Promise<void> {
-    await Promise.all([...this.#here.values()].map((here) => this.#release(here, 'moving')));
+    await Promise.all([...this.#workers.values()].map((connected) => this.#release(connected, 'moving')));
   }
 
-  async #reach(lease: Lease): Promise<Here> {
-    const known = this.#here.get(lease.workerId);
+  async #getOrResume(lease: Lease): Promise<Connected> {
+    const known = this.#workers.get(lease.workerId);
     if (known?.released !== undefined) {
       await known.released;
-      return this.#reach(lease);
+      return this.#getOrResume(lease);
     }
     if (known !== undefined) return known;
-    this.#requireRoom();
-    const here: Here = { worker: this.#begin(lease, () => this.#forget(lease.workerId, here)), turns: 0 };
-    this.#here.set(lease.workerId, here);
-    here.worker.catch(() => this.#forget(lease.workerId, here));
-    return here;
+    this.#requireCapacity();
+    const connected: Connected = {
+      worker: this.#resume(lease, () => this.#remove(lease.workerId, connected)),
+      turns: 0,
+    };
+    this.#workers.set(lease.workerId, connected);
+    connected.worker.catch(() => this.#remove(lease.workerId, connected));
+    return connected;
   }
 
-  #forget(workerId: string, here: Here): void {
-    clearTimeout(here.rest);
-    if (this.#here.get(workerId) === here) this.#here.delete(workerId);
+  #remove(workerId: string, connected: Connected): void {
+    clearTimeout(connected.idleTimer);
+    if (this.#workers.get(workerId) === connected) this.#workers.delete(workerId);
   }
 
-  /** Goes on with the session of a worker, wherever it was held until now. */
-  async #begin(lease: Lease, onOver: () => void): Promise<RemoteWorker> {
-    const { layout, onAttempt, logger } = this.#parts;
+  /** Resumes a worker's session, whichever console held it before. */
+  async #resume(lease: Lease, onClosed: () => void): Promise<RemoteWorker> {
+    const { layout, onAttempt, logger } = this.#options;
     const client = await this.#open(lease.leaseMs, lease.session);
     try {
-      // This server may be behind the one that has taken what was written last.
+      // This coordinator may lag behind the one that accepted the latest write.
       await client.sync(layout.root);
       const record = await readRecord(client, layout.worker(lease.workerId));
       const over = () => {
         client.detach();
-        onOver();
+        onClosed();
       };
-      const worker = new RemoteWorker({ client, layout, logger, record, lease, onAttempt, onOver: over });
+      const worker = new RemoteWorker({ client, layout, logger, record, lease, onAttempt, onClosed: over });
       await worker.begin();
       return worker;
     } catch (error) {
@@ -158,19 +162,22 @@ export class TurnWorkers {
     }
   }
 
-  #restLater(here: Here, { leaseMs }: Lease): void {
-    clearTimeout(here.rest);
-    here.rest = setTimeout(() => void this.#release(here, 'resting'), Math.min(REST.msMax, leaseMs * REST.share));
-    here.rest.unref();
+  #releaseWhenIdle(connected: Connected, { leaseMs }: Lease): void {
+    clearTimeout(connected.idleTimer);
+    connected.idleTimer = setTimeout(
+      () => void this.#release(connected, 'resting'),
+      Math.min(IDLE.msMax, leaseMs * IDLE.share),
+    );
+    connected.idleTimer.unref();
   }
 
-  #release(here: Here, how: Parameters<RemoteWorker['release']>[0]): Promise<void> {
-    clearTimeout(here.rest);
-    here.released ??= here.worker.then(
+  #release(connected: Connected, how: Parameters<RemoteWorker['release']>[0]): Promise<void> {
+    clearTimeout(connected.idleTimer);
+    connected.released ??= connected.worker.then(
       (worker) => worker.release(how),
       () => undefined,
     );
-    return here.released;
+    return connected.released;
   }
 
   async #open(sessionTimeoutMs: number, session?: SessionKey): Promise<Client> {
@@ -179,24 +186,24 @@ export class TurnWorkers {
     const client = createClient({ ...options, ...(session !== undefined && { session }) });
     try {
       await client.connected();
-      await access.follow(client, this.#parts.layout.root);
+      await access.follow(client, this.#options.layout.root);
       return client;
     } catch (error) {
-      const isOver = session !== undefined && client.state === 'expired';
+      const isExpired = session !== undefined && client.state === 'expired';
       if (session === undefined) await client.close();
       else client.detach();
-      throw isOver ? workerGone('its lease has ended, and others have its tasks') : error;
+      throw isExpired ? workerGone('its lease has expired, and its tasks were reassigned') : error;
     }
   }
 
   #clientOptions({ leaseMs: sessionTimeoutMs }: Pick<Lease, 'leaseMs'>): ClientOptions {
-    const { servers, auth = [], tls, logger } = this.#parts;
+    const { servers, auth = [], tls, logger } = this.#options;
     return { servers, auth, ...(tls !== undefined && { tls }), sessionTimeoutMs, logger };
   }
 
   #leaseKey(client?: Client): Promise<Buffer> {
     if (this.#key !== undefined) return this.#key;
-    const key = client === undefined ? this.#readKey() : leaseKey(client, this.#parts.layout.root);
+    const key = client === undefined ? this.#readKey() : leaseKey(client, this.#options.layout.root);
     this.#key = key;
     key.catch(() => {
       this.#key = undefined;
@@ -205,14 +212,14 @@ export class TurnWorkers {
   }
 
   async #readKey(): Promise<Buffer> {
-    const client = await this.#open(SHORT_MS);
-    return leaseKey(client, this.#parts.layout.root).finally(() => client.close());
+    const client = await this.#open(KEY_SESSION_MS);
+    return leaseKey(client, this.#options.layout.root).finally(() => client.close());
   }
 
-  #requireRoom(): void {
-    if (this.#here.size < WORKERS_MAX) return;
-    const advice = 'Start another console, and let some workers go there.';
-    const message = `${WORKERS_MAX} workers come to this console, as many as it serves`;
+  #requireCapacity(): void {
+    if (this.#workers.size < WORKERS_MAX) return;
+    const advice = 'Start another console, and point some workers at it.';
+    const message = `This console has reached its limit of ${WORKERS_MAX} HTTP workers`;
     throw new ApiError({ code: 'too_many_requests', retryAfter: 5, advice }, message);
   }
 
@@ -220,38 +227,39 @@ export class TurnWorkers {
     try {
       return await work();
     } catch (error) {
-      if (PASSING.has(codeOf(error) ?? '')) throw interrupted(error);
-      throw translateError(error, this.#parts.servers, this.#parts.layout.root);
+      if (TRANSIENT_CODES.has(codeOf(error) ?? '')) throw interrupted(error);
+      throw translateError(error, this.#options.servers, this.#options.layout.root);
     }
   }
 }
 
-const SHORT_MS = 5_000;
+const KEY_SESSION_MS = 5_000;
 
 /**
- * A console that was frozen hears what its workers have long said again elsewhere: to take them back would disturb them.
+ * A console that was paused receives polls that the workers have since repeated elsewhere. Resuming their sessions
+ * would disrupt them.
  *
- * @throws ReeveError `unreachable` when nobody waits for the answer any more
+ * @throws ReeveError `unreachable` if the client has disconnected
  */
-async function requireListener({ signal }: Patience): Promise<void> {
-  // That a connection was closed is heard only behind what has come by it.
-  await sleep(LISTEN_MS);
+async function requireConnectedClient({ signal }: WaitOptions): Promise<void> {
+  // A closed connection is noticed only after its data has been read.
+  await sleep(DISCONNECT_WAIT_MS);
   if (signal.aborted) throw interrupted();
 }
 
-const LISTEN_MS = 5;
+const DISCONNECT_WAIT_MS = 5;
 const HOST_CHARACTERS_MAX = 64;
 
-/** @throws ApiError `worker_gone` for the lease of another worker, or of none */
-function leaseOf(key: Buffer, text: string, workerId: string): Lease {
+/** @throws ApiError `worker_gone` if the lease is invalid or belongs to another worker */
+function verifyLease(key: Buffer, text: string, workerId: string): Lease {
   const lease = openLease(key, text);
-  if (lease.workerId !== workerId) throw workerGone(`this is the lease of ${lease.workerId}`);
+  if (lease.workerId !== workerId) throw workerGone(`the lease belongs to ${lease.workerId}`);
   return lease;
 }
 
 /** @throws ApiError `invalid_argument` */
-function recordOf(said: Registration): WorkerRecord {
-  const { leaseMs: _lease, handlers, memoryMb: memoryMaxMb, host = hostname(), pid = 0, ...given } = said;
+function buildRecord(registration: Registration): WorkerRecord {
+  const { leaseMs: _lease, handlers, memoryMb: memoryMaxMb, host = hostname(), pid = 0, ...given } = registration;
   const memory = memoryMaxMb === undefined ? {} : { memoryMaxMb };
   const known = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   try {
@@ -264,8 +272,8 @@ function recordOf(said: Registration): WorkerRecord {
   }
 }
 
-/** People call their machines what they like; in the id of a worker there is room for some characters. */
-function nameOfHost(host: string): string {
+/** Reduces a host name to the characters that a worker id allows. */
+function toWorkerName(host: string): string {
   return host.replaceAll(/[^\w.-]+/g, '-').slice(0, HOST_CHARACTERS_MAX) || 'worker';
 }
 
@@ -273,6 +281,6 @@ async function readRecord(client: Client, path: string): Promise<WorkerRecord> {
   try {
     return decodeWorker((await client.getData(path)).data);
   } catch (error) {
-    throw codeOf(error) === 'no_node' ? workerGone('it is not registered any more') : error;
+    throw codeOf(error) === 'no_node' ? workerGone('its registration was removed') : error;
   }
 }

@@ -3,7 +3,7 @@ import { checkTask, newTaskId, ReeveError, type TaskId, type TaskReport, type Ta
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import { buildSpec } from '@reeve/sdk/requests';
 
-/** What children come to, by the name of their handler: what such a function returns, or throws. */
+/** Mocks of child tasks, by handler name. The return value is the result, and a throw is a failure. */
 export type ChildHandlers = Readonly<Record<string, (payload: never) => unknown>>;
 
 type Submit = Extract<ChildRequest, { do: 'submit' }>;
@@ -14,11 +14,11 @@ interface Child {
   status: Promise<TaskStatus>;
 }
 
-/** Answers a handler under test that submits tasks. Each has ended when its function has. */
+/** Serves the child task requests of a handler under test from mocks. */
 export class ChildAnswers {
   readonly #handlers: ChildHandlers;
   readonly #children = new Map<string, Child>();
-  /** By what they are to their parent: a further attempt finds those of the one before. */
+  /** By child key or position, so that a retry finds the children of the previous attempt. */
   readonly #marked = new Map<string, Child>();
 
   constructor(handlers: ChildHandlers) {
@@ -36,15 +36,15 @@ export class ChildAnswers {
 
   async #do(request: ChildRequest): Promise<unknown> {
     if (request.do === 'submit') return { taskId: this.#submit(request).taskId, how: 'submitted' };
-    // Handlers cannot ask for that.
-    if (request.do === 'submit_step') throw new ReeveError({ code: 'invalid_argument' }, 'only workflows have steps');
+    if (request.do === 'submit_step')
+      throw new ReeveError({ code: 'invalid_argument' }, 'Only workflows can submit steps');
     const child = this.#children.get(request.taskId) as Child;
     if (request.do === 'retry') child.status = this.#run(child.task);
     const status = await child.status;
-    if (request.do === 'describe') return reportOf(child, status);
+    if (request.do === 'describe') return buildReport(child, status);
     if (request.do !== 'cancel') return status;
     const { taskId } = child;
-    throw new ReeveError({ code: 'task_finished', taskId, status }, `task ${taskId} is finished already`);
+    throw new ReeveError({ code: 'task_finished', taskId, status }, `Task ${taskId} has already finished`);
   }
 
   #submit({ task, mark }: Submit): Child {
@@ -61,14 +61,14 @@ export class ChildAnswers {
   #run({ handler, payload }: Submit['task']): Promise<TaskStatus> {
     const run = Object.hasOwn(this.#handlers, handler) ? this.#handlers[handler] : undefined;
     if (run === undefined) {
-      const advice = `Say what comes of it: runHandler(handler, payload, { children: { ${handler}: () => … } }).`;
-      throw new ReeveError({ code: 'invalid_argument', advice }, `the handler submits a task for "${handler}"`);
+      const advice = `… } }). => Add it to "children": runHandler(handler, payload, { children: { ${JSON.stringify(handler)}: () => … } }). => … } }).`;
+      throw new ReeveError({ code: 'invalid_argument', advice }, `No mock for child task "${handler}"`);
     }
-    return statusOf(async () => run(payload as never));
+    return runMock(async () => run(payload as never));
   }
 }
 
-async function statusOf(run: () => Promise<unknown>): Promise<TaskStatus> {
+async function runMock(run: () => Promise<unknown>): Promise<TaskStatus> {
   try {
     const result = JSON.stringify(await run()) as string | undefined;
     const returned = result === undefined ? {} : { result: JSON.parse(result) as unknown };
@@ -78,6 +78,6 @@ async function statusOf(run: () => Promise<unknown>): Promise<TaskStatus> {
   }
 }
 
-function reportOf({ taskId, task }: Child, status: TaskStatus): TaskReport {
+function buildReport({ taskId, task }: Child, status: TaskStatus): TaskReport {
   return { taskId, state: status.outcome, spec: buildSpec(task, status.finishedAt), status, attempts: [] };
 }

@@ -19,45 +19,44 @@ import {
 } from '@reeve/sdk';
 import { ChildAnswers, type ChildHandlers } from './child-answers.ts';
 
-/** What a handler is run with, as a worker would. */
+/** Options of `runHandler()`. */
 export interface RunHandlerOptions {
-  /** How many further attempts follow one that fails, without a wait; 0. */
+  /** Number of retries after a failure. They start without a backoff. Default: 0. */
   readonly retries?: number | undefined;
-  /** The time-out of each attempt, milliseconds; none unless given. */
+  /** Timeout of each attempt. Default: none. */
   readonly timeoutMs?: number | undefined;
-  /** Cancels the task when it fires. */
+  /** Cancels the task. */
   readonly signal?: AbortSignal | undefined;
-  /** An attempt that does not heed its signal is over after so long, milliseconds; 2,000. */
+  /** Time that an aborted attempt has to return before it counts as finished. Default: 2 s. */
   readonly graceMs?: number | undefined;
-  /** The number of the first attempt; 1. */
+  /** The number of the first attempt. Default: 1. */
   readonly attempt?: number | undefined;
-  /** What an earlier attempt has saved. */
+  /** The checkpoint that the first attempt finds in `context.saved`. */
   readonly saved?: unknown;
   /**
-   * What comes of the tasks that the handler submits, by the names of their handlers: `{ resize: ({ file }) => ({ bytes: 5 }) }`.
-   * One whose function throws fails.
+   * Mocks of child tasks, by handler name: `{ resize: ({ file }) => ({ bytes: 5 }) }`. A child whose mock throws fails.
    */
   readonly children?: ChildHandlers | undefined;
-  /** Further parts of the context that the handler gets. */
+  /** Overrides fields of the handler's context. */
   readonly context?: Partial<Pick<AttemptContext, 'taskId' | 'queue' | 'workerId' | 'fence' | 'schedule'>> | undefined;
 }
 
-/** What came of running a handler. */
+/** The result of `runHandler()`. */
 export interface HandlerRun<Result = unknown> {
   readonly outcome: 'succeeded' | 'failed' | 'cancelled';
-  /** What the handler returned, as JSON brings it back. */
+  /** The handler's return value after a round trip through JSON. */
   readonly result?: AsJson<Result>;
-  /** Why it did not succeed, as it is recorded. */
+  /** The error as a worker would record it. */
   readonly error?: TaskError;
-  /** What the handler threw last, itself. */
+  /** The original value that the last attempt threw. */
   readonly thrown?: unknown;
-  /** How many attempts there were. */
+  /** Number of attempts made. */
   readonly attempts: number;
-  /** What it said of its progress, in order. */
+  /** All progress updates, in order. */
   readonly progress: readonly { readonly fraction: number; readonly note?: string }[];
-  /** What it wrote by `context.log`. */
+  /** The output of `context.log`. */
   readonly log: string;
-  /** What it saved last. */
+  /** The latest checkpoint. */
   readonly saved?: unknown;
 }
 
@@ -66,8 +65,8 @@ const GRACE_MS = 2_000;
 const RESULT_BYTES_MAX = 256 * 1024;
 
 /**
- * Runs a handler as a worker would, in this process and without a server: payload and result pass through JSON and schemas,
- * attempts have their time-out, signal and retries.
+ * Runs a handler as a worker would, but in this process and without a server. The payload and the result pass through
+ * JSON and the handler's schemas, and timeouts, cancellation and retries apply.
  *
  * @example
  * expect(await runHandler(resize, { file: 'a.png' }, { timeoutMs: 100 })).toMatchObject({ outcome: 'succeeded' });
@@ -87,13 +86,13 @@ export async function runHandler(
   payload: unknown,
   options: RunHandlerOptions = {},
 ): Promise<HandlerRun> {
-  // What cannot be submitted cannot be run either.
+  // Rejects a payload that could not be submitted.
   checkTask({ handler: NAME, payload });
-  return new Trial(handler, options).run(payload);
+  return new TestRun(handler, options).run(payload);
 }
 
-/** One task of a handler, from its first attempt to its end. */
-class Trial {
+/** Runs all attempts of one task. */
+class TestRun {
   readonly #options: RunHandlerOptions;
   readonly #pool: AttemptPool;
   readonly #progress: { fraction: number; note?: string }[] = [];
@@ -140,34 +139,34 @@ class Trial {
     const { attempt: first = 1, retries = 0 } = this.#options;
     for (let attempts = 1; ; attempts += 1) {
       const end = await this.#attempt(payload, first + attempts - 1);
-      if (end.kind === 'succeeded') return { outcome: 'succeeded', result: end.result, ...this.#told(attempts) };
+      if (end.kind === 'succeeded') return { outcome: 'succeeded', result: end.result, ...this.#summary(attempts) };
       const { error } = end;
-      if (error.code === 'cancelled') return { outcome: 'cancelled', error, ...this.#told(attempts) };
-      if (end.retry === 'never' || attempts > retries) return { outcome: 'failed', error, ...this.#told(attempts) };
+      if (error.code === 'cancelled') return { outcome: 'cancelled', error, ...this.#summary(attempts) };
+      if (end.retry === 'never' || attempts > retries) return { outcome: 'failed', error, ...this.#summary(attempts) };
     }
   }
 
-  #told(attempts: number) {
+  #summary(attempts: number) {
     const { state } = this.#saved;
-    const told = { attempts, progress: this.#progress, log: this.#log, ...this.#thrown };
-    return state === undefined ? told : { ...told, saved: state };
+    const summary = { attempts, progress: this.#progress, log: this.#log, ...this.#thrown };
+    return state === undefined ? summary : { ...summary, saved: state };
   }
 
   async #attempt(payload: unknown, attempt: number): Promise<AttemptResult> {
     const { signal } = this.#options;
-    const execution = this.#execution(payload, attempt);
-    const cancel = () => this.#pool.abort(execution, 'cancelled');
+    const spec = this.#buildSpec(payload, attempt);
+    const cancel = () => this.#pool.abort(spec, 'cancelled');
     this.#thrown = undefined;
     const ended = new Promise<AttemptResult>((resolve) => {
       this.#onEnd = resolve;
     });
-    this.#pool.add(execution);
+    this.#pool.add(spec);
     if (signal?.aborted) cancel();
     signal?.addEventListener('abort', cancel, { once: true });
     return ended.finally(() => signal?.removeEventListener('abort', cancel));
   }
 
-  #execution(payload: unknown, attempt: number): AttemptSpec {
+  #buildSpec(payload: unknown, attempt: number): AttemptSpec {
     const { timeoutMs = 0, context = {} } = this.#options;
     return {
       taskId: newTaskId() as TaskId,
@@ -177,7 +176,7 @@ class Trial {
       ...context,
       attempt,
       timeoutMs,
-      // A copy for each attempt, as each reads it anew.
+      // Each attempt gets its own copy, as it would on a worker.
       work: { kind: 'handler', handler: NAME, payload: JSON.parse(JSON.stringify(payload ?? null)) as unknown },
       repeat: 'repeatable',
       redriven: 0,
@@ -186,16 +185,29 @@ class Trial {
     };
   }
 
-  /** The same handler; what it throws, and all that it says of its progress, is kept. */
+  /** Wraps the handler to record what it throws and every progress update. */
   #observed(handler: Handler): Handler {
     const run: HandlerFunction = async (payload, context) => {
       const { taskId, queue, attempt, workerId, fence, schedule, saved, save, log, submit, signal } = context;
       const progress: AttemptContext['progress'] = (fraction, note) => {
         this.#progress.push({ fraction, ...(note === undefined ? {} : { note }) });
       };
-      const parts = { taskId, queue, attempt, workerId, fence, schedule, saved, save, log, submit, progress, signal };
+      const observedContext = {
+        taskId,
+        queue,
+        attempt,
+        workerId,
+        fence,
+        schedule,
+        saved,
+        save,
+        log,
+        submit,
+        progress,
+        signal,
+      };
       try {
-        return await handler.run(payload, parts);
+        return await handler.run(payload, observedContext);
       } catch (thrown) {
         this.#thrown = { thrown };
         throw thrown;

@@ -8,28 +8,28 @@ import { connect as connectTo, type Reeve, ReeveError } from '@reeve/sdk';
 import { runWorker } from '../worker.ts';
 import type { FromTestServer, TestServerOptions } from './test-server-messages.ts';
 
-/** What a whole Reeve for a test is started with. */
+/** Options of `startReeve()`. */
 export interface StartReeveOptions extends Pick<ProgramWorkerOptions, 'concurrency' | 'onError' | 'logger'> {
-  /** Handlers that run in the process of the test, as `runWorker` takes them; or files, each attempt in a process of its own. */
+  /** Handlers to run in the test's process, as for `runWorker()`, or paths of modules to run in child processes. */
   readonly handlers?: ProgramWorkerOptions['handlers'] | string | readonly string[] | undefined;
 }
 
-/** A whole Reeve, for as long as a test needs it. */
+/** A running Reeve cluster for a test. */
 export interface TestReeve {
-  /** Where it is, for `connect({ connect })`, `REEVE_CONNECT` and the commands. */
+  /** The connect string, for `connect({ connect })`, `REEVE_CONNECT` and the CLI. */
   readonly connect: string;
-  /** A connection to it. */
+  /** A connected client. */
   readonly reeve: Reeve;
-  /** Ends it, and deletes all that it has written. Idempotent. */
+  /** Stops the cluster and deletes its data. Idempotent. */
   readonly stop: () => Promise<void>;
 }
 
-/** It is made to end when it has not by itself, milliseconds. */
+/** The server is killed if it has not stopped after this long. */
 const STOP_MS_MAX = 10_000;
 
 /**
- * Starts a whole Reeve for a test, on a free port and in a temporary directory. It is gone when `stop` has resolved, or as
- * soon as this process ends, however that happens.
+ * Starts a coordinator, a master and a worker for a test, on a free port and in a temporary directory. They are removed
+ * by `stop()`, or when this process exits for any reason.
  *
  * @example
  * const { reeve, stop } = await startReeve({ handlers: { add } });
@@ -44,12 +44,12 @@ export async function startReeve({ handlers = [], ...options }: StartReeveOption
     await stopServer(server);
   };
   try {
-    const connect = await readiness(server);
-    const place = { connect, root: '/reeve', namespace: 'default' };
-    const asked = { ...options, ...place };
+    const connect = await waitUntilReady(server);
+    const target = { connect, root: '/reeve', namespace: 'default' };
+    const workerOptions = { ...options, ...target };
     [reeve, worker] = await Promise.all([
-      connectTo(place),
-      isList(files) ? undefined : runWorker({ ...asked, handlers: files, signals: [], drainMs: 1 }),
+      connectTo(target),
+      isList(files) ? undefined : runWorker({ ...workerOptions, handlers: files, signals: [], drainMs: 1 }),
     ]);
     return { connect, reeve, stop };
   } catch (error) {
@@ -64,7 +64,7 @@ function isList(handlers: object): handlers is readonly string[] {
 
 function startServer(options: TestServerOptions): ChildProcess {
   const program = createRequire(import.meta.url).resolve('#test-server');
-  // In a group of its own: Ctrl-C reaches the test first, and the server when that has ended.
+  // Detached, so that Ctrl-C reaches only the test. The server exits after the test does.
   const server = spawn(process.execPath, [program, JSON.stringify(options)], {
     detached: true,
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
@@ -72,15 +72,15 @@ function startServer(options: TestServerOptions): ChildProcess {
   return server;
 }
 
-async function readiness(server: ChildProcess): Promise<string> {
+async function waitUntilReady(server: ChildProcess): Promise<string> {
   const message = await new Promise<FromTestServer>((settle) => {
     const fail = (reason: string) => settle({ kind: 'failed', message: `Reeve did not start: ${reason}` });
     server.once('message', settle as (message: unknown) => void);
     server.once('error', (error) => fail(error.message));
-    server.once('exit', (code, signal) => fail(`it ended with ${signal ?? `exit code ${code}`}`));
+    server.once('exit', (code, signal) => fail(`it exited with ${signal ?? `exit code ${code}`}`));
   });
   if (message.kind === 'failed') throw new ReeveError({ code: 'invalid_argument' }, message.message);
-  // A test that forgets to stop it may end all the same.
+  // A test that forgets `stop()` can still exit.
   server.unref();
   server.channel?.unref();
   return message.connect;
@@ -91,7 +91,7 @@ async function stopServer(server: ChildProcess): Promise<void> {
   server.ref();
   const exited = once(server, 'exit');
   if (server.connected) server.disconnect();
-  const impatient = setTimeout(() => server.kill('SIGKILL'), STOP_MS_MAX);
+  const deadline = setTimeout(() => server.kill('SIGKILL'), STOP_MS_MAX);
   await exited;
-  clearTimeout(impatient);
+  clearTimeout(deadline);
 }

@@ -1,4 +1,4 @@
-// All of Reeve in one process, for a test that has started it: it ends, and leaves nothing behind, when that is gone.
+// A whole cluster in one process, started by `startReeve()`. It cleans up and exits when the test's process does.
 import { rmSync } from 'node:fs';
 import { messageOf, silent } from '@reeve/base';
 import { runMaster } from '@reeve/master';
@@ -12,14 +12,14 @@ const HOST = '127.0.0.1';
 const { handlers } = JSON.parse(process.argv[2] ?? '{}') as TestServerOptions;
 const dataDirectory = makeTemporaryDirectory('reeve-test-');
 process.once('exit', () => rmSync(dataDirectory, { recursive: true, force: true }));
-/** What runs, the newest first. */
+/** In shutdown order. */
 const running: { readonly stop: () => Promise<void> }[] = [];
 
-// What a test runner sends to all processes of its terminal is for the test to judge.
+// Signals from a test runner are meant for the test.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
-process.once('disconnect', () => void leave(0));
+process.once('disconnect', () => void shutDown(0));
 
-async function leave(exitCode: number): Promise<void> {
+async function shutDown(exitCode: number): Promise<void> {
   for (const one of running) await one.stop().catch(() => undefined);
   process.exit(exitCode);
 }
@@ -46,11 +46,11 @@ async function start(): Promise<string> {
   return connect;
 }
 
-function tell(message: FromTestServer): void {
+function send(message: FromTestServer): void {
   process.send?.(message);
 }
 
 start().then(
-  (connect) => tell({ kind: 'ready', connect }),
-  (error: unknown) => tell({ kind: 'failed', message: messageOf(error) }),
+  (connect) => send({ kind: 'ready', connect }),
+  (error: unknown) => send({ kind: 'failed', message: messageOf(error) }),
 );

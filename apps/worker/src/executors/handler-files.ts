@@ -2,17 +2,17 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { setInterval } from '@reeve/base/timers';
 
-/** How often it is looked for changes, milliseconds; a change is told when the next look finds no other. */
-const LOOK_MS = 250;
+/** Polling interval. A change is reported when the next poll finds no further change. */
+const POLL_MS = 250;
 
-/** More files than this are not looked after. */
+/** Files beyond this number are not tracked. */
 const FILES_MAX = 2_000;
 
-/** What a file names by a relative path: `from './a.js'`, `import('./a')`, `require('../a')`. */
-const RELATIVE = /\b(?:from|import|require)\s*\(?\s*(['"])(\.{1,2}\/[^'"\n]+)\1/g;
-const ENDINGS = ['', '.js', '.ts', '.mjs', '.cjs', '.mts', '.cts', '.json', '/index.js', '/index.ts'];
+/** Matches relative imports: `from './a.js'`, `import('./a')`, `require('../a')`. */
+const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*(['"])(\.{1,2}\/[^'"\n]+)\1/g;
+const EXTENSIONS = ['', '.js', '.ts', '.mjs', '.cjs', '.mts', '.cts', '.json', '/index.js', '/index.ts'];
 
-/** The files of handlers, those that they import by relative paths among them, and how often they have changed. */
+/** Tracks changes to the handler modules and the files that they import by relative paths. */
 export class HandlerFiles {
   readonly #modules: readonly string[];
   #states: ReadonlyMap<string, string>;
@@ -21,29 +21,29 @@ export class HandlerFiles {
 
   constructor(modules: readonly string[]) {
     this.#modules = modules;
-    this.#states = statesOf(modules);
+    this.#states = snapshotFiles(modules);
   }
 
-  /** The version that a runner loads which starts now: a number that grows with each change. */
+  /** The current version of the files. It increases with each change. */
   version(): number {
-    if ([...this.#states].some(([file, state]) => stateOf(file) !== state)) {
-      this.#states = statesOf(this.#modules);
+    if ([...this.#states].some(([file, state]) => fingerprint(file) !== state)) {
+      this.#states = snapshotFiles(this.#modules);
       this.#version += 1;
     }
     return this.#version;
   }
 
-  /** Calls `onChange` when files have changed, and are at rest. */
+  /** Calls `onChange` once files have changed and then stopped changing. */
   watch(onChange: () => void): void {
-    let [seen, told] = [this.#version, this.#version];
+    let [seen, reported] = [this.#version, this.#version];
     this.#timer = setInterval(() => {
       const version = this.version();
-      const isAtRest = version === seen;
+      const isStable = version === seen;
       seen = version;
-      if (!isAtRest || version === told) return;
-      told = version;
+      if (!isStable || version === reported) return;
+      reported = version;
       onChange();
-    }, LOOK_MS);
+    }, POLL_MS);
   }
 
   unwatch(): void {
@@ -51,37 +51,39 @@ export class HandlerFiles {
   }
 }
 
-function statesOf(modules: readonly string[]): ReadonlyMap<string, string> {
+function snapshotFiles(modules: readonly string[]): ReadonlyMap<string, string> {
   const states = new Map<string, string>();
-  const waiting = [...modules];
-  for (let file = waiting.pop(); file !== undefined && states.size < FILES_MAX; file = waiting.pop()) {
+  const pending = [...modules];
+  for (let file = pending.pop(); file !== undefined && states.size < FILES_MAX; file = pending.pop()) {
     if (states.has(file)) continue;
-    // Before it is read: what is written meanwhile is a change.
-    states.set(file, stateOf(file));
-    waiting.push(...importedBy(file));
+    // Recorded before the file is read, so that a concurrent write counts as a change.
+    states.set(file, fingerprint(file));
+    pending.push(...findImports(file));
   }
   return states;
 }
 
-function stateOf(file: string): string {
+function fingerprint(file: string): string {
   const found = statSync(file, { throwIfNoEntry: false });
   return found === undefined ? 'missing' : `${found.ino} ${found.size} ${found.mtimeMs}`;
 }
 
-function importedBy(file: string): readonly string[] {
+function findImports(file: string): readonly string[] {
   let text: string;
   try {
     text = readFileSync(file, 'utf8');
   } catch {
     return [];
   }
-  return [...text.matchAll(RELATIVE)].flatMap(([, , path = '']) => placeOf(resolve(dirname(file), path)) ?? []);
+  return [...text.matchAll(RELATIVE_IMPORT)].flatMap(
+    ([, , path = '']) => resolveImport(resolve(dirname(file), path)) ?? [],
+  );
 }
 
-/** The file that a path without, or with another, ending stands for: TypeScript is imported by the name of its JavaScript. */
-function placeOf(path: string): string | undefined {
+/** Resolves an import path, which may omit the extension or use `.js` for a TypeScript file. */
+function resolveImport(path: string): string | undefined {
   const typed = path.replace(/\.([cm]?)js$/, '.$1ts');
-  return [...ENDINGS.map((ending) => path + ending), typed].find(
-    (place) => existsSync(place) && statSync(place, { throwIfNoEntry: false })?.isFile() === true,
+  return [...EXTENSIONS.map((extension) => path + extension), typed].find(
+    (candidate) => existsSync(candidate) && statSync(candidate, { throwIfNoEntry: false })?.isFile() === true,
   );
 }

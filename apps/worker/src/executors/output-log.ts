@@ -4,7 +4,9 @@ import { LineSplitter } from '../protocol/line-splitter.ts';
 const LINE_CHARACTERS_MAX = 2_048;
 const LINES_PER_SECOND_MAX = 100;
 
-/** Passes what a runner writes on, to the log at `debug` unless given: so many lines a second, and then only their number. */
+/**
+ * Forwards a runner's output line by line, by default to the debug log. Lines above the rate limit are only counted.
+ */
 export class OutputLog {
   readonly #logger: Logger;
   readonly #facts: object;
@@ -33,7 +35,8 @@ export class OutputLog {
 
   #nextSecond(second: number): void {
     const dropped = this.#count - LINES_PER_SECOND_MAX;
-    if (dropped > 0) this.#logger.debug({ ...this.#facts, dropped }, 'too much output: lines dropped');
+    if (dropped > 0)
+      this.#logger.debug({ ...this.#facts, dropped }, 'runner output exceeds the rate limit; lines dropped');
     this.#second = second;
     this.#count = 0;
   }

@@ -16,23 +16,22 @@ import { LineSplitter } from '../protocol/line-splitter.ts';
 import { DESCRIPTORS, type FromRunner, parseReport, type RunnerSettings, type ToRunner } from '../protocol/messages.ts';
 import { signalGroup } from '../protocol/process-group.ts';
 import { OutputLog } from './output-log.ts';
-import { startAs } from './runner-user.ts';
+import { spawnOptionsFor } from './runner-user.ts';
 
 const STDERR_CHARACTERS_MAX = 4_096;
 
-/** What a dead runner has written is read that long, milliseconds; longer only if somebody else holds its pipes. */
-const REMAINS_WAIT_MS = 1_000;
+/** How long the pipes of an exited runner are read if another process keeps them open. */
+const DRAIN_PIPES_MS = 1_000;
 
-/** A runner whose end is heard within so many milliseconds of a late renewal has not waited for that. */
-const LAPSE_MS = 2 * REMAINS_WAIT_MS;
+/** An exit within this time after a late renewal is attributed to the expired lease. */
+const LAPSE_MS = 2 * DRAIN_PIPES_MS;
 
-/** How a runner ended. */
 export interface RunnerExit {
   readonly code: number | null;
   readonly signal: string | null;
-  /** The end of what it wrote to standard error. */
+  /** The last part of its standard error. */
   readonly stderr: string;
-  /** Its lease had run out: it ended itself. */
+  /** Whether it killed itself because its lease expired. */
   readonly leaseExpired: boolean;
 }
 
@@ -55,13 +54,13 @@ interface RunnerOptions extends RunnerHooks {
   readonly onOutput: ((line: string) => void) | undefined;
 }
 
-/** A child process that runs attempts, leader of its own process group, as seen from the worker. */
+/** A child process that runs attempts. It leads its own process group. */
 export class RunnerProcess {
   readonly pid: number | undefined;
   readonly #child: ChildProcess;
   readonly #options: RunnerOptions;
   #leaseMs: number;
-  /** When a lease was renewed that was over already. */
+  /** When the lease was last renewed after it had already expired. */
   #lapsedMs = Number.NEGATIVE_INFINITY;
   #outgoing = '';
   #stderr = '';
@@ -78,7 +77,7 @@ export class RunnerProcess {
     this.renewLease(options.leaseMs);
   }
 
-  /** Puts a message to those that the next `flush` sends together. */
+  /** Buffers a message until the next `flush`. */
   send(message: ToRunner): void {
     this.#outgoing += `${JSON.stringify(message)}\n`;
   }
@@ -103,7 +102,7 @@ export class RunnerProcess {
     });
   }
 
-  /** Lets it live until `leaseMs` of the monotonic clock. */
+  /** @param leaseMs the new deadline, on the monotonic clock */
   renewLease(leaseMs: number): void {
     this.#pipe(DESCRIPTORS.lease)?.write(`${leaseMs}\n`);
     const nowMs = monotonicMs();
@@ -111,18 +110,18 @@ export class RunnerProcess {
     this.#leaseMs = leaseMs;
   }
 
-  /** Lets it end by itself, when what it runs has ended. */
+  /** Closes its input, which makes it exit. */
   release(): void {
     this.flush();
     this.#pipe(DESCRIPTORS.messages)?.end();
   }
 
-  /** Asks it to end, now: its lease is over. It pays no heed to signals, which are meant for the worker. */
+  /** Makes it exit at once. A signal would not do: runners ignore them. */
   revokeLease(): void {
     this.#pipe(DESCRIPTORS.lease)?.write('0\n');
   }
 
-  /** Ends it at once, and all that it started in its process group. */
+  /** Kills its whole process group. */
   kill(): void {
     if (this.#child.exitCode === null && this.#child.signalCode === null) signalGroup(this.pid, 'SIGKILL');
   }
@@ -141,7 +140,7 @@ export class RunnerProcess {
   #onLine(line: string): void {
     const report = parseReport(line);
     if (report !== undefined) return this.#options.onReport(report);
-    // A handler has written to a descriptor that is not its own: nothing from here can be believed any more.
+    // A handler has written to the report pipe, so no further report can be trusted.
     this.#options.logger.error(
       { event: 'runner_message_invalid', runner: this.pid, characters: line.length },
       'invalid message from a runner; killing it',
@@ -177,9 +176,9 @@ export class RunnerProcess {
       end(null, null);
     });
     this.#child.once('exit', (code, signal) => {
-      // What a handler started and left behind ends with the runner.
+      // Processes that handlers left behind die with the runner.
       signalGroup(this.pid, 'SIGKILL');
-      timer = setTimeout(() => end(code, signal), REMAINS_WAIT_MS);
+      timer = setTimeout(() => end(code, signal), DRAIN_PIPES_MS);
     });
     this.#child.once('close', end);
   }
@@ -191,7 +190,7 @@ function spawnRunner(options: RunnerOptions): ChildProcess {
   const argv = [...memory, fileURLToPath(options.entry), JSON.stringify(options.settings)];
   const ledger = options.ledger ?? 'ignore';
   return spawn(process.execPath, argv, {
-    ...startAs(options.runAs),
+    ...spawnOptionsFor(options.runAs),
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', 'pipe', ledger],
   });

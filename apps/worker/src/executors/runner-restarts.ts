@@ -3,7 +3,7 @@ import { setTimeout } from '@reeve/base/timers';
 
 const restartBackoff: Backoff = { baseMs: 200, factor: 2, ceilingMs: 10_000, jitter: 0.2 };
 
-/** The pauses after runners that did not start. */
+/** The backoff after runner processes fail to start. */
 export class RunnerRestarts {
   readonly #logger: Logger;
   readonly #onDue: () => void;
@@ -15,12 +15,11 @@ export class RunnerRestarts {
     this.#onDue = onDue;
   }
 
-  /** Whether the last runner has started. */
+  /** Whether the latest runner started successfully. */
   get isHealthy(): boolean {
     return this.#failures === 0;
   }
 
-  /** Whether no other is to be started yet. */
   get isBackingOff(): boolean {
     return this.#timer !== undefined;
   }

@@ -3,13 +3,12 @@ import type { AttemptResult, AttemptSpec, OutputPiece } from '@reeve/execution';
 import { SUCCESS_LOG_BYTES_MAX } from '@reeve/tasks';
 import { AttemptLog, type LogLimits, type LogPiece } from './attempt-log.ts';
 
-/** Whose log it is. */
 export type LoggedAttempt = Pick<AttemptSpec, 'taskId' | 'workerId' | 'attempt'>;
 
-/** Bounds of all logs of a worker together, and of each. */
+/** The limits of each log, and of all logs of a worker together. */
 export interface TaskLogLimits extends LogLimits {
   readonly bytesMax: number;
-  /** So many attempts that are over have a log, and as many more of those that succeeded and wrote little. */
+  /** Number of finished attempts that keep their log. Short logs of successes are counted separately. */
   readonly endedMax: number;
 }
 
@@ -23,31 +22,30 @@ const LIMITS: TaskLogLimits = {
   endedMax: 1_000,
 };
 
-interface Kept {
+interface Entry {
   readonly fence: number;
   readonly log: AttemptLog;
 }
 
-/** What attempts write, for whoever asks this worker: of those that run, and of the last that are over. */
+/** Holds the output of running and recently finished attempts, for `reeve tasks logs` and the console. */
 export class TaskLogs {
   readonly #logger: Logger;
   readonly #limits: TaskLogLimits;
-  readonly #running = new Map<string, Kept>();
-  /** The oldest first. */
-  readonly #ended = new Map<string, Kept>();
-  /** Of these the record of the task has all: they are for those who are just reading, and crowd out no other. */
-  readonly #brief = new Map<string, Kept>();
+  readonly #running = new Map<string, Entry>();
+  /** Oldest first. */
+  readonly #ended = new Map<string, Entry>();
+  /** Logs that fit completely into the task's record. They serve current readers, and never evict other logs. */
+  readonly #brief = new Map<string, Entry>();
   #bytes = 0;
-  #disk: 'sound' | 'failing' = 'sound';
+  #hasWarned = false;
 
   constructor(logger: Logger, limits: TaskLogLimits = LIMITS) {
     this.#logger = logger;
     this.#limits = limits;
   }
 
-  /** Takes what an attempt has written. */
   write(attempt: AttemptSpec, pieces: readonly OutputPiece[]): void {
-    const { log } = this.#logOf(attempt);
+    const { log } = this.#getOrCreate(attempt);
     if (log.isClosed) return;
     const before = log.kept;
     log.write(pieces.map(({ text }) => text).join('')).then(
@@ -55,72 +53,71 @@ export class TaskLogs {
       (error: unknown) => this.#failed(log, error),
     );
     this.#bytes += log.kept - before;
-    this.#makeRoom();
+    this.#evict();
   }
 
-  /** An attempt is over. */
   ended(attempt: AttemptSpec, { kind }: Pick<AttemptResult, 'kind'>): void {
-    const key = keyOf(attempt);
+    const key = toKey(attempt);
     const kept = this.#running.get(key);
     if (kept?.fence !== attempt.fence) return;
     this.#running.delete(key);
     if (kept.log.isClosed) return;
     const isBrief = kind === 'succeeded' && kept.log.total <= SUCCESS_LOG_BYTES_MAX;
     (isBrief ? this.#brief : this.#ended).set(key, kept);
-    this.#makeRoom();
+    this.#evict();
   }
 
-  /** What an attempt has written from the byte `from` on, or the first part of it; undefined where nothing is kept. */
+  /** Reads from the offset `from`. Returns undefined if the log is not retained. */
   async read(attempt: LoggedAttempt, from: number): Promise<LogPiece | undefined> {
-    const key = keyOf(attempt);
+    const key = toKey(attempt);
     const { log } = this.#running.get(key) ?? this.#ended.get(key) ?? this.#brief.get(key) ?? {};
     return log === undefined || log.isClosed ? undefined : log.read(from);
   }
 
-  #logOf(attempt: AttemptSpec): Kept {
-    const key = keyOf(attempt);
+  #getOrCreate(attempt: AttemptSpec): Entry {
+    const key = toKey(attempt);
     const known = this.#running.get(key);
     if (known?.fence === attempt.fence) return known;
-    // A person has had the task run again from its first attempt.
+    // After a manual retry, attempt numbers start again at 1.
     for (const logs of [this.#running, this.#ended, this.#brief]) this.#drop(logs, key);
     const kept = { fence: attempt.fence, log: new AttemptLog(this.#limits) };
     this.#running.set(key, kept);
     return kept;
   }
 
-  #makeRoom(): void {
+  #evict(): void {
     const { bytesMax, endedMax } = this.#limits;
     while (this.#brief.size > endedMax) this.#drop(this.#brief);
     while (this.#ended.size > 0 && (this.#bytes > bytesMax || this.#ended.size > endedMax)) this.#drop(this.#ended);
-    // Those that run are more than there is room for. What they write from here on is not kept.
-    for (const { log } of this.#running.values()) if (this.#bytes > bytesMax) this.#forget(log);
+    // Running attempts alone exceed the limit, so some lose their log.
+    for (const { log } of this.#running.values()) if (this.#bytes > bytesMax) this.#discard(log);
   }
 
-  /** Forgets one of them, the oldest unless `key` is given. */
-  #drop(logs: Map<string, Kept>, key = logs.keys().next().value): void {
+  /** Drops the log with this key, by default the oldest. */
+  #drop(logs: Map<string, Entry>, key = logs.keys().next().value): void {
     const kept = key === undefined ? undefined : logs.get(key);
     if (key === undefined || kept === undefined) return;
     logs.delete(key);
-    this.#forget(kept.log);
+    this.#discard(kept.log);
   }
 
-  #forget(log: AttemptLog): void {
+  #discard(log: AttemptLog): void {
     if (log.isClosed) return;
     this.#bytes -= log.kept;
     log.close().catch(() => undefined);
   }
 
   #failed(log: AttemptLog, error: unknown): void {
-    this.#forget(log);
-    if (this.#disk === 'failing') return;
-    this.#disk = 'failing';
+    this.#discard(log);
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
     this.#logger.warn(
       { event: 'task_log_unwritten', code: codeOf(error), reason: messageOf(error) },
-      'cannot keep the log of a task here; the end of it still goes into its record',
+      'cannot write a task log to disk; its tail is still stored with the task',
     );
   }
 }
 
-function keyOf({ taskId, workerId, attempt }: LoggedAttempt): string {
+function toKey({ taskId, workerId, attempt }: LoggedAttempt): string {
   return `${workerId}/${taskId}/${attempt}`;
 }

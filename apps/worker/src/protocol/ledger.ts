@@ -4,25 +4,25 @@ import { makeTemporaryDirectory } from '../temporary-directory.ts';
 import { type FromRunner, parseReport } from './messages.ts';
 
 /*
- * A file without a name that a worker and one runner share. It survives a crash of the runner, and both sides use it
- * without the other's event loop: a handler may block its runner for a minute.
+ * An unlinked file that a worker shares with one isolated runner. It survives a crash of the runner, and neither side needs
+ * the other's event loop to use it: a handler may block its runner for minutes.
  *
- *   0 … 7    the highest `n` that is revoked, written by the worker
- *   8 … 15   the highest `n` that had started when the journal was begun anew, written by the runner
- *   64 …     reports that are not certain to have reached the pipe, written by the runner, one line of JSON each
+ *   0 … 7    the highest revoked `n`, written by the worker
+ *   8 … 15   the highest `n` that had started when the journal was last truncated, written by the runner
+ *   64 …     the journal: reports that may not have reached the pipe, written by the runner, one line of JSON each
  *
- * The runner writes `started n` and then reads what is revoked; the worker writes what is revoked and then reads what
- * has started. Whichever comes second sees the other, so an attempt that the worker took back never runs.
+ * The runner writes `started n` and then reads the revocation. The worker writes the revocation and then reads what has
+ * started. The later one sees the other's write, so a reclaimed attempt never runs.
  */
 const STARTED_AT = 8;
 const JOURNAL_START = 64;
 
-/** Above this the runner starts the journal anew. */
+/** The runner restarts the journal above this size. */
 const JOURNAL_BYTES_MAX = 32 * 1024;
 
-/** The worker's side. */
+/** The worker's side of the ledger. */
 export class Ledger {
-  /** To be handed to the runner. */
+  /** The runner inherits this file descriptor. */
   readonly descriptor: number;
   readonly #head = Buffer.alloc(8);
 
@@ -32,22 +32,22 @@ export class Ledger {
     rmSync(directory, { recursive: true, force: true });
   }
 
-  /** Forbids the runner to start anything up to and including `n`. Returns the highest that it may have started before. */
+  /** Forbids the runner to start any attempt up to and including `n`. Returns the highest one that may have started. */
   revoke(n: number): number {
     this.#head.writeDoubleLE(n);
     writeSync(this.descriptor, this.#head, 0, 8, 0);
-    // The journal first: the runner notes what it had started before it empties it.
+    // Reads the journal first, because the runner updates the header before it truncates the journal.
     const last = this.read().findLast((report) => report.kind === 'started');
     readSync(this.descriptor, this.#head.fill(0), 0, 8, STARTED_AT);
     return Math.max(last?.n ?? 0, this.#head.readDoubleLE());
   }
 
-  /** The reports of the journal, oldest first; some of them may have come through the pipe as well. */
+  /** The reports in the journal, oldest first. Some may also have arrived through the pipe. */
   read(): readonly FromRunner[] {
     const bytes = Buffer.alloc(Math.max(0, fstatSync(this.descriptor).size - JOURNAL_START));
     const read = readSync(this.descriptor, bytes, 0, bytes.length, JOURNAL_START);
     const lines = bytes.toString('utf8', 0, read).split('\n').slice(0, -1);
-    // A line may be torn when the runner was killed, or writes, just now.
+    // A line is torn if the runner was killed or is writing right now.
     return lines.map(parseReport).filter((report) => report !== undefined);
   }
 
@@ -56,7 +56,7 @@ export class Ledger {
   }
 }
 
-/** The runner's side. */
+/** The runner's side of the ledger. */
 export class LedgerWriter {
   readonly #descriptor: number;
   readonly #head = Buffer.alloc(8);
@@ -67,7 +67,7 @@ export class LedgerWriter {
     this.#descriptor = descriptor;
   }
 
-  /** Adds whole lines. They are in the hands of the operating system when it returns. */
+  /** Appends complete lines. They survive a crash of the process once this returns. */
   append(lines: string): void {
     if (lines.length * 3 > this.#buffer.length) this.#buffer = Buffer.allocUnsafe(lines.length * 3);
     const length = this.#buffer.write(lines);
@@ -78,7 +78,6 @@ export class LedgerWriter {
     this.#end += length;
   }
 
-  /** Whether the worker has taken `n` back. */
   isRevoked(n: number): boolean {
     readSync(this.#descriptor, this.#head, 0, 8, 0);
     return n <= this.#head.readDoubleLE();
@@ -88,7 +87,7 @@ export class LedgerWriter {
     return this.#end >= JOURNAL_BYTES_MAX;
   }
 
-  /** Starts the journal anew. All of it must have reached the pipe, and nothing must be running. */
+  /** Truncates the journal. All of it must have reached the pipe, and no attempt may be running. */
   restart(lastStarted: number): void {
     const head = Buffer.alloc(8);
     head.writeDoubleLE(lastStarted);

@@ -1,4 +1,4 @@
-/** Cuts a stream of text into lines. A line longer than `charactersMax` is given in pieces. */
+/** Splits a text stream into lines. A line longer than `charactersMax` is emitted in pieces. */
 export class LineSplitter {
   readonly #onLine: (line: string) => void;
   readonly #charactersMax: number;
@@ -20,7 +20,7 @@ export class LineSplitter {
     while (this.#rest.length > this.#charactersMax) this.#breakLine();
   }
 
-  /** Gives what came after the last line break. */
+  /** Emits the unterminated last line. */
   flush(): void {
     if (this.#rest !== '') this.#onLine(this.#rest);
     this.#rest = '';

@@ -1,6 +1,6 @@
 import { codeOf } from '@reeve/base';
 
-/** Sends `signal` to every process of the group; a group that is gone already is what was wanted. */
+/** Sends `signal` to a process group. A group that no longer exists is not an error. */
 export function signalGroup(pid: number | undefined, signal: NodeJS.Signals): void {
   if (pid === undefined) return;
   try {

@@ -8,7 +8,7 @@ const settings = JSON.parse(process.argv[2] ?? '{}') as RunnerSettings;
 const reporter = new Reporter(DESCRIPTORS.reports);
 const runner = new CommandRunner({ reporter, settings, exit: () => process.exit(0) });
 
-new RunnerLease(DESCRIPTORS.lease, { onOver: () => runner.killAllAndExit() });
+new RunnerLease(DESCRIPTORS.lease, { onExpired: () => runner.killAllAndExit() });
 
 reporter.report({ kind: 'ready', handlers: [] });
 readMessages(

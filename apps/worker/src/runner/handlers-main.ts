@@ -14,10 +14,9 @@ import { StopSignals } from './stop-signals.ts';
 const settings = JSON.parse(process.argv[2] ?? '{}') as RunnerSettings;
 const ledger = new LedgerWriter(DESCRIPTORS.ledger);
 const reporter = new Reporter(DESCRIPTORS.reports, settings.isShared === true ? undefined : ledger);
-// User code may replace `process.exit`, as we do below.
+// Captured before `process.exit` is replaced, below or by user code.
 const exit = process.exit.bind(process);
 
-/** Loads the handlers, says so, and takes orders. */
 async function start(): Promise<void> {
   const signals = new StopSignals();
   startWatchdog();
@@ -40,16 +39,16 @@ function startWatchdog(): void {
     resourceLimits: { maxOldGenerationSizeMb: 8, maxYoungGenerationSizeMb: 2 },
     execArgv: [],
   });
-  // Without it a handler could outlive its lease.
+  // Without the watchdog, a handler could outlive its lease.
   watchdog.on('exit', () => exit(1));
   watchdog.unref();
 }
 
-function refuse(error: unknown): void {
+function reportUnloadable(error: unknown): void {
   const module = error instanceof ModuleError ? error.facts.module : (settings.modules[0] ?? '');
   reporter.report({ kind: 'unloadable', module, message: messageOf(error) });
   reporter.flush();
   exit(1);
 }
 
-start().catch(refuse);
+start().catch(reportUnloadable);

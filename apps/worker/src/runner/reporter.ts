@@ -3,13 +3,13 @@ import { codeOf } from '@reeve/base';
 import type { LedgerWriter } from '../protocol/ledger.ts';
 import type { FromRunner } from '../protocol/messages.ts';
 
-/** A report may wait for company that long, milliseconds, and in that number. */
+/** Reports are batched for at most this time and count. */
 const WAIT_MS = 1;
 const COUNT_MAX = 32;
 
 /**
- * Sends reports to the worker: several in one write, which is synchronous so that nothing is lost when the process
- * ends. What is not written yet stands in the ledger before any user code runs.
+ * Sends reports to the worker in batches. Writes are synchronous, so that an exit loses nothing. Unsent reports are
+ * copied to the ledger before any user code runs.
  */
 export class Reporter {
   readonly #descriptor: number;
@@ -25,18 +25,18 @@ export class Reporter {
     this.#ledger = ledger;
   }
 
-  /** Reports at the end of this turn of the event loop at the latest. */
+  /** Sends a report by the end of this turn of the event loop. */
   report(message: FromRunner): void {
     this.#add(`${JSON.stringify(message)}\n`);
   }
 
-  /** As `report` of a success whose result is JSON already, undefined where there is none. */
+  /** Reports a success whose result is already serialized. */
   succeeded({ n, at, ms }: { n: number; at: number; ms: number }, json: string | undefined): void {
     const result = json === undefined ? '' : `,"result":${json}`;
     this.#add(`{"kind":"succeeded","n":${n},"at":${at},"ms":${ms}${result}}\n`);
   }
 
-  /** Sends at once what has no part in how attempts end: it is no matter for the ledger. */
+  /** Sends a message at once. It bypasses the ledger, so it must not affect an attempt's result. */
   sendNow(message: FromRunner): void {
     this.flush();
     writeAll(this.#descriptor, `${JSON.stringify(message)}\n`);
@@ -51,7 +51,7 @@ export class Reporter {
     else this.#schedule();
   }
 
-  /** Notes in the ledger, not in the pipe, that `n` starts now, after everything that was reported before. */
+  /** Records in the ledger only that attempt `n` starts, after all earlier reports. */
   started(n: number, at: number): void {
     if (this.#ledger === undefined) return;
     if (this.#ledger.isFull) {
@@ -62,7 +62,6 @@ export class Reporter {
     this.#unjournaled = '';
   }
 
-  /** Writes what waits. */
   flush(): void {
     if (this.#count === 0) return;
     writeAll(this.#descriptor, this.#pending);
@@ -86,7 +85,7 @@ function writeAll(descriptor: number, text: string): void {
   try {
     for (let written = 0; written < bytes.length; ) written += writeSync(descriptor, bytes, written);
   } catch (error) {
-    // The worker is gone, and nobody left to be told.
+    // EPIPE means that the worker is gone.
     if (codeOf(error) !== 'EPIPE') throw error;
   }
 }

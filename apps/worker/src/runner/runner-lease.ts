@@ -6,33 +6,31 @@ import { LineSplitter } from '../protocol/line-splitter.ts';
 
 const READ_BYTES = 4_096;
 
-/** Whom the lease of a runner tells what. */
 export interface RunnerLeaseEvents {
-  /** Everything has to end now. */
-  readonly onOver: () => void;
-  /** The worker is gone. */
+  /** The lease has expired: all work must stop now. */
+  readonly onExpired: () => void;
+  /** The worker has closed the pipe or died. */
   readonly onClose?: () => void;
 }
 
-/** How long a runner may live. Its worker writes renewals to `descriptor`: lines that hold a moment of the monotonic clock. */
+/** The deadline of a runner. The worker renews it by writing monotonic timestamps to `descriptor`, one per line. */
 export class RunnerLease {
   readonly #descriptor: number;
   readonly #socket: Socket;
-  readonly #onOver: () => void;
+  readonly #onExpired: () => void;
   readonly #lines = new LineSplitter((line) => this.#set(Number(line)));
   #endMs = Number.POSITIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(descriptor: number, { onOver, onClose }: RunnerLeaseEvents) {
+  constructor(descriptor: number, { onExpired, onClose }: RunnerLeaseEvents) {
     this.#descriptor = descriptor;
-    this.#onOver = onOver;
+    this.#onExpired = onExpired;
     this.#socket = new Socket({ fd: descriptor, readable: true, writable: false });
     this.#socket.setEncoding('utf8').on('data', (text: string) => this.#lines.push(text));
     this.#socket.on('error', () => {});
     this.#socket.on('close', () => onClose?.());
   }
 
-  /** Lets it end at `endMs` at the latest. */
   shorten(endMs: number): void {
     this.#set(Math.min(this.#endMs, endMs));
   }
@@ -43,20 +41,20 @@ export class RunnerLease {
     this.#timer = setTimeout(() => this.#check(), Math.max(0, endMs - monotonicMs()));
   }
 
-  /** After a process stood still its timers come before its input, where renewals may wait. */
+  /** After the process was paused, timers fire before input is read, so pending renewals are read first. */
   #check(): void {
-    for (let text = this.#unread(); text !== ''; text = this.#unread()) this.#lines.push(text);
-    if (monotonicMs() >= this.#endMs) this.#onOver();
+    for (let text = this.#readPending(); text !== ''; text = this.#readPending()) this.#lines.push(text);
+    if (monotonicMs() >= this.#endMs) this.#onExpired();
     else this.#set(this.#endMs);
   }
 
-  #unread(): string {
+  #readPending(): string {
     if (this.#socket.destroyed) return '';
     const buffer = Buffer.alloc(READ_BYTES);
     try {
       return buffer.toString('utf8', 0, readSync(this.#descriptor, buffer));
     } catch {
-      // EAGAIN: nothing waits. Whatever else it is, the lease is not renewed.
+      // EAGAIN means that nothing is pending. No other error renews the lease either.
       return '';
     }
   }

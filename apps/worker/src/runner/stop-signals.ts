@@ -4,12 +4,12 @@ import { type AttemptResult, excuseAfterSignal } from '@reeve/execution/runtime'
 
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const;
 
-/** Whoever stops all processes of a service sends them their signals so close together, milliseconds. */
-const APART_MS_MAX = 200;
+/** The maximum delay between the signals when all processes of a service are stopped. */
+const SIGNAL_SKEW_MS = 200;
 
 /**
- * The signals to stop that a runner lets pass. Whoever stops a service may send them to all of its processes, as systemd
- * does: what becomes of a runner is decided by its worker, which has had the signal too, and without which it ends anyway.
+ * Makes a runner ignore stop signals. A service manager such as systemd may signal every process of the service. The
+ * worker gets the signal too, and decides what happens to its runners.
  */
 export class StopSignals {
   #lastMs = Number.NEGATIVE_INFINITY;
@@ -22,21 +22,21 @@ export class StopSignals {
     }
   }
 
-  /** What an attempt came to, in view of the last signal. */
-  adjustResult(outcome: AttemptResult): AttemptResult {
-    return excuseAfterSignal(outcome, this.#lastMs);
+  /** Excuses a failure that follows a stop signal. */
+  adjustResult(result: AttemptResult): AttemptResult {
+    return excuseAfterSignal(result, this.#lastMs);
   }
 
-  /** The same for a command, which may have been sent its signal before us. */
-  async adjustCommandResult(outcome: AttemptResult): Promise<AttemptResult> {
-    if (wasSignalled(outcome)) await sleep(APART_MS_MAX);
-    return this.adjustResult(outcome);
+  /** The same for a command, which may receive its signal before the runner does. */
+  async adjustCommandResult(result: AttemptResult): Promise<AttemptResult> {
+    if (wasSignalled(result)) await sleep(SIGNAL_SKEW_MS);
+    return this.adjustResult(result);
   }
 }
 
-/** Whether a command ended by a signal to stop, or says so as shells do. */
-function wasSignalled(outcome: AttemptResult): boolean {
-  if (outcome.kind === 'succeeded' || outcome.error.code !== 'command_failed') return false;
-  const { signal, exitCode } = outcome.error;
+/** Whether a command died of a stop signal, or exited with the shell's code for one. */
+function wasSignalled(result: AttemptResult): boolean {
+  if (result.kind === 'succeeded' || result.error.code !== 'command_failed') return false;
+  const { signal, exitCode } = result.error;
   return STOP_SIGNALS.some((name) => signal === name || exitCode === 128 + constants.signals[name]);
 }

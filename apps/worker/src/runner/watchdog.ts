@@ -2,17 +2,17 @@ import { workerData } from 'node:worker_threads';
 import { monotonicMs } from '@reeve/execution/clock';
 import { RunnerLease } from './runner-lease.ts';
 
-/*
- * A thread beside the handlers, which may block theirs. It ends the whole process group when the worker has not
- * renewed the lease in time (the worker is stopped, or cannot reach the coordinator), or when the worker is gone.
+/**
+ * Runs in its own thread, because handlers may block the main one. Kills the whole process group when the worker dies,
+ * or fails to renew the lease because it is paused or cannot reach the coordinator.
  */
 const { descriptor, graceMs } = workerData as { readonly descriptor: number; readonly graceMs: number };
 
-/** So long an orphan may take to stop well, milliseconds. */
+/** The grace period after the worker has died. */
 const ORPHAN_MS_MAX = 100;
 
 const lease: RunnerLease = new RunnerLease(descriptor, {
-  onOver: () => process.kill(-process.pid, 'SIGKILL'),
-  // Nobody takes a result any more, and until all has ended here no task of the dead worker may run elsewhere.
+  onExpired: () => process.kill(-process.pid, 'SIGKILL'),
+  // No result can be recorded any more, and the tasks must have stopped here before they are reassigned.
   onClose: () => lease.shorten(monotonicMs() + Math.min(graceMs, ORPHAN_MS_MAX)),
 });

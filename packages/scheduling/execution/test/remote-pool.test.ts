@@ -24,7 +24,7 @@ test.each([
       taken: [],
       graceMs: 1,
       onEnd: () => undefined,
-      onNews: () => undefined,
+      onChange: () => undefined,
       announceStart: () => start.promise,
     });
     pool.add(payment);

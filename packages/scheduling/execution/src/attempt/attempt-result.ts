@@ -10,29 +10,31 @@ export type Failure = Extract<AttemptResult, { kind: 'failed' }>;
 
 type Encoded = { readonly kind: 'json'; readonly json: string | undefined } | Failure;
 
-/** What may be recorded of a value, and what it is called in messages. */
-interface RecordLimits {
+/** `what` names the value in error messages. */
+interface EncodeLimits {
   readonly bytesMax: number;
   readonly what: 'result' | 'state' | 'payload';
 }
 
-/** A value as JSON; refused when it is none, or too large for a znode, or too deep for whoever reads it. */
-export function encodeValue(value: unknown, { bytesMax, what }: RecordLimits): Encoded {
+/**
+ * Serializes a value. Fails if it is not JSON-serializable, too large for a znode, or too deeply nested to read back.
+ */
+export function encodeValue(value: unknown, { bytesMax, what }: EncodeLimits): Encoded {
   try {
     const json = JSON.stringify(value) as string | undefined;
-    // A character takes three bytes at most.
+    // A UTF-16 code unit takes at most three bytes.
     const bytes = json === undefined || json.length * 3 <= bytesMax ? 0 : Buffer.byteLength(json);
     if (json !== undefined && isNestedDeeper(json, NESTING_MAX)) return tooDeep(what);
     if (bytes <= bytesMax) return { kind: 'json', json };
-    return failed('result_invalid', `the ${what} has ${bytes} bytes of JSON; ${bytesMax} are allowed`, 'never');
+    return failed('result_invalid', `The ${what} is ${bytes} bytes as JSON; the limit is ${bytesMax}`, 'never');
   } catch (error) {
     if (isTooDeepToWrite(error)) return tooDeep(what);
-    return failed('result_invalid', `the ${what} is no JSON: ${messageOf(error)}`, 'never');
+    return failed('result_invalid', `The ${what} is not JSON-serializable: ${messageOf(error)}`, 'never');
   }
 }
 
 function tooDeep(what: string): Failure {
-  return failed('result_invalid', `the ${what} is nested more than ${NESTING_MAX} levels deep`, 'never');
+  return failed('result_invalid', `The ${what} is nested more than ${NESTING_MAX} levels deep`, 'never');
 }
 
 export function toFailure(error: TaskError, retry: RetryDecision = 'policy'): Failure {
@@ -54,29 +56,27 @@ export function failed(code: string, message: string, retry: RetryDecision): Fai
   return { kind: 'failed', error: { code, message }, retry };
 }
 
-/** What fails so long after a signal to stop, milliseconds, may have failed because of it. */
+/** A failure within this time after a stop signal may have been caused by the shutdown. */
 const BLAME_MS_MAX = 10_000;
 
-/** What an attempt came to: not a failure of its task when the stop of the whole service, at `signalMs`, may have caused it. */
-export function excuseAfterSignal(outcome: AttemptResult, signalMs: number): AttemptResult {
-  if (outcome.kind === 'succeeded' || outcome.retry !== 'policy' || outcome.error.code === 'timed_out') return outcome;
+/** Reassigns a failed attempt without using up a retry if the stop signal at `signalMs` may have caused the failure. */
+export function excuseAfterSignal(result: AttemptResult, signalMs: number): AttemptResult {
+  if (result.kind === 'succeeded' || result.retry !== 'policy' || result.error.code === 'timed_out') return result;
   const isRecent = performance.now() - signalMs < BLAME_MS_MAX;
-  return isRecent ? { ...outcome, retry: 'reassign' } : outcome;
+  return isRecent ? { ...result, retry: 'reassign' } : result;
 }
 
-/** The error of an attempt that was asked to stop. */
 export function abortError(reason: AbortReason): TaskError {
   switch (reason) {
     case 'cancelled':
-      return { code: 'cancelled', message: 'the task was cancelled' };
+      return { code: 'cancelled', message: 'The task was cancelled' };
     case 'session_lost':
-      return { code: 'worker_lost', message: 'the worker lost its session' };
+      return { code: 'worker_lost', message: 'The worker lost its session' };
     case 'draining':
-      return { code: 'worker_lost', message: 'the worker was stopped before the attempt had ended' };
+      return { code: 'worker_lost', message: 'The worker was stopped before the attempt finished' };
   }
 }
 
-/** The error of an attempt whose time is up. */
 export function timeoutError(timeoutMs: number): TaskError {
-  return { code: 'timed_out', message: `it ran longer than its time-out of ${timeoutMs} ms` };
+  return { code: 'timed_out', message: `The attempt exceeded its timeout of ${timeoutMs} ms` };
 }

@@ -1,7 +1,7 @@
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { ScheduleTick, TaskId, TraceContext, Work } from '@reeve/tasks';
 
-/** One attempt, as a runner gets it. `n` counts what this runner was sent, so both sides agree on an order. */
+/** Starts an attempt. `n` is its sequence number within the runner. */
 export interface RunMessage {
   readonly kind: 'run';
   readonly n: number;
@@ -10,18 +10,18 @@ export interface RunMessage {
   readonly attempt: number;
   readonly workerId: string;
   readonly fence: number;
-  /** The most milliseconds it may run; 0 = no limit. */
+  /** 0 means no timeout. */
   readonly timeoutMs: number;
   readonly work: Work;
-  /** The tick of a schedule that the task is for. */
+  /** The schedule tick that submitted the task. */
   readonly schedule?: ScheduleTick | undefined;
-  /** The span that has submitted the task. */
+  /** The span that submitted the task. */
   readonly trace?: TraceContext | undefined;
-  /** What was saved last, by this attempt or an earlier one. */
+  /** The latest checkpoint. */
   readonly saved?: unknown;
 }
 
-/** Why a worker stops an attempt that runs. */
+/** Why a worker aborts a running attempt. */
 export type AbortReason = 'cancelled' | 'session_lost' | 'draining';
 
 /** A chunk of an attempt's output. The stream `log` is `context.log`. */

@@ -13,10 +13,9 @@ import {
 import { submitTraced } from '@reeve/sdk/tracing';
 import { RECORD_BYTES_MAX, type TraceContext } from '@reeve/tasks/task';
 import { encodeValue } from '../attempt/attempt-result.ts';
-import { type CallLimits, limited } from './call-limits.ts';
+import { type CallLimits, withCallLimits } from './call-limits.ts';
 import { type ChildCalls, ChildTask } from './child-task.ts';
 
-/** What a submitter of children belongs to. */
 export interface SubmittingAttempt {
   readonly signal: AbortSignal;
   readonly ended: boolean;
@@ -24,12 +23,12 @@ export interface SubmittingAttempt {
 
 type Ask = (call: number, request: ChildRequest) => void;
 
-/** Has the worker submit tasks for a handler, and do what that asks of them. */
+/** Implements `context.submit` by sending requests to the worker. */
 export class ChildSubmitter implements ChildCalls {
   readonly #attempt: SubmittingAttempt;
   readonly #ask: Ask;
-  /** Who waits for an answer. Those of an attempt that has ended get none: nobody is left to do anything with it. */
-  readonly #waiting = new Map<number, (answer: ChildAnswer) => void>();
+  /** Calls that await a reply. After the attempt has finished, they never settle. */
+  readonly #pending = new Map<number, (answer: ChildAnswer) => void>();
   #calls = 0;
   #children = 0;
 
@@ -38,38 +37,42 @@ export class ChildSubmitter implements ChildCalls {
     this.#ask = ask;
   }
 
-  /** A function of its own, as handlers take their context apart. */
+  /** An arrow function, because handlers destructure their context. */
   readonly submit: SubmitChild = async (
     handler: Parameters<typeof checkedName>[0] | string,
     payload: unknown = null,
     { signal, childKey, ...options }: ChildOptions = {},
   ): Promise<TaskHandle<never>> => {
-    // Counted before anything is waited for: the order is that of the calls.
-    const mark = options.id === undefined ? this.#markOf(childKey) : undefined;
+    // Numbered before the first await, so that children are numbered in call order.
+    const mark = options.id === undefined ? this.#nextMark(childKey) : undefined;
     const name = typeof handler === 'string' ? handler : await checkedName(handler, payload);
-    const task = { ...(copyOf(spelledOut(options)) as object), handler: name, payload: copyOf(payload) };
+    const task = {
+      ...(copyAsJson(stringifyNonFinite(options)) as object),
+      handler: name,
+      payload: copyAsJson(payload),
+    };
     const ask = async (trace: TraceContext | undefined) => {
       const request = { do: 'submit', task, ...(mark && { mark }), ...(trace && { trace }) } as const;
-      return [(await this.whileWorking(() => this.ask(request), { signal })) as ChildPlacement];
+      return [(await this.untilAborted(() => this.ask(request), { signal })) as ChildPlacement];
     };
-    const [place] = await submitTraced({ queues: [options.queue] }, ask);
-    return new ChildTask(place as ChildPlacement, this);
+    const [placement] = await submitTraced({ queues: [options.queue] }, ask);
+    return new ChildTask(placement as ChildPlacement, this);
   };
 
   call(request: ChildRequest, limits?: CallLimits): Promise<unknown> {
-    return limited(() => this.ask(request), limits);
+    return withCallLimits(() => this.ask(request), limits);
   }
 
-  whileWorking<T>(start: () => Promise<T>, limits?: CallLimits): Promise<T> {
-    return limited(start, limits, { signal: this.#attempt.signal, error: stopped });
+  untilAborted<T>(start: () => Promise<T>, limits?: CallLimits): Promise<T> {
+    return withCallLimits(start, limits, { signal: this.#attempt.signal, error: parentStoppedError });
   }
 
   async ask(request: ChildRequest): Promise<unknown> {
-    if (this.#attempt.ended) throw stopped();
+    if (this.#attempt.ended) throw parentStoppedError();
     this.#calls += 1;
     const call = this.#calls;
     const answer = await new Promise<ChildAnswer>((resolve) => {
-      this.#waiting.set(call, resolve);
+      this.#pending.set(call, resolve);
       this.#ask(call, request);
     });
     if (answer.kind === 'done') return answer.value;
@@ -77,33 +80,35 @@ export class ChildSubmitter implements ChildCalls {
   }
 
   onReply(call: number, answer: ChildAnswer): void {
-    this.#waiting.get(call)?.(answer);
-    this.#waiting.delete(call);
+    this.#pending.get(call)?.(answer);
+    this.#pending.delete(call);
   }
 
-  #markOf(key: string | undefined): ChildMark {
+  #nextMark(key: string | undefined): ChildMark {
     if (key !== undefined) return { key };
     this.#children += 1;
     return { nth: this.#children };
   }
 }
 
-function stopped(): ReeveError {
-  return new ReeveError({ code: 'aborted' }, 'the attempt that has submitted it is over, or is to stop');
+function parentStoppedError(): ReeveError {
+  return new ReeveError({ code: 'aborted' }, 'The parent attempt has finished or was aborted');
 }
 
-/** Numbers that JSON has no word for stay as texts, so that the worker refuses them by name. */
-function spelledOut(options: object): object {
-  const isOdd = (value: unknown) => typeof value === 'number' && !Number.isFinite(value);
-  return Object.fromEntries(Object.entries(options).map(([name, value]) => [name, isOdd(value) ? `${value}` : value]));
+/** Turns NaN and Infinity into strings. JSON would make them null, and the validation error could not name them. */
+function stringifyNonFinite(options: object): object {
+  const isNonFinite = (value: unknown) => typeof value === 'number' && !Number.isFinite(value);
+  return Object.fromEntries(
+    Object.entries(options).map(([name, value]) => [name, isNonFinite(value) ? `${value}` : value]),
+  );
 }
 
-/** What JSON makes of a part of a request: the handler may change its own at once. @throws ReeveError `invalid_task` */
-function copyOf(value: unknown): unknown {
+/** Copies a value through JSON, because the handler may mutate it. @throws ReeveError `invalid_task` */
+function copyAsJson(value: unknown): unknown {
   if (typeof value === 'function' || typeof value === 'symbol') {
-    throw invalid(`a ${typeof value} cannot be the payload: JSON does not carry it`);
+    throw invalid(`The payload must be JSON-serializable; got a ${typeof value}`);
   }
-  const recorded = encodeValue(value, { bytesMax: RECORD_BYTES_MAX, what: 'payload' });
-  if (recorded.kind === 'failed') throw invalid(recorded.error.message);
-  return JSON.parse(recorded.json ?? 'null') as unknown;
+  const encoded = encodeValue(value, { bytesMax: RECORD_BYTES_MAX, what: 'payload' });
+  if (encoded.kind === 'failed') throw invalid(encoded.error.message);
+  return JSON.parse(encoded.json ?? 'null') as unknown;
 }

@@ -12,23 +12,22 @@ import {
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallLimits } from './call-limits.ts';
 
-/** Has the worker do something about a child. */
+/** Sends requests about child tasks to the worker. */
 export interface ChildCalls {
-  /** Waits for as long as the caller does. */
   call(request: ChildRequest, limits?: CallLimits): Promise<unknown>;
-  /** The same for what has no use once the attempt is to stop. */
-  whileWorking<T>(start: () => Promise<T>, limits?: CallLimits): Promise<T>;
-  /** Rejects as the SDK does. */
+  /** Also rejects when the parent attempt is aborted. */
+  untilAborted<T>(start: () => Promise<T>, limits?: CallLimits): Promise<T>;
+  /** Rejects with the SDK's errors. */
   ask(request: ChildRequest): Promise<unknown>;
 }
 
-/** A task that a handler has submitted, followed by its worker. */
+/** The handle of a task that a handler has submitted. */
 export class ChildTask<Result> implements TaskHandle<Result> {
   readonly taskId: TaskId;
   readonly joined: boolean;
   readonly #worker: ChildCalls;
-  /** One wait for all callers, however often they ask again. */
-  #ending: Promise<unknown> | undefined;
+  /** Shared by all callers, so that repeated calls cause one request. */
+  #finishing: Promise<unknown> | undefined;
 
   constructor({ taskId, how }: ChildPlacement, worker: ChildCalls) {
     this.taskId = taskId;
@@ -41,11 +40,11 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   }
 
   async finished(options?: CallLimits): Promise<TaskStatus> {
-    const goOn = waitForTask();
+    const resume = waitForTask();
     try {
-      return (await this.#worker.whileWorking(() => this.#end(), options)) as TaskStatus;
+      return (await this.#worker.untilAborted(() => this.#awaitFinish(), options)) as TaskStatus;
     } finally {
-      goOn();
+      resume();
     }
   }
 
@@ -56,8 +55,8 @@ export class ChildTask<Result> implements TaskHandle<Result> {
   async cancel({ by, reason, ...options }: CancelOptions = {}): Promise<void> {
     requireText(by, 'by');
     requireText(reason, 'reason');
-    const wish = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
-    await this.#worker.call({ do: 'cancel', taskId: this.taskId, ...wish }, options);
+    const details = { ...(by !== undefined && { by }), ...(reason !== undefined && { reason }) };
+    await this.#worker.call({ do: 'cancel', taskId: this.taskId, ...details }, options);
   }
 
   async start(options?: CallLimits): Promise<void> {
@@ -69,12 +68,12 @@ export class ChildTask<Result> implements TaskHandle<Result> {
     await this.#worker.call({ do: 'retry', taskId: this.taskId, ...(by !== undefined && { by }) }, options);
   }
 
-  #end(): Promise<unknown> {
+  #awaitFinish(): Promise<unknown> {
     const { taskId, joined } = this;
     const how = joined ? 'joined' : 'submitted';
-    this.#ending ??= this.#worker.ask({ do: 'finished', taskId, how }).finally(() => {
-      this.#ending = undefined;
+    this.#finishing ??= this.#worker.ask({ do: 'finished', taskId, how }).finally(() => {
+      this.#finishing = undefined;
     });
-    return this.#ending;
+    return this.#finishing;
   }
 }

@@ -5,15 +5,14 @@ import type { RunningAttempt } from './running-attempt.ts';
 /** `blocked`: the attempt waits for another task. */
 export type WaitState = 'blocked' | 'resumed';
 
-/** Told when an attempt begins to wait for another task, or goes on. */
 type OnWait = (state: WaitState, attempt: RunningAttempt) => void;
 
-/** Makes known to the SDK in this process whose attempt its code belongs to, and to the worker when that waits for a task. */
-export function trackCurrentAttempt(owner: AsyncLocalStorage<RunningAttempt>, onWait: OnWait): void {
-  setCurrentTaskProvider(() => owner.getStore()?.taskId);
+/** Tells the SDK which task is current, and calls `onWait` when an attempt starts or stops waiting for other tasks. */
+export function trackCurrentAttempt(context: AsyncLocalStorage<RunningAttempt>, onWait: OnWait): void {
+  setCurrentTaskProvider(() => context.getStore()?.taskId);
   const waits = new WeakMap<RunningAttempt, number>();
   setWaitListener(() => {
-    const attempt = owner.getStore();
+    const attempt = context.getStore();
     if (attempt === undefined) return () => {};
     const change = (by: 1 | -1) => {
       const before = waits.get(attempt) ?? 0;

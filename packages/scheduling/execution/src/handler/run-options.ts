@@ -11,13 +11,12 @@ export interface HandlerRunOptions {
 /** By handler name. Handlers without any of these options are omitted. */
 export type RunOptionsByHandler = Readonly<Record<string, HandlerRunOptions>>;
 
-/** How these handlers want to be run. */
 export function collectRunOptions(handlers: ReadonlyMap<string, Handler>): RunOptionsByHandler {
-  const caring = [...handlers].filter(
+  const withOptions = [...handlers].filter(
     ([, { isolate, concurrency }]) => isolate !== undefined || concurrency !== undefined,
   );
   return Object.fromEntries(
-    caring.map(([name, { isolate, concurrency }]) => [
+    withOptions.map(([name, { isolate, concurrency }]) => [
       name,
       { ...(isolate !== undefined && { isolate }), ...(concurrency !== undefined && { concurrency }) },
     ]),

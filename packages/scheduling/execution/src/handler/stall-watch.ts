@@ -1,14 +1,14 @@
 import { setInterval } from '@reeve/base/timers';
 
-/** How often it is looked whether a handler holds up its neighbours, and for how long it must, milliseconds. */
-const LOOK_MS = 500;
+/** The sampling interval, and the delay that counts as a stall. */
+const SAMPLE_MS = 500;
 const STALL_MS = 1_000;
 
-/** Notices that something computes for long: all others in this process stand still meanwhile. */
+/** Detects a blocked event loop, which pauses every attempt in the process. */
 export class StallWatch {
   readonly #onStall: (ms: number) => void;
   #timer: NodeJS.Timeout | undefined;
-  #lookedMs = 0;
+  #sampledMs = 0;
 
   constructor(onStall: (ms: number) => void) {
     this.#onStall = onStall;
@@ -16,8 +16,8 @@ export class StallWatch {
 
   start(): void {
     if (this.#timer !== undefined) return;
-    this.#lookedMs = performance.now();
-    this.#timer = setInterval(() => this.#look(), LOOK_MS);
+    this.#sampledMs = performance.now();
+    this.#timer = setInterval(() => this.#sample(), SAMPLE_MS);
   }
 
   stop(): void {
@@ -25,10 +25,10 @@ export class StallWatch {
     this.#timer = undefined;
   }
 
-  #look(): void {
+  #sample(): void {
     const nowMs = performance.now();
-    const heldMs = Math.round(nowMs - this.#lookedMs - LOOK_MS);
-    this.#lookedMs = nowMs;
-    if (heldMs >= STALL_MS) this.#onStall(heldMs);
+    const blockedMs = Math.round(nowMs - this.#sampledMs - SAMPLE_MS);
+    this.#sampledMs = nowMs;
+    if (blockedMs >= STALL_MS) this.#onStall(blockedMs);
   }
 }

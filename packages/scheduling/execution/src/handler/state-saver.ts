@@ -3,13 +3,12 @@ import { CHECKPOINT_BYTES_MAX } from '@reeve/tasks/task';
 import { encodeValue } from '../attempt/attempt-result.ts';
 import type { HandlerMessage, SaveAnswer } from '../attempt/messages.ts';
 
-/** Why a state was not saved. */
 interface SaveFacts {
-  /** `state_invalid`: it is no JSON, or too large; `attempt_over`: the task is no longer this attempt's. */
+  /** `state_invalid`: not JSON-serializable, or too large. `attempt_over`: the attempt no longer owns the task. */
   readonly code: 'state_invalid' | 'attempt_over';
 }
 
-/** What `context.save()` rejects with. */
+/** The rejection of `context.save()`. */
 class SaveError extends CodedError<SaveFacts> {}
 
 interface Caller {
@@ -17,69 +16,67 @@ interface Caller {
   readonly reject: (error: SaveError) => void;
 }
 
-/** A state on its way, and who waits for it to be written. */
-interface Saving {
+interface PendingSave {
   readonly state: unknown;
   readonly callers: readonly Caller[];
 }
 
-/** Has the worker write what a handler saves, one state at a time. Of those that come meanwhile the last is written. */
+/** Implements `context.save()`. One write is in flight at a time, and later states are coalesced into the latest. */
 export class StateSaver {
   readonly #n: number;
-  readonly #tell: (message: HandlerMessage) => void;
-  #current: Saving | undefined;
-  #next: Saving | undefined;
-  #isLost = false;
+  readonly #send: (message: HandlerMessage) => void;
+  #current: PendingSave | undefined;
+  #next: PendingSave | undefined;
+  #isClosed = false;
 
-  constructor(n: number, tell: (message: HandlerMessage) => void) {
+  constructor(n: number, send: (message: HandlerMessage) => void) {
     this.#n = n;
-    this.#tell = tell;
+    this.#send = send;
   }
 
-  /** Resolves when this state, or a later one, is written. */
+  /** Resolves when this state or a later one is written. */
   save(value: unknown): Promise<void> {
-    const recorded = encodeValue(value ?? null, { bytesMax: CHECKPOINT_BYTES_MAX, what: 'state' });
-    if (recorded.kind === 'failed') {
-      return Promise.reject(new SaveError({ code: 'state_invalid' }, recorded.error.message));
+    const encoded = encodeValue(value ?? null, { bytesMax: CHECKPOINT_BYTES_MAX, what: 'state' });
+    if (encoded.kind === 'failed') {
+      return Promise.reject(new SaveError({ code: 'state_invalid' }, encoded.error.message));
     }
-    // The handler may change its own at once.
-    const state: unknown = JSON.parse(recorded.json ?? 'null');
+    // A copy, because the handler may mutate its object.
+    const state: unknown = JSON.parse(encoded.json ?? 'null');
     const saved = new Promise<void>((resolve, reject) => {
-      if (this.#isLost) return reject(attemptOver());
+      if (this.#isClosed) return reject(attemptOver());
       const caller = { resolve, reject };
-      if (this.#current === undefined) this.#send({ state, callers: [caller] });
+      if (this.#current === undefined) this.#write({ state, callers: [caller] });
       else this.#next = { state, callers: [...(this.#next?.callers ?? []), caller] };
     });
-    // A handler that does not wait for it has nothing to learn from an attempt that is over.
+    // Avoids an unhandled rejection in a handler that does not await the save.
     saved.catch(() => {});
     return saved;
   }
 
-  /** The worker has written what it was sent last, or may not. */
   onReply(answer: SaveAnswer): void {
     if (answer === 'taken') return this.close();
     for (const { resolve } of this.#current?.callers ?? []) resolve();
     this.#current = undefined;
     const next = this.#next;
     this.#next = undefined;
-    if (next !== undefined) this.#send(next);
+    if (next !== undefined) this.#write(next);
   }
 
-  /** Nothing can be saved any more. */
+  /** Rejects pending and future saves. */
   close(): void {
-    this.#isLost = true;
+    this.#isClosed = true;
     const callers = [this.#current, this.#next].flatMap((saving) => saving?.callers ?? []);
     this.#current = undefined;
     this.#next = undefined;
     for (const { reject } of callers) reject(attemptOver());
   }
 
-  #send(saving: Saving): void {
+  #write(saving: PendingSave): void {
     this.#current = saving;
-    this.#tell({ kind: 'save', n: this.#n, state: saving.state });
+    this.#send({ kind: 'save', n: this.#n, state: saving.state });
   }
 }
 
 function attemptOver(): SaveError {
-  return new SaveError({ code: 'attempt_over' }, 'nothing was saved: the task is no longer with this attempt');
+  return new SaveError({ code: 'attempt_over' }, 'The state was not saved: this attempt no longer owns the task');
 }

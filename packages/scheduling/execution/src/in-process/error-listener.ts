@@ -6,12 +6,15 @@ type OnError = NonNullable<ProgramWorkerOptions['onError']>;
 
 type Facts = Partial<Record<'event' | 'code' | 'reason', string>>;
 
-/** Something that a worker within a program warns of: `code` is the event of the log. */
+/** A warning of an in-process worker. `code` is the log event. */
 class WorkerProblem extends CodedError<{ readonly code: string }> {}
 
-/** These handlers, and whatever one of them throws is told as it is. */
-export function telling(handlers: ReadonlyMap<string, Handler>, onError: OnError): ReadonlyMap<string, Handler> {
-  const told = [...handlers].map(([name, one]) => {
+/** Wraps handlers so that `onError` receives what they throw. */
+export function withErrorListener(
+  handlers: ReadonlyMap<string, Handler>,
+  onError: OnError,
+): ReadonlyMap<string, Handler> {
+  const wrapped = [...handlers].map(([name, one]) => {
     const run: HandlerFunction = async (payload, context) => {
       try {
         return await one.run(payload, context);
@@ -23,12 +26,12 @@ export function telling(handlers: ReadonlyMap<string, Handler>, onError: OnError
     };
     return [name, declare({ ...one, run })] as const;
   });
-  return new Map(told);
+  return new Map(wrapped);
 }
 
-/** A logger whose warnings and errors are told as well, but for those of handlers, which are told by `telling`. */
-export function tellingLogger(logger: Logger, onError: OnError): Logger {
-  const passOn = (level: 'warn' | 'error') => (facts: Facts, message: string) => {
+/** Wraps a logger so that `onError` receives its warnings and errors, except for handler failures. */
+export function loggerWithErrorListener(logger: Logger, onError: OnError): Logger {
+  const forward = (level: 'warn' | 'error') => (facts: Facts, message: string) => {
     logger[level](facts, message);
     const { event = 'worker_problem', code, reason, ...rest } = facts;
     if (event === 'task_failed' && code === 'handler_failed') return;
@@ -36,5 +39,5 @@ export function tellingLogger(logger: Logger, onError: OnError): Logger {
     onError(new WorkerProblem({ ...facts, code: event }, text), { ...rest, event });
   };
   const [debug, info] = [logger.debug.bind(logger), logger.info.bind(logger)];
-  return { debug, info, warn: passOn('warn'), error: passOn('error') };
+  return { debug, info, warn: forward('warn'), error: forward('error') };
 }

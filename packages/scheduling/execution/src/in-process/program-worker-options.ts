@@ -5,43 +5,46 @@ export type { ProgramWorker, RunningWorker, WorkerReport } from '../worker/runni
 import type { ConnectOptions } from '@reeve/sdk/reeve';
 import type { TaskId } from '@reeve/tasks';
 
-/** What `onError` is told beside the error. */
+/** The context that `onError` receives with an error. */
 export interface WorkerErrorFacts {
-  /** What has happened, by a stable name: `handler_failed`, or an event of the log (docs/reference/log-events.md). */
+  /** `handler_failed`, or the `event` of a log line. These names are stable. */
   readonly event: string;
-  /** The task that it is about, where there is one. */
+  /** The affected task, if any. */
   readonly taskId?: TaskId;
   readonly handler?: string;
   readonly attempt?: number;
 }
 
-/** What a worker within a program is started with. Only `handlers` must be given. */
+/** Options of `runWorker()`. Only `handlers` is required. */
 export interface ProgramWorkerOptions
   extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'logger'> {
-  /** Functions, and what `handler()` makes, by the names that tasks call them by. */
+  /** Handlers by name: plain functions, or the results of `handler()`. */
   readonly handlers: Readonly<Record<string, Handler | HandlerFunction>>;
-  /** The most attempts that run at the same time. 10. */
+  /** Maximum number of concurrent attempts. Default: 10. */
   readonly concurrency?: number | undefined;
-  /** The queues that it serves; `default`. */
+  /** The queues to take tasks from. Default: `default`. */
   readonly queues?: readonly string[] | undefined;
-  /** The first part of its id; the name of the host unless given. */
+  /** Prefix of the worker id. Default: the host name. */
   readonly name?: string | undefined;
-  /** The fleet that it belongs to; `default`. */
+  /** The fleet that the worker belongs to. Default: `default`. */
   readonly fleet?: string | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
-  /** So long after the death of the program, or while its event loop is blocked, its tasks move on, milliseconds. 10 s. */
+  /**
+   * Heartbeat timeout. The tasks are reassigned if the process dies or its event loop is blocked for this long.
+   * Default: 10 s.
+   */
   readonly sessionTimeoutMs?: number | undefined;
-  /** Milliseconds between asking an attempt to stop and taking it as ended. 2 s. */
+  /** Time that an aborted attempt has to return before it counts as finished. Default: 2 s. */
   readonly graceMs?: number | undefined;
-  /** Milliseconds that `drain` waits for what runs. 30 s. */
+  /** Time that `drain()` waits for running tasks. Default: 30 s. */
   readonly drainMs?: number | undefined;
-  /** The most bytes of a result as JSON. 256 KiB. */
+  /** Maximum size of a result as JSON. Default: 256 KiB. */
   readonly resultBytesMax?: number | undefined;
   /**
-   * The signals at which it drains; the program ends afterwards, unless it listens to them itself. SIGTERM and SIGINT. With
-   * none, call `drain()` before the program ends.
+   * Signals that start a graceful shutdown. The process exits afterwards, unless the application listens for the signal
+   * itself. Default: SIGTERM and SIGINT. If you pass none, call `drain()` before exiting.
    */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
-  /** Told of what a handler throws, and of all that the worker warns of. */
+  /** Receives errors that handlers throw, and the worker's warnings. */
   readonly onError?: ((error: unknown, facts: WorkerErrorFacts) => void) | undefined;
 }

@@ -1,47 +1,49 @@
 import { type AttemptResult, excuseAfterSignal } from '../attempt/attempt-result.ts';
 
-/** What the workers of this program have under way since a signal: it ends when the last of them is done. */
-const leaving = new Set<ShutdownSignals>();
+/** The workers that are draining after a signal. The process exits when the last one is done. */
+const draining = new Set<ShutdownSignals>();
 
-/** The listeners of all workers of this program. */
-const ours = new WeakSet<NodeJS.SignalsListener>();
+/** The signal listeners of all workers in this process. */
+const ownListeners = new WeakSet<NodeJS.SignalsListener>();
 
-/** Lets a worker leave in an orderly way when its program is sent a signal to stop. */
+/** Shuts a worker down gracefully when the application receives a stop signal. */
 export class ShutdownSignals {
   readonly #signals: readonly NodeJS.Signals[];
-  #leave: () => Promise<void> = async () => {};
+  #drain: () => Promise<void> = async () => {};
   #lastMs = Number.NEGATIVE_INFINITY;
 
   constructor(signals: readonly NodeJS.Signals[]) {
     this.#signals = signals;
   }
 
-  listen(leave: () => Promise<void>): void {
-    this.#leave = leave;
-    ours.add(this.#onSignal);
-    // Before those of the program: one that listens once is forgotten when it has been called.
+  listen(drain: () => Promise<void>): void {
+    this.#drain = drain;
+    ownListeners.add(this.#onSignal);
+    // Prepended, because a `once` listener of the application is gone after it has run, and would not be seen.
     for (const signal of this.#signals) process.prependListener(signal, this.#onSignal);
   }
 
-  /** What an attempt came to: a program that is about to end may have closed what its handlers need. */
-  adjustResult(outcome: AttemptResult): AttemptResult {
-    return excuseAfterSignal(outcome, this.#lastMs);
+  /** Excuses failures during shutdown, when the application may have closed resources that handlers use. */
+  adjustResult(result: AttemptResult): AttemptResult {
+    return excuseAfterSignal(result, this.#lastMs);
   }
 
   close(): void {
     for (const signal of this.#signals) process.off(signal, this.#onSignal);
   }
 
-  // A second signal finds no listener of ours, and so ends the program at once unless that has its own.
+  // A second signal finds no listener of ours, and kills the process unless the application has its own.
   readonly #onSignal = (signal: NodeJS.Signals): void => {
-    const isForUs = process.listeners(signal).every((listener) => ours.has(listener as NodeJS.SignalsListener));
+    const hasNoOtherListener = process
+      .listeners(signal)
+      .every((listener) => ownListeners.has(listener as NodeJS.SignalsListener));
     this.close();
     this.#lastMs = performance.now();
-    leaving.add(this);
-    void this.#leave().finally(() => {
-      leaving.delete(this);
-      // Without our listener the signal would have ended the program, unless it has others.
-      if (leaving.size === 0 && isForUs) process.kill(process.pid, signal);
+    draining.add(this);
+    void this.#drain().finally(() => {
+      draining.delete(this);
+      // Restores the default action of the signal, unless the application listens for it.
+      if (draining.size === 0 && hasNoOtherListener) process.kill(process.pid, signal);
     });
   };
 }

@@ -9,23 +9,23 @@ const BUCKETS_SECONDS = [0.005, 0.05, 0.25, 1, 5, 30, 120, 600, 3_600];
 
 type Counts = Map<string, number>;
 
-/** What is told of one handler in one queue. */
+/** The counts of one handler in one queue. */
 interface Series {
   readonly labels: { readonly namespace: string; readonly queue: string; readonly handler: string };
-  /** By the code of what went wrong. */
+  /** By error code. */
   readonly attempts: Counts;
   /** By outcome. */
   readonly finished: Counts;
   readonly seconds: Tally;
 }
 
-/** What a worker tells of attempts, by queue and handler. They are counted here, and become metrics when somebody asks. */
+/** Attempt metrics by queue and handler. They are counted in plain maps and converted when scraped, which is faster. */
 export class AttemptMetrics {
   readonly #labels: BoundedLabels;
   readonly #namespace: string;
   readonly #seconds: TalliedHistogram<'namespace' | 'queue' | 'handler'>;
   readonly #delay: TalliedHistogram<'namespace' | 'queue'>;
-  /** By queue, and there by handler. */
+  /** By queue, then by handler. */
   readonly #series = new Map<string, Map<string, Series>>();
   readonly #delays = new Map<string, Tally>();
 
@@ -43,7 +43,7 @@ export class AttemptMetrics {
     });
     new Counter({
       name: 'reeve_attempts_total',
-      help: 'Attempts that have ended; `error` is the code of what went wrong, and empty where nothing did',
+      help: 'Finished attempts. `error` is the error code, such as handler_failed or timed_out, and empty for a success',
       labelNames: ['namespace', 'queue', 'handler', 'error'],
       registers,
       collect() {
@@ -55,14 +55,14 @@ export class AttemptMetrics {
     });
     this.#seconds = new TalliedHistogram({
       name: 'reeve_attempt_seconds',
-      help: 'How long attempts ran',
+      help: 'Duration of attempts, in seconds',
       labelNames: ['namespace', 'queue', 'handler'],
       buckets,
       registers,
     });
     this.#delay = new TalliedHistogram({
       name: 'reeve_start_delay_seconds',
-      help: 'How long after they were due tasks started',
+      help: 'Queue latency: seconds from when a task was due until its first attempt started',
       labelNames: ['namespace', 'queue'],
       buckets,
       registers,
@@ -70,18 +70,18 @@ export class AttemptMetrics {
   }
 
   count({ queue, handler = '(command)', error = '', outcome, ranMs, waitedMs }: AttemptReport): void {
-    const series = this.#seriesOf(this.#labels.of('queue', queue), this.#labels.of('handler', handler));
-    countOne(series.attempts, this.#labels.of('error', error));
-    if (outcome !== undefined) countOne(series.finished, outcome);
+    const series = this.#getSeries(this.#labels.of('queue', queue), this.#labels.of('handler', handler));
+    increment(series.attempts, this.#labels.of('error', error));
+    if (outcome !== undefined) increment(series.finished, outcome);
     if (ranMs !== undefined) series.seconds.add(ranMs / 1_000);
-    if (waitedMs !== undefined) this.#delayIn(series.labels.queue).add(waitedMs / 1_000);
+    if (waitedMs !== undefined) this.#getDelay(series.labels.queue).add(waitedMs / 1_000);
   }
 
   *#each(): Generator<Series> {
     for (const handlers of this.#series.values()) yield* handlers.values();
   }
 
-  #seriesOf(queue: string, handler: string): Series {
+  #getSeries(queue: string, handler: string): Series {
     const handlers = this.#series.get(queue) ?? new Map<string, Series>();
     const known = handlers.get(handler);
     if (known !== undefined) return known;
@@ -91,7 +91,7 @@ export class AttemptMetrics {
     return series;
   }
 
-  #delayIn(queue: string): Tally {
+  #getDelay(queue: string): Tally {
     const known = this.#delays.get(queue);
     if (known !== undefined) return known;
     const tally = this.#delay.tally({ namespace: this.#namespace, queue });
@@ -100,6 +100,6 @@ export class AttemptMetrics {
   }
 }
 
-function countOne(counts: Counts, name: string): void {
+function increment(counts: Counts, name: string): void {
   counts.set(name, (counts.get(name) ?? 0) + 1);
 }

@@ -2,13 +2,13 @@ import type { Logger } from '@reeve/base';
 
 const OTHER = 'other';
 
-/** So many queues, handlers and so on have series of their own, each process for itself. */
+/** The maximum number of distinct values of each label, per process. */
 const NAMES_MAX = { queue: 100, handler: 200, fleet: 100, error: 50 };
 
-/** A label whose values people choose. */
+/** A label whose values come from users. */
 export type BoundedLabel = keyof typeof NAMES_MAX;
 
-/** Keeps the number of series within bounds, whatever names people give: those that come too late are one, `other`. */
+/** Bounds label cardinality. Values beyond the limit are reported as `other`. */
 export class BoundedLabels {
   readonly #known = new Map<BoundedLabel, Set<string>>();
   readonly #full = new Set<BoundedLabel>();
@@ -18,7 +18,7 @@ export class BoundedLabels {
     this.#logger = logger;
   }
 
-  /** What stands for `name` in a metric. */
+  /** The label value to use for `name`. */
   of(label: BoundedLabel, name: string): string {
     const known = this.#known.get(label) ?? new Set();
     if (known.has(name) || name === OTHER) return name;
@@ -33,7 +33,7 @@ export class BoundedLabels {
       const facts = { label, known: NAMES_MAX[label], name };
       this.#logger.warn(
         { event: 'metrics_names_full', ...facts },
-        'there are more names than metrics tell apart; this and all further ones count as "other"',
+        'metric label has too many distinct values; further values are reported as "other"',
       );
     }
     return OTHER;

@@ -3,14 +3,14 @@ import { Counter, type Registry } from 'prom-client';
 type Finished = Counter<'namespace' | 'queue' | 'handler' | 'outcome'>;
 
 /**
- * Counts final states: told by whoever writes them, master or worker, under one name.
+ * Counts final statuses. The master and the worker use the same metric for the statuses that each writes.
  *
- * @param collect brings it up to date when somebody asks, where it is not counted at once
+ * @param collect updates the counter on each scrape
  */
 export function finishedCounter(registry: Registry, collect?: (this: Finished) => void): Finished {
   return new Counter({
     name: 'reeve_tasks_finished_total',
-    help: 'Tasks that have finished, told by the process that has ended them',
+    help: 'Finished tasks, counted by the process that wrote the final status. `outcome` is succeeded, failed, cancelled, lost or expired',
     labelNames: ['namespace', 'queue', 'handler', 'outcome'],
     registers: [registry],
     ...(collect !== undefined && { collect }),

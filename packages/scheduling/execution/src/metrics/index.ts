@@ -1,4 +1,4 @@
-/** Figures of attempts, for whoever serves metrics: the same names wherever an attempt ends. */
+/** Attempt metrics, under the same names in every process that finishes attempts. */
 export { AttemptMetrics } from './attempt-metrics.ts';
 export { BoundedLabels } from './bounded-labels.ts';
 export { finishedCounter } from './finished-counter.ts';

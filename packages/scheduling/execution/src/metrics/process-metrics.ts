@@ -1,27 +1,26 @@
 import { AggregatorRegistry, type MetricObject, type Registry } from 'prom-client';
 
-/** Figures of the workers of this program that are there. */
-const living = new Set<Registry>();
-/** What those have counted that have left: counters never go back. */
-let past: readonly MetricObject[] = [];
+/** The registries of the running workers in this process. */
+const live = new Set<Registry>();
+/** The counters of stopped workers, which are kept because counters must not decrease. */
+let retired: readonly MetricObject[] = [];
 
-/** Adds the figures of a worker to those of its program. */
-export function addToProgram(registry: Registry): void {
-  living.add(registry);
+export function registerWorkerMetrics(registry: Registry): void {
+  live.add(registry);
 }
 
-/** A worker has left: what it has counted stays, how it stands does not. Idempotent. */
-export async function leaveProgram(registry: Registry): Promise<void> {
-  const told = await registry.getMetricsAsJSON();
-  if (!living.delete(registry)) return;
-  const counted = told.filter(({ type }) => String(type) !== 'gauge');
-  past = AggregatorRegistry.aggregate([past, counted]).getMetricsAsArray();
+/** Keeps the counters of a stopped worker and drops its gauges. Idempotent. */
+export async function retireWorkerMetrics(registry: Registry): Promise<void> {
+  const metrics = await registry.getMetricsAsJSON();
+  if (!live.delete(registry)) return;
+  const counted = metrics.filter(({ type }) => String(type) !== 'gauge');
+  retired = AggregatorRegistry.aggregate([retired, counted]).getMetricsAsArray();
 }
 
-/** The figures of all workers of this program as text. They have the same names: each is told once, as their sum. */
-export async function programMetrics(): Promise<string> {
-  // Both of one moment: whoever leaves meanwhile is not to count twice.
-  const before = past;
-  const told = await Promise.all([...living].map((registry) => registry.getMetricsAsJSON()));
-  return AggregatorRegistry.aggregate([before, ...told]).metrics();
+/** The metrics of all workers in this process, summed, in Prometheus text format. */
+export async function processMetrics(): Promise<string> {
+  // Captured together with `live`, so that a worker that stops meanwhile is not counted twice.
+  const before = retired;
+  const metrics = await Promise.all([...live].map((registry) => registry.getMetricsAsJSON()));
+  return AggregatorRegistry.aggregate([before, ...metrics]).metrics();
 }

@@ -1,10 +1,10 @@
 import { Histogram, type HistogramConfiguration } from 'prom-client';
 
 type Labels<T extends string> = Partial<Record<T, string>>;
-/** What each metric of the library says of itself. */
+/** The properties that prom-client sets on every metric. */
 type Described = Readonly<Record<'name' | 'help' | 'type' | 'aggregator', string>>;
 
-/** The values of one series: how many within each bound and beyond, and what they add up to. */
+/** The bucket counts and the sum of one series. */
 export class Tally {
   readonly #bounds: readonly number[];
   readonly counts: number[];
@@ -23,7 +23,7 @@ export class Tally {
   }
 }
 
-/** A histogram whose series are looked up once: to do so for each value took a worker a tenth of its time. */
+/** A histogram whose series are looked up once. A lookup for each value cost a worker a tenth of its CPU time. */
 export class TalliedHistogram<T extends string> extends Histogram<T> {
   readonly #bounds: readonly number[];
   readonly #tallies: { readonly labels: Labels<T>; readonly tally: Tally }[] = [];
@@ -33,14 +33,14 @@ export class TalliedHistogram<T extends string> extends Histogram<T> {
     this.#bounds = configuration.buckets;
   }
 
-  /** A new series. */
+  /** Creates a series. */
   tally(labels: Labels<T>): Tally {
     const tally = new Tally(this.#bounds);
     this.#tallies.push({ labels, tally });
     return tally;
   }
 
-  /** What the registry asks for, and `get` too. */
+  /** Called by the registry and by `get`. */
   async getForPromString(): Promise<object> {
     const { name, help, type, aggregator } = this as unknown as Described;
     const values = this.#tallies.flatMap(({ labels, tally }) => {

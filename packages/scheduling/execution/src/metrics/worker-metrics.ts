@@ -5,7 +5,6 @@ import type { AttemptReport } from '../worker/worker-options.ts';
 import { AttemptMetrics } from './attempt-metrics.ts';
 import { BoundedLabels } from './bounded-labels.ts';
 
-/** The figures of a worker. */
 export class WorkerMetrics {
   readonly registry = new Registry();
   protected readonly labels: BoundedLabels;
@@ -16,12 +15,12 @@ export class WorkerMetrics {
     this.#attempts = new AttemptMetrics(this.registry, { labels: this.labels, namespace });
   }
 
-  /** Counts an attempt whose end is written. */
+  /** Counts an attempt whose result was recorded. */
   count(attempt: AttemptReport): void {
     this.#attempts.count(attempt);
   }
 
-  /** Tells of this worker from now on. */
+  /** Adds gauges that read from this worker. */
   watch(worker: RunningWorker): void {
     const gauge = (name: string, help: string, value: (report: WorkerReport) => number) => {
       new Gauge({
@@ -33,8 +32,8 @@ export class WorkerMetrics {
         },
       });
     };
-    gauge('reeve_worker_slots', 'Attempts that may run at the same time', ({ slots }) => slots);
-    gauge('reeve_worker_attempts_running', 'Attempts that run', ({ running }) => running);
-    gauge('reeve_worker_tasks_waiting', 'Tasks that the worker has and has not started', ({ waiting }) => waiting);
+    gauge('reeve_worker_slots', 'Maximum number of concurrent attempts', ({ slots }) => slots);
+    gauge('reeve_worker_attempts_running', 'Running attempts', ({ running }) => running);
+    gauge('reeve_worker_tasks_waiting', 'Tasks assigned to the worker and not yet started', ({ waiting }) => waiting);
   }
 }

@@ -4,95 +4,98 @@ import { type AttemptResult, abortError, timeoutError } from '../attempt/attempt
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
 import type { PoolEvents, WorkerPool } from '../pool/worker-pool.ts';
-import { type Attempts, differenceOf } from './turn-difference.ts';
+import { diffPoll, type FencesByTask } from './poll-diff.ts';
 
-/** A task that the worker was told of, as its lease keeps it. */
+/** A task that was delivered to the worker, as stored in its lease. */
 export interface TakenTask {
   readonly taskId: string;
   readonly fence: number;
   readonly batch?: string | undefined;
-  /** When it was told, milliseconds since the epoch. */
+  /** When it was delivered, in epoch milliseconds. */
   readonly at: number;
 }
 
-/** Why the worker is to end a task: somebody wants that, its time is up, or it is another worker's. */
+/** Why the worker must stop a task. `taken`: the task was reassigned. */
 export type StopReason = 'cancelled' | 'timed_out' | 'taken';
 
-/** A task that the worker has. */
-export interface GivenTask extends TakenTask {
-  readonly execution: AttemptSpec;
+export interface DeliveredTask extends TakenTask {
+  readonly spec: AttemptSpec;
 }
 
-interface Given extends GivenTask {
-  /** Its start is being announced. Until then nobody may hear of it; undefined when it is not to start. */
-  announcing?: Promise<Given | undefined>;
-  /** It was asked to end so. */
+interface Delivery extends DeliveredTask {
+  /**
+   * Pending while the start is being announced, and the task must not be delivered. Resolves to undefined if it is
+   * withheld.
+   */
+  announcing?: Promise<Delivery | undefined>;
+  /** Set once the worker was asked to stop it. */
   stop?: TaskError;
   timer?: NodeJS.Timeout;
 }
 
-/** What a pool of another machine is made of. */
-interface RemotePoolParts extends Pick<PoolEvents, 'onEnd' | 'announceStart'> {
-  /** What the worker had by the last answer that it has taken: it may be running. */
+interface RemotePoolOptions extends Pick<PoolEvents, 'onEnd' | 'announceStart'> {
+  /** The tasks in the worker's latest lease. It may be running them. */
   readonly taken: readonly TakenTask[];
-  /** So long an attempt that was asked to end may take, milliseconds. */
+  /** How long a stopped attempt has to report its result. */
   readonly graceMs: number;
-  /** Called when there may be something to tell the worker. */
-  readonly onNews: () => void;
+  /** Called when a waiting poll may have something to return. */
+  readonly onChange: () => void;
 }
 
-/** What the worker says of itself in a turn. */
+/** The worker's state, as it reports it in a poll. */
 export interface PollRequest {
-  readonly running: Attempts;
-  readonly taken: Attempts;
+  readonly running: FencesByTask;
+  readonly taken: FencesByTask;
   readonly free: number;
 }
 
 /**
- * The attempts of a worker that is told of them in its turns. Nothing can be ended there: an attempt that does not heed a
- * stop is over all the same after the grace, and what it still does has only its fence to stop it.
+ * The attempts of a worker that polls over HTTP. Its code cannot be killed from here: an attempt that ignores a stop
+ * request counts as finished after the grace period, and only its fencing token guards against what it does later.
+ *
+ * It is not an `AttemptPool`, because the worker decides when and how many attempts start.
  */
 export class RemotePool implements WorkerPool {
   readonly extraSlots = 0;
-  readonly #parts: RemotePoolParts;
+  readonly #options: RemotePoolOptions;
   readonly #waiting = new Map<string, AttemptSpec>();
-  readonly #given = new Map<string, Given>();
-  /** Not to be started here: they are about to be taken back. */
+  readonly #delivered = new Map<string, Delivery>();
+  /** Attempts that must not start here, and are about to be handed back. */
   readonly #withheld = new WeakSet<AttemptSpec>();
-  /** Of these, what the worker did not want. */
+  /** The withheld attempts that the worker has returned. */
   readonly #returned = new WeakSet<AttemptSpec>();
   #onIdle: (() => void)[] = [];
 
-  constructor(parts: RemotePoolParts) {
-    this.#parts = parts;
+  constructor(options: RemotePoolOptions) {
+    this.#options = options;
   }
 
-  add(execution: AttemptSpec): void {
-    const { taskId, fence, batch, repeat, start } = execution;
+  add(spec: AttemptSpec): void {
+    const { taskId, fence, batch, repeat, start } = spec;
     const isSame = (task: TakenTask) => task.fence === fence || (batch !== undefined && task.batch === batch);
-    const known = this.#parts.taken.find((task) => task.taskId === taskId && isSame(task));
-    // One that may run only once and was announced may have been told by another console: it is nobody else's any more.
-    if (known !== undefined) this.#give(execution, known);
-    else if (repeat === 'once' && start !== 'announced') this.#give(execution, { taskId, fence, at: Date.now() });
-    else this.#waiting.set(taskId, execution);
-    this.#parts.onNews();
+    const known = this.#options.taken.find((task) => task.taskId === taskId && isSame(task));
+    // Another console may have delivered an announced at-most-once task, so it counts as started.
+    if (known !== undefined) this.#deliver(spec, known);
+    else if (repeat === 'once' && start !== 'announced') this.#deliver(spec, { taskId, fence, at: Date.now() });
+    else this.#waiting.set(taskId, spec);
+    this.#options.onChange();
   }
 
-  abort(execution: AttemptSpec, reason: AbortReason): void {
-    const { taskId } = execution;
-    const given = this.#given.get(taskId);
-    if (given?.execution === execution) {
-      if (reason === 'cancelled') this.#askToStop(given, abortError(reason));
-      else this.#forget(given);
-    } else if (this.#waiting.get(taskId) === execution) {
+  abort(spec: AttemptSpec, reason: AbortReason): void {
+    const { taskId } = spec;
+    const given = this.#delivered.get(taskId);
+    if (given?.spec === spec) {
+      if (reason === 'cancelled') this.#requestStop(given, abortError(reason));
+      else this.#remove(given);
+    } else if (this.#waiting.get(taskId) === spec) {
       this.#waiting.delete(taskId);
-      this.#parts.onEnd(execution, { kind: 'failed', error: abortError(reason), retry: 'policy' });
+      this.#options.onEnd(spec, { kind: 'failed', error: abortError(reason), retry: 'policy' });
     }
     this.#changed();
   }
 
   takeWaiting(queuedMs: number): readonly AttemptSpec[] {
-    const isDue = (execution: AttemptSpec) => execution.queuedMs <= queuedMs || this.#returned.has(execution);
+    const isDue = (spec: AttemptSpec) => spec.queuedMs <= queuedMs || this.#returned.has(spec);
     const taken = [...this.#waiting.values()].filter(isDue);
     for (const { taskId } of taken) this.#waiting.delete(taskId);
     this.#changed();
@@ -103,117 +106,120 @@ export class RemotePool implements WorkerPool {
     return this.takeWaiting(Number.POSITIVE_INFINITY);
   }
 
-  /** The worker hears of it by itself: it has no lease any more. */
+  /** The worker notices by itself, because its lease is gone. */
   async abortAll(): Promise<void> {
-    for (const given of [...this.#given.values()]) this.#forget(given);
+    for (const given of [...this.#delivered.values()]) this.#remove(given);
     this.#waiting.clear();
     this.#changed();
   }
 
   async idle(): Promise<void> {
-    if (this.#given.size + this.#waiting.size === 0) return;
+    if (this.#delivered.size + this.#waiting.size === 0) return;
     await new Promise<void>((resolve) => this.#onIdle.push(resolve));
   }
 
-  /** The worker says how many it wants, and keeps its lease itself. */
+  /** The worker manages its own slots and lease. */
   resize(): void {}
   renewLease(): void {}
 
-  /** The attempt that the worker means, as long as it is its own. */
-  given(taskId: string, fence: number): GivenTask | undefined {
-    const given = this.#given.get(taskId);
+  /** The attempt with this fencing token, if the worker still owns it. */
+  given(taskId: string, fence: number): DeliveredTask | undefined {
+    const given = this.#delivered.get(taskId);
     return given?.fence === fence ? given : undefined;
   }
 
-  /** Takes the end of an attempt: as it was asked to end, whatever the worker says. */
-  end({ taskId }: GivenTask, end: AttemptResult): void {
-    const given = this.#given.get(taskId);
+  /** Finishes an attempt. One that was asked to stop fails with that error, whatever the worker reports. */
+  end({ taskId }: DeliveredTask, end: AttemptResult): void {
+    const given = this.#delivered.get(taskId);
     if (given === undefined) return;
-    const { stop: error, execution, at: startedAt } = given;
-    this.#forget(given);
-    this.#parts.onEnd(execution, error === undefined ? end : { kind: 'failed', error, retry: 'policy', startedAt });
+    const { stop: error, spec, at: startedAt } = given;
+    this.#remove(given);
+    this.#options.onEnd(spec, error === undefined ? end : { kind: 'failed', error, retry: 'policy', startedAt });
     this.#changed();
   }
 
-  /** The worker leaves: what it runs goes to others. What may run only once is left for the primary to judge. */
+  /** Reassigns the tasks of a worker that leaves. At-most-once tasks are left to the primary. */
   returnAll(): void {
-    for (const given of [...this.#given.values()]) {
-      if (given.execution.repeat === 'repeatable') this.end(given, returnedAt(given.at));
+    for (const given of [...this.#delivered.values()]) {
+      if (given.spec.repeat === 'repeatable') this.end(given, reassignedResult(given.at));
     }
   }
 
-  /** Takes a task back that has not been started: it goes to others. */
-  takeBack({ taskId }: GivenTask): void {
-    const given = this.#given.get(taskId);
+  /** Hands back a task that the worker has not started. */
+  takeBack({ taskId }: DeliveredTask): void {
+    const given = this.#delivered.get(taskId);
     if (given === undefined) return;
-    this.#forget(given);
-    this.#withheld.add(given.execution);
-    this.#returned.add(given.execution);
-    this.#waiting.set(taskId, given.execution);
+    this.#remove(given);
+    this.#withheld.add(given.spec);
+    this.#returned.add(given.spec);
+    this.#waiting.set(taskId, given.spec);
   }
 
-  /** Why the worker is to end something that it says it runs; undefined when it may go on. */
+  /** Why the worker must stop a task that it reports as running. Undefined if it may continue. */
   reasonToStop(taskId: string, fence: number): StopReason | undefined {
-    const given = this.#given.get(taskId);
+    const given = this.#delivered.get(taskId);
     if (given?.fence !== fence) return 'taken';
     if (given.stop === undefined) return undefined;
     return given.stop.code === 'timed_out' ? 'timed_out' : 'cancelled';
   }
 
-  /** The tasks that the worker is to be told of now. */
-  async take({ running, taken, free }: PollRequest): Promise<readonly GivenTask[]> {
-    const given = new Map([...this.#given].map(([taskId, { fence }]) => [taskId, fence]));
-    const waiting = [...this.#waiting].filter(([, execution]) => !this.#withheld.has(execution)).map(([id]) => id);
-    const { dropped, untold, next } = differenceOf({ said: running, taken, given, waiting, free });
-    for (const taskId of dropped) this.#drop(this.#given.get(taskId));
-    const tasks = [...untold.map((taskId) => this.#given.get(taskId)), ...next.map((taskId) => this.#begin(taskId))];
+  /** The tasks to deliver in response to a poll. */
+  async take({ running, taken, free }: PollRequest): Promise<readonly DeliveredTask[]> {
+    const given = new Map([...this.#delivered].map(([taskId, { fence }]) => [taskId, fence]));
+    const waiting = [...this.#waiting].filter(([, spec]) => !this.#withheld.has(spec)).map(([id]) => id);
+    const { dropped, redeliver, next } = diffPoll({ reported: running, taken, given, waiting, free });
+    for (const taskId of dropped) this.#drop(this.#delivered.get(taskId));
+    const tasks = [
+      ...redeliver.map((taskId) => this.#delivered.get(taskId)),
+      ...next.map((taskId) => this.#begin(taskId)),
+    ];
     const begun = await Promise.all(tasks.map((task) => task?.announcing ?? task));
     return begun.filter((task) => task !== undefined);
   }
 
-  #begin(taskId: string): Given {
-    const execution = this.#waiting.get(taskId) as AttemptSpec;
+  #begin(taskId: string): Delivery {
+    const spec = this.#waiting.get(taskId) as AttemptSpec;
     this.#waiting.delete(taskId);
-    const given = this.#give(execution, { taskId, fence: execution.fence, at: Date.now() });
-    if (execution.start === 'announced') given.announcing = this.#announce(given);
+    const given = this.#deliver(spec, { taskId, fence: spec.fence, at: Date.now() });
+    if (spec.start === 'announced') given.announcing = this.#announce(given);
     return given;
   }
 
-  async #announce(given: Given): Promise<Given | undefined> {
-    const { taskId, execution } = given;
-    const answer = await this.#parts.announceStart(execution);
-    if (this.#given.get(taskId) !== given) return undefined;
+  async #announce(given: Delivery): Promise<Delivery | undefined> {
+    const { taskId, spec } = given;
+    const answer = await this.#options.announceStart(spec);
+    if (this.#delivered.get(taskId) !== given) return undefined;
     if (answer === 'announced') return given;
-    this.#forget(given);
-    this.#withheld.add(execution);
-    this.#waiting.set(taskId, execution);
+    this.#remove(given);
+    this.#withheld.add(spec);
+    this.#waiting.set(taskId, spec);
     return undefined;
   }
 
-  #give(execution: AttemptSpec, task: TakenTask): Given {
-    const given: Given = { ...task, batch: execution.batch, execution };
-    this.#given.set(task.taskId, given);
-    const { timeoutMs } = execution;
+  #deliver(spec: AttemptSpec, task: TakenTask): Delivery {
+    const given: Delivery = { ...task, batch: spec.batch, spec };
+    this.#delivered.set(task.taskId, given);
+    const { timeoutMs } = spec;
     if (timeoutMs > 0) {
       const leftMs = Math.max(0, task.at + timeoutMs - Date.now());
-      given.timer = setTimeout(() => this.#askToStop(given, timeoutError(timeoutMs)), leftMs);
+      given.timer = setTimeout(() => this.#requestStop(given, timeoutError(timeoutMs)), leftMs);
     }
     return given;
   }
 
-  #askToStop(given: Given, error: TaskError): void {
+  #requestStop(given: Delivery, error: TaskError): void {
     if (given.stop !== undefined) return;
     given.stop = error;
     clearTimeout(given.timer);
     const { at: startedAt } = given;
     const giveUp = () => this.end(given, { kind: 'failed', error, retry: 'policy', startedAt });
-    given.timer = setTimeout(giveUp, this.#parts.graceMs);
-    this.#parts.onNews();
+    given.timer = setTimeout(giveUp, this.#options.graceMs);
+    this.#options.onChange();
   }
 
-  #drop(given: Given | undefined): void {
+  #drop(given: Delivery | undefined): void {
     if (given === undefined) return;
-    const message = 'the worker has taken the task, and says nothing of it any more';
+    const message = 'The worker accepted the task and then stopped reporting it';
     this.end(given, {
       kind: 'failed',
       error: { code: 'handler_exited', message },
@@ -222,19 +228,19 @@ export class RemotePool implements WorkerPool {
     });
   }
 
-  #forget(given: Given): void {
+  #remove(given: Delivery): void {
     clearTimeout(given.timer);
-    this.#given.delete(given.taskId);
+    this.#delivered.delete(given.taskId);
   }
 
   #changed(): void {
-    if (this.#given.size + this.#waiting.size === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
-    this.#parts.onNews();
+    if (this.#delivered.size + this.#waiting.size === 0) for (const resolve of this.#onIdle.splice(0)) resolve();
+    this.#options.onChange();
   }
 }
 
-/** It goes to others, however often that happens. */
-export function returnedAt(startedAt: number): AttemptResult {
-  const error = { code: 'worker_stopped', message: 'the worker was stopped' };
+/** A result that reassigns the task without using up a retry. */
+export function reassignedResult(startedAt: number): AttemptResult {
+  const error = { code: 'worker_stopped', message: 'The worker was stopped' };
   return { kind: 'failed', error, retry: 'reassign', startedAt };
 }

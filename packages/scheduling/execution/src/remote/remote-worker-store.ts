@@ -2,7 +2,7 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { type AssignedTask, existAll, WorkerStore } from '@reeve/task-store';
 import type { Layout } from '@reeve/tasks';
 
-/** The tasks of a worker whose session was begun elsewhere: of a batch, some may have ended there. */
+/** The store of a session that moved here from another console, where some tasks of a batch may have finished. */
 export class RemoteWorkerStore extends WorkerStore {
   readonly #client: Coordination;
   readonly #layout: Layout;

@@ -1,38 +1,37 @@
-/** What a worker is at this moment. */
+/** A snapshot of a worker's state. */
 export interface WorkerReport {
   /**
-   * `working`: it takes tasks. `away`: it has no session, or no connection. `failing`: the processes that run handlers do
-   * not start. `stopping`: it takes nothing new.
+   * `working`: it accepts tasks. `away`: it has no session or no connection. `failing`: its handler processes fail to
+   * start. `stopping`: it is draining.
    */
   readonly state: 'working' | 'away' | 'failing' | 'stopping';
   readonly slots: number;
-  /** Attempts that run. */
+  /** Number of running attempts. */
   readonly running: number;
-  /** Tasks that it has and that may run only once. */
+  /** Number of unfinished at-most-once tasks. */
   readonly once: number;
-  /** Tasks that it was given and has not started. */
+  /** Number of assigned tasks that have not started. */
   readonly waiting: number;
 }
 
-/** A worker that runs. */
 export interface RunningWorker {
-  /** Who it is in its present session; another one after that is lost. */
+  /** The worker's id. It changes when a lost session is replaced. */
   readonly workerId: string;
   report(): WorkerReport;
   /**
-   * Takes nothing new, hands back what has not started, waits for what runs as long as `drainMs` allows, and leaves.
-   * What is still running then is stopped, and moves on to other workers.
+   * Shuts down gracefully: accepts no new tasks, hands back queued ones, and waits up to `drainMs` for running ones.
+   * Tasks that are still running then are aborted and reassigned.
    */
   drain(): Promise<void>;
-  /** Stops what runs, and leaves: its tasks move on to other workers. */
+  /** Aborts running tasks and shuts down. The tasks are reassigned. */
   stop(): Promise<void>;
 }
 
-/** A worker that runs within a program. */
+/** A worker inside an application. */
 export interface ProgramWorker extends RunningWorker {
   /**
-   * Metrics for Prometheus, as text: put them behind those of the program. Of several workers in one program, each tells the
-   * sums of all.
+   * The worker's metrics in Prometheus text format, to append to the application's own. With several workers in one
+   * process, each returns the sum of all.
    */
   metrics(): Promise<string>;
 }

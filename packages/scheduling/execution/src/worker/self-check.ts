@@ -5,13 +5,13 @@ import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import { PoolError } from '../pool/pool-error.ts';
 import type { WorkerPool } from '../pool/worker-pool.ts';
 
-/** A handler that a worker runs once for itself, before it takes tasks: when it fails, the worker is no good. */
+/** Runs a handler once at startup, before the worker accepts tasks. If it fails, the worker does not start. */
 export class SelfCheck {
-  readonly #execution: AttemptSpec;
-  #settle: ((end: AttemptResult) => void) | undefined;
+  readonly #spec: AttemptSpec;
+  #settle: ((result: AttemptResult) => void) | undefined;
 
   constructor(handler: string) {
-    this.#execution = {
+    this.#spec = {
       taskId: newTaskId(Date.now(), randomBytes(TASK_ID_RANDOM_BYTES)),
       workerId: 'none',
       queue: 'none',
@@ -25,23 +25,26 @@ export class SelfCheck {
     };
   }
 
-  /** Resolves when the handler has returned. @throws PoolError `check_failed` */
+  /** @throws PoolError `check_failed` */
   async run(pool: Pick<WorkerPool, 'add'>): Promise<void> {
-    const end = await new Promise<AttemptResult>((resolve) => {
+    const result = await new Promise<AttemptResult>((resolve) => {
       this.#settle = resolve;
-      pool.add(this.#execution);
+      pool.add(this.#spec);
     });
-    if (end.kind === 'succeeded') return;
-    const { work } = this.#execution;
+    if (result.kind === 'succeeded') return;
+    const { work } = this.#spec;
     const handler = work.kind === 'handler' ? work.handler : '';
-    const { message, stack } = end.error;
-    throw new PoolError({ code: 'check_failed', handler }, `the check ${handler} failed: ${stack ?? message}`);
+    const { message, stack } = result.error;
+    throw new PoolError(
+      { code: 'check_failed', handler },
+      `The startup check "${handler}" failed: ${stack ?? message}`,
+    );
   }
 
-  /** Whether that was its own. */
-  ended(execution: AttemptSpec, end: AttemptResult): boolean {
-    if (execution !== this.#execution) return false;
-    this.#settle?.(end);
+  /** Returns whether the result belongs to the check. */
+  ended(spec: AttemptSpec, result: AttemptResult): boolean {
+    if (spec !== this.#spec) return false;
+    this.#settle?.(result);
     return true;
   }
 }

@@ -7,31 +7,30 @@ import type { AttemptResult } from '../attempt/attempt-result.ts';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 import type { OutputPiece } from '../attempt/messages.ts';
 
-/** An attempt whose end is written. */
+/** An attempt whose result was recorded. */
 export interface AttemptReport {
   readonly queue: string;
-  /** The handler; undefined for a command. */
+  /** Undefined for a command. */
   readonly handler?: string | undefined;
   readonly result: 'succeeded' | 'failed' | 'cancelled';
-  /** The code of its error. */
+  /** The error code. */
   readonly error?: string | undefined;
-  /** How its task has ended with it; none when the task runs again. */
+  /** The outcome of the task. Undefined if it will be retried. */
   readonly outcome?: Outcome | undefined;
-  /** How long it ran, milliseconds; none when it never started. */
+  /** Undefined if the attempt never started. */
   readonly ranMs?: number | undefined;
-  /** How long the task waited from when it was due until it first started, milliseconds; of first attempts alone. */
+  /** Queue latency: the time from when the task was due until it started. Only for first attempts. */
   readonly waitedMs?: number | undefined;
 }
 
-/** A worker as its present session knows it. */
 export interface Registration {
   readonly workerId: string;
-  /** Whoever has it can end the session on behalf of the worker, should that have died. */
+  /** Lets a supervisor end the session at once if the worker dies. */
   readonly session: SessionKey;
   readonly handlers: readonly string[];
 }
 
-/** A user of this machine, as whom tasks run. */
+/** The operating system user that tasks run as. */
 export interface RunnerUser {
   readonly name: string;
   readonly uid: number;
@@ -45,49 +44,49 @@ export interface AttemptLogSink {
   ended(spec: AttemptSpec, result: AttemptResult): void;
 }
 
-/** What tasks write, and where others can ask for it. */
+/** Task logs, and the address that serves them. */
 export interface ServedTaskLogs {
   readonly logs: AttemptLogSink;
-  /** Resolves when they can be asked for, or cannot: the worker does not register before. */
+  /** The worker registers after this has resolved. */
   readonly served: Promise<unknown>;
-  /** `http://host:port`; undefined where they are not served. */
+  /** `http://host:port`, or undefined if the logs are not served. */
   readonly address: string | undefined;
 }
 
-/** What a worker is started with. Only `connect` must be given. */
+/** Only `connect` is required. */
 export interface WorkerOptions {
-  /** `host:port,host:port/chroot` of the coordinators. */
+  /** The coordinators, as `host:port,host:port/chroot`. */
   readonly connect: string;
-  /** The znode under which the platform lives; `/reeve` unless given. */
+  /** The root znode. Default: `/reeve`. */
   readonly root?: string;
-  /** Identities that its sessions present. */
+  /** Credentials for the coordinator. */
   readonly auth?: readonly AuthInfo[];
-  /** Connects with TLS; plainly unless given. */
+  /** Default: no TLS. */
   readonly tls?: ClientTls;
-  /** The first part of its workerIds; the name of the host unless given. */
+  /** Prefix of the worker id. Default: the host name. */
   readonly name?: string;
-  /** How many attempts it runs at the same time; 4. */
+  /** Maximum number of concurrent attempts, each alone in a process. Default: 4. */
   readonly slots?: number;
-  /** The same, in place of `slots`, for handlers that mostly wait: their attempts share a few processes. */
+  /** An alternative to `slots` for I/O-bound handlers, whose attempts then share a few processes. */
   readonly concurrency?: number;
-  /** The queues that it serves; `default`. */
+  /** The queues to take tasks from. Default: `default`. */
   readonly queues?: readonly string[];
-  /** Handler modules, JavaScript or TypeScript. */
+  /** Paths of handler modules, in JavaScript or TypeScript. */
   readonly handlers?: readonly string[];
-  /** `files`: loads handlers again as soon as their files change, rather than when it starts its next process. */
+  /** `files`: reloads handlers as soon as their files change, instead of when the next process starts. */
   readonly watch?: 'files';
-  /** A handler that it runs once, without a payload, before it takes tasks: when that fails, so does its start. */
+  /** A handler to run once at startup, without a payload. If it fails, the worker does not start. */
   readonly check?: string;
-  /** Whether it runs commands; `refused` unless given. */
+  /** Whether the worker runs commands. Default: `refused`. */
   readonly commands?: 'allowed' | 'refused';
-  /** The fleet that it belongs to; `default`. */
+  /** Default: `default`. */
   readonly fleet?: string;
   readonly labels?: Readonly<Record<string, string>>;
-  /** The session time-out asked for, milliseconds: so long after its death its tasks move on. 10 s. */
+  /** The requested session timeout, after which a dead worker's tasks are reassigned. Default: 10 s. */
   readonly sessionTimeoutMs?: number;
   /**
-   * Limit of the JavaScript heap of each runner, mebibytes; that of Node unless given. It is also what the worker offers to
-   * tasks that ask for memory.
+   * The heap limit of each handler process in MiB, and the memory that the worker offers to each task. Default: Node's
+   * limit.
    */
   readonly memoryMaxMb?: number;
   /** Number of attempts after which a handler process is replaced. Default: 1,000,000. */
@@ -97,28 +96,28 @@ export interface WorkerOptions {
    * process is replaced once it has leaked about half of its free heap.
    */
   readonly recycleMemoryMb?: number;
-  /** The user as whom tasks run; that of the worker unless given. Only root can choose another one. */
+  /** The user that tasks run as. Requires root. Default: the worker's user. */
   readonly runAs?: RunnerUser;
-  /** Milliseconds between asking an attempt to stop (time-out, cancel) and ending its process. 2 s. */
+  /** Time between aborting an attempt and killing its process. Default: 2 s. */
   readonly graceMs?: number;
-  /** Milliseconds that `drain` waits for what runs. 30 s. */
+  /** Time that `drain()` waits for running tasks. Default: 30 s. */
   readonly drainMs?: number;
-  /** What `drain` does after that with tasks that may run only once: `finished` waits, however long they take; `stopped`. */
+  /** `finished`: `drain()` waits for at-most-once tasks beyond `drainMs`. Default: `stopped`. */
   readonly once?: 'stopped' | 'finished';
-  /** The most bytes of a result as JSON. 256 KiB. */
+  /** Maximum size of a result as JSON. Default: 256 KiB. */
   readonly resultBytesMax?: number;
   readonly logger?: Logger;
-  /** Called when it is registered, in each session anew. */
+  /** Called after the registration of each session. */
   readonly onRegistered?: (registration: Registration) => void;
-  /** Called for each line that handlers write, to standard output or error; unless given, the log has them at `debug`. */
+  /** Receives each line that handlers print. Default: the log, at level `debug`. */
   readonly onOutput?: (line: string) => void;
-  /** Called when a process in which tasks run has started, or is gone: with the ids of all of them. */
+  /** Receives the pids of all runner processes whenever one starts or exits. */
   readonly onRunners?: (pids: readonly number[]) => void;
-  /** Keeps what tasks write, and says where that can be asked for; unless given, only its end is kept, with the task. */
+  /** Stores the full output of tasks. Without it, only the tail is stored, with the task. */
   readonly taskLogs?: ServedTaskLogs;
-  /** Called for each attempt whose end is written. */
+  /** Called for each attempt whose result was recorded. */
   readonly onAttempt?: (attempt: AttemptReport) => void;
-  /** Called when the configuration wants the log at another level; undefined: at the one it was started with. */
+  /** Called when the configuration changes the log level. Undefined restores the initial level. */
   readonly setLogLevel?: (level: WorkerLiveSettings['logLevel']) => void;
 }
 
@@ -132,27 +131,25 @@ export type WorkerSettings = Required<Omit<WorkerOptions, WithoutDefault | 'memo
     readonly processes: 'own' | 'shared';
   };
 
-/** Facts of options that cannot be used. */
 export interface WorkerOptionFacts {
   readonly code: 'worker_options_invalid';
   readonly option: keyof WorkerOptions;
 }
 
-/** A worker cannot be started with these options. */
 export class WorkerOptionsError extends CodedError<WorkerOptionFacts> {}
 
 const NAME = /^[A-Za-z0-9._-]{1,64}$/;
 
-/** Fills in the defaults and checks every option. @throws WorkerOptionsError */
+/** Validates the options and fills in the defaults. @throws WorkerOptionsError */
 export function completeOptions(options: WorkerOptions): WorkerSettings {
   const settings = completeSettings(options);
   if (settings.handlers.length === 0 && settings.commands === 'refused') {
-    throw invalid('handlers', 'must name at least one module, or commands be allowed: there is nothing it could run');
+    throw invalid('handlers', 'must list at least one module, unless commands are allowed');
   }
   return settings;
 }
 
-/** The same for a worker that has its handlers from elsewhere. @throws WorkerOptionsError */
+/** Like `completeOptions`, for a worker whose handlers do not come from modules. @throws WorkerOptionsError */
 export function completeSettings({
   memoryMaxMb,
   handlers = [],
@@ -160,7 +157,7 @@ export function completeSettings({
   ...options
 }: WorkerOptions): WorkerSettings {
   if (concurrency !== undefined && options.slots !== undefined) {
-    throw invalid('concurrency', 'is another way to say `slots`: choose one');
+    throw invalid('concurrency', 'cannot be combined with `slots`');
   }
   const settings = {
     root: '/reeve',
@@ -192,7 +189,7 @@ export function completeSettings({
 }
 
 function check(settings: WorkerSettings): void {
-  const wholes = [
+  const integers = [
     'slots',
     'sessionTimeoutMs',
     'graceMs',
@@ -202,21 +199,25 @@ function check(settings: WorkerSettings): void {
     'recycleTasks',
     'recycleMemoryMb',
   ] as const;
-  for (const option of wholes) {
+  for (const option of integers) {
     const value = settings[option];
     if (value === undefined || (Number.isSafeInteger(value) && value > 0)) continue;
-    throw invalid(option, `must be a whole number above 0, not ${value}`);
+    throw invalid(option, `must be a positive integer; got ${String(value).slice(0, 200)}`);
   }
   for (const option of ['name', 'fleet'] as const) {
     if (!NAME.test(settings[option]))
-      throw invalid(option, `must be 1 to 64 of A-Z a-z 0-9 . _ -, not ${settings[option]}`);
+      throw invalid(
+        option,
+        `must be 1 to 64 characters from A-Z a-z 0-9 . _ -, such as "web-1"; got "${String(settings[option]).slice(0, 200)}"`,
+      );
   }
-  if (settings.queues.length === 0) throw invalid('queues', 'must name at least one queue');
-  // No master could read the record of a worker with another.
+  if (settings.queues.length === 0) throw invalid('queues', 'must list at least one queue');
+  // Masters cannot read the record of a worker with an invalid queue name.
   const illegal = settings.queues.find((queue) => !isQueueName(queue));
-  if (illegal !== undefined) throw invalid('queues', `must name queues: ${QUEUE_NAME_RULE}, not "${illegal}"`);
+  if (illegal !== undefined)
+    throw invalid('queues', `contains the invalid queue name "${String(illegal).slice(0, 200)}": ${QUEUE_NAME_RULE}`);
 }
 
 function invalid(option: keyof WorkerOptions, rule: string): WorkerOptionsError {
-  return new WorkerOptionsError({ code: 'worker_options_invalid', option }, `the option ${option} ${rule}`);
+  return new WorkerOptionsError({ code: 'worker_options_invalid', option }, `The option ${option} ${rule}`);
 }

@@ -29,10 +29,10 @@ const INTERRUPTED_CODES: ReadonlySet<string | undefined> = new Set([
 ]);
 const START_ATTEMPTS_MAX = 10;
 
-/** Endings that are left after a drain are written within this time, milliseconds, or not at all. */
+/** After a drain, remaining results are written within this time or dropped. */
 const FLUSH_MS_MAX = 5_000;
 
-/** Starts a worker whose attempts run in the pool that `makePool` makes. Resolves when it is registered. */
+/** Starts a worker that runs its attempts in the pool from `makePool`. Resolves when it is registered. */
 export async function startWorker(
   settings: WorkerSettings,
   makePool: (events: PoolEvents) => AttemptPool,
@@ -42,52 +42,52 @@ export async function startWorker(
   return worker;
 }
 
-const SESSION_LOST = { kind: 'failed', facts: { code: 'closed' }, message: 'the worker has lost its session' } as const;
+const SESSION_LOST = { kind: 'failed', facts: { code: 'closed' }, message: 'The worker lost its session' } as const;
 
 class Worker implements RunningWorker {
   readonly #settings: WorkerSettings;
   readonly #logger: Logger;
   readonly #pool: AttemptPool;
   readonly #startedAt = Date.now();
-  readonly #leaving = new AbortController();
+  readonly #stopping = new AbortController();
   readonly #check: SelfCheck | undefined;
   #handlers: readonly string[] = [];
   #client: Client | undefined;
   #session: WorkerSession | undefined;
-  /** What handlers submit and wait for, in this session. */
+  /** Serves the child task requests of the current session. */
   #children: ChildService | undefined;
   #workerId = '';
-  #left: Promise<void> | undefined;
+  #stopped: Promise<void> | undefined;
 
   constructor(settings: WorkerSettings, makePool: (events: PoolEvents) => AttemptPool) {
     this.#settings = settings;
     this.#logger = settings.logger;
     if (settings.check !== undefined) this.#check = new SelfCheck(settings.check);
     this.#pool = makePool({
-      onEnd: (execution, end) => {
-        settings.taskLogs?.logs.ended(execution, end);
-        this.#children?.forget(execution);
-        if (this.#check?.ended(execution, end) !== true) this.#session?.ended(execution, end);
+      onEnd: (spec, end) => {
+        settings.taskLogs?.logs.ended(spec, end);
+        this.#children?.forget(spec);
+        if (this.#check?.ended(spec, end) !== true) this.#session?.ended(spec, end);
       },
       onHandlers: (handlers) => {
         this.#handlers = handlers;
         this.#logger.warn(
           { event: 'handlers_changed', handlers },
-          'the files of the handlers have changed; attempts that start from here on run the new version',
+          'handler files changed; new attempts run the new version',
         );
         this.#session?.slotsChanged();
       },
       requests: {
-        child: async (execution, request) => (await this.#children?.answer(execution, request)) ?? SESSION_LOST,
-        save: async (execution, state) => (await this.#session?.save(execution, state)) ?? 'taken',
-        output: (execution, pieces) => {
-          settings.taskLogs?.logs.write(execution, pieces);
-          this.#session?.onOutput(execution, pieces);
+        child: async (spec, request) => (await this.#children?.answer(spec, request)) ?? SESSION_LOST,
+        save: async (spec, state) => (await this.#session?.save(spec, state)) ?? 'taken',
+        output: (spec, pieces) => {
+          settings.taskLogs?.logs.write(spec, pieces);
+          this.#session?.onOutput(spec, pieces);
         },
-        progress: (execution, progress) => this.#session?.tellProgress(execution, progress),
+        progress: (spec, progress) => this.#session?.tellProgress(spec, progress),
       },
       onSlots: () => this.#session?.slotsChanged(),
-      announceStart: async (execution) => (await this.#session?.announceStart(execution)) ?? 'withheld',
+      announceStart: async (spec) => (await this.#session?.announceStart(spec)) ?? 'withheld',
     });
   }
 
@@ -103,12 +103,12 @@ class Worker implements RunningWorker {
   }
 
   #state(): WorkerReport['state'] {
-    if (this.#left !== undefined) return 'stopping';
+    if (this.#stopped !== undefined) return 'stopping';
     if (this.#session === undefined || this.#client?.state !== 'connected') return 'away';
     return this.#pool.isHealthy ? 'working' : 'failing';
   }
 
-  /** Loads the handlers, connects and registers; leaves nothing behind when one of them fails. */
+  /** Loads the handlers, connects and registers. Cleans up if any step fails. */
   async start(): Promise<void> {
     try {
       const [handlers] = await Promise.all([this.#pool.start(), this.#settings.taskLogs?.served]);
@@ -128,13 +128,13 @@ class Worker implements RunningWorker {
   }
 
   drain(): Promise<void> {
-    this.#left ??= this.#leave(this.#settings.drainMs, this.#settings.once);
-    return this.#left;
+    this.#stopped ??= this.#shutDown(this.#settings.drainMs, this.#settings.once);
+    return this.#stopped;
   }
 
   stop(): Promise<void> {
-    this.#left ??= this.#leave(0, 'stopped');
-    return this.#left;
+    this.#stopped ??= this.#shutDown(0, 'stopped');
+    return this.#stopped;
   }
 
   async #open(): Promise<void> {
@@ -191,7 +191,7 @@ class Worker implements RunningWorker {
     this.#settings.onRegistered({ workerId, session: client.sessionKey, handlers: this.#handlers });
   }
 
-  /** Nothing of the lost session may run on when the next one begins. */
+  /** All attempts of the lost session must have stopped before the next session begins. */
   async #reopen(lost: Client): Promise<void> {
     this.#session = undefined;
     await this.#pool.abortAll('session_lost');
@@ -200,7 +200,7 @@ class Worker implements RunningWorker {
     // Rejects only when the worker is stopped.
     await retry(() => this.#open(), {
       backoff: reconnectBackoff,
-      signal: this.#leaving.signal,
+      signal: this.#stopping.signal,
       onError: (error, { waitMs }) => this.#logRegistrationFailure(error, waitMs),
     }).catch(() => undefined);
   }
@@ -210,8 +210,8 @@ class Worker implements RunningWorker {
     this.#logger.warn({ event: 'registration_failed', ...facts }, 'cannot register the worker; retrying');
   }
 
-  async #leave(waitMs: number, once: WorkerSettings['once']): Promise<void> {
-    this.#leaving.abort();
+  async #shutDown(waitMs: number, once: WorkerSettings['once']): Promise<void> {
+    this.#stopping.abort();
     this.#logger.info({ event: 'worker_stopping', workerId: this.#workerId, waitMs }, 'worker stopping');
     const session = this.#session;
     if (session !== undefined) await withTimeout(session.drain(), waitMs);

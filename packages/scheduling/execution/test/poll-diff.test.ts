@@ -1,32 +1,38 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
-import { type Difference, differenceOf, type TurnView } from '../src/remote/turn-difference.ts';
+import { diffPoll, type PollDiff, type PollState } from '../src/remote/poll-diff.ts';
 
-const nothing = { foreign: [], dropped: [], untold: [], next: [] };
+const nothing = { foreign: [], dropped: [], redeliver: [], next: [] };
 
-function compare(view: Partial<Record<'said' | 'taken' | 'given', Readonly<Record<string, number>>>>, free = 0) {
-  const [said, taken, given] = [view.said, view.taken, view.given].map((one) => new Map(Object.entries(one ?? {})));
-  return differenceOf({ said, taken, given, waiting: ['w', 'x', 'y'], free } as TurnView);
+function compare(view: Partial<Record<'reported' | 'taken' | 'given', Readonly<Record<string, number>>>>, free = 0) {
+  const [reported, taken, given] = [view.reported, view.taken, view.given].map(
+    (one) => new Map(Object.entries(one ?? {})),
+  );
+  return diffPoll({ reported, taken, given, waiting: ['w', 'x', 'y'], free } as PollState);
 }
 
 describe('what a worker is told', () => {
-  test.each<[string, Difference, Partial<Difference>]>([
-    ['runs what it was given', compare({ said: { a: 1 }, taken: { a: 1 }, given: { a: 1 } }), {}],
-    ['has not heard of a task', compare({ given: { a: 1 } }), { untold: ['a'] }],
+  test.each<[string, PollDiff, Partial<PollDiff>]>([
+    ['runs what it was given', compare({ reported: { a: 1 }, taken: { a: 1 }, given: { a: 1 } }), {}],
+    ['has not heard of a task', compare({ given: { a: 1 } }), { redeliver: ['a'] }],
     [
       'says nothing any more of one that it has taken',
       compare({ taken: { a: 1 }, given: { a: 1 } }),
       { dropped: ['a'] },
     ],
-    ["runs what is another's", compare({ said: { a: 1 }, taken: { a: 1 } }), { foreign: ['a'] }],
-    ['runs an earlier attempt', compare({ said: { a: 1 }, given: { a: 2 } }), { foreign: ['a'], untold: ['a'] }],
+    ["runs what is another's", compare({ reported: { a: 1 }, taken: { a: 1 } }), { foreign: ['a'] }],
+    ['runs an earlier attempt', compare({ reported: { a: 1 }, given: { a: 2 } }), { foreign: ['a'], redeliver: ['a'] }],
     ['has room for two', compare({}, 2), { next: ['w', 'x'] }],
     [
       'has room for two, one of which is taken by what it has not heard of',
       compare({ given: { a: 1 } }, 2),
-      { untold: ['a'], next: ['w'] },
+      { redeliver: ['a'], next: ['w'] },
     ],
-    ['still runs an earlier attempt at what waits', compare({ said: { w: 1 } }, 1), { foreign: ['w'], next: ['x'] }],
+    [
+      'still runs an earlier attempt at what waits',
+      compare({ reported: { w: 1 } }, 1),
+      { foreign: ['w'], next: ['x'] },
+    ],
   ])('that %s', (_, difference, expected) => {
     expect(difference).toEqual({ ...nothing, ...expected });
   });
@@ -55,7 +61,7 @@ class Model {
     this.#waiting = Array.from({ length: tasks }, (_, at) => `${at}`);
   }
 
-  take({ lost, ends, console }: typeof turn extends fc.Arbitrary<infer T> ? T : never): Difference {
+  take({ lost, ends, console }: typeof turn extends fc.Arbitrary<infer T> ? T : never): PollDiff {
     for (const taskId of [...this.#running.keys()].slice(0, ends)) {
       this.#running.delete(taskId);
       this.#ended.push(taskId);
@@ -67,9 +73,9 @@ class Model {
       this.#given.delete(taskId);
     }
     const free = this.#slots - this.#running.size;
-    const view = { said: this.#running, taken: this.#taken, given: this.#given, waiting: this.#waiting, free };
-    const difference = differenceOf(view);
-    const told = [...difference.untold, ...difference.next];
+    const view = { reported: this.#running, taken: this.#taken, given: this.#given, waiting: this.#waiting, free };
+    const difference = diffPoll(view);
+    const told = [...difference.redeliver, ...difference.next];
     this.#waiting = this.#waiting.filter((taskId) => !told.includes(taskId));
     for (const taskId of told) this.#given.set(taskId, Number(taskId));
     if (lost === 'answer') return difference;

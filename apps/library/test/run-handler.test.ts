@@ -9,27 +9,27 @@ const fail = (message: string) => {
   throw new TypeError(message);
 };
 
-describe('what comes of a handler', () => {
+describe('runHandler() reports', () => {
   test.each<[string, (payload: never, context: AttemptContext) => unknown, RunHandlerOptions, object]>([
     [
-      'its result, as JSON brings it back',
+      'the result after a round trip through JSON',
       () => ({ at: new Date(0) }),
       {},
       { result: { at: '1970-01-01T00:00:00.000Z' } },
     ],
     ['its failure', () => fail('no'), {}, { outcome: 'failed', error: { message: 'no' }, thrown: new TypeError('no') }],
-    ['a result that is no JSON', () => 1n, {}, { outcome: 'failed', error: { code: 'result_invalid' } }],
+    ['a result that is not JSON-serializable', () => 1n, {}, { outcome: 'failed', error: { code: 'result_invalid' } }],
     ['its time-out', untilAborted, { timeoutMs: 5 }, { outcome: 'failed', error: { code: 'timed_out' } }],
     ['the same where it heeds no signal', never, { timeoutMs: 5, graceMs: 5 }, { error: { code: 'timed_out' } }],
     [
-      'that it was cancelled',
+      'a cancellation',
       untilAborted,
       { signal: AbortSignal.timeout(5), retries: 3 },
       { outcome: 'cancelled', attempts: 1 },
     ],
     ['that it was cancelled before', untilAborted, { signal: AbortSignal.abort() }, { outcome: 'cancelled' }],
     [
-      'its context',
+      'the context that the handler received',
       (_, { attempt, fence }) => [attempt, fence],
       { attempt: 3, context: { fence: 7 } },
       { result: [3, 7] },
@@ -39,7 +39,7 @@ describe('what comes of a handler', () => {
   });
 });
 
-test('it runs again as often as it may, and goes on from what it has saved', async () => {
+test('runHandler() retries a failure and passes on the checkpoint', async () => {
   const flaky = handler({
     run: async (_: null, { attempt, saved, save, progress }) => {
       progress(attempt / 3, `try ${attempt}`);
@@ -58,7 +58,7 @@ test('it runs again as often as it may, and goes on from what it has saved', asy
   expect(run).not.toHaveProperty('thrown');
 });
 
-describe('a handler that submits tasks is told', () => {
+describe('runHandler() with child tasks', () => {
   const size = handler({ name: 'size', run: ({ file }: { file: string }) => file.length });
   const total = async (files: readonly string[], { submit }: AttemptContext) => {
     const children = await Promise.all(files.map((file) => submit(size, { file })));
@@ -66,7 +66,7 @@ describe('a handler that submits tasks is told', () => {
     return sizes.reduce((sum, one) => sum + one, 0);
   };
 
-  test('what the test says that comes of them, once for all attempts', async () => {
+  test('returns the results of the mocks, and calls each once across attempts', async () => {
     const asked: string[] = [];
     const children = {
       size: ({ file }: { file: string }) => {
@@ -83,24 +83,24 @@ describe('a handler that submits tasks is told', () => {
     expect(asked).toEqual(['a', 'b']);
   });
 
-  test('that one has failed, as by the SDK', async () => {
+  test('rejects like the SDK when a mock throws', async () => {
     const { thrown } = await runHandler(total, ['a'], { children: { size: () => fail('no disk') } });
     expect(thrown).toMatchObject({ code: 'task_failed', facts: { status: { error: { message: 'no disk' } } } });
   });
 
-  test('which one the test says nothing of', async () => {
+  test('names a child that has no mock', async () => {
     const { error } = await runHandler(total, ['a']);
-    expect(error).toMatchObject({ message: 'the handler submits a task for "size"' });
+    expect(error).toMatchObject({ message: 'No mock for child task "size"' });
   });
 });
 
-test('DoNotRetry ends it', async () => {
+test('runHandler() does not retry after DoNotRetry', async () => {
   const hopeless = () => {
     throw new DoNotRetry('never');
   };
   expect(await runHandler(hopeless, null, { retries: 9 })).toMatchObject({ outcome: 'failed', attempts: 1 });
 });
 
-test('a payload that cannot be submitted is refused', async () => {
+test('runHandler() rejects a payload that cannot be submitted', async () => {
   await expect(runHandler(() => 1, { big: 1n })).rejects.toMatchObject({ code: 'invalid_task' });
 });

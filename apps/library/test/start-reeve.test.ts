@@ -7,7 +7,7 @@ import { type StartReeveOptions, startReeve } from '../src/testing.ts';
 
 const fixture = (name: string) => fileURLToPath(new URL(`./fixtures/${name}`, import.meta.url));
 
-/** Whether somebody listens at an address that a Reeve of ours had. */
+/** Whether a server still listens on the address. */
 function isServed(connect: string): Promise<boolean> {
   const [host, port] = connect.split(':');
   return new Promise((resolve) => {
@@ -23,32 +23,32 @@ async function start(options: StartReeveOptions) {
   return started;
 }
 
-describe('a whole Reeve for a test', () => {
-  test('runs handlers in the process of the test, and commands', async () => {
+describe('startReeve()', () => {
+  test('runs commands, and handlers in the process of the test', async () => {
     const { reeve } = await start({ handlers: { pid: () => process.pid } });
     const [handled, command] = await Promise.all([reeve.submit('pid'), reeve.submitCommand(['echo', 'hello'])]);
     expect(await handled.result()).toBe(process.pid);
     expect(await command.result()).toMatchObject({ stdout: 'hello\n' });
   });
 
-  test('runs handlers of files in processes of their own', async () => {
+  test('runs handler modules in child processes', async () => {
     const { reeve } = await start({ handlers: fixture('handlers.mjs') });
     const task = await reeve.submit('pid');
     expect(await task.result()).not.toBe(process.pid);
   });
 
-  test('says why it cannot start', async () => {
+  test('rejects with the reason when it cannot start', async () => {
     await expect(startReeve({ handlers: fixture('missing.mjs') })).rejects.toThrow(/missing\.mjs/);
   });
 
-  test('is gone when it was stopped', async () => {
+  test('stops listening after stop()', async () => {
     const { connect, stop } = await startReeve();
     expect(await isServed(connect)).toBe(true);
     await Promise.all([stop(), stop()]);
     expect(await isServed(connect)).toBe(false);
   });
 
-  test('is gone, with all that it has written, when the test has crashed', async () => {
+  test('exits and deletes its data when the test crashes', async () => {
     const TMPDIR = temporaryDirectory();
     const crashed = new TestProcess([process.execPath, fixture('crashing-test.mjs')], { env: { TMPDIR } });
     expect(await crashed.exited).toMatchObject({ signal: 'SIGKILL' });

@@ -4,7 +4,7 @@ import { DurationAverages } from '../src/executors/duration-averages.ts';
 const a = { kind: 'handler', handler: 'a', payload: null } as const;
 const b = { ...a, handler: 'b' };
 
-test('nothing is expected of a handler before it has run a few times', () => {
+test('DurationAverages expects an infinite duration until it has four samples', () => {
   const averages = new DurationAverages();
   for (const ms of [1, 1, 1]) averages.record(a, ms);
   expect(averages.expectedMs(a)).toBe(Number.POSITIVE_INFINITY);
@@ -13,7 +13,7 @@ test('nothing is expected of a handler before it has run a few times', () => {
   expect(averages.expectedMs(b)).toBe(Number.POSITIVE_INFINITY);
 });
 
-test('an average follows a handler that becomes slow', () => {
+test('DurationAverages follows a handler that becomes slow', () => {
   const averages = new DurationAverages();
   for (let i = 0; i < 100; i += 1) averages.record(a, 1);
   for (let i = 0; i < 10; i += 1) averages.record(a, 100);

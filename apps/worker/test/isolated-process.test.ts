@@ -11,12 +11,12 @@ import { IGNORED_EVENTS } from './pool-events.ts';
 import { build, fixture } from './pool-harness.ts';
 
 const TEST_MS = 60_000;
-/** More than a runner keeps before it writes its reports to the pipe. */
+/** More than one batch of reports. */
 const SHORT = 40;
 
 jest.setTimeout(TEST_MS);
 
-async function startSlot() {
+async function startProcess() {
   const ready = deferred();
   const ends = new Map<AttemptSpec, AttemptResult>();
   const returned: AttemptSpec[] = [];
@@ -34,41 +34,41 @@ async function startSlot() {
   const settings = { modules: [fixture('handlers.mjs')], resultBytesMax: 1_000, graceMs: 200 };
   const executor = { hasProcess: true, startProcess() {} };
   const supervisor = new RunnerSupervisor({ settings, logger: silent, runners: build }, host, () => executor);
-  const slot = new IsolatedProcess(supervisor, { onDuration() {}, onExit() {}, requestFreshProcess: () => false });
+  const isolated = new IsolatedProcess(supervisor, { onDuration() {}, onExit() {}, requestFreshProcess: () => false });
   atTestEnd(() => supervisor.stop());
   await ready.promise;
-  return { slot, ends, returned };
+  return { isolated, ends, returned };
 }
 
 /**
- * A runner has ended short attempts, blocks in another and has one more before it, while this process has read nothing of
- * that: it stands still, as a worker does on a busy machine.
+ * Lets a runner finish short attempts and block in the next one, with one more queued, while this process reads no
+ * report. A worker on an overloaded machine falls behind in this way.
  */
 async function fallBehind(resultLength: number) {
-  const { slot, ends, returned } = await startSlot();
+  const { isolated, ends, returned } = await startProcess();
   const log = join(temporaryDirectory(), 'ran');
   const push = (id: string, does?: string) => {
     const work = { kind: 'handler', handler: 'act', payload: { log, id, does } } as const;
     const given = { workerId: 'w', queue: 'default', attempt: 1, fence: 1, timeoutMs: 0, redriven: 0, queuedMs: 0 };
-    const execution: AttemptSpec = { ...given, taskId: `task-${slot.length}` as TaskId, work, repeat: 'repeatable' };
-    slot.push(execution, 0);
-    return execution;
+    const spec: AttemptSpec = { ...given, taskId: `task-${isolated.length}` as TaskId, work, repeat: 'repeatable' };
+    isolated.push(spec, 0);
+    return spec;
   };
   const short = Array.from({ length: SHORT }, (_, at) => push(`${at}`.padEnd(resultLength, '.')));
   const [blocking, last] = [push('blocking', 'block'), push('last')];
-  slot.process.flush();
+  isolated.process.flush();
   const blocks = () => existsSync(log) && readFileSync(log, 'utf8').includes('blocking');
   for (const end = performance.now() + TEST_MS / 2; !blocks() && performance.now() < end; );
-  /** Looks after the slot, as a pool does, until these have ended; says how. */
-  const endsOf = async (executions: readonly AttemptSpec[]) => {
+  /** Sweeps, as the supervisor does, until these attempts have finished. Returns their results. */
+  const endsOf = async (specs: readonly AttemptSpec[]) => {
     const haveEnded = () => {
-      slot.sweep(performance.now());
-      return executions.every((execution) => ends.has(execution));
+      isolated.sweep(performance.now());
+      return specs.every((spec) => ends.has(spec));
     };
     await eventually(haveEnded, { what: 'the attempts have ended' });
-    return executions.map((execution) => ends.get(execution));
+    return specs.map((spec) => ends.get(spec));
   };
-  return { slot, short, blocking, last, returned, endsOf };
+  return { isolated, short, blocking, last, returned, endsOf };
 }
 
 const succeeded = Array.from({ length: SHORT }, () => ({ kind: 'succeeded' }));
@@ -76,25 +76,25 @@ const succeeded = Array.from({ length: SHORT }, () => ({ kind: 'succeeded' }));
 describe.each([
   ['short results', 0],
   ['results that fill the ledger', 950],
-])('a slot that has not read the reports of its runner, with %s,', (_, resultLength) => {
-  test('takes back only what has not started', async () => {
-    const { slot, short, last, returned, endsOf } = await fallBehind(resultLength);
-    expect(slot.reclaim()).toEqual([last]);
+])('IsolatedProcess with unread reports of %s', (_, resultLength) => {
+  test('reclaim() returns only unstarted attempts', async () => {
+    const { isolated, short, last, returned, endsOf } = await fallBehind(resultLength);
+    expect(isolated.reclaim()).toEqual([last]);
     expect(await endsOf(short)).toMatchObject(succeeded);
     expect(returned).toEqual([]);
   });
 
-  test('cancels the attempt that runs, and none before it', async () => {
-    const { slot, short, blocking, last, returned, endsOf } = await fallBehind(resultLength);
-    slot.abort(blocking, 'cancelled');
+  test('abort() cancels the running attempt and no earlier one', async () => {
+    const { isolated, short, blocking, last, returned, endsOf } = await fallBehind(resultLength);
+    isolated.abort(blocking, 'cancelled');
     expect(await endsOf([...short, blocking])).toMatchObject([...succeeded, { error: { code: 'cancelled' } }]);
     expect(returned).toEqual([last]);
   });
 
-  test('stops whatever runs', async () => {
-    const { slot, short, blocking, endsOf } = await fallBehind(resultLength);
-    slot.reclaim();
-    slot.abort(blocking, 'draining');
+  test('abort() stops the running attempt after a reclaim', async () => {
+    const { isolated, short, blocking, endsOf } = await fallBehind(resultLength);
+    isolated.reclaim();
+    isolated.abort(blocking, 'draining');
     expect(await endsOf([...short, blocking])).toMatchObject([...succeeded, { kind: 'failed' }]);
   });
 });

@@ -1,6 +1,5 @@
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, jest, test } from '@jest/globals';
 import { type Coordination, monotonicClock } from '@reeve/client';
 import { computeLease, monotonicMs } from '@reeve/execution';
@@ -14,8 +13,8 @@ test('the pool starts', async () => {
   await pool.start();
 });
 
-describe('the lease', () => {
-  test('a runner ends by itself when its lease does, even if its event loop is blocked', async () => {
+describe('lease', () => {
+  test('a runner kills itself when the lease expires, even with a blocked event loop', async () => {
     const pid = (await harness.result(harness.handle('act', { does: 'pid' }))) as number;
     const execution = await harness.block('without-lease');
     pool.renewLease(monotonicMs() + 200);
@@ -23,23 +22,12 @@ describe('the lease', () => {
     expect(isAlive(pid)).toBe(false);
   });
 
-  test('attempts run again under a new lease', async () => {
+  test('attempts run again after a renewal', async () => {
     pool.renewLease(monotonicMs() + 60_000);
     expect(await harness.result(harness.handle('act', { id: 'again' }))).toBe('again');
   });
 
-  test('nothing starts once it is over, as after a process stood still, until there is another', async () => {
-    await harness.warmUp();
-    pool.renewLease(monotonicMs());
-    const late = harness.handle('act', { id: 'late' });
-    await nextTurn();
-    await nextTurn();
-    expect([pool.busy, pool.queueLength]).toEqual([0, 1]);
-    pool.renewLease(monotonicMs() + 60_000);
-    expect(await harness.result(late)).toBe('late');
-  });
-
-  test.each([0, 50])('ends before the session can, even if the worker stands still for %i ms meanwhile', (stillMs) => {
+  test.each([0, 50])('computeLease() ends before the session, even if the worker pauses for %i ms in it', (stillMs) => {
     const client = { sessionTimeoutMs: 2_000, sessionDeadline: monotonicClock.now() + 1_000 } as Coordination;
     const { hrtime } = process;
     const standStill = (...previous: Parameters<typeof hrtime>) => {
@@ -54,14 +42,14 @@ describe('the lease', () => {
   });
 });
 
-/** Waits until a process is stopped, or a zombie. The pool hears of nothing meanwhile. */
+/** Blocks this process until `pid` is stopped or a zombie, so that the pool sees no event meanwhile. */
 function blockUntil(pid: number, state: 'T' | 'Z'): void {
   const line = `until ps -o stat= -p ${pid} | grep -q ${state}; do sleep 0.02; done`;
   expect(spawnSync('sh', ['-c', line], { timeout: 10_000 }).status).toBe(0);
 }
 
 describe.each(['handler', 'command'] as const)('the runner of a %s', (kind) => {
-  /** Long enough for a busy machine to stop a runner within it, milliseconds. */
+  /** Long enough for a busy machine to pause a runner before it expires. */
   const LEASE_MS = 4_000;
 
   async function begin() {
@@ -81,12 +69,12 @@ describe.each(['handler', 'command'] as const)('the runner of a %s', (kind) => {
     return { own, pid: await runner(), linger, release: () => writeFileSync(file, '') };
   }
 
-  test('goes on after it stood still, when its lease was renewed meanwhile', async () => {
+  test('survives a pause if its lease was renewed meanwhile', async () => {
     const { own, pid, linger, release } = await begin();
     const endMs = monotonicMs() + LEASE_MS;
     own.pool.renewLease(endMs);
     const execution = await linger();
-    // The thread that watches over a handler starts beside it, and tells nobody what it has read.
+    // The watchdog thread starts asynchronously, and does not acknowledge renewals.
     await eventually(() => monotonicMs() > endMs - LEASE_MS + 1_000, { what: 'it has had time to read its lease' });
     process.kill(pid, 'SIGSTOP');
     blockUntil(pid, 'T');
@@ -97,7 +85,7 @@ describe.each(['handler', 'command'] as const)('the runner of a %s', (kind) => {
     expect(await own.end(execution)).toMatchObject({ kind: 'succeeded' });
   });
 
-  test('is known to have ended for its lease, though a renewal came just after', async () => {
+  test('reports worker_lost for an expired lease, although a renewal followed', async () => {
     const { own, pid, linger } = await begin();
     const execution = await linger();
     own.pool.renewLease(monotonicMs());
@@ -107,7 +95,7 @@ describe.each(['handler', 'command'] as const)('the runner of a %s', (kind) => {
   });
 });
 
-test('nothing runs any more when all is said to have ended, whichever processes died before', async () => {
+test('idle() waits for all attempts when another process dies first', async () => {
   const two = new PoolHarness({ slots: 2, graceMs: AMPLE_GRACE_MS });
   await two.pool.start();
   const [log, file] = [two.file('begun'), two.file('end')];

@@ -15,7 +15,7 @@ afterAll(() => {
 const started = (n: number) => ({ kind: 'started', n, at: 1 }) as const;
 const lineOf = (report: object) => `${JSON.stringify(report)}\n`;
 
-test('what one side appends the other reads', () => {
+test('Ledger reads the reports that the runner appended', () => {
   const { ledger, writer } = open();
   expect(ledger.read()).toEqual([]);
   writer.append(lineOf(started(1)) + lineOf(started(2)));
@@ -23,20 +23,20 @@ test('what one side appends the other reads', () => {
   expect(ledger.read()).toEqual([started(1), started(2), { kind: 'uncaught', message: 'ä€😀'.repeat(3_000) }]);
 });
 
-test('nothing is revoked at first, and then all up to a number', () => {
+test('revoke() covers all sequence numbers up to its argument', () => {
   const { ledger, writer } = open();
   expect(writer.isRevoked(1)).toBe(false);
   ledger.revoke(7);
   expect([7, 8].map((n) => writer.isRevoked(n))).toEqual([true, false]);
 });
 
-test('a torn line is passed over', () => {
+test('Ledger skips a torn line', () => {
   const { ledger, writer } = open();
   writer.append(`${lineOf(started(1))}{"kind":"star`);
   expect(ledger.read()).toEqual([started(1)]);
 });
 
-test('it is full at some time, and empty when it was started anew', () => {
+test('the journal fills up, and is empty after restart()', () => {
   const { ledger, writer } = open();
   ledger.revoke(3);
   while (!writer.isFull) writer.append(lineOf(started(5)));
@@ -46,7 +46,7 @@ test('it is full at some time, and empty when it was started anew', () => {
   expect(writer.isRevoked(3)).toBe(true);
 });
 
-test('who revokes learns what has started, also while the journal is empty', () => {
+test('revoke() returns the last started sequence number, even from an empty journal', () => {
   const { ledger, writer } = open();
   expect(ledger.revoke(9)).toBe(0);
   writer.append(lineOf(started(4)) + lineOf(started(5)));

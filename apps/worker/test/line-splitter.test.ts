@@ -9,13 +9,13 @@ function split(pieces: readonly string[], charactersMax?: number): readonly stri
   return lines;
 }
 
-test('lines are the same however the text is cut', () => {
+test('LineSplitter emits the same lines for any chunking', () => {
   const text = 'one\n\ntwo\nthree';
   for (let i = 0; i <= text.length; i += 1) {
     expect(split([text.slice(0, i), text.slice(i)])).toEqual(['one', '', 'two', 'three']);
   }
 });
 
-test('a line that is too long comes in pieces, and is never held whole', () => {
+test('LineSplitter emits an overlong line in pieces', () => {
   expect(split(['abcdefg', 'h\nij'], 3)).toEqual(['abc', 'def', 'gh', 'ij']);
 });

@@ -4,7 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import { eventually, temporaryDirectory } from '@reeve/testkit';
 import { PoolHarness } from './pool-harness.ts';
 
-/** A handler that says which version it is of; the version stands in a file of its own. */
+/** Writes the module from which the handler imports its version. */
 function write(directory: string, version: string): void {
   writeFileSync(join(directory, 'version.mjs'), `export const version = '${version}';\n`);
 }
@@ -24,8 +24,8 @@ export const say = async ({ until }) => { ${waiting} return version; };
   return { directory, module };
 }
 
-describe.each(['own', 'shared'] as const)('files that change under a worker whose processes are %s', (processes) => {
-  test('are loaded at once where they are watched, while what runs goes on with the old ones', async () => {
+describe.each(['own', 'shared'] as const)('watched handler files with %s processes', (processes) => {
+  test('new attempts use the new code while running ones keep the old', async () => {
     const { directory, module } = project();
     const harness = new PoolHarness({ slots: 3, modules: [module], processes, watch: 'files' });
     await harness.pool.start();
@@ -42,7 +42,7 @@ describe.each(['own', 'shared'] as const)('files that change under a worker whos
   });
 });
 
-test('a later process brings the new version to all', async () => {
+test('a new process that loads changed files retires the older processes', async () => {
   const { directory, module } = project();
   const harness = new PoolHarness({ slots: 2, modules: [module] });
   await harness.pool.start();

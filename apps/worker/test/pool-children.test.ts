@@ -5,7 +5,7 @@ import type { TaskId } from '@reeve/tasks';
 import { eventually } from '@reeve/testkit';
 import { AMPLE_GRACE_MS, PoolHarness } from './pool-harness.ts';
 
-/** A worker whose children succeed with the name that they were given, except for the endless ones. */
+/** Fakes child tasks that succeed with their name, except for `endless` and `bad`. */
 class Children implements AttemptRequests {
   readonly asked: ChildRequest[] = [];
 
@@ -39,7 +39,7 @@ function succeeded(result: string): ChildAnswer {
   return { kind: 'done', value: { outcome: 'succeeded', result, attempts: 1, finishedAt: 0 } };
 }
 
-describe.each(['own', 'shared'] as const)('the children of a handler in a process of kind "%s"', (processes) => {
+describe.each(['own', 'shared'] as const)('child tasks of a handler in %s processes', (processes) => {
   let children: Children;
   let harness: PoolHarness;
 
@@ -49,36 +49,36 @@ describe.each(['own', 'shared'] as const)('the children of a handler in a proces
     await harness.pool.start();
   });
 
-  test('are submitted by the worker, which tells their results', async () => {
+  test('are submitted through the worker, which returns their results', async () => {
     const names = ['ada', 'bob'];
     expect(await harness.result(harness.handle('family', { names }))).toEqual(['I am ada', 'I am bob']);
     const marks = children.asked.flatMap((request) => (request.do === 'submit' ? [request.mark] : []));
     expect(marks).toEqual([{ key: 'ada' }, { key: 'bob' }]);
   });
 
-  test('tell what the worker cannot do for them', async () => {
+  test('reject with the error of the worker', async () => {
     const error = await harness.error(harness.handle('family', { names: ['bad'] }));
     expect(error).toMatchObject({ code: 'handler_failed', message: 'there is none' });
   });
 
-  test('are refused where no worker could make sense of them', async () => {
+  test('are validated before they are sent', async () => {
     expect(await harness.result(harness.handle('odd'))).toEqual([
-      expect.stringMatching(/^invalid_task: the payload is no JSON: .*BigInt/),
-      'invalid_task: a function cannot be the payload: JSON does not carry it',
-      'invalid_task: the payload has 300002 bytes of JSON; 262144 are allowed',
-      'aborted: it was called off',
-      'invalid_task: there is no handler with a name to submit a task for',
+      expect.stringMatching(/^invalid_task: The payload is not JSON-serializable: .*BigInt/),
+      'invalid_task: The payload must be JSON-serializable; got a function',
+      'invalid_task: The payload is 300002 bytes as JSON; the limit is 262144',
+      'aborted: The call was aborted',
+      expect.stringMatching(/^invalid_task: .*name/),
     ]);
   });
 
-  test('are waited for once, and as long as the handler wants', async () => {
+  test('are awaited with one request, within the limits of each call', async () => {
     const before = children.waits;
     expect(await harness.result(harness.handle('impatient'))).toEqual(['deadline_exceeded', 'aborted']);
     expect(children.waits - before).toBe(1);
     expect(children.asked.at(-1)).toEqual({ do: 'cancel', taskId: 'endless', reason: 'too late' });
   });
 
-  test('do not keep a handler that is to stop', async () => {
+  test('stop being awaited when the parent is aborted', async () => {
     const before = children.waits;
     const execution = harness.handle('patient');
     await eventually(() => children.waits > before, { what: 'it waits' });

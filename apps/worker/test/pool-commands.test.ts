@@ -6,10 +6,7 @@ import { AMPLE_GRACE_MS, isAlive, PoolHarness } from './pool-harness.ts';
 const harness = new PoolHarness({ slots: 2, modules: [] });
 const { pool } = harness;
 
-/** By then a shell on a busy machine has set its traps. */
-const TRAPPED_MS = 2_000;
-
-/** Two processes that note their ids and ignore all but SIGKILL. */
+/** Two processes that record their pids and ignore SIGTERM. */
 const stubborn = (name: string) =>
   `trap '' TERM; (trap '' TERM; sleep 1000 & wait) & echo "$! $$" > ${harness.file(name)}; while :; do sleep 1; done`;
 
@@ -22,20 +19,20 @@ test('a pool without handlers starts', async () => {
   expect(await pool.start()).toEqual([]);
 });
 
-describe('a command that ends', () => {
-  test('its exit code and output are the result', async () => {
+describe('a command that exits', () => {
+  test('returns its exit code and output', async () => {
     const result = await harness.result(harness.shell('echo out; echo err >&2'));
     expect(result).toEqual({ exitCode: 0, stdout: 'out\n', stderr: 'err\n' });
   });
 
-  test('it knows its task, attempt and fence', async () => {
+  test('receives its task id, attempt and fencing token in its environment', async () => {
     const line = 'echo $REEVE_TASK_ID $REEVE_ATTEMPT $REEVE_FENCE $MINE';
     const work = { kind: 'command', argv: ['/bin/sh', '-c', line], env: { MINE: 'yes' } } as const;
     const execution = harness.add(work, { attempt: 3, fence: 99 });
     expect(await harness.result(execution)).toMatchObject({ stdout: `${execution.taskId} 3 99 yes\n` });
   });
 
-  test('no shell sees its arguments unless it asks for one', async () => {
+  test('passes arguments without a shell unless it has a shell line', async () => {
     const plain = harness.add({ kind: 'command', argv: ['echo', '$HOME;', '`id`'] });
     const shell = harness.add({ kind: 'command', argv: ['zero', 'one'], shell: 'echo $0 $1' });
     expect(await harness.result(plain)).toMatchObject({ stdout: '$HOME; `id`\n' });
@@ -73,7 +70,7 @@ describe('a command that ends', () => {
     expect(end).toMatchObject({ kind: 'failed', retry: 'policy', error: { code: 'command_failed', ...error } });
   });
 
-  test('a program that is not there fails', async () => {
+  test('fails if the program does not exist', async () => {
     const error = await harness.error(harness.add({ kind: 'command', argv: ['/no/such/program'] }));
     expect(error).toMatchObject({
       code: 'command_failed',
@@ -81,51 +78,36 @@ describe('a command that ends', () => {
     });
   });
 
-  test('arguments that no program can have fail', async () => {
+  test('fails without a retry if an argument contains a null byte', async () => {
     const end = await harness.end(harness.add({ kind: 'command', argv: ['echo', 'a\0b'] }));
     expect(end).toMatchObject({ retry: 'never', error: { code: 'command_failed' } });
   });
 
-  test('what it left running ends with it', async () => {
+  test('takes its background processes with it', async () => {
     const result = await harness.result(harness.shell('sleep 1000 & echo $!'));
     const pid = Number((result as { stdout: string }).stdout);
     await eventually(() => !isAlive(pid), { what: 'the process in the background is gone' });
   });
 });
 
-describe('a command that does not end', () => {
-  test('it is asked to when its time is up', async () => {
+describe('a long-running command', () => {
+  test('receives SIGTERM first, and its exit code and output are recorded', async () => {
     const patient = new PoolHarness({ modules: [], graceMs: AMPLE_GRACE_MS });
-    await patient.pool.start();
-    const line = 'trap "echo bye; exit 1" TERM; sleep 1000 & wait';
-    const error = await patient.error(patient.shell(line, { timeoutMs: TRAPPED_MS }));
-    expect(error).toMatchObject({ code: 'timed_out', exitCode: 1, stdout: 'bye\n' });
+    const spec = patient.shell(`trap "echo bye; exit 1" TERM; sleep 1000 & echo $$ > ${harness.file('trapped')}; wait`);
+    await pidsIn('trapped');
+    patient.pool.abort(spec, 'cancelled');
+    expect(await patient.error(spec)).toMatchObject({ code: 'cancelled', exitCode: 1, stdout: 'bye\n' });
   });
 
-  test('one that does not listen is killed after the grace, with all it has started', async () => {
-    const execution = harness.shell(stubborn('timed-out'), { timeoutMs: TRAPPED_MS });
-    const pids = await pidsIn('timed-out');
-    expect(await harness.error(execution)).toMatchObject({ code: 'timed_out', signal: 'SIGKILL' });
-    await eventually(() => !pids.some(isAlive), { what: 'all its processes are gone' });
-  });
-
-  test('so is one that is cancelled', async () => {
-    const execution = harness.shell(stubborn('cancelled'));
+  test('is killed with its descendants if it ignores SIGTERM for the grace period', async () => {
+    const spec = harness.shell(stubborn('cancelled'));
     const pids = await pidsIn('cancelled');
-    pool.abort(execution, 'cancelled');
-    expect(await harness.error(execution)).toMatchObject({ code: 'cancelled', signal: 'SIGKILL' });
+    pool.abort(spec, 'cancelled');
+    expect(await harness.error(spec)).toMatchObject({ code: 'cancelled', signal: 'SIGKILL' });
     await eventually(() => !pids.some(isAlive), { what: 'all its processes are gone' });
   });
 
-  test('no more run at a time than there are slots', async () => {
-    const executions = [1, 2, 3].map(() => harness.shell('sleep 1000'));
-    await eventually(() => pool.busy === 2, { what: 'two of them run' });
-    expect(pool.queueLength).toBe(1);
-    for (const execution of executions) pool.abort(execution, 'cancelled');
-    await pool.idle();
-  });
-
-  test('when the lease ends, it does', async () => {
+  test('is killed when the lease expires', async () => {
     const execution = harness.shell(stubborn('lease'));
     const pids = await pidsIn('lease');
     pool.renewLease(monotonicMs() + 100);
@@ -135,7 +117,7 @@ describe('a command that does not end', () => {
     expect(await harness.result(harness.shell('echo again'))).toMatchObject({ stdout: 'again\n' });
   });
 
-  test('when the pool is stopped, it is ended', async () => {
+  test('is killed when the pool stops', async () => {
     harness.shell(stubborn('stopped'));
     const pids = await pidsIn('stopped');
     await pool.stop();

@@ -23,32 +23,29 @@ describe('a handler that ends its process', () => {
     expect(await harness.result(harness.handle('act', { id: 'next' }))).toBe('next');
   });
 
-  test('one that eats all memory is told apart, with the limit', async () => {
+  test('reports running out of memory, with the limit', async () => {
     const error = await harness.error(harness.handle('eatMemory'));
     expect(error).toMatchObject({ code: 'handler_exited', message: 'The handler ran out of memory (limit 48 MB)' });
   });
 
-  test.each(['exit', 'kill', 'abort'])(
-    '%s: of the attempts in the same inbox, each of the others runs once',
-    async (does) => {
-      await single.warmUp();
-      const log = single.file(`ran-${does}`);
-      const ids = Array.from({ length: 41 }, (_, i) => `${i}`);
-      const executions = ids.map((id) => single.handle('act', { id, log, does: id === '20' ? does : undefined }));
-      const results = await Promise.all(executions.map((execution) => single.result(execution)));
-      expect(results.filter((_, i) => i !== 20)).toEqual(ids.filter((id) => id !== '20'));
-      expect(results[20]).toMatchObject({ kind: 'failed', error: { code: 'handler_exited' } });
-      expect(executions.map((execution) => single.endsOf(execution).length)).toEqual(ids.map(() => 1));
-      expect(single.lines(`ran-${does}`)).toEqual(ids);
-    },
-  );
+  test.each(['exit', 'kill', 'abort'])('%s: every other attempt in the inbox runs exactly once', async (does) => {
+    await single.warmUp();
+    const log = single.file(`ran-${does}`);
+    const ids = Array.from({ length: 41 }, (_, i) => `${i}`);
+    const executions = ids.map((id) => single.handle('act', { id, log, does: id === '20' ? does : undefined }));
+    const results = await Promise.all(executions.map((execution) => single.result(execution)));
+    expect(results.filter((_, i) => i !== 20)).toEqual(ids.filter((id) => id !== '20'));
+    expect(results[20]).toMatchObject({ kind: 'failed', error: { code: 'handler_exited' } });
+    expect(executions.map((execution) => single.endsOf(execution).length)).toEqual(ids.map(() => 1));
+    expect(single.lines(`ran-${does}`)).toEqual(ids);
+  });
 });
 
-describe('what a handler leaves behind', () => {
+describe('code that a finished handler left behind', () => {
   test.each([
     ['throw late', /too late/],
     ['exit late', /process\.exit\(3\) was called after/],
-  ])('%s: the attempt that runs meanwhile is not hurt; the log names the culprit', async (does, reason) => {
+  ])('%s: spares the running attempt, and logs the finished task', async (does, reason) => {
     await single.warmUp();
     const [now, log, end] = ['now', 'log', 'end'].map((name) => single.file(`${name}-${does}`)) as [
       string,
@@ -65,13 +62,13 @@ describe('what a handler leaves behind', () => {
     expect(line.facts).toMatchObject({ taskId: culprit.taskId, reason: expect.stringMatching(reason) });
     writeFileSync(end, '');
     expect(await single.result(innocent)).toBe(pid);
-    // What it has done to its process nobody knows: the next attempt gets another one.
+    // The state of the process is unknown, so the next attempt gets a new one.
     expect(await single.result(single.handle('act', { does: 'pid' }))).not.toBe(pid);
   });
 });
 
-describe('a handler that blocks', () => {
-  test('those behind it in its inbox run elsewhere, once', async () => {
+describe('a handler that blocks its event loop', () => {
+  test('lets the attempts behind it run in another process, once each', async () => {
     await harness.warmUp();
     const file = harness.file('go-on');
     const log = harness.file('ran-behind');
@@ -86,7 +83,7 @@ describe('a handler that blocks', () => {
     expect([...harness.lines('ran-behind')].sort()).toEqual([...ids].sort());
   });
 
-  test('what waits behind it can be taken back, and never runs', async () => {
+  test('lets takeUnstarted() reclaim the attempts behind it, which never run', async () => {
     await single.warmUp();
     const file = single.file('taken-back');
     const log = single.file('ran-taken-back');
@@ -101,10 +98,10 @@ describe('a handler that blocks', () => {
     expect(behind.flatMap((execution) => single.endsOf(execution))).toEqual([]);
   });
 
-  test('its process ends when its time is up', async () => {
+  test('is killed with its process after its timeout', async () => {
     const pid = (await single.result(single.handle('act', { does: 'pid' }))) as number;
     const error = await single.error(single.handle('act', { does: 'block' }, { timeoutMs: 100 }));
-    expect(error).toEqual({ code: 'timed_out', message: 'it ran longer than its time-out of 100 ms' });
+    expect(error).toEqual({ code: 'timed_out', message: 'The attempt exceeded its timeout of 100 ms' });
     expect(isAlive(pid)).toBe(false);
   });
 });

@@ -2,14 +2,14 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Logger } from '@reeve/base';
+import { type Deferred, deferred, type Logger } from '@reeve/base';
+import { TIMED_OUT, withTimeout } from '@reeve/base/async';
 import type { AttemptPool, AttemptResult, AttemptSpec, PoolEvents } from '@reeve/execution';
 import type { TaskId, Work } from '@reeve/tasks';
 import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
 import { createProcessPool, type ProcessPoolOptions } from '../src/executors/process-pool.ts';
 import { IGNORED_EVENTS } from './pool-events.ts';
 
-/** What a test may choose of a pool. */
 export interface HarnessOptions {
   readonly slots?: number;
   readonly modules?: readonly string[];
@@ -17,7 +17,7 @@ export interface HarnessOptions {
   readonly recycleTasks?: number;
   readonly resultBytesMax?: number;
   readonly graceMs?: number;
-  /** Where the programs of the runners are; the build unless given. */
+  /** The directory of the runner scripts. Default: the build. */
   readonly runners?: URL;
   readonly announceStart?: PoolEvents['announceStart'];
   readonly processes?: ProcessPoolOptions['processes'];
@@ -25,21 +25,22 @@ export interface HarnessOptions {
   readonly requests?: PoolEvents['requests'];
 }
 
-/** Runners are started again after a pause that grows while they cannot start; less than the time-out of a test. */
+/** Allows for the backoff after failed runner starts. */
 const END_MS_MAX = 18_000;
 
-/** The grace where a runner or a command is expected to obey, however busy the machine is. */
+/** A grace period that a cooperative handler or command meets even on a busy machine. */
 export const AMPLE_GRACE_MS = 15_000;
 
 export const build = new URL('../dist/runner/', import.meta.url);
 export const fixture = (name: string) => resolve(fileURLToPath(new URL('./fixtures', import.meta.url)), name);
 
-/** A pool with real runners, from the build, and a record of what it said. */
+/** A pool with real runner processes that records its results and log lines. */
 export class PoolHarness {
   readonly pool: AttemptPool;
   readonly logged: { readonly facts: object; readonly message: string }[] = [];
   readonly directory = temporaryDirectory();
   readonly #ends = new Map<AttemptSpec, AttemptResult[]>();
+  readonly #finished = new Map<AttemptSpec, Deferred<AttemptResult>>();
   #count = 0;
 
   constructor({
@@ -60,15 +61,14 @@ export class PoolHarness {
     const settings = { modules: modules.map(fixture), resultBytesMax, graceMs, memoryMaxMb, recycleTasks };
     this.pool = createProcessPool(
       { slots, settings, logger, runners, processes, watch },
-      { ...IGNORED_EVENTS, announceStart, requests, onEnd: (spec, result) => this.#ends.get(spec)?.push(result) },
+      { ...IGNORED_EVENTS, announceStart, requests, onEnd: (spec, result) => this.#onEnd(spec, result) },
     );
     atTestEnd(() => this.pool.stop());
   }
 
-  /** Adds an execution without waiting for it. */
   add(work: Work, options: Partial<AttemptSpec> = {}): AttemptSpec {
     this.#count += 1;
-    const execution: AttemptSpec = {
+    const spec: AttemptSpec = {
       taskId: `task-${this.#count}` as TaskId,
       workerId: 'worker-1',
       queue: 'default',
@@ -81,9 +81,10 @@ export class PoolHarness {
       queuedMs: performance.now(),
       ...options,
     };
-    this.#ends.set(execution, []);
-    this.pool.add(execution);
-    return execution;
+    this.#ends.set(spec, []);
+    this.#finished.set(spec, deferred());
+    this.pool.add(spec);
+    return spec;
   }
 
   handle(handler: string, payload: unknown = {}, options: Partial<AttemptSpec> = {}): AttemptSpec {
@@ -94,46 +95,52 @@ export class PoolHarness {
     return this.add({ kind: 'command', argv: ['/bin/sh', '-c', line] }, options);
   }
 
-  /** Every end that was told of an execution: there should be one. */
-  endsOf(execution: AttemptSpec): readonly AttemptResult[] {
-    return this.#ends.get(execution) ?? [];
+  /** All results reported for the attempt. There should be exactly one. */
+  endsOf(spec: AttemptSpec): readonly AttemptResult[] {
+    return this.#ends.get(spec) ?? [];
   }
 
-  async end(execution: AttemptSpec): Promise<AttemptResult> {
-    const what = `${JSON.stringify(execution.work)} ends`;
-    return await eventually(() => this.endsOf(execution)[0], { what, deadlineMs: END_MS_MAX });
+  async end(spec: AttemptSpec): Promise<AttemptResult> {
+    const result = await withTimeout(this.#finished.get(spec)?.promise as Promise<AttemptResult>, END_MS_MAX);
+    if (result === TIMED_OUT) throw new Error(`${JSON.stringify(spec.work)} did not finish`);
+    return result;
   }
 
-  async result(execution: AttemptSpec): Promise<unknown> {
-    const end = await this.end(execution);
+  async result(spec: AttemptSpec): Promise<unknown> {
+    const end = await this.end(spec);
     return end.kind === 'succeeded' ? end.result : end;
   }
 
-  async error(execution: AttemptSpec) {
-    const end = await this.end(execution);
+  async error(spec: AttemptSpec) {
+    const end = await this.end(spec);
     return end.kind === 'failed' ? end.error : undefined;
   }
 
-  /** Runs `act` until the pool knows that it is short, and may be sent in numbers. */
+  /** Runs `act` until the pool considers it short, and sends it in batches. */
   async warmUp(): Promise<void> {
     for (let i = 0; i < 5; i += 1) await this.end(this.handle('act', {}));
   }
 
-  /** Starts an attempt that blocks its event loop until there is a file, and waits until it does. */
+  /** Starts an attempt that blocks its event loop until the file `name` exists. Resolves once it blocks. */
   async block(name: string): Promise<AttemptSpec> {
-    const execution = this.handle('act', {
+    const spec = this.handle('act', {
       does: 'block',
       id: name,
       log: this.file(`${name}-blocks`),
       file: this.file(name),
     });
     await eventually(() => this.lines(`${name}-blocks`), { what: `${name} blocks` });
-    return execution;
+    return spec;
   }
 
   /** The facts of each log line with this event. */
   events(event: string): readonly object[] {
     return this.logged.map(({ facts }) => facts).filter((facts) => 'event' in facts && facts.event === event);
+  }
+
+  #onEnd(spec: AttemptSpec, result: AttemptResult): void {
+    this.#ends.get(spec)?.push(result);
+    this.#finished.get(spec)?.resolve(result);
   }
 
   file(name: string): string {
@@ -145,7 +152,7 @@ export class PoolHarness {
   }
 }
 
-/** Whether a process runs; one that has ended, but nobody has taken note of it, does not. */
+/** Whether a process exists and is not a zombie. */
 export function isAlive(pid: number): boolean {
   const { stdout } = spawnSync('ps', ['-o', 'stat=', '-p', `${pid}`], { encoding: 'utf8' });
   return stdout !== '' && !stdout.startsWith('Z');

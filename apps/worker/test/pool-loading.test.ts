@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { PoolHarness } from './pool-harness.ts';
 
-test('a TypeScript module is loaded as it is', async () => {
+test('a TypeScript module loads without a build step', async () => {
   const harness = new PoolHarness({ modules: ['typed.ts'] });
   expect(await harness.pool.start()).toEqual(['add']);
   expect(await harness.result(harness.handle('add', { a: 2, b: 3 }))).toBe(5);
@@ -17,13 +17,13 @@ test.each(['default-function.mjs', 'default-function.cjs', 'compiled-default.cjs
 );
 
 test.each([
-  ['missing.mjs', [], /cannot load .*missing\.mjs/],
-  ['broken.mjs', [], /cannot load .*broken\.mjs: Error: the database is not configured \(.*broken\.mjs:1:7\)$/],
+  ['missing.mjs', [], /Cannot load .*missing\.mjs/],
+  ['broken.mjs', [], /Cannot load .*broken\.mjs: Error: the database is not configured \(.*broken\.mjs:1:7\)$/],
   ['late.mjs', [], /^A runner process exited during startup \(\d+\): Error: the database went away$/],
   ['empty.mjs', [], /empty\.mjs exports no handler/],
-  ['nameless.mjs', [], /the default export of .*nameless\.mjs has no name/],
-  ['act-again.mjs', ['handlers.mjs'], /the handler act is in .*handlers\.mjs and in .*act-again\.mjs/],
-])('%s is refused by name and reason before anything runs', async (module, others, message) => {
+  ['nameless.mjs', [], /The default export of .*nameless\.mjs has no name/],
+  ['act-again.mjs', ['handlers.mjs'], /"act" is exported by both .*handlers\.mjs and .*act-again\.mjs/],
+])('start() rejects %s with the module and the reason', async (module, others, message) => {
   const harness = new PoolHarness({ modules: [...others, module] });
   const error = await harness.pool.start().catch((thrown) => thrown);
   expect(error).toMatchObject({ code: 'handlers_unusable', facts: { module: expect.stringMatching(module) } });

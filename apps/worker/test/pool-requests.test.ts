@@ -3,14 +3,14 @@ import type { AttemptRequests, AttemptSpec, OutputPiece, SaveAnswer } from '@ree
 import { eventually } from '@reeve/testkit';
 import { AMPLE_GRACE_MS, PoolHarness } from './pool-harness.ts';
 
-/** What was asked for by each execution, and the answer to whoever saves. */
+/** Records the requests of each attempt. */
 class Requests implements AttemptRequests {
   answer: SaveAnswer = 'saved';
   readonly states: [AttemptSpec, unknown][] = [];
-  readonly told: [AttemptSpec, { readonly fraction: number; readonly note: string }][] = [];
+  readonly updates: [AttemptSpec, { readonly fraction: number; readonly note: string }][] = [];
 
-  async save(execution: AttemptSpec, state: unknown): Promise<SaveAnswer> {
-    this.states.push([execution, state]);
+  async save(spec: AttemptSpec, state: unknown): Promise<SaveAnswer> {
+    this.states.push([spec, state]);
     return this.answer;
   }
 
@@ -20,30 +20,30 @@ class Requests implements AttemptRequests {
 
   readonly pieces: [AttemptSpec, readonly OutputPiece[]][] = [];
 
-  output(execution: AttemptSpec, pieces: readonly OutputPiece[]): void {
-    this.pieces.push([execution, pieces]);
+  output(spec: AttemptSpec, pieces: readonly OutputPiece[]): void {
+    this.pieces.push([spec, pieces]);
   }
 
-  /** All that it has written, with the streams where these change. */
-  writtenBy(execution: AttemptSpec): string {
-    const own = this.pieces.filter(([owner]) => owner === execution).flatMap(([, pieces]) => pieces);
+  /** The attempt's output, with a marker wherever the stream changes. */
+  writtenBy(spec: AttemptSpec): string {
+    const own = this.pieces.filter(([owner]) => owner === spec).flatMap(([, pieces]) => pieces);
     return own.map(({ stream, text }, i) => (own[i - 1]?.stream === stream ? text : `<${stream}>${text}`)).join('');
   }
 
-  progress(execution: AttemptSpec, { fraction, note }: { readonly fraction: number; readonly note: string }): void {
-    this.told.push([execution, { fraction, note }]);
+  progress(spec: AttemptSpec, { fraction, note }: { readonly fraction: number; readonly note: string }): void {
+    this.updates.push([spec, { fraction, note }]);
   }
 
-  statesOf(execution: AttemptSpec): readonly unknown[] {
-    return this.states.filter(([owner]) => owner === execution).map(([, state]) => state);
+  statesOf(spec: AttemptSpec): readonly unknown[] {
+    return this.states.filter(([owner]) => owner === spec).map(([, state]) => state);
   }
 
-  toldBy(execution: AttemptSpec) {
-    return this.told.filter(([owner]) => owner === execution).map(([, progress]) => progress);
+  progressOf(spec: AttemptSpec) {
+    return this.updates.filter(([owner]) => owner === spec).map(([, progress]) => progress);
   }
 }
 
-describe.each(['own', 'shared'] as const)('a handler in a process of kind "%s"', (processes) => {
+describe.each(['own', 'shared'] as const)('the context of a handler in %s processes', (processes) => {
   const requests = new Requests();
   const options = { slots: 2, modules: ['saving.mjs'], graceMs: AMPLE_GRACE_MS, processes, requests };
   const harness = new PoolHarness(options);
@@ -52,70 +52,70 @@ describe.each(['own', 'shared'] as const)('a handler in a process of kind "%s"',
     expect(await harness.pool.start()).toContain('work');
   });
 
-  test('saves states in their order, and finds what was saved before', async () => {
-    const execution = harness.handle('work', { states: [1, { page: 2 }] }, { checkpoint: { state: { page: 9 } } });
-    expect(await harness.result(execution)).toEqual({ saved: { page: 9 } });
-    expect(requests.statesOf(execution)).toEqual([1, { page: 2 }]);
+  test('save() writes states in order, and saved holds the earlier checkpoint', async () => {
+    const spec = harness.handle('work', { states: [1, { page: 2 }] }, { checkpoint: { state: { page: 9 } } });
+    expect(await harness.result(spec)).toEqual({ saved: { page: 9 } });
+    expect(requests.statesOf(spec)).toEqual([1, { page: 2 }]);
   });
 
-  test('of many states saved at once, the last is written, and everybody learns it', async () => {
-    const execution = harness.handle('hurry', { count: 1_000 });
-    expect(await harness.result(execution)).toBeUndefined();
-    expect(requests.statesOf(execution)).toEqual([0, 999]);
+  test('save() coalesces concurrent calls into the last state, and resolves all', async () => {
+    const spec = harness.handle('hurry', { count: 1_000 });
+    expect(await harness.result(spec)).toBeUndefined();
+    expect(requests.statesOf(spec)).toEqual([0, 999]);
   });
 
-  test('need not wait for it', async () => {
+  test('save() does not have to be awaited', async () => {
     expect(await harness.result(harness.handle('forget'))).toBe('done');
   });
 
-  test('is told what cannot be saved, and why', async () => {
-    const message = 'the state has 65538 bytes of JSON; 65536 are allowed';
+  test('save() rejects a state that is too large', async () => {
+    const message = 'The state is 65538 bytes as JSON; the limit is 65536';
     expect(await harness.error(harness.handle('large'))).toMatchObject({ message });
   });
 
-  test('is told when the task is no longer its own', async () => {
+  test('save() rejects when the attempt no longer owns the task', async () => {
     requests.answer = 'taken';
     const error = await harness.error(harness.handle('work', { states: [1] }));
     requests.answer = 'saved';
-    expect(error).toMatchObject({ message: expect.stringMatching(/no longer with this attempt/) });
+    expect(error).toMatchObject({ message: expect.stringMatching(/no longer owns the task/) });
   });
 
-  test('can save what it has done when its worker leaves', async () => {
-    const execution = harness.handle('leave');
-    await eventually(() => requests.toldBy(execution).length > 0, { what: 'it has begun' });
-    harness.pool.abort(execution, 'draining');
-    await harness.end(execution);
-    expect(requests.statesOf(execution)).toEqual(['what was done']);
+  test('save() still works while the worker drains', async () => {
+    const spec = harness.handle('leave');
+    await eventually(() => requests.progressOf(spec).length > 0, { what: 'it has begun' });
+    harness.pool.abort(spec, 'draining');
+    await harness.end(spec);
+    expect(requests.statesOf(spec)).toEqual(['what was done']);
   });
 
-  test('says how far it is as often as it likes: the worker hears the first and the last', async () => {
-    const execution = harness.handle('advance', { count: 10_000 });
-    await harness.end(execution);
-    const told = requests.toldBy(execution);
-    expect(told.at(-1)).toEqual({ fraction: 1, note: 'page 10000 of 10000' });
-    expect(told.length).toBeLessThan(10);
+  test('progress() is throttled, and the last update arrives', async () => {
+    const spec = harness.handle('advance', { count: 10_000 });
+    await harness.end(spec);
+    const updates = requests.progressOf(spec);
+    expect(updates.at(-1)).toEqual({ fraction: 1, note: 'page 10000 of 10000' });
+    expect(updates.length).toBeLessThan(10);
   });
 
-  test('is heard, by whichever way it writes, and apart from its neighbours', async () => {
-    const executions = ['ada', 'bob'].map((name) => harness.handle('speak', { name }));
-    for (const execution of executions) await harness.end(execution);
-    const written = executions.map((execution) => requests.writtenBy(execution));
+  test('output of all streams is attributed to its own attempt', async () => {
+    const specs = ['ada', 'bob'].map((name) => harness.handle('speak', { name }));
+    for (const spec of specs) await harness.end(spec);
+    const written = specs.map((spec) => requests.writtenBy(spec));
     expect(written).toEqual(
       ['ada', 'bob'].map((name) => `<stdout>${name} 1\n<stderr>${name} 2\n<log>${name} { n: 3 }\n<stdout>${name} 4`),
     );
   });
 
-  test('that writes without end costs a bounded part of it', async () => {
-    const execution = harness.handle('babble', { mebibytes: 30 });
-    await harness.end(execution);
-    const written = requests.writtenBy(execution);
+  test('unbounded output is limited, and its end is kept', async () => {
+    const spec = harness.handle('babble', { mebibytes: 30 });
+    await harness.end(spec);
+    const written = requests.writtenBy(spec);
     expect(written.length).toBeLessThan(16 * 1024 * 1024);
     expect(written.endsWith('the end\n')).toBe(true);
   });
 
-  test('does not fail for a number that is no fraction', async () => {
-    const execution = harness.handle('odd');
-    expect(await harness.end(execution)).toMatchObject({ kind: 'succeeded' });
-    expect(requests.toldBy(execution)[0]).toEqual({ fraction: 0, note: '' });
+  test('progress() tolerates invalid values', async () => {
+    const spec = harness.handle('odd');
+    expect(await harness.end(spec)).toMatchObject({ kind: 'succeeded' });
+    expect(requests.progressOf(spec)[0]).toEqual({ fraction: 0, note: '' });
   });
 });

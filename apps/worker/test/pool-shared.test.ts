@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { describe, expect, test } from '@jest/globals';
 import { PoolHarness } from './pool-harness.ts';
 
@@ -10,29 +11,30 @@ test('a pool with shared processes starts', async () => {
   expect(await pool.start()).toContain('meet');
 });
 
-test('200 attempts run at the same time in one process', async () => {
+test('200 attempts run concurrently in one process', async () => {
   const executions = several(200, 'meet', { count: 200 });
   const pids = await Promise.all(executions.map((execution) => harness.result(execution)));
   expect(new Set(pids).size).toBe(1);
 });
 
-describe('neighbours', () => {
-  test('are not hurt by one that calls process.exit', async () => {
+describe('other attempts in a shared process', () => {
+  test('survive a call of process.exit', async () => {
     const held = harness.handle('hold', { name: 'exit' });
     expect(await harness.error(harness.handle('exit'))).toMatchObject({ code: 'handler_exited', exitCode: 3 });
     harness.handle('release', { name: 'exit' });
     expect(await harness.result(held)).toBe('released');
   });
 
-  test('are not hurt by one whose promise nobody caught', async () => {
-    const neighbour = harness.handle('last', { ms: 300 });
+  test('survive an unhandled rejection', async () => {
+    const neighbour = harness.handle('linger', { file: harness.file('rejected') });
     expect(await harness.error(harness.handle('rejectLater'))).toMatchObject({
       message: expect.stringMatching(/nobody waits/),
     });
+    writeFileSync(harness.file('rejected'), '');
     expect(await harness.result(neighbour)).toBe('done');
   });
 
-  test('of one that kills the process run again, and only the culprit is charged', async () => {
+  test('are requeued after a crash, and only the culprit fails', async () => {
     const culprit = harness.handle('die', { count: 1 });
     const others = several(20, 'pid', {});
     expect(await harness.error(culprit)).toMatchObject({ code: 'handler_exited', signal: 'SIGKILL' });
@@ -40,7 +42,7 @@ describe('neighbours', () => {
     expect(others.map((other) => harness.endsOf(other).length)).toEqual(others.map(() => 1));
   });
 
-  test('of one that does not stop in time may end first', async () => {
+  test('may finish before an overdue attempt is killed', async () => {
     const neighbour = harness.handle('last', { ms: 600 });
     const stubborn = harness.handle('ignore', {}, { timeoutMs: 20 });
     const cancelled = harness.handle('ignore');
@@ -51,8 +53,8 @@ describe('neighbours', () => {
   }, 30_000);
 });
 
-describe('a process of its own', () => {
-  test('is given to handlers that ask for it, and to what may run only once', async () => {
+describe('an isolated process', () => {
+  test('runs handlers with isolate, and at-most-once tasks', async () => {
     const shared = await harness.result(harness.handle('pid'));
     const alone = await harness.result(harness.handle('alone'));
     const once = await harness.result(harness.handle('pid', {}, { repeat: 'once' }));
@@ -60,7 +62,7 @@ describe('a process of its own', () => {
   });
 });
 
-test('a handler runs no more often at the same time than it allows', async () => {
+test('the concurrency option of a handler limits its attempts', async () => {
   const executions = several(8, 'few', {});
   const most = await Promise.all(executions.map((execution) => harness.result(execution)));
   expect(Math.max(...(most as number[]))).toBe(2);

@@ -2,16 +2,16 @@ import { afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { eventually } from '@reeve/testkit';
 import { PoolHarness } from './pool-harness.ts';
 
-/*
- * systemd stops a service by a signal to each of its processes: to the worker, for which these tests stand, to its runners,
- * and to the commands.
+/**
+ * systemd stops a service by signalling all of its processes: the worker, which these tests play, its runners and the
+ * commands.
  */
 const harness = new PoolHarness({ slots: 2 });
 
 beforeAll(() => harness.pool.start());
 afterEach(() => harness.pool.abortAll('draining'));
 
-describe('a handler whose runner is sent a signal to stop', () => {
+describe('a handler whose runner receives SIGTERM', () => {
   const linger = async (name: string) => {
     const pid = await harness.result(harness.handle('act', { does: 'pid' }));
     const execution = harness.handle('linger', { log: harness.file(`${name}.log`), file: harness.file(name) });
@@ -26,7 +26,7 @@ describe('a handler whose runner is sent a signal to stop', () => {
     expect(await harness.end(execution)).toMatchObject({ kind: 'succeeded' });
   });
 
-  test('is to run elsewhere when it fails, perhaps because of what it has started', async () => {
+  test('is reassigned if it fails, because the signal may be the cause', async () => {
     const execution = await linger('hurt');
     await harness.result(
       harness.shell(`echo fail > '${harness.file('new')}'; mv '${harness.file('new')}' '${harness.file('hurt')}'`),
@@ -35,7 +35,7 @@ describe('a handler whose runner is sent a signal to stop', () => {
   });
 });
 
-describe('a command that is sent a signal to stop', () => {
+describe('a command that receives SIGTERM', () => {
   const start = async (name: string, line: string) => {
     const execution = harness.shell(`${line}; echo $PPID $$ > '${harness.file(name)}'; sleep 60 & wait`);
     const noted = () => /^(\d+) (\d+)$/.exec(harness.lines(name)[0] ?? '') ?? undefined;
@@ -43,7 +43,7 @@ describe('a command that is sent a signal to stop', () => {
     return { execution, runner: Number(runner), command: Number(command) };
   };
 
-  test('has failed when only it was meant', async () => {
+  test('fails if only the command was signalled', async () => {
     const { execution, command } = await start('alone', ':');
     process.kill(command, 'SIGTERM');
     expect(await harness.end(execution)).toMatchObject({ retry: 'policy', error: { signal: 'SIGTERM' } });
@@ -52,7 +52,7 @@ describe('a command that is sent a signal to stop', () => {
   test.each([
     ['ends by it', ':', { signal: 'SIGTERM' }],
     ['fails because of it', 'trap "exit 7" TERM', { exitCode: 7 }],
-  ])('is to run elsewhere when it %s, and all of the service is stopped', async (name, line, error) => {
+  ])('is reassigned if it %s while the whole service is stopped', async (name, line, error) => {
     const { execution, runner, command } = await start(name, line);
     for (const pid of [runner, command]) process.kill(pid, 'SIGTERM');
     expect(await harness.end(execution)).toMatchObject({ retry: 'reassign', error });

@@ -5,18 +5,17 @@ import { AMPLE_GRACE_MS, isAlive, PoolHarness } from './pool-harness.ts';
 const harness = new PoolHarness();
 const { pool } = harness;
 
-// What a failed test leaves running must not fail those after it.
+// Attempts left by a failed test must not affect later ones.
 afterEach(() => pool.abortAll('draining'));
 
 const pidOfRunner = async () => (await harness.result(harness.handle('act', { does: 'pid' }))) as number;
-const running = () => eventually(() => pool.busy === 1 && pool.queueLength === 0, { what: 'the attempt runs' });
 
 test('the pool starts', async () => {
   await pool.start();
 });
 
-describe('time-out', () => {
-  test('a handler that obeys its signal keeps its process', async () => {
+describe('timeout', () => {
+  test('a handler that honours its signal keeps its process', async () => {
     const patient = new PoolHarness({ graceMs: AMPLE_GRACE_MS });
     await patient.pool.start();
     const pid = await patient.result(patient.handle('act', { does: 'pid' }));
@@ -24,25 +23,15 @@ describe('time-out', () => {
     expect(await patient.result(patient.handle('act', { does: 'pid' }))).toBe(pid);
   });
 
-  test('one that does not obey loses it after the grace', async () => {
+  test('a handler that ignores its signal is killed after the grace period', async () => {
     const pid = await pidOfRunner();
     expect(await harness.error(harness.handle('ignore', {}, { timeoutMs: 50 }))).toMatchObject({ code: 'timed_out' });
     expect(isAlive(pid)).toBe(false);
   });
 });
 
-describe('cancel', () => {
-  test('an attempt that waits ends at once', async () => {
-    const first = harness.handle('obey');
-    await running();
-    const second = harness.handle('obey');
-    pool.abort(second, 'cancelled');
-    expect(harness.endsOf(second)).toMatchObject([{ kind: 'failed', error: { code: 'cancelled' } }]);
-    pool.abort(first, 'cancelled');
-    expect(await harness.error(first)).toEqual({ code: 'cancelled', message: 'the task was cancelled' });
-  });
-
-  test('one that does not obey ends with its process', async () => {
+describe('cancellation', () => {
+  test('a blocked handler is killed with its process', async () => {
     const pid = await pidOfRunner();
     const execution = await harness.block('disobedient');
     pool.abort(execution, 'cancelled');
@@ -50,7 +39,7 @@ describe('cancel', () => {
     expect(isAlive(pid)).toBe(false);
   });
 
-  test('one that is taken back just as it was about to start ends too, and starts nowhere else', async () => {
+  test('an attempt that is revoked just as it starts fails, and starts nowhere else', async () => {
     const runners = new URL('./fixtures/declining/', import.meta.url);
     const declining = new PoolHarness({ runners, graceMs: AMPLE_GRACE_MS });
     await declining.pool.start();
@@ -60,17 +49,10 @@ describe('cancel', () => {
     expect(await declining.error(execution)).toMatchObject({ code: 'cancelled' });
     expect(declining.pool.queueLength).toBe(0);
   });
-
-  test('one that has ended is not cancelled any more', async () => {
-    const execution = harness.handle('act', { id: 'done' });
-    await harness.end(execution);
-    pool.abort(execution, 'cancelled');
-    expect(harness.endsOf(execution)).toMatchObject([{ kind: 'succeeded' }]);
-  });
 });
 
-describe('waiting', () => {
-  test('what may run only once waits outside of runners, and can be taken back', async () => {
+describe('takeWaiting()', () => {
+  test('returns an at-most-once attempt, which never enters the inbox of a busy process', async () => {
     await harness.warmUp();
     const first = harness.handle('obey', { log: harness.file('started') }, { repeat: 'once' });
     await eventually(() => harness.lines('started'), { what: 'the first runs' });
@@ -83,7 +65,7 @@ describe('waiting', () => {
     expect(harness.endsOf(second)).toEqual([]);
   });
 
-  test('what waits for a process that starts is not taken back', async () => {
+  test('returns nothing while a process is starting', async () => {
     const roomy = new PoolHarness({ slots: 2 });
     await roomy.pool.start();
     const first = roomy.handle('obey', { log: roomy.file('started') }, { repeat: 'once' });

@@ -16,7 +16,7 @@ script('lost', '#!/no/such/interpreter -x');
 script('windows', '#!/bin/sh\r');
 const env = { PATH: `/nowhere:${directory}` };
 
-test('what node quotes of the arguments is left out', async () => {
+test('startFailure() omits the arguments that Node quotes', async () => {
   const file = 'curl -u me:hunter2'.repeat(300);
   const starts = [
     () => spawn('true', ['hunter2\0']),
@@ -32,19 +32,19 @@ test('what node quotes of the arguments is left out', async () => {
 
 test.each([
   ['a directory', { file: '/bin/true', cwd: '/not/there', env }, 'its working directory /not/there does not exist'],
-  ['a file as directory', { file: '/bin/true', cwd: join(directory, 'lost'), env }, 'is no directory'],
+  ['a file as directory', { file: '/bin/true', cwd: join(directory, 'lost'), env }, 'is not a directory'],
   [
     'an interpreter',
     { file: `${directory}/lost`, env },
-    '/lost is there, but its interpreter "/no/such/interpreter" is',
+    '/lost exists, but its interpreter "/no/such/interpreter" does',
   ],
   ['an interpreter, found in PATH', { file: 'lost', env }, 'its interpreter "/no/such/interpreter" is not'],
   ['an interpreter, in the directory', { file: './lost', cwd: directory, env }, 'its interpreter'],
-  ['a script from Windows', { file: 'windows', env }, 'its lines end as on Windows'],
-  ['a command', { file: 'no-such-command', env }, 'there is no such command (ENOENT)'],
-])('where %s is missing or unfit, it is named', async (_what, start, why) => {
+  ['a script from Windows', { file: 'windows', env }, 'Windows line endings'],
+  ['a command', { file: 'no-such-command', env }, 'command not found (ENOENT)'],
+])('startFailure() explains a problem with %s', async (_what, start, why) => {
   const { file, ...where } = start;
-  // Some failures are thrown, others come as an event.
+  // Some failures are thrown, and others are emitted.
   const starting = new Promise((_resolve, reject) => spawn(file, where).once('error', reject));
   const error = await starting.catch((reason: unknown) => reason);
   expect(startFailure(error, start)).toContain(why);

@@ -14,7 +14,7 @@ interface Stretch {
   readonly text: string;
 }
 
-/** All that can be read from `start` on, as stretches with gaps between them. */
+/** Reads everything from `start` on, as contiguous ranges. */
 async function stretchesFrom(log: Pick<AttemptLog, 'read'>, start: number): Promise<readonly Stretch[]> {
   const stretches: Stretch[] = [];
   for (let at = start; ; ) {
@@ -27,7 +27,7 @@ async function stretchesFrom(log: Pick<AttemptLog, 'read'>, start: number): Prom
   }
 }
 
-test('of what an attempt writes, the beginning and the end are kept, each where it stood', async () => {
+test('AttemptLog keeps the start and the end of the output at their offsets', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'abcdefghij'), maxLength: 30 });
   const property = fc.asyncProperty(fc.array(text, { maxLength: 12 }), fc.nat(150), async (texts, start) => {
     const log = new AttemptLog(limits);
@@ -43,7 +43,7 @@ test('of what an attempt writes, the beginning and the end are kept, each where 
     const last = stretches.at(-1) as Stretch;
     expect(last.from + last.text.length).toBe(whole.length);
     expect(last.from).toBeLessThanOrEqual(Math.max(first, endKept));
-    // A beginning and an end: one gap at most.
+    // There is at most one gap, between the start and the end.
     expect(stretches.length).toBeLessThanOrEqual(2);
   });
   await fc.assert(property, { numRuns: 200 });
@@ -59,7 +59,7 @@ async function textOf(logs: TaskLogs, name: string): Promise<string | undefined>
 
 const said = (text: string) => [{ at: 0, stream: 'log' as const, text }];
 
-test('the last attempts that are over have a log, and those that run; a run from the start begins a new one', async () => {
+test('TaskLogs keeps running and recent attempts, and starts a new log after a manual retry', async () => {
   const logs = new TaskLogs(silent, { ...limits, memoryMax: 1_000, bytesMax: 49, endedMax: 2 });
   for (const name of ['running', 'a', 'b', 'c']) {
     logs.write(attemptOf(name), said(name));
@@ -70,17 +70,17 @@ test('the last attempts that are over have a log, and those that run; a run from
   expect(await texts()).toEqual(['running', undefined, 'b', 'c', undefined]);
   logs.write(attemptOf('c', 2), said('again'));
   expect(await texts()).toEqual(['running', undefined, 'b', 'again', undefined]);
-  // At most 22 bytes of a log are kept for long, and there is room for 49 in all.
+  // Each log retains at most 22 bytes, and all together 49.
   for (const name of ['d', 'running']) logs.write(attemptOf(name), said('x'.repeat(100)));
   expect(await texts()).toEqual([`running${'x'.repeat(100)}`, undefined, undefined, 'again', 'x'.repeat(100)]);
 });
 
-test('a disk that cannot keep up costs lines, and the log says how many', async () => {
+test('AttemptLog drops output when the disk falls behind, and notes how much', async () => {
   const log = new AttemptLog({ ...limits, headMax: 1_000, waitingMax: 50 });
   atTestEnd(() => log.close());
   const writes = ['a'.repeat(40), 'b'.repeat(40), 'c'.repeat(30)].map((text) => log.write(text));
   await Promise.all(writes);
   await log.write('d');
   const [all] = await stretchesFrom(log, 0);
-  expect(all?.text).toBe(`${'a'.repeat(40)}\n… 70 bytes are missing: the disk was too slow\nd`);
+  expect(all?.text).toBe(`${'a'.repeat(40)}\n… 70 bytes dropped: the disk was too slow\nd`);
 });

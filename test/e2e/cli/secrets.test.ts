@@ -66,7 +66,7 @@ test('the log of a worker names the program of a failed command, and nothing tha
   });
   await startProcess(reeve('master', '--connect', engine.address), { ready: /started, connected to/ });
   const lines = [
-    [['--shell', `: ${SECRET}; exit 3`], 'the shell line exited with code 3'],
+    [['--shell', `: ${SECRET}; exit 3`], 'The shell command exited with code 3'],
     [['--', 'ls', `/${SECRET}`], '"ls" exited with code 2'],
     [['--', `no-such-program ${SECRET}`], '"no-such-program…" could not be started'],
     [['--', `TOKEN=${SECRET}`, 'ls'], '"TOKEN…" could not be started'],

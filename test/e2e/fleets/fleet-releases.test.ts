@@ -31,7 +31,7 @@ const HANGS = `console.log('waits for a lock'); setInterval(() => {}, 1e3); awai
 test.each<[string, Bad]>([
   ['ends at once', { code: `console.error('no database here'); process.exit(3);`, reason: /no database here/ }],
   ['lacks a handler', { code: 'export const other = () => 1;', offers: ['work'], reason: /missing handlers: work/ }],
-  ['has a check that fails', { code: UNREADY, check: 'ready', reason: /the check ready failed: .*no tables there/ }],
+  ['has a check that fails', { code: UNREADY, check: 'ready', reason: /check "ready" failed: .*no tables there/ }],
   ['hangs while it loads', { code: HANGS, reason: /waits for a lock/ }],
   ['hangs on one host after the other', { code: HANGS, hosts: all, reason: /waits for a lock/ }],
 ])(

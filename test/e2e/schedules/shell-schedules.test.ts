@@ -123,7 +123,7 @@ describe('reeve schedules', () => {
       ['--queue', 'nobody', '--', 'ls'],
       /waiting .* task [0-9a-f-]{36} waits: no worker serves queue /,
     ],
-    ['why the last task failed', ['--', 'no-such-command'], /failed .* there is no such command/],
+    ['why the last task failed', ['--', 'no-such-command'], /failed .* command not found/],
   ])('list names %s', async (what, words, note) => {
     // The tasks of one name run one after the other, also when it is made anew.
     const name = what.replaceAll(' ', '-');

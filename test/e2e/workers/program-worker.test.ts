@@ -166,7 +166,7 @@ describe('a worker within a program', () => {
       proxy.cut();
       proxy.resume();
       expect(await task.result({ timeoutMs: 30_000 })).toBe('again');
-      expect(reasons).toEqual(['the worker lost its session']);
+      expect(reasons).toEqual(['The worker lost its session']);
       expect(fences[1]).toBeGreaterThan(fences[0] ?? 0);
     },
     TEST_MS,
@@ -192,8 +192,8 @@ describe('a worker within a program', () => {
 
 describe('refused with a reason', () => {
   test.each<[string, ProgramWorkerOptions, RegExp]>([
-    ['no handler', { handlers: {} }, /there is no handler: write runWorker/],
-    ['a process of its own', { handlers: { a: handler({ isolate: true, run: () => 1 }) } }, /a wants a process/],
+    ['no handler', { handlers: {} }, /At least one handler is required/],
+    ['a process of its own', { handlers: { a: handler({ isolate: true, run: () => 1 }) } }, /"a" sets "isolate"/],
     ['no room', { handlers: { a: () => 1 }, concurrency: 0 }, /slots|concurrency/],
   ])('%s', async (_, options, message) => {
     await expect(runWorker(options)).rejects.toMatchObject({

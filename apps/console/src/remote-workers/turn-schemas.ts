@@ -41,12 +41,10 @@ export const registration = z
 export type Registration = z.infer<typeof registration>;
 
 const lease = z.string().meta({ description: 'The lease from the last response that the worker processed.' });
-const leaseMs = z
-  .int()
-  .meta({
-    description:
-      'Lease duration, counted from when the request was sent. When it expires, the worker must stop its tasks.',
-  });
+const leaseMs = z.int().meta({
+  description:
+    'Lease duration, counted from when the request was sent. When it expires, the worker must stop its tasks.',
+});
 
 export const registered = z.object({ workerId: z.string(), lease, leaseMs }).meta({ id: 'RegisteredWorker' });
 
@@ -137,11 +135,9 @@ export const turnAnswer = z
         }),
       )
       .meta({ description: 'Tasks to start.' }),
-    finished: z
-      .array(z.object({ taskId, is: z.enum(['written', 'taken']) }))
-      .meta({
-        description: 'Outcome for each reported result. "taken" means that the task had already been reassigned.',
-      }),
+    finished: z.array(z.object({ taskId, is: z.enum(['written', 'taken']) })).meta({
+      description: 'Outcome for each reported result. "taken" means that the task had already been reassigned.',
+    }),
     stop: z
       .array(z.object({ taskId, why: z.enum(['cancelled', 'timed_out', 'taken']) }))
       .meta({ description: 'Running tasks to stop.' }),

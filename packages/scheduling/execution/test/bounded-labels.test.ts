@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { BoundedLabels } from '../src/metrics/bounded-labels.ts';
 
-test('names beyond the first hundred queues are one in metrics, and the log says so once', () => {
+test('BoundedLabels maps queues beyond the first hundred to "other", and warns once', () => {
   const warned: object[] = [];
   const labels = new BoundedLabels({ debug() {}, info() {}, error() {}, warn: (facts) => void warned.push(facts) });
   const names = Array.from({ length: 103 }, (_, at) => `queue-${at}`);

@@ -11,25 +11,17 @@ function compare(view: Partial<Record<'reported' | 'taken' | 'given', Readonly<R
   return diffPoll({ reported, taken, given, waiting: ['w', 'x', 'y'], free } as PollState);
 }
 
-describe('what a worker is told', () => {
+describe('diffPoll() for a worker', () => {
   test.each<[string, PollDiff, Partial<PollDiff>]>([
     ['runs what it was given', compare({ reported: { a: 1 }, taken: { a: 1 }, given: { a: 1 } }), {}],
     ['has not heard of a task', compare({ given: { a: 1 } }), { redeliver: ['a'] }],
-    [
-      'says nothing any more of one that it has taken',
-      compare({ taken: { a: 1 }, given: { a: 1 } }),
-      { dropped: ['a'] },
-    ],
+    ['no longer reports a task that it accepted', compare({ taken: { a: 1 }, given: { a: 1 } }), { dropped: ['a'] }],
     ["runs what is another's", compare({ reported: { a: 1 }, taken: { a: 1 } }), { foreign: ['a'] }],
     ['runs an earlier attempt', compare({ reported: { a: 1 }, given: { a: 2 } }), { foreign: ['a'], redeliver: ['a'] }],
     ['has room for two', compare({}, 2), { next: ['w', 'x'] }],
+    ['has two free slots and missed one delivery', compare({ given: { a: 1 } }, 2), { redeliver: ['a'], next: ['w'] }],
     [
-      'has room for two, one of which is taken by what it has not heard of',
-      compare({ given: { a: 1 } }, 2),
-      { redeliver: ['a'], next: ['w'] },
-    ],
-    [
-      'still runs an earlier attempt at what waits',
+      'still runs an earlier attempt of a queued task',
       compare({ reported: { w: 1 } }, 1),
       { foreign: ['w'], next: ['x'] },
     ],
@@ -38,14 +30,17 @@ describe('what a worker is told', () => {
   });
 });
 
-/** One turn: what becomes of it, how many of its tasks the worker ends before, and whether another console takes it. */
+/**
+ * One poll: whether its request or response is lost, how many tasks finish before it, and whether another console
+ * serves it.
+ */
 const turn = fc.record({
   lost: fc.constantFrom('nothing', 'nothing', 'request', 'answer'),
   ends: fc.nat(3),
   console: fc.constantFrom('same', 'same', 'another'),
 });
 
-/** A worker and its consoles, in the fewest words: tasks are numbered by their fences. */
+/** A minimal model of a worker and its consoles. Tasks are numbered by their fencing tokens. */
 class Model {
   readonly started: string[] = [];
   readonly finished = new Set<string>();
@@ -86,7 +81,7 @@ class Model {
     return difference;
   }
 
-  /** Another console knows what the lease says, and what is assigned. */
+  /** Another console knows only the lease and the assignments. */
   #moveOn(): void {
     const known = [...this.#given].filter(([taskId]) => this.#taken.has(taskId));
     this.#waiting.unshift(...[...this.#given.keys()].filter((taskId) => !this.#taken.has(taskId)));
@@ -94,7 +89,7 @@ class Model {
   }
 }
 
-test('whatever is lost and whichever console answers, each task starts once and all of them end', () => {
+test('each task starts once and finishes, whichever messages are lost and whichever console responds', () => {
   const game = fc.record({
     tasks: fc.integer({ min: 1, max: 12 }),
     slots: fc.integer({ min: 1, max: 4 }),

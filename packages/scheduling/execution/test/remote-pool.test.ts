@@ -17,7 +17,7 @@ test.each([
   ['announced', 1],
   ['withheld', 0],
 ] as const)(
-  'whichever turn asks, a task that may run only once is told when its start is %s: to %i',
+  'concurrent polls wait for the announcement of an at-most-once task: %s delivers %i',
   async (answer, told) => {
     const start = deferred<typeof answer>();
     const pool = new RemotePool({
@@ -28,7 +28,7 @@ test.each([
       announceStart: () => start.promise,
     });
     pool.add(payment);
-    // The second comes while the first one has not been answered.
+    // The second poll arrives before the first has been answered.
     const turns = [1, 2].map(() => pool.take({ running: NOTHING, taken: NOTHING, free: 1 }));
     start.resolve(answer);
     expect((await Promise.all(turns)).map((tasks) => tasks.length)).toEqual([told, told]);

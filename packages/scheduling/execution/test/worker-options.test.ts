@@ -4,7 +4,7 @@ import { completeOptions, type WorkerOptions } from '../src/worker/worker-option
 
 const CONNECT = '127.0.0.1:2181';
 
-test('what is not given has a default, and modules become absolute', () => {
+test('completeOptions() fills in defaults and resolves module paths', () => {
   const settings = completeOptions({ connect: CONNECT, handlers: ['handlers.ts', '/srv/more.mjs'] });
   expect(settings).toMatchObject({
     slots: 4,
@@ -25,7 +25,7 @@ test.each<[keyof WorkerOptions, Partial<WorkerOptions>]>([
   ['queues', { queues: [] }],
   ['queues', { queues: ['default', 'no spaces'] }],
   ['handlers', { handlers: [] }],
-])('%s is refused: %j', (option, options) => {
+])('completeOptions() rejects an invalid %s: %j', (option, options) => {
   const refused = expect.objectContaining({
     code: 'worker_options_invalid',
     facts: expect.objectContaining({ option }),

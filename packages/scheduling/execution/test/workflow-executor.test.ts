@@ -7,7 +7,7 @@ import type { AttemptResult } from '../src/attempt/attempt-result.ts';
 import type { AttemptSpec } from '../src/attempt/attempt-spec.ts';
 import { createInProcessPool } from '../src/in-process/in-process-pool.ts';
 
-/** A pool without handlers whose workflows are answered as told, and how each has ended. */
+/** A pool without handlers, in which `answer` serves the child requests of workflows. */
 function poolWith(answer: (request: ChildRequest) => ChildAnswer) {
   const ends: AttemptResult[] = [];
   const notes: string[] = [];
@@ -45,7 +45,7 @@ function executionOf(steps: object): AttemptSpec {
   };
 }
 
-test('a workflow ends where it is refused what it must know to go on', async () => {
+test('a workflow fails when a read that it depends on is refused', async () => {
   const { pool, ends } = poolWith((request) => {
     if (request.do === 'submit_step' && 'key' in request.mark)
       return { kind: 'done', value: { taskId: request.mark.key, how: 'submitted' } };
@@ -55,7 +55,7 @@ test('a workflow ends where it is refused what it must know to go on', async () 
     return { kind: 'done', value: { outcome, attempts: 1, finishedAt: 0 } };
   });
   const task = { handler: 'work' };
-  // After a failure elsewhere, a step is skipped only if it is known that it has not begun.
+  // After another step has failed, a step is skipped only if it is known not to have started.
   pool.add(executionOf({ bad: { task }, good: { task }, next: { task, after: 'good' } }));
   const end = await eventually(() => ends[0], { what: 'it ends' });
   expect(end).toMatchObject({
@@ -65,7 +65,7 @@ test('a workflow ends where it is refused what it must know to go on', async () 
   expect([pool.busy, ends.length]).toEqual([0, 1]);
 });
 
-test('what it says of its progress is as short as with any other task', async () => {
+test('the progress notes of a workflow have the usual length limit', async () => {
   const { pool, ends, notes } = poolWith((request) =>
     request.do === 'submit_step'
       ? { kind: 'done', value: { taskId: 'x', how: 'submitted' } }

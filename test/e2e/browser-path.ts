@@ -3,7 +3,7 @@ import { delimiter, join } from 'node:path';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
 
-/** Where a browser is, on PATH; `CHROMIUM` names another. */
+/** The browser executable on PATH. `CHROMIUM` overrides it. */
 export const browserPath =
   process.env.CHROMIUM ??
   (process.env.PATH ?? '')

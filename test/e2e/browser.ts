@@ -4,13 +4,13 @@ import { browserPath } from './browser-path.ts';
 
 export { browserPath };
 
-/** Starts a browser that asks nobody on the network for anything. */
+/** Launches a browser with its background network requests turned off. */
 export function launchBrowser(): Promise<Browser> {
   const quiet = ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-component-update', '--disable-sync'];
   return chromium.launch({ executablePath: browserPath ?? '', args: [...quiet, '--disable-background-networking'] });
 }
 
-/** The same; it ends with the test. */
+/** Launches a browser that is closed after the test file. */
 export async function startBrowser(): Promise<Browser> {
   const browser = await launchBrowser();
   atTestEnd(() => browser.close());

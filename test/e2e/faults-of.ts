@@ -1,23 +1,23 @@
 import type { TaskRequest, TaskStatus } from '@reeve/sdk';
 import type { Witnessed } from './ledger.ts';
 
-/** A finished task: what was asked, what Reeve recorded, and what the task itself wrote down. */
+/** A finished task: its spec, Reeve's record of it, and the task's own log. */
 export interface EndedTask {
   readonly taskId: string;
   readonly request: TaskRequest;
   readonly status: TaskStatus;
   readonly witnessed: Witnessed;
-  /** Whether processes of handlers were killed: a task that must not run twice fails with its own. */
+  /** Set if runner processes were killed. An at-most-once task then fails with its runner. */
   readonly runners?: 'killed';
 }
 
-/** What of a task breaks a promise that holds whatever is killed. */
+/** Returns the task's violations of the guarantees that hold under any crash. */
 export function faultsOf(task: EndedTask): readonly string[] {
   const { request, status, witnessed } = task;
   const { starts, ends } = witnessed;
   const faults: string[] = [];
   if (status.outcome === 'succeeded' && ends.length === 0) faults.push('succeeded without having run');
-  // Those that shared a process with others when it was killed begin again, as the same attempt.
+  // Tasks that shared a killed process restart as the same attempt.
   const mayShare = task.runners === 'killed' && request.repeat !== 'once';
   if (new Set(starts).size !== starts.length && !mayShare) faults.push('one fencing token, two starts');
   if (request.repeat === 'once') {
@@ -29,7 +29,7 @@ export function faultsOf(task: EndedTask): readonly string[] {
   return faults.map((fault) => `${fault}: ${describe(task)}`);
 }
 
-/** A task in one line, for whoever looks for the reason of a fault. */
+/** Describes a task in one line for failure messages. */
 export function describe({ taskId, status, witnessed }: EndedTask): string {
   const { starts, ends, failures, by } = witnessed;
   const endOf = (fence: number) =>

@@ -2,15 +2,15 @@ import { spawnSync } from 'node:child_process';
 import type { Random } from '@reeve/base';
 import { eventually, type ProcessExit, type ReeveBuild, reeveCommand, TestProcess } from '@reeve/testkit';
 
-/** The argv of a `reeve` command, from the built CLI. */
+/** Returns the argv of a `reeve` command. */
 export function reeve(...words: readonly string[]): readonly string[] {
   return reeveCommand(words);
 }
 
-/** With what a command ends that no coordinator answers. */
+/** The exit code for an unreachable coordinator. */
 const UNREACHABLE = 4;
 
-/** One master or worker process that may be killed, paused and started again. */
+/** A master or worker process that a test can kill, pause and restart. */
 export class Member {
   readonly role: 'master' | 'worker';
   readonly name: string;
@@ -25,7 +25,7 @@ export class Member {
     this.#words = words;
   }
 
-  /** How often it has ended by itself because no coordinator had answered, and was started again. */
+  /** The number of automatic restarts after it found no coordinator. */
   get givenUp(): number {
     return this.#givenUp;
   }
@@ -38,15 +38,15 @@ export class Member {
     return `${this.#process?.stdout ?? ''}${this.#process?.stderr ?? ''}`;
   }
 
-  /** What its present process is called in ledgers: each start has a name of its own. */
+  /** The name of the current process in ledgers. It differs for each start. */
   get incarnation(): string {
     return `${this.name}.${this.#starts}`;
   }
 
   /**
-   * Starts it, and again whenever no coordinator has answered, as those do that look after processes.
+   * Starts the process. Like a supervisor, restarts it whenever it exits because no coordinator was reachable.
    *
-   * @param build another one than that of this workspace
+   * @param build the build to run; default: this checkout
    */
   start(build?: ReeveBuild): void {
     this.#starts += 1;
@@ -59,7 +59,7 @@ export class Member {
     });
   }
 
-  /** Waits until it takes part: a master follows or leads, a worker is registered. */
+  /** Waits until a master has a role, or a worker is registered. */
   async ready(): Promise<void> {
     const takesPart = () => {
       if (/"role"|registered/.test(this.output)) return true;
@@ -73,7 +73,7 @@ export class Member {
     await this.#process?.exited;
   }
 
-  /** The processes that it has started and that run `program`. */
+  /** Returns the pids of its child processes that run `program`. */
   helpers(program: string): readonly number[] {
     const { stdout } = spawnSync('ps', ['-o', 'pid=,args=', '--ppid', `${this.#process?.pid}`], { encoding: 'utf8' });
     const lines = stdout.split('\n').filter((line) => line.includes(program));
@@ -88,7 +88,7 @@ export class Member {
     this.#process?.kill('SIGCONT');
   }
 
-  /** How its present process ended, once it has. */
+  /** Resolves when the current process exits. */
   get exited(): Promise<ProcessExit> | undefined {
     return this.#process?.exited;
   }
@@ -98,7 +98,7 @@ export class Member {
   }
 }
 
-/** One of `choices`, by chance. */
+/** Picks a random element. */
 export function pick<T>(choices: readonly T[], random: Random): T {
   return choices[Math.floor(random() * choices.length)] as T;
 }

@@ -2,24 +2,24 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommandRequest } from '@reeve/sdk';
 
-/** What the attempts of one task wrote down themselves: the only witness that no part of Reeve had a hand in. */
+/** The log that a task's attempts wrote themselves, independently of Reeve. */
 export interface Witnessed {
-  /** The fencing tokens of the attempts that started, in the order of the files; one for each start. */
+  /** The fencing token of each start, in file order. */
   readonly starts: number[];
   readonly ends: number[];
-  /** Of the attempts that ended by failing, as they were meant to. */
+  /** The fencing tokens of the attempts that failed on purpose. */
   readonly failures: number[];
-  /** Which process of a worker ran the attempt with this token, by its `incarnation`. */
+  /** The worker incarnation that ran each fencing token. */
   readonly by: Map<number, string>;
 }
 
-/** What a task is asked for as a command that keeps the ledger as the handlers of `ledger-handlers.mjs` do. */
+/** Returns a command that writes the same ledger as `ledger-handlers.mjs`. */
 export function ledgerCommand({ directory, ms }: { directory: string; ms: number }): CommandRequest {
   const note = 'note() { echo "$1 $REEVE_TASK_ID $REEVE_ATTEMPT $REEVE_FENCE $LEDGER_NAME" >> "$0/$$.ledger"; }';
   return { shell: `${note}; note start; sleep ${ms / 1_000}; note end`, argv: [directory] };
 }
 
-/** Reads every ledger in `directory`: what the tasks did, by task id. A line that was torn by a kill is left out. */
+/** Reads every ledger in `directory`, by task id. Drops lines that a kill left incomplete. */
 export function readLedgers(directory: string): ReadonlyMap<string, Witnessed> {
   const found = new Map<string, Witnessed>();
   for (const file of readdirSync(directory).filter((name) => name.endsWith('.ledger'))) {
@@ -36,7 +36,7 @@ export function readLedgers(directory: string): ReadonlyMap<string, Witnessed> {
   return found;
 }
 
-/** What one task did: nothing, when no ledger has it. */
+/** Returns one task's log, which is empty if the task never ran. */
 export function witnessedOf(ledgers: ReadonlyMap<string, Witnessed>, taskId: string): Witnessed {
   return ledgers.get(taskId) ?? { starts: [], ends: [], failures: [], by: new Map() };
 }

@@ -3,7 +3,7 @@ import { connect } from '@reeve/client';
 import { RIGHTS } from '@reeve/console/rights';
 import { newKey, TokenStore } from '@reeve/console/tokens';
 
-/** Makes a key that lets a program do everything, as `reeve token create` does. */
+/** Creates an API key with all rights, as `reeve token create` does. */
 export async function programKey(servers: string, name = `test-${randomBytes(4).toString('hex')}`): Promise<string> {
   const client = await connect({ servers });
   try {

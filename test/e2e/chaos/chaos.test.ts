@@ -1,12 +1,12 @@
 import { describe, test } from '@jest/globals';
 import { startReeveCoordinator } from '@reeve/testkit';
 import { onEngine } from './chaos.ts';
-import { SESSION_TIMEOUT_MS, SURVIVAL_DEADLINE_MS, survive } from './survival.ts';
+import { checkGuarantees, RUN_DEADLINE_MS, SESSION_TIMEOUT_MS } from './survival.ts';
 
 describe('tasks under random faults', () => {
   test(
-    "on Reeve's coordinator every task ends once, and a task to be run once is never started twice",
-    async () => survive(onEngine(await startReeveCoordinator({ tickMs: SESSION_TIMEOUT_MS / 4 }))),
-    SURVIVAL_DEADLINE_MS,
+    'on a Reeve coordinator, every task finishes once and no at-most-once task starts twice',
+    async () => checkGuarantees(onEngine(await startReeveCoordinator({ tickMs: SESSION_TIMEOUT_MS / 4 }))),
+    RUN_DEADLINE_MS,
   );
 });

@@ -2,31 +2,31 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '@reeve/base';
 import { type Engine, type Ensemble, seededRandom } from '@reeve/testkit';
 import { type Member, pick } from '../fleet.ts';
-import { tormentEnsemble } from './ensemble-chaos.ts';
+import { injectEnsembleFaults } from './ensemble-chaos.ts';
 
-/** What a fleet stands on: a service of which its faults are a part. */
-export interface Ground {
+/** The coordination service under a cluster, with the faults that can be injected into it. */
+export interface Backend {
   /** A connect string. */
   readonly address: string;
-  /** What is done to it, each as often as it comes up in four or five of the fleet's own. */
-  readonly deeds: readonly Deed[];
-  /** What goes on beside all others until the time is up; says what it did. */
-  torment(options: Pick<ChaosOptions, 'random' | 'durationMs'>): Promise<readonly string[]>;
+  /** Faults of the service. They are drawn from the same pool as those of the masters and workers. */
+  readonly deeds: readonly Fault[];
+  /** Injects faults in the background until the time is up, and returns their descriptions. */
+  injectInBackground(options: Pick<ChaosOptions, 'random' | 'durationMs'>): Promise<readonly string[]>;
   stop(): Promise<void>;
 }
 
-/** What is done to a fleet, and for how long. */
+/** The targets and the duration of a chaos run. */
 export interface ChaosOptions {
-  readonly ground: Ground;
+  readonly backend: Backend;
   readonly members: readonly Member[];
   readonly random: Random;
   readonly durationMs: number;
-  /** The session time-out of the fleet: pauses are drawn from below and above it. */
+  /** The cluster's session timeout. Pauses are both shorter and longer than it. */
   readonly sessionTimeoutMs: number;
 }
 
-/** Does something, undoes it, and says what it was. */
-type Deed = (options: ChaosOptions) => Promise<string>;
+/** Injects a fault, heals it, and returns its description. */
+type Fault = (options: ChaosOptions) => Promise<string>;
 
 async function killMember({ members, random }: ChaosOptions): Promise<string> {
   const member = pick(members, random);
@@ -63,16 +63,19 @@ function killHelper(member: Member, helper: { program: string; name: string; ran
   return `killed a ${helper.name} of ${member.name}`;
 }
 
-/** What is done to the processes that masters and workers start, for a fleet whose handlers may run again. */
-export const helperDeeds: readonly Deed[] = [...Array<Deed>(10).fill(killRunner), ...Array<Deed>(4).fill(killWatcher)];
+/** Faults for the child processes of masters and workers. Use them only with handlers that may run again. */
+export const childProcessFaults: readonly Fault[] = [
+  ...Array<Fault>(10).fill(killRunner),
+  ...Array<Fault>(4).fill(killWatcher),
+];
 
-/** How many processes of handlers were killed, by what `wreakHavoc` says. */
+/** Counts the killed runner processes in a list of fault descriptions. */
 export function killedRunners(deeds: readonly string[]): number {
   return deeds.filter((deed) => deed.includes(` killed a ${RUNNER}`)).length;
 }
 
-/** A fleet on one engine, which is killed and restarted in its turn. */
-export function onEngine(engine: Engine): Ground {
+/** A single server, which is also killed and restarted. */
+export function onEngine(engine: Engine): Backend {
   return {
     address: engine.address,
     deeds: [
@@ -89,39 +92,42 @@ export function onEngine(engine: Engine): Ground {
         return `restarted ${engine.name}`;
       },
     ],
-    torment: async () => [],
+    injectInBackground: async () => [],
     stop: () => engine.stop(),
   };
 }
 
-/** A fleet on an ensemble with a breakable network, to which something is done all the time. */
-export function onEnsemble(ensemble: Ensemble, faultMsMax: number): Ground {
+/** An ensemble with a breakable network, which is under faults the whole time. */
+export function onEnsemble(ensemble: Ensemble, faultMsMax: number): Backend {
   return {
     address: ensemble.connect,
     deeds: [],
-    torment: ({ random, durationMs }) => tormentEnsemble({ ensemble, random, durationMs, faultMsMax }),
+    injectInBackground: ({ random, durationMs }) => injectEnsembleFaults({ ensemble, random, durationMs, faultMsMax }),
     stop: () => ensemble.stop(),
   };
 }
 
-// How often each comes up beside those of the ground.
-const fleetDeeds: readonly Deed[] = [...Array<Deed>(4).fill(killMember), ...Array<Deed>(4).fill(pauseMember)];
+// Repeated entries set the weights.
+const memberFaults: readonly Fault[] = [...Array<Fault>(4).fill(killMember), ...Array<Fault>(4).fill(pauseMember)];
 
 /**
- * Kills, pauses and restarts at random until the time is up, then sees to it that everything runs again. Says what it
- * did, in order.
+ * Kills, pauses and restarts processes at random until the time is up, then restores them all. Returns the faults in
+ * order.
  */
-export async function wreakHavoc(options: ChaosOptions): Promise<readonly string[]> {
+export async function injectClusterFaults(options: ChaosOptions): Promise<readonly string[]> {
   const done: string[] = [];
-  const { ground, random, durationMs } = options;
-  const tormenting = ground.torment({ random: seededRandom(Math.floor(random() * 2 ** 31)), durationMs });
-  const deeds = [...fleetDeeds, ...ground.deeds];
+  const { backend, random, durationMs } = options;
+  const backgroundFaults = backend.injectInBackground({
+    random: seededRandom(Math.floor(random() * 2 ** 31)),
+    durationMs,
+  });
+  const deeds = [...memberFaults, ...backend.deeds];
   const end = Date.now() + durationMs;
   while (Date.now() < end) {
-    // The pace of the faults themselves, not a wait for something to happen.
+    // This sleep sets the rate of the faults.
     await sleep(200 + random() * 1_300);
     const startedAt = new Date().toISOString();
     done.push(`${startedAt} ${await pick(deeds, random)(options)}`);
   }
-  return [...done, ...(await tormenting)];
+  return [...done, ...(await backgroundFaults)];
 }

@@ -3,13 +3,13 @@ import { invariant, type Random } from '@reeve/base';
 import type { Ensemble, EnsembleMember, PeerNetwork } from '@reeve/testkit';
 import { pick } from '../fleet.ts';
 
-/** What is done to an ensemble, and for how long. */
+/** The target and the duration of ensemble faults. */
 export interface EnsembleChaosOptions {
-  /** One with a breakable network. */
+  /** It must have a breakable network. */
   readonly ensemble: Ensemble;
   readonly random: Random;
   readonly durationMs: number;
-  /** Up to how long a fault lasts: longer than members and sessions bear silence. */
+  /** The maximum duration of a fault. It should exceed the peer and session timeouts. */
   readonly faultMsMax: number;
 }
 
@@ -17,16 +17,16 @@ interface Stage {
   readonly members: readonly EnsembleMember[];
   readonly network: PeerNetwork;
   readonly random: Random;
-  /** The leader every second time, any member otherwise. */
+  /** Picks the leader half of the time, and a random member otherwise. */
   victim(): Promise<EnsembleMember>;
-  /** Lets a fault last for some time. */
+  /** Waits for the random duration of a fault. */
   linger(): Promise<void>;
 }
 
-/** Does something to the ensemble, undoes it, and says what it was. */
-type Deed = (stage: Stage) => Promise<string>;
+/** Injects a fault, heals it, and returns its description. */
+type Fault = (stage: Stage) => Promise<string>;
 
-const kill: Deed = async ({ victim, linger }) => {
+const kill: Fault = async ({ victim, linger }) => {
   const member = await victim();
   await member.kill();
   await linger();
@@ -34,7 +34,7 @@ const kill: Deed = async ({ victim, linger }) => {
   return `killed ${member.name}`;
 };
 
-const killMost: Deed = async ({ members, random, linger }) => {
+const killMost: Fault = async ({ members, random, linger }) => {
   const spared = pick(members, random);
   const killed = members.filter((member) => member !== spared);
   await Promise.all(killed.map((member) => member.kill()));
@@ -43,20 +43,20 @@ const killMost: Deed = async ({ members, random, linger }) => {
   return `killed all but ${spared.name}`;
 };
 
-const killAll: Deed = async ({ members }) => {
+const killAll: Fault = async ({ members }) => {
   await Promise.all(members.map((member) => member.kill()));
   await Promise.all(members.map((member) => member.start()));
   return 'killed everyone';
 };
 
-const restart: Deed = async ({ victim }) => {
+const restart: Fault = async ({ victim }) => {
   const member = await victim();
   await member.stop();
   await member.start();
   return `restarted ${member.name}`;
 };
 
-const pause: Deed = async ({ victim, linger }) => {
+const pause: Fault = async ({ victim, linger }) => {
   const member = await victim();
   member.pause();
   await linger();
@@ -64,21 +64,21 @@ const pause: Deed = async ({ victim, linger }) => {
   return `paused ${member.name}`;
 };
 
-const isolate: Deed = async ({ victim, network, linger }) => {
+const isolate: Fault = async ({ victim, network, linger }) => {
   const member = await victim();
   await network.isolate(member.id);
   await linger();
   return `isolated ${member.name}`;
 };
 
-const cut: Deed = async ({ members, random, network, linger }) => {
+const cut: Fault = async ({ members, random, network, linger }) => {
   const [one, other] = twoOf(members, random);
   await network.cut(one.id, other.id);
   await linger();
   return `cut ${one.name} from ${other.name}`;
 };
 
-const silence: Deed = async ({ victim, members, random, network, linger }) => {
+const silence: Fault = async ({ victim, members, random, network, linger }) => {
   const member = await victim();
   const others = members.filter((other) => other !== member);
   const unheard = random() < 0.5;
@@ -89,7 +89,7 @@ const silence: Deed = async ({ victim, members, random, network, linger }) => {
   return `${member.name} ${unheard ? 'was not heard' : 'heard nothing'}`;
 };
 
-const delay: Deed = async ({ members, random, network, linger }) => {
+const delay: Fault = async ({ members, random, network, linger }) => {
   const [one, other] = twoOf(members, random);
   const delayMs = Math.round(random() * 200);
   network.delay(one.id, other.id, { delayMs });
@@ -97,22 +97,22 @@ const delay: Deed = async ({ members, random, network, linger }) => {
   return `held back ${delayMs} ms between ${one.name} and ${other.name}`;
 };
 
-// How often each comes up.
-const deeds: readonly Deed[] = [
-  ...Array<Deed>(4).fill(kill),
-  ...Array<Deed>(3).fill(pause),
-  ...Array<Deed>(2).fill(isolate),
-  ...Array<Deed>(2).fill(silence),
+// Repeated entries set the weights.
+const deeds: readonly Fault[] = [
+  ...Array<Fault>(4).fill(kill),
+  ...Array<Fault>(3).fill(pause),
+  ...Array<Fault>(2).fill(isolate),
+  ...Array<Fault>(2).fill(silence),
   ...[cut, delay, restart, killMost, killAll],
 ];
 
-/** Breaks members and their network at random until the time is up, and mends everything after each deed. */
-export async function tormentEnsemble(options: EnsembleChaosOptions): Promise<readonly string[]> {
+/** Injects member and network faults at random until the time is up, healing after each one. */
+export async function injectEnsembleFaults(options: EnsembleChaosOptions): Promise<readonly string[]> {
   const { ensemble, random, durationMs, faultMsMax } = options;
   const { members, network } = ensemble;
   invariant(network !== undefined, 'the ensemble has a breakable network');
   const victim = async () => (random() < 0.5 ? ensemble.leader() : pick(members, random));
-  // How long a fault lasts is a part of it, not a wait for something to happen.
+  // This sleep is the duration of the fault.
   const linger = () => sleep(random() * faultMsMax);
   const done: string[] = [];
   const start = Date.now();

@@ -8,7 +8,7 @@ import {
   summary,
 } from './ensemble-history.ts';
 
-/** Histories in which one client was told something else than it was. */
+/** Corruptions of a history that the checkers must detect. */
 const falsified: readonly (readonly [what: string, falsify: (history: RegisterHistory) => RegisterHistory])[] = [
   [
     'the last read of a value is given the value of the first',
@@ -38,7 +38,7 @@ const falsified: readonly (readonly [what: string, falsify: (history: RegisterHi
 
 describe('clients of an ensemble under random faults', () => {
   test(
-    'see one znode at a time and never an older one in the same session, and any other story is refused',
+    'observe a linearizable history with monotonic sessions, and a corrupted history is rejected',
     async () => {
       const recorded = await recordHistory(await startReeveEnsemble({ network: 'breakable' }));
       console.info(summary(recorded));

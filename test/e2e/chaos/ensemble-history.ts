@@ -17,28 +17,28 @@ import {
   TEST_SEED,
   versionedRegister,
 } from '@reeve/testkit';
-import { tormentEnsemble } from './ensemble-chaos.ts';
+import { injectEnsembleFaults } from './ensemble-chaos.ts';
 import { HistoryClient, keys, NUMBERS, ROOT } from './history-client.ts';
 
 const CLIENTS = 6;
 const DURATION_MS = Number(process.env.HISTORY_SECONDS ?? 20) * 1_000;
-/** Longer than the 2.5 s after which members give each other up, shorter than the longest faults. */
+/** Longer than the 2.5 s peer timeout, and shorter than the longest faults. */
 const SESSION_TIMEOUT_MS = 4_000;
 const FAULT_MS_MAX = 5_000;
-/** How long a whole run may take, milliseconds. */
+/** The deadline for a whole run. */
 export const HISTORY_DEADLINE_MS = DURATION_MS + 180_000;
 
-/** What clients did to znodes, in the order of their calls. */
+/** The clients' operations, ordered by call time. */
 export type RegisterHistory = readonly Operation<RegisterAction, RegisterAnswer>[];
 
-/** What was recorded while an ensemble was tormented. */
+/** The operations and faults of one run. */
 export interface RecordedHistory {
   readonly registers: RegisterHistory;
   readonly numbers: readonly Operation<TakeNumber, number>[];
   readonly deeds: readonly string[];
 }
 
-/** Has clients use an ensemble while it is tormented; at the end each of them reads every znode once more. */
+/** Runs clients against an ensemble under faults. At the end each client reads every znode again. */
 export async function recordHistory(ensemble: Ensemble): Promise<RecordedHistory> {
   const registers = new HistoryRecorder<RegisterAction, RegisterAnswer>(monotonicClock, ({ op }) => op !== 'read');
   const counters = new HistoryRecorder<TakeNumber, number>(monotonicClock, () => true);
@@ -53,7 +53,7 @@ export async function recordHistory(ensemble: Ensemble): Promise<RecordedHistory
   let stopped = false;
   const running = Promise.all(clients.map((client) => client.run(() => stopped)));
   const random = seededRandom(TEST_SEED);
-  const deeds = await tormentEnsemble({ ensemble, random, durationMs: DURATION_MS, faultMsMax: FAULT_MS_MAX });
+  const deeds = await injectEnsembleFaults({ ensemble, random, durationMs: DURATION_MS, faultMsMax: FAULT_MS_MAX });
   stopped = true;
   await running;
   await Promise.all(clients.map(readEverything));
@@ -77,7 +77,7 @@ async function readEverything(client: HistoryClient): Promise<void> {
   }
 }
 
-/** What is wrong with a history, for people; nothing when there is nothing. */
+/** Returns one message per consistency violation. */
 export function historyFaults({ registers, numbers }: RecordedHistory): readonly string[] {
   const latest = registers.filter(({ action }) => action.op !== 'read' || action.freshness === 'latest');
   return [
@@ -104,7 +104,7 @@ function orderFaults<State, Action, Answer>(
   }
 }
 
-/** A history in a few lines: how much of what, and what was done meanwhile. */
+/** Summarises the operation counts and the faults. */
 export function summary({ registers, numbers, deeds }: RecordedHistory): string {
   const count = (matches: (operation: RegisterHistory[number]) => boolean) => registers.filter(matches).length;
   const unknown = count(({ answer }) => answer === undefined);

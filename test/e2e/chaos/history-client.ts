@@ -4,7 +4,6 @@ import { type Client, ClientError, createClient, isFinal } from '@reeve/client';
 import type { Attempt, RecordedClient, RegisterAction, RegisterAnswer, TakeNumber } from '@reeve/testkit';
 import { pick } from '../fleet.ts';
 
-/** What a client of a history is given. */
 export interface HistoryClientOptions {
   readonly name: string;
   readonly servers: string;
@@ -14,12 +13,12 @@ export interface HistoryClientOptions {
   readonly counters: RecordedClient<TakeNumber, number>;
 }
 
-/** The znodes that all clients of a history use. */
+/** The parent of the znodes that all clients share. */
 export const ROOT = '/history';
 export const NUMBERS = `${ROOT}/numbers`;
 export const keys: readonly string[] = ['a', 'b', 'c', 'd'].map((name) => `${ROOT}/${name}`);
 
-/** Uses a few znodes at random, one operation after the other, and writes down what it was answered. */
+/** Performs random operations on a few znodes, one at a time, and records the responses. */
 export class HistoryClient {
   readonly #options: HistoryClientOptions;
   readonly #versions = new Map<string, number>();
@@ -31,18 +30,18 @@ export class HistoryClient {
     this.#client = this.#connect();
   }
 
-  /** Goes on until `stopped` says so. */
+  /** Runs until `stopped` returns true. */
   async run(stopped: () => boolean): Promise<void> {
     const { random, counters } = this.#options;
     while (!stopped()) {
       if (random() < 0.05) await counters.record({ key: NUMBERS, action: { op: 'take' } }, () => this.#take());
       else await this.use(pick(keys, random), this.#chosen());
-      // The pace of the load itself.
+      // This sleep sets the rate of the load.
       await sleep(random() * 10);
     }
   }
 
-  /** Does this to a znode, and writes it down. */
+  /** Performs and records one operation. */
   async use(key: string, action: RegisterAction | undefined): Promise<Attempt<RegisterAnswer>> {
     this.#renew();
     const chosen = action ?? this.#write(key);
@@ -70,7 +69,7 @@ export class HistoryClient {
     this.#options.counters.renew();
   }
 
-  /** A read, or undefined for a write. */
+  /** Returns a read, or undefined for a write. */
   #chosen(): RegisterAction | undefined {
     const drawn = this.#options.random();
     if (drawn < 0.3) return { op: 'read', freshness: 'latest' };
@@ -132,7 +131,7 @@ function failure(error: unknown, { op }: RegisterAction): Attempt<RegisterAnswer
   if (code === 'no_node') return { kind: 'answered', answer: { kind: 'absent' } };
   if (code === 'node_exists') return { kind: 'answered', answer: { kind: 'exists_already' } };
   if (code === 'bad_version') return { kind: 'answered', answer: { kind: 'other_version' } };
-  // What was only read and not answered tells nothing, whether it was read or not.
+  // An unanswered read has no effect and reveals nothing.
   return { kind: op === 'read' ? 'refused' : outcomeOf(error) };
 }
 

@@ -12,14 +12,14 @@ import {
   temporaryDirectory,
 } from '@reeve/testkit';
 import { Member } from '../fleet.ts';
-import { type Ground, onEngine, wreakHavoc } from './chaos.ts';
-import { counted, madeTwice, meddle, ranTogether, scheduledTasks, ticksOf } from './schedule-chaos.ts';
+import { type Backend, injectClusterFaults, onEngine } from './chaos.ts';
+import { changeSchedules, counted, madeTwice, ranTogether, scheduledTasks, ticksOf } from './schedule-chaos.ts';
 import { type Planned, planSchedules } from './schedule-plan.ts';
 
 const CHAOS_MS = Number(process.env.SCHEDULE_CHAOS_SECONDS ?? 20) * 1_000;
 const SCHEDULES = 200;
 const SESSION_TIMEOUT_MS = 2_000;
-/** Until all schedules are written, and their first ticks are due. */
+/** The time to create all schedules before their first ticks are due. */
 const PREPARATION_MS = 10_000;
 const DEADLINE_MS = 240_000;
 const handlers = fileURLToPath(new URL('../fixtures/schedule-handlers.mjs', import.meta.url));
@@ -33,17 +33,17 @@ function fleetOf(address: string): readonly Member[] {
   ];
 }
 
-/** A coordinator that is killed, restarted and frozen. */
-function groundOn(engine: Engine): Ground {
-  const ground = onEngine(engine);
-  const freeze: Ground['deeds'][number] = async ({ random, sessionTimeoutMs }) => {
+/** A coordinator that is killed, restarted and paused. */
+function backendOn(engine: Engine): Backend {
+  const backend = onEngine(engine);
+  const freeze: Backend['deeds'][number] = async ({ random, sessionTimeoutMs }) => {
     const pauseMs = random() * 2 * sessionTimeoutMs;
     engine.pause();
     await sleep(pauseMs);
     engine.resume();
     return `paused ${engine.name} for ${Math.round(pauseMs)} ms`;
   };
-  return { ...ground, deeds: [...ground.deeds, freeze] };
+  return { ...backend, deeds: [...backend.deeds, freeze] };
 }
 
 async function miscounted(reeve: Reeve, plan: readonly Planned[]): Promise<readonly string[]> {
@@ -58,7 +58,7 @@ async function miscounted(reeve: Reeve, plan: readonly Planned[]): Promise<reado
 
 describe('schedules under random faults', () => {
   test(
-    'each tick makes one task at most and is counted once; tasks of one schedule never run together unless they may',
+    'each tick submits at most one task and is counted once, and tasks overlap only if their schedule allows it',
     async () => {
       const engine = await startReeveCoordinator({ tickMs: SESSION_TIMEOUT_MS / 4 });
       const directory = temporaryDirectory();
@@ -76,10 +76,10 @@ describe('schedules under random faults', () => {
       await reeve.schedules.apply(Object.fromEntries(plan.map(({ name, request }) => [name, request])));
       expect(Date.now()).toBeLessThan(from);
       await sleep(from - Date.now());
-      const meddling = meddle(reeve, { plan, random: seededRandom(TEST_SEED + 1), untilMs: until });
-      const havoc = { ground: groundOn(engine), members, random: seededRandom(TEST_SEED + 2), durationMs: CHAOS_MS };
-      const done = await wreakHavoc({ ...havoc, sessionTimeoutMs: SESSION_TIMEOUT_MS });
-      const meddled = await meddling;
+      const changing = changeSchedules(reeve, { plan, random: seededRandom(TEST_SEED + 1), untilMs: until });
+      const chaos = { backend: backendOn(engine), members, random: seededRandom(TEST_SEED + 2), durationMs: CHAOS_MS };
+      const done = await injectClusterFaults({ ...chaos, sessionTimeoutMs: SESSION_TIMEOUT_MS });
+      const meddled = await changing;
       let faults: readonly string[] = [];
       const areCounted = async () => {
         faults = await miscounted(reeve, plan);

@@ -2,21 +2,25 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '@reeve/base';
 import { type Reeve, ReeveError, type TaskId, type TaskSummary, ticksBetween } from '@reeve/sdk';
 import { pick } from '../fleet.ts';
-import { cronOf, type Planned } from './schedule-plan.ts';
+import { buildCron, type Planned } from './schedule-plan.ts';
 import { overlapsOf, readRuns } from './schedule-witness.ts';
 
 const PAUSE_MS_MAX = 3_000;
 const BACKFILLED = 3;
-/** Before anything began. */
+/** An offset that lies before the start of the run. */
 const LONG_OVER_MS = 60_000;
 const PAGE = 500;
 
-/** What somebody does to a schedule while it runs. */
-type Deed = (parts: { readonly reeve: Reeve; readonly planned: Planned; readonly random: Random }) => Promise<unknown>;
+/** An operator action on a running schedule. */
+type ScheduleAction = (parts: {
+  readonly reeve: Reeve;
+  readonly planned: Planned;
+  readonly random: Random;
+}) => Promise<unknown>;
 
-const deeds: Readonly<Record<string, Deed>> = {
+const deeds: Readonly<Record<string, ScheduleAction>> = {
   run: ({ reeve, planned }) => reeve.schedules.run(planned.name),
-  // Always the same time: what is there already is not submitted again.
+  // The range is always the same, so repeats must submit nothing new.
   backfill: ({ reeve, planned: { name, everyS, request } }) => {
     const until = new Date(request.from as string).getTime() - LONG_OVER_MS;
     return reeve.schedules.backfill(name, { from: until - BACKFILLED * everyS * 1_000, until });
@@ -28,34 +32,37 @@ const deeds: Readonly<Record<string, Deed>> = {
   },
   change: ({ reeve, planned: { name, everyS, kind, request }, random }) => {
     const task = { ...request.task, priority: Math.floor(random() * 9) };
-    const cron = kind === 'restless' ? cronOf(everyS, random) : (request.cron as string);
+    const cron = kind === 'restless' ? buildCron(everyS, random) : (request.cron as string);
     return reeve.schedules.put(name, { ...request, cron, task });
   },
 };
 
-/** Runs, backfills, pauses and changes schedules until the time is up. Says how often it did what. */
-export async function meddle(
+/** Runs, backfills, pauses and edits schedules until the time is up. Returns the count of each action. */
+export async function changeSchedules(
   reeve: Reeve,
   { plan, random, untilMs }: { readonly plan: readonly Planned[]; readonly random: Random; readonly untilMs: number },
 ): Promise<Readonly<Record<string, number>>> {
   const done: Record<string, number> = {};
   while (Date.now() < untilMs) {
     const what = pick(Object.keys(deeds), random);
-    // The pace of the changes, not a wait for something to happen.
+    // This sleep sets the rate of the changes.
     await sleep(random() * 500);
-    const outcome = await deeds[what]?.({ reeve, planned: pick(plan, random), random }).then(() => what, codeOfDeed);
+    const outcome = await deeds[what]?.({ reeve, planned: pick(plan, random), random }).then(
+      () => what,
+      toExpectedCode,
+    );
     done[outcome ?? what] = (done[outcome ?? what] ?? 0) + 1;
   }
   return done;
 }
 
-/** A schedule that is changed all the time may refuse a change; anything else is a fault. */
-function codeOfDeed(error: unknown): string {
+/** A schedule that changes constantly may reject a change. Any other error is a failure. */
+function toExpectedCode(error: unknown): string {
   if (error instanceof ReeveError && error.code === 'refused') return 'refused';
   throw error;
 }
 
-/** All tasks that schedules have made. */
+/** Lists all tasks that schedules submitted. */
 export async function scheduledTasks(reeve: Reeve): Promise<readonly TaskSummary[]> {
   const tasks: TaskSummary[] = [];
   let before: TaskId | undefined;
@@ -67,18 +74,18 @@ export async function scheduledTasks(reeve: Reeve): Promise<readonly TaskSummary
   return tasks;
 }
 
-/** How many ticks the rule of a schedule gives, counted without any of its records. */
+/** Computes the expected number of ticks from the rule alone. */
 export function ticksOf({ cron, request: { from = 0, until = 0 } }: Planned): number {
   return ticksBetween({ cron, from, until }).length;
 }
 
-/** How many ticks a schedule has counted. */
+/** Returns the number of ticks that a schedule has recorded. */
 export async function counted(reeve: Reeve, { name }: Planned): Promise<number> {
   const { submitted, missed, overlap, tooLate, paused } = (await reeve.schedules.get(name)).counts;
   return submitted + missed + overlap + tooLate + paused;
 }
 
-/** Ticks with more than one task. */
+/** Returns the ticks that have more than one task. */
 export function madeTwice(tasks: readonly TaskSummary[]): readonly string[] {
   const seen = new Set<string>();
   return tasks.flatMap(({ taskId, spec }) => {
@@ -91,7 +98,7 @@ export function madeTwice(tasks: readonly TaskSummary[]): readonly string[] {
   });
 }
 
-/** Tasks of one schedule that ran at the same time although they must not, as they wrote down themselves. */
+/** Returns the forbidden overlaps between tasks of one schedule, according to the tasks' own logs. */
 export function ranTogether(
   plan: readonly Planned[],
   { directory, tasks }: { readonly directory: string; readonly tasks: readonly TaskSummary[] },

@@ -2,24 +2,24 @@ import type { Random } from '@reeve/base';
 import type { ScheduleRequest } from '@reeve/sdk';
 import { pick } from '../fleet.ts';
 
-/** A schedule under chaos, and what else is done to it. */
+/** A schedule and its role in the chaos run. */
 export interface Planned {
   readonly name: string;
   readonly cron: string;
   readonly everyS: number;
-  /** `steady`: its rule stays, so its ticks can be counted. */
+  /** A `steady` schedule keeps its rule, so its ticks can be counted. */
   readonly kind: 'steady' | 'restless';
   readonly request: ScheduleRequest;
 }
 
-/** What all schedules have in common. */
+/** Settings shared by all schedules. */
 interface Common {
   readonly directory: string;
   readonly from: number;
   readonly until: number;
 }
 
-/** Few are due each second, or a busy machine has no time for anything else. */
+/** Few schedules are due each second, so that a loaded machine keeps up. */
 const SECONDS = [5, 6, 10, 12, 15, 20, 30, 60];
 const EACH_SECOND = 0.05;
 const RESTLESS = 0.05;
@@ -36,15 +36,15 @@ const POLICIES = [
   { overlap: 'wait', lateMs: 5_000 },
 ] as const;
 
-/** Schedules of one second to one minute, with all rules for what overlaps and what was missed. */
+/** Generates schedules with periods up to one minute, covering every overlap and missed-run policy. */
 export function planSchedules(count: number, common: Common, random: Random): readonly Planned[] {
   return Array.from({ length: count }, (_, n) => {
     const policy = POLICIES[n % POLICIES.length];
     const isCatchingUp = policy !== undefined && 'missed' in policy;
     const everyS = random() < EACH_SECOND && !isCatchingUp ? 1 : pick(SECONDS, random);
-    const cron = cronOf(everyS, random);
+    const cron = buildCron(everyS, random);
     const [from, until] = [new Date(common.from).toISOString(), new Date(common.until).toISOString()];
-    // Some take longer than their distance, unless that is long.
+    // Some tasks outlast their period, unless the period is long.
     const isLong = random() < LONG && !isCatchingUp;
     const ms = Math.round(isLong ? Math.min(1.5 * everyS, 8) * 1_000 : random() * 300);
     const task = { handler: 'tick', payload: { directory: common.directory, ms }, retries: 100, backoffMs: 50 };
@@ -53,8 +53,8 @@ export function planSchedules(count: number, common: Common, random: Random): re
   });
 }
 
-/** A cron expression that fires in a minute as often as `everyS` fits into it. */
-export function cronOf(everyS: number, random: Random): string {
+/** Returns a cron expression that fires every `everyS` seconds. */
+export function buildCron(everyS: number, random: Random): string {
   const shift = Math.floor(random() * everyS);
   return everyS === 60 ? `${shift} * * * * *` : `${shift}-59/${everyS} * * * * *`;
 }

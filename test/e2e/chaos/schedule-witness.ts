@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** One attempt at a task of a schedule, from its first sign of life to its last, as it wrote them down itself. */
+/** One attempt of a scheduled task, from its first to its last log line. */
 export interface Run {
   readonly schedule: string;
   readonly taskId: string;
@@ -12,14 +12,14 @@ export interface Run {
 
 type Note = Pick<Run, 'schedule' | 'taskId' | 'fence'> & { readonly now: number };
 
-/** Reads what the handler of `schedule-handlers.mjs` wrote, by schedule, in order of their beginnings. */
+/** Reads the logs of `schedule-handlers.mjs`, grouped by schedule and ordered by start time. */
 export function readRuns(directory: string): ReadonlyMap<string, readonly Run[]> {
   const runs = new Map<string, Run>();
   for (const file of readdirSync(directory).filter((name) => name.endsWith('.ticks'))) {
-    // A line that was torn by a kill is left out.
+    // Drops a last line that a kill left incomplete.
     const lines = readFileSync(join(directory, file), 'utf8').split('\n').slice(0, -1);
     for (const { now, fence, schedule, taskId } of lines.map((line): Note => JSON.parse(line))) {
-      // Assignments that were written together have one fence.
+      // Assignments from one transaction share a fencing token.
       const attempt = `${taskId} ${fence}`;
       const { fromMs = now, toMs = now } = runs.get(attempt) ?? {};
       runs.set(attempt, { schedule, taskId, fence, fromMs: Math.min(fromMs, now), toMs: Math.max(toMs, now) });
@@ -34,7 +34,7 @@ export function readRuns(directory: string): ReadonlyMap<string, readonly Run[]>
   return bySchedule;
 }
 
-/** Each run of a schedule that began while an earlier one still went on. */
+/** Returns each run that started while an earlier run was still going. */
 export function overlapsOf(runs: readonly Run[], fateOf: (taskId: string) => string): readonly string[] {
   const faults: string[] = [];
   let last: Run | undefined;

@@ -7,17 +7,17 @@ import { eventually, seededRandom, TEST_SEED, temporaryDirectory } from '@reeve/
 import { faultsOf } from '../faults-of.ts';
 import { Member } from '../fleet.ts';
 import { ledgerCommand, readLedgers, witnessedOf } from '../ledger.ts';
-import { type Ground, helperDeeds, killedRunners, wreakHavoc } from './chaos.ts';
+import { type Backend, childProcessFaults, injectClusterFaults, killedRunners } from './chaos.ts';
 
 const CHAOS_MS = Number(process.env.CHAOS_SECONDS ?? 20) * 1_000;
 const BATCH = 50;
-/** About 50 a second, while they are submitted. */
+/** About 50 per second during submission. */
 const TASKS = Math.ceil(CHAOS_MS / 1_500) * BATCH;
-/** The session time-out of the fleet under chaos, milliseconds: four ticks of the engine. */
+/** Four server ticks. */
 export const SESSION_TIMEOUT_MS = 2_000;
 const DEADLINE_MS = 120_000;
-/** How long a whole run may take, milliseconds. */
-export const SURVIVAL_DEADLINE_MS = CHAOS_MS + DEADLINE_MS + 60_000;
+/** The deadline for a whole run. */
+export const RUN_DEADLINE_MS = CHAOS_MS + DEADLINE_MS + 60_000;
 const handlers = fileURLToPath(new URL('../fixtures/ledger-handlers.mjs', import.meta.url));
 
 interface Submitted {
@@ -25,17 +25,17 @@ interface Submitted {
   readonly handle: TaskHandle;
 }
 
-/** Runs a fleet under chaos, and holds what the tasks witnessed against what Reeve recorded. */
-export async function survive(ground: Ground): Promise<void> {
+/** Runs a cluster under faults, and compares the tasks' own logs with Reeve's records. */
+export async function checkGuarantees(backend: Backend): Promise<void> {
   const random = seededRandom(TEST_SEED);
   const directory = temporaryDirectory();
-  const members = fleetOf(ground);
+  const members = fleetOf(backend);
   for (const member of members) member.start();
   await Promise.all(members.map((member) => member.ready()));
-  const reeve = await connect({ connect: ground.address, timeoutMs: DEADLINE_MS });
+  const reeve = await connect({ connect: backend.address, timeoutMs: DEADLINE_MS });
   const submitting = submitDuring(reeve, { directory, random: seededRandom(TEST_SEED + 1) });
-  const deeds = await wreakHavoc({
-    ground: { ...ground, deeds: [...ground.deeds, ...helperDeeds] },
+  const deeds = await injectClusterFaults({
+    backend: { ...backend, deeds: [...backend.deeds, ...childProcessFaults] },
     members,
     random,
     durationMs: CHAOS_MS,
@@ -43,13 +43,13 @@ export async function survive(ground: Ground): Promise<void> {
   });
   const submitted = await submitting;
   const statuses = await Promise.all(submitted.map(({ handle }) => handle.finished({ timeoutMs: DEADLINE_MS })));
-  await expectOneEndEach(ground, submitted);
+  await expectStatusWrittenOnce(backend, submitted);
   expectWitnesses(submitted, statuses, directory);
-  // A process may have run many: none of them is charged for its end but one that was alone there.
+  // A killed runner counts as a failed attempt only for a task that ran alone in it.
   expect(chargedForExits(statuses)).toBeLessThanOrEqual(killedRunners(deeds));
   await reeve.close();
   await Promise.all(members.map((member) => member.stop()));
-  await ground.stop();
+  await backend.stop();
   const kills = deeds.filter((deed) => deed.includes(' killed ')).length;
   const charged = `${chargedForExits(statuses)} attempts charged for ${killedRunners(deeds)} killed processes of handlers`;
   console.info(
@@ -57,7 +57,7 @@ export async function survive(ground: Ground): Promise<void> {
   );
 }
 
-function fleetOf({ address }: Ground): readonly Member[] {
+function fleetOf({ address }: Backend): readonly Member[] {
   const common = ['--connect', address, '--session-timeout', `${SESSION_TIMEOUT_MS}ms`];
   const worker = [...common, '--handlers', handlers, '--commands'];
   return [
@@ -67,7 +67,7 @@ function fleetOf({ address }: Ground): readonly Member[] {
   ];
 }
 
-/** Submits all tasks, a few at a time, over two thirds of the chaos. */
+/** Submits all tasks in small batches during the first two thirds of the run. */
 async function submitDuring(
   reeve: Reeve,
   { directory, random }: { directory: string; random: () => number },
@@ -75,7 +75,7 @@ async function submitDuring(
   const submitted: Submitted[] = [];
   const started = Date.now();
   while (submitted.length < TASKS) {
-    const requests = Array.from({ length: BATCH }, (_, i) => requestOf(submitted.length + i, { directory, random }));
+    const requests = Array.from({ length: BATCH }, (_, i) => buildRequest(submitted.length + i, { directory, random }));
     const handles = await reeve.submitAll(requests);
     submitted.push(...handles.map((handle, i) => ({ handle, request: requests[i] as TaskRequest })));
     const due = started + (submitted.length / TASKS) * CHAOS_MS * 0.66;
@@ -84,16 +84,16 @@ async function submitDuring(
   return submitted;
 }
 
-/** Every fourth task must not run twice; every tenth is a command; most are short, some are long. */
-function requestOf(n: number, { directory, random }: { directory: string; random: () => number }): TaskRequest {
+/** Every fourth task is at-most-once and every tenth is a command. Most are short. */
+function buildRequest(n: number, { directory, random }: { directory: string; random: () => number }): TaskRequest {
   const ms = Math.round(random() < 0.9 ? random() * 150 : random() * 2_000);
   const often = n % 4 === 0 ? { repeat: 'once' as const } : { retries: 10, backoffMs: 50 };
   if (n % 10 !== 5) return { handler: 'work', payload: { directory, ms }, ...often };
   return { ...ledgerCommand({ directory, ms }), ...often };
 }
 
-/** A final status is created once and never written again: version 0, and changed by its creation only. */
-async function expectOneEndEach({ address }: Ground, submitted: readonly Submitted[]): Promise<void> {
+/** A final status is written exactly once: its version is 0 and it was never modified. */
+async function expectStatusWrittenOnce({ address }: Backend, submitted: readonly Submitted[]): Promise<void> {
   const session = await openSession({ servers: address });
   const layout = new Layout();
   const stats = await Promise.all(submitted.map(({ handle }) => session.exists(layout.status(handle.taskId))));
@@ -115,7 +115,7 @@ function expectWitnesses(submitted: readonly Submitted[], statuses: readonly Tas
   expect(faults).toEqual([]);
 }
 
-/** How many attempts count as failed because the process of their handler ended. */
+/** Counts the attempts that failed because their runner process exited. */
 function chargedForExits(statuses: readonly TaskStatus[]): number {
   const ends = statuses.flatMap(({ error, history = [] }) => [error, ...history]);
   return ends.filter((end) => end?.code === 'handler_exited').length;

@@ -5,38 +5,38 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { eventually, freePort, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
-// Each test starts several processes.
-jest.setTimeout(60_000);
-
 const handlers = fileURLToPath(new URL('../fixtures/cli-handlers.mjs', import.meta.url));
 
-/** What a command that has ended has said. */
-interface Ended {
+/** The exit code and output of a command. */
+interface CommandResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-/** Runs a `reeve` command to its end. */
-async function run(words: readonly string[], options: { connect?: string; input?: string } = {}): Promise<Ended> {
+/** Runs a `reeve` command until it exits. */
+async function run(
+  words: readonly string[],
+  options: { connect?: string; input?: string } = {},
+): Promise<CommandResult> {
   const env = { REEVE_CONNECT: options.connect ?? '127.0.0.1:1', NO_COLOR: '1' };
   const child = new TestProcess(reeve(...words), { env, input: options.input ?? '' });
   const { code } = await child.exited;
   return { code, stdout: child.stdout, stderr: child.stderr };
 }
 
-/** A box that runs, and where it is. */
-interface Box {
+/** A running `reeve up` and its addresses. */
+interface LocalCluster {
   readonly process: TestProcess;
   readonly connect: string;
   readonly dataDir: string;
 }
 
-async function startBox(...words: readonly string[]): Promise<Box> {
+async function startBox(...words: readonly string[]): Promise<LocalCluster> {
   const dataDir = join(temporaryDirectory(), 'data');
   const argv = reeve('up', '--port', '0', '--data-dir', dataDir, '--workers', '1', '--masters', '1', ...words);
   const up = await startProcess(argv, { ready: /Reeve is up at \S+:/, readyDeadlineMs: 60_000 });
@@ -44,13 +44,16 @@ async function startBox(...words: readonly string[]): Promise<Box> {
   return { process: up, connect, dataDir };
 }
 
-/** The command lines of the processes that belong to a box, itself not among them. */
-async function processesOf({ connect, dataDir }: Pick<Box, 'connect' | 'dataDir'>): Promise<readonly string[]> {
+/** Lists the command lines of the processes that `reeve up` started. */
+async function listProcesses({
+  connect,
+  dataDir,
+}: Pick<LocalCluster, 'connect' | 'dataDir'>): Promise<readonly string[]> {
   const { stdout } = await promisify(execFile)('ps', ['-eo', 'args'], { maxBuffer: 16 * 1024 * 1024 });
   return stdout.split('\n').filter((line) => line.includes(dataDir) || line.includes(connect));
 }
 
-test('two that start at the same moment have a web console each', async () => {
+test('two instances of reeve up that start together each get a console port', async () => {
   const boxes = await Promise.all([startBox(), startBox()]);
   const links = () => boxes.flatMap(({ process }) => /Web console: (\S+)/.exec(process.stdout)?.[1] ?? []);
   await eventually(() => new Set(links()).size === boxes.length, { what: 'each says where its console is' });
@@ -58,21 +61,21 @@ test('two that start at the same moment have a web console each', async () => {
 }, 120_000);
 
 describe('reeve up', () => {
-  let box: Box;
-  let ask: (...words: readonly string[]) => Promise<Ended>;
+  let cluster: LocalCluster;
+  let ask: (...words: readonly string[]) => Promise<CommandResult>;
 
   beforeAll(async () => {
-    box = await startBox('--handlers', handlers);
-    ask = (...words) => run(words, { connect: box.connect });
+    cluster = await startBox('--handlers', handlers);
+    ask = (...words) => run(words, { connect: cluster.connect });
   }, 90_000);
 
-  test('runs a task for a handler, and prints its result', async () => {
+  test('runs a handler task and prints its result', async () => {
     const { code, stdout, stderr } = await ask('submit', 'add', '--payload', '{"a":1,"b":2}', '--wait');
     expect({ code, stdout }).toEqual({ code: 0, stdout: '3\n' });
     expect(stderr).toMatch(/^task \S+ succeeded/);
   });
 
-  test('runs a command, and prints what it printed', async () => {
+  test('runs a command and prints its output', async () => {
     expect(
       await ask('submit', '--wait', '--env', 'NAME=world', '--shell', 'echo "$0 $NAME"', '--', 'hello'),
     ).toMatchObject({
@@ -81,7 +84,7 @@ describe('reeve up', () => {
     });
   });
 
-  test('keeps the two outputs of a command apart, byte by byte', async () => {
+  test("keeps a command's stdout and stderr separate and byte-exact", async () => {
     const line = 'printf 4; printf 2; printf careful >&2; exit $0';
     for (const code of [0, 3]) {
       const ended = await ask('submit', '--wait', '--shell', line, '--', `${code}`);
@@ -93,19 +96,19 @@ describe('reeve up', () => {
     }
   });
 
-  test('says so when a command wrote more than is kept', async () => {
+  test('reports truncated output', async () => {
     const { stdout, stderr } = await ask('submit', '--wait', '--', 'seq', '5000');
     expect(stdout).toMatch(/^[\d\n]{8000,}\n5000\n$/);
     expect(stderr).toMatch(/^Only the last 8 KiB of standard output are stored/);
   });
 
-  test('says of a task that fails why it did, with exit code 1', async () => {
+  test("prints a failed task's error and exits with 1", async () => {
     const { code, stderr } = await ask('submit', 'fail', '--wait');
     expect(code).toBe(1);
     expect(stderr).toMatch(/failed {2}handler_failed: no luck today/);
   });
 
-  test('leads a task from submit through cancel and retry, and shows it at each step', async () => {
+  test('shows a task through submit, cancel and retry', async () => {
     const { stdout } = await ask('submit', 'untilCancelled');
     const taskId = stdout.trim();
     const state = async () => {
@@ -131,7 +134,7 @@ describe('reeve up', () => {
     expect(await ask('tasks', 'cancel', taskId, '--wait-timeout', '15s')).toMatchObject({ code: 0 });
   });
 
-  test('gives up waiting in time, with exit code 124', async () => {
+  test('exits with 124 when the wait times out', async () => {
     const { code, stderr } = await ask('submit', 'nobodyHasThis', '--wait-timeout', '100ms');
     expect(code).toBe(124);
     expect(stderr).toMatch(/Timed out after 100 ms; task [0-9a-f-]{36} will continue/);
@@ -139,9 +142,9 @@ describe('reeve up', () => {
     expect(JSON.parse(told.stderr)).toMatchObject({ error: { taskId: expect.stringMatching(/^[0-9a-f-]{36}$/) } });
   });
 
-  test('says why it still waits, and again when that changes', async () => {
+  test('reports why it is still waiting, and again when the reason changes', async () => {
     const queue = ['--queue', 'reports'];
-    const env = { REEVE_CONNECT: box.connect, NO_COLOR: '1' };
+    const env = { REEVE_CONNECT: cluster.connect, NO_COLOR: '1' };
     const waiting = await startProcess(reeve('submit', '--wait', ...queue, '--', 'true'), {
       env,
       ready: /waits: no worker serves queue reports/,
@@ -159,28 +162,28 @@ describe('reeve up', () => {
     await worker.stop();
   });
 
-  test('says why a task waits', async () => {
+  test('explains why a task is waiting', async () => {
     const { stdout } = await ask('submit', 'nobodyHasThisEither');
     expect((await ask('tasks', 'get', stdout.trim())).stdout).toMatch(
       /waiting {2}no worker .* has handler nobodyHasThisEither/,
     );
   });
 
-  test('shows who is there and what there is', async () => {
+  test('lists masters, workers and task counts', async () => {
     expect((await ask('masters', '--json')).stdout).toMatch(/"masterId":"master-1","role":"primary"/);
     expect((await ask('workers')).stdout).toMatch(/^WORKER .*\nworker-1-\S+ .* add, fail, untilCancelled, commands\n$/);
     const { stdout } = await ask('status', '--json');
     expect(JSON.parse(stdout)).toMatchObject({ workers: 1, masters: 1, primary: { masterId: 'master-1' } });
   });
 
-  test('follows a task until it is finished', async () => {
+  test('watches a task until it finishes', async () => {
     const { stdout: id } = await ask('submit', 'add', '--payload', '{"a":1,"b":2}', '--delay', '5s');
     const { code, stdout } = await ask('tasks', 'watch', id.trim());
     expect(code).toBe(0);
     expect(stdout).toMatch(/waiting[\s\S]* assigned {2}to worker-1-\S+[\s\S]* succeeded/);
   });
 
-  test('takes a file of tasks, and refuses one with a wrong line before anything is submitted', async () => {
+  test('submits a file of tasks, and submits nothing if one line is invalid', async () => {
     const file = join(temporaryDirectory(), 'tasks.ndjson');
     const lines = Array.from({ length: 300 }, (_, a) =>
       JSON.stringify({ handler: 'add', payload: { a, b: 1 }, queue: 'later' }),
@@ -197,8 +200,8 @@ describe('reeve up', () => {
     expect(stdout.trim().split('\n')).toHaveLength(300);
   });
 
-  test('takes tasks from a pipe that has the name of a file, and a wrong one among them before any is submitted', async () => {
-    const submit = (input: string) => run(['submit', '--from', '/dev/stdin'], { connect: box.connect, input });
+  test('reads tasks from a named pipe, and submits nothing if one line is invalid', async () => {
+    const submit = (input: string) => run(['submit', '--from', '/dev/stdin'], { connect: cluster.connect, input });
     const task = '{"handler": "add", "queue": "piped"}\n';
     expect(await submit(`${task}${task}{"handler": "add", "queue": "no queue"}`)).toMatchObject({
       code: 2,
@@ -209,27 +212,27 @@ describe('reeve up', () => {
     expect(stdout.trim().split('\n')).toHaveLength(2);
   });
 
-  test('does not mind a reader that goes away', async () => {
-    const list = reeve('tasks', 'list', '--limit', '1000', '--json', '--connect', box.connect).join(' ');
+  test('tolerates a closed stdout', async () => {
+    const list = reeve('tasks', 'list', '--limit', '1000', '--json', '--connect', cluster.connect).join(' ');
     const shell = new TestProcess(['bash', '-c', `set -o pipefail; ${list} | head -n 1`], {});
     expect(await shell.exited).toEqual({ code: 0, signal: null });
     expect(shell.stdout.trim().split('\n')).toHaveLength(1);
     expect(shell.stderr).toBe('');
   });
 
-  test('keeps others from its port and its data', async () => {
-    const port = box.connect.split(':')[1] ?? '';
+  test('rejects a second instance on its port or data directory', async () => {
+    const port = cluster.connect.split(':')[1] ?? '';
     const samePort = await run(['coordinator', '--data-dir', join(temporaryDirectory(), 'data'), '--port', port]);
     expect(samePort).toMatchObject({ code: 5, stderr: expect.stringContaining(`127.0.0.1:${port} is in use`) });
-    const sameData = await run(['up', '--data-dir', box.dataDir, '--port', '0']);
-    expect(sameData).toMatchObject({ code: 5, stderr: expect.stringContaining(box.dataDir) });
+    const sameData = await run(['up', '--data-dir', cluster.dataDir, '--port', '0']);
+    expect(sameData).toMatchObject({ code: 5, stderr: expect.stringContaining(cluster.dataDir) });
   });
 
-  test('starts a process again that was killed', async () => {
+  test('restarts a killed process', async () => {
     const { stdout } = await ask('masters', '--json');
     const { pid } = JSON.parse(stdout) as { pid: number };
     process.kill(pid, 'SIGKILL');
-    await box.process.line(/master-1 restarted/);
+    await cluster.process.line(/master-1 restarted/);
     await eventually(async () => (await ask('masters', '--json')).stdout.includes('"role":"primary"'), {
       what: 'a master is primary again',
       deadlineMs: 15_000,
@@ -240,20 +243,20 @@ describe('reeve up', () => {
     });
   });
 
-  test('stops everything at Ctrl-C and leaves nothing behind', async () => {
-    expect((await processesOf(box)).length).toBeGreaterThan(3);
-    box.process.kill('SIGINT');
-    expect(await box.process.exited).toEqual({ code: 0, signal: null });
-    expect(await processesOf(box)).toEqual([]);
+  test('stops everything on Ctrl-C and leaves nothing behind', async () => {
+    expect((await listProcesses(cluster)).length).toBeGreaterThan(3);
+    cluster.process.kill('SIGINT');
+    expect(await cluster.process.exited).toEqual({ code: 0, signal: null });
+    expect(await listProcesses(cluster)).toEqual([]);
   });
 });
 
-describe('a box that is killed', () => {
-  test('takes its processes with it', async () => {
-    const box = await startBox();
-    box.process.kill('SIGKILL');
-    await box.process.exited;
-    await eventually(async () => (await processesOf(box)).length === 0, {
+describe('a killed reeve up', () => {
+  test('leaves no child process running', async () => {
+    const cluster = await startBox();
+    cluster.process.kill('SIGKILL');
+    await cluster.process.exited;
+    await eventually(async () => (await listProcesses(cluster)).length === 0, {
       what: 'all processes end',
       deadlineMs: 15_000,
     });
@@ -261,7 +264,7 @@ describe('a box that is killed', () => {
 });
 
 describe('without a coordinator', () => {
-  test('every command says within seconds where it looked and what to do', async () => {
+  test('every command fails within seconds, naming the address and the fix', async () => {
     const connect = `127.0.0.1:${await freePort()}`;
     const quiet = ['--log-level', 'error'];
     const commands = [
@@ -281,7 +284,7 @@ describe('without a coordinator', () => {
 });
 
 describe('the demo', () => {
-  test('leaves no process and no file behind when it is interrupted', async () => {
+  test('leaves no process or file behind when it is interrupted', async () => {
     const directory = temporaryDirectory();
     const demo = await startProcess(reeve('demo'), {
       env: { TMPDIR: directory },
@@ -291,13 +294,13 @@ describe('the demo', () => {
     const connect = /ready at (\S+);/.exec(demo.stdout)?.[1] ?? '';
     demo.kill('SIGINT');
     expect(await demo.exited).toEqual({ code: 130, signal: null });
-    // A worker that is killed while it makes its ledger leaves the directory of it.
+    // A worker that is killed while it creates its ledger leaves that directory behind.
     expect(readdirSync(directory).filter((name) => !name.startsWith('reeve-ledger-'))).toEqual([]);
-    expect(await processesOf({ connect, dataDir: directory })).toEqual([]);
+    expect(await listProcesses({ connect, dataDir: directory })).toEqual([]);
   }, 90_000);
 });
 
-describe('what is wrong on the command line', () => {
+describe('a usage error', () => {
   test.each<[string, readonly string[], string]>([
     ['an unknown command', ['subm'], 'Did you mean submit?'],
     ['an unknown option', ['submit', 'a', '--quue', 'q'], 'Did you mean --queue?'],
@@ -318,20 +321,20 @@ describe('what is wrong on the command line', () => {
     ['a worker that runs nothing', ['worker'], 'has nothing to run'],
     ['a coordinator without a place', ['coordinator'], '--data-dir'],
     ['a log level that is none', ['status', '--log-level', 'loud'], 'debug, info'],
-  ])('%s is answered in one or two lines, with exit code 2', async (_what, words, message) => {
+  ])('in %s is reported in one or two lines, with exit code 2', async (_what, words, message) => {
     const { code, stdout, stderr } = await run(words);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toContain(message);
     expect(stderr.trim().split('\n').length).toBeLessThanOrEqual(2);
   });
 
-  test('is told on standard error to a program too that has started it with a channel to itself', async () => {
+  test('goes to standard error even if the parent opened an IPC channel', async () => {
     const [node = '', ...words] = reeve('worker', '--handlers', '/no/such.mjs');
     const child = spawn(node, words, { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] });
     expect(await text(child.stderr as Readable)).toContain('cannot read /no/such.mjs');
   });
 
-  test('is told to programs as JSON', async () => {
+  test('is printed as JSON with --json', async () => {
     const { code, stderr } = await run(['tasks', 'get', 'x', '--json']);
     expect(code).toBe(2);
     expect(JSON.parse(stderr)).toMatchObject({ error: { code: 'invalid_task', message: '"x" is not a task id' } });
@@ -350,7 +353,7 @@ describe('help', () => {
     ['tasks watch'],
     ['status'],
     ['demo'],
-  ])('of "reeve %s" has an example', async (command) => {
+  ])('for "reeve %s" has an example', async (command) => {
     const { code, stdout } = await run([...command.split(' ').filter(Boolean), '--help']);
     expect(code).toBe(0);
     expect(stdout).toMatch(/Examples:\n {2}\$ reeve /);

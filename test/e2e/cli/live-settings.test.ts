@@ -13,7 +13,7 @@ import {
 } from '@reeve/testkit';
 import { Member, reeve } from '../fleet.ts';
 
-describe('settings that change while the platform runs', () => {
+describe('settings that change at run time', () => {
   let coordinator: Engine;
   let root: string;
   let sdk: Reeve;
@@ -32,7 +32,7 @@ describe('settings that change while the platform runs', () => {
     directory = temporaryDirectory();
   });
 
-  /** A master, a worker and a program. */
+  /** Starts a master, a worker and a client. */
   async function startPlatform(): Promise<void> {
     const place = ['--connect', coordinator.address, '--root', root, '--session-timeout', '2s'];
     master = new Member('master', 'm', place);
@@ -54,7 +54,7 @@ describe('settings that change while the platform runs', () => {
     return { code, stdout: child.stdout, stderr: child.stderr };
   }
 
-  /** A task that runs until it is released by name. */
+  /** Submits a task that runs until it is released by name. */
   const block = (name: string, queue: string, options: SubmitOptions = {}) =>
     sdk.submitCommand(['/bin/sh', '-c', `until [ -e ${join(directory, name)} ]; do sleep 0.05; done`], {
       queue,
@@ -68,13 +68,13 @@ describe('settings that change while the platform runs', () => {
   const runs = (count: number) =>
     eventually(async () => (await running()) === count, { what: `${count} builds run`, deadlineMs: 10_000 });
 
-  /** Waits until the master has read a limit that was published. */
+  /** Waits until the master has read a published limit. */
   const isLimited = (limit: number) =>
     eventually(() => master.output.includes(`"limits":{"builds":${limit}}`), {
       what: `builds are limited to ${limit}`,
     });
 
-  /** Everything that could be assigned has been: a task of another queue that came later has run. */
+  /** Waits until everything assignable was assigned, by running a later task in another queue. */
   async function isSettled(): Promise<void> {
     await (await sdk.submitCommand(['true'], { priority: -1000 })).finished({ timeoutMs: 10_000 });
   }
@@ -82,7 +82,7 @@ describe('settings that change while the platform runs', () => {
   const workers = (fits: (worker: WorkerSummary) => boolean) =>
     eventually(async () => (await sdk.workers()).some(fits), { what: 'the worker says so', deadlineMs: 10_000 });
 
-  test('a queue runs as many tasks as its limit allows, from the moment it is set', async () => {
+  test('a queue limit applies as soon as it is set', async () => {
     await startPlatform();
     expect(await config('set', 'queues/builds/limit=1')).toMatchObject({ code: 0 });
     await isLimited(1);
@@ -107,7 +107,7 @@ describe('settings that change while the platform runs', () => {
     await Promise.all(tasks.map((task) => task.finished({ timeoutMs: 10_000 })));
   }, 60_000);
 
-  test('tasks with one key run one after the other where they are serial, and as many as their family allows', async () => {
+  test("tasks with one concurrency key run serially, or up to the limit of the key's family", async () => {
     await startPlatform();
     const serial = { keys: ['serial:invoice'] };
     const first = await block('a', 'builds', serial);
@@ -126,7 +126,7 @@ describe('settings that change while the platform runs', () => {
     await second.finished({ timeoutMs: 10_000 });
   }, 60_000);
 
-  test('a limit counts what runs already when it is set, and outlives the primary', async () => {
+  test('a limit counts tasks that are already running, and survives a failover', async () => {
     await startPlatform();
     await block('a', 'builds');
     await block('b', 'builds');
@@ -152,7 +152,7 @@ describe('settings that change while the platform runs', () => {
     await third.finished({ timeoutMs: 10_000 });
   }, 60_000);
 
-  test('a worker takes slots, queues and the level of its log from the configuration, and gives them back', async () => {
+  test('a worker takes slots, queues and log level from the configuration, and reverts when they are removed', async () => {
     await startPlatform();
     await config('set', 'workers/default/slots=2', 'workers/w/queues=["builds"]', 'workers/w/logLevel=debug');
     await workers(({ record }) => record?.slots === 2 && record.queues.join() === 'builds');
@@ -167,7 +167,7 @@ describe('settings that change while the platform runs', () => {
     await workers(({ record }) => record?.slots === 6 && record.queues.join() === 'default,builds');
   }, 60_000);
 
-  test('what cannot be followed any more is told, and those before stay', async () => {
+  test('an unusable setting is reported, and the previous value stays in effect', async () => {
     await startPlatform();
     await config('set', 'workers/w/slots=2', 'queues/builds/limit=1');
     await workers(({ record }) => record?.slots === 2);
@@ -194,7 +194,7 @@ describe('settings that change while the platform runs', () => {
     ['queues/builds/limits=1', 'additional properties (limits)'],
     ['workers/w/slots=0', 'must be >= 1'],
     ['workers/w/queues=["a b"]', 'must match pattern'],
-  ])('%s is refused when it is published', async (assignment, message) => {
+  ])('%s is rejected on publish', async (assignment, message) => {
     const { code, stderr } = await config('set', assignment);
     expect({ code, stderr }).toEqual({ code: 5, stderr: expect.stringContaining(message) });
   });

@@ -12,7 +12,7 @@ beforeAll(async () => {
   engine = await startReeveCoordinator();
 }, 30_000);
 
-/** Runs a command; `AT` in its words and variables is the address of the coordinator. */
+/** Runs a command. `AT` in its arguments and variables is replaced by the coordinator's address. */
 async function run(words: readonly string[], env: Readonly<Record<string, string>> = {}) {
   const placed = (text: string) => text.replace('AT', engine.address);
   const variables = Object.entries({ REEVE_CONNECT: 'AT', ...env }).map(([name, value]) => [name, placed(value)]);
@@ -27,7 +27,7 @@ function fileWith(text: string): string {
   return file;
 }
 
-describe('a mistake on the command line is explained without repeating what may be a secret', () => {
+describe('a usage error does not echo possible secrets', () => {
   test.each<readonly [says: string, words: readonly string[], env: Readonly<Record<string, string>>]>([
     ['--auth', ['status', '--auth', SECRET], {}],
     ['--auth', ['status', `--auth=${SECRET}`, '--log-level', 'debug'], {}],
@@ -50,7 +50,7 @@ describe('a mistake on the command line is explained without repeating what may 
     expect(said).not.toContain(SECRET);
   });
 
-  test('nor is a line of a file', async () => {
+  test('an error about a file does not echo its line', async () => {
     for (const words of [
       ['status', '--auth', `@${fileWith(SECRET)}`],
       ['submit', '--from', fileWith(`{"handler": "x", "payload": {"token": ${SECRET}}}`)],
@@ -60,7 +60,7 @@ describe('a mistake on the command line is explained without repeating what may 
   });
 });
 
-test('the log of a worker names the program of a failed command, and nothing that stood behind it', async () => {
+test('a worker logs the program of a failed command, but not its arguments', async () => {
   const worker = await startProcess(reeve('worker', '--commands', '--connect', engine.address), {
     ready: /started, connected to/,
   });
@@ -77,7 +77,7 @@ test('the log of a worker names the program of a failed command, and nothing tha
   expect(log).not.toContain(SECRET);
 }, 60_000);
 
-/** A line that says where a task finds a text in what the system shows of those above it: process 1 is not ours. */
+/** A shell line that searches the command lines and environments of a task's ancestors, except process 1. */
 const lookFor = (text: string) =>
   `p=$PPID; while [ "$p" -gt 1 ]; do for f in environ cmdline; do grep -qa '${text}' /proc/$p/$f && echo "in $f of $p"; done; p=$(ps -o ppid= -p $p | tr -d ' '); done; echo looked`;
 
@@ -101,10 +101,10 @@ describe('reeve up', () => {
     ['a variable', [], { REEVE_AUTH: `digest:me:${SECRET}` }],
     ['an option', ['--auth', `digest:me:${SECRET}`], {}],
   ])(
-    'shows tasks no password that it has from %s',
+    'hides a password given by %s from tasks',
     async (_, words, env) => {
       const shell = await start(words, env);
-      // Written so that what looks for it is not found.
+      // The pattern is written so that the search does not match itself.
       expect(await shell(lookFor(`${SECRET.slice(0, -1)}[2]`))).toBe('looked\n');
     },
     90_000,

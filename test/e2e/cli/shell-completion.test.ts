@@ -3,16 +3,13 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'n
 import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { connect } from '@reeve/client';
 import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
-// Each test starts several processes.
-jest.setTimeout(60_000);
-
 const handlers = fileURLToPath(new URL('../fixtures/cli-handlers.mjs', import.meta.url));
-/** A name that says something else in every shell, unless it is quoted. */
+/** A name that every shell would expand unless it is quoted. */
 const ODD = `it's $HOME: "a" \`b\` !1 *`;
 let address = '';
 
@@ -40,7 +37,7 @@ async function run(...words: readonly string[]): Promise<TestProcess> {
   return child;
 }
 
-describe('names of the running Reeve', () => {
+describe('names from the running cluster', () => {
   const uuid = expect.stringMatching(/^[0-9a-f-]{36}$/);
   test.each<[string, readonly unknown[]]>([
     ['submit ', ['add', 'fail', 'untilCancelled']],
@@ -56,18 +53,18 @@ describe('names of the running Reeve', () => {
     ['schedules pause ', ['nightly']],
     ['lock --shared ', ['night:ly']],
     ['znode get /odd/', [`/odd/${ODD}`]],
-  ])('stand behind "reeve %s"', async (line, names) => {
+  ])('are offered after "reeve %s"', async (line, names) => {
     const told = async () => {
       const { stdout } = await run('__complete', 'zsh', ...line.split(' '));
       const [, ...rows] = stdout.trimEnd().split('\n');
       expect(rows.map((row) => row.split('\t')[0])).toEqual(names);
       return true;
     };
-    // A busy machine may take longer than a person waits, who then presses the key again.
+    // On a loaded machine the lookup may time out. A user would press Tab again.
     await eventually(told, { what: `${names} are offered`, deadlineMs: 30_000 });
   });
 
-  test('are asked where the line says that Reeve is, and left out in silence when it does not answer', async () => {
+  test('are fetched from the address on the command line, and omitted silently if it is unreachable', async () => {
     const mute = createServer(() => {}).listen(0, '127.0.0.1');
     atTestEnd(() => void mute.close());
     await eventually(() => mute.listening, { what: 'it listens' });
@@ -79,7 +76,7 @@ describe('names of the running Reeve', () => {
   });
 });
 
-/** The line of the manual that installs the completion for a shell. */
+/** Returns the documented line that installs completion for a shell. */
 function installing(shell: string): string {
   const manual = readFileSync(new URL('../../../docs/reference/configuration.md', import.meta.url), 'utf8');
   return new RegExp(`^(echo .*) # ${shell}$`, 'm').exec(manual)?.[1] ?? '';
@@ -96,7 +93,7 @@ describe.each(['bash', 'zsh', 'fish'].filter((shell) => isInstalled(shell) && is
     const home = temporaryDirectory();
     const bin = join(home, 'bin');
     mkdirSync(bin);
-    // Without it, fish begins to write completions for the whole system.
+    // Without this directory, fish generates completions for the whole system.
     mkdirSync(join(home, '.local/share/fish/generated_completions'), { recursive: true });
     writeFileSync(join(bin, 'reeve'), `#!/bin/sh\nexec '${reeve().join("' '")}' "$@"\n`);
     chmodSync(join(bin, 'reeve'), 0o755);
@@ -107,7 +104,7 @@ describe.each(['bash', 'zsh', 'fish'].filter((shell) => isInstalled(shell) && is
     await terminal.line(/\S/);
   }, 60_000);
 
-  // A shell writes into its home until it has ended.
+  // A shell writes to its home directory until it has exited.
   afterAll(async () => {
     const isOver = () => {
       if (terminal.running) terminal.write('\u0015exit\r');
@@ -116,7 +113,7 @@ describe.each(['bash', 'zsh', 'fish'].filter((shell) => isInstalled(shell) && is
     await eventually(isOver, { what: `${shell} ends`, deadlineMs: 20_000 });
   }, 30_000);
 
-  /** Types a line, in which a tab completes, until the shell has answered so. */
+  /** Types a line that contains a tab, and waits for the expected output. */
   const type = (line: string, answer: RegExp) => {
     const seen = terminal.stdout.length;
     const typed = async () => {
@@ -128,7 +125,7 @@ describe.each(['bash', 'zsh', 'fish'].filter((shell) => isInstalled(shell) && is
 
   test('completes a command and its option', () => type('reeve stat\t--js\t', /"masters":1/));
 
-  test('completes a name so that the command gets it as it is', () => type('reeve znode get /odd/i\t', /found it/));
+  test('quotes a completed name correctly', () => type('reeve znode get /odd/i\t', /found it/));
 
   test('completes a name with a colon', () => type('reeve queue stats par:\t--json', /"queue":"par:cels"/));
 });

@@ -8,16 +8,16 @@ const FILE_SYSTEM = '6m';
 const FILLER_BYTES = 2_000_000;
 const TEST_MS = 60_000;
 
-// A file system of its own, small and real; only the process and its children see it.
+// Mounts a small file system that only this process and its children can see.
 const SCRIPT = `
   mount -t tmpfs -o size=${FILE_SYSTEM} tmpfs "$0"
   head -c ${FILLER_BYTES} /dev/zero > "$0/filler"
   exec "$@"`;
 
-/** How to run something with mounts of its own, as root or as anybody. */
+/** The command that creates a mount namespace, with or without root. */
 const unshare = process.getuid?.() === 0 ? ['unshare', '-m'] : ['unshare', '-rm'];
 
-/** Creates znodes until one is refused; says how many there are, and why no more. */
+/** Creates znodes until one is rejected. Returns their number and the error code. */
 async function fill(client: Client): Promise<{ kept: number; code: string }> {
   for (let kept = 0; ; kept += 1) {
     try {
@@ -25,14 +25,14 @@ async function fill(client: Client): Promise<{ kept: number; code: string }> {
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       if (error.code === 'not_read_only') return { kept, code: error.code };
-      // The write that met the full disk is unknown; whether it is there, the next look tells.
+      // The outcome of the write that hit the full disk is unknown, so check it.
       if ((await client.exists(`/n${kept}`)) === undefined) kept -= 1;
     }
   }
 }
 
 test(
-  'a coordinator whose disk is full refuses writes and serves reads, and takes writes again when there is space',
+  'a coordinator with a full disk rejects writes, serves reads, and recovers when space is freed',
   async () => {
     const directory = temporaryDirectory();
     const port = await freePort();

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import { connect, endSession } from '@reeve/client';
 import { atTestEnd, eventually, startReeveCoordinator } from '@reeve/testkit';
 
-test('the ephemerals of a dead process go at once when its session is ended, and once more does no harm', async () => {
+test("ending a dead process's session deletes its ephemerals at once, and is idempotent", async () => {
   const { address: servers } = await startReeveCoordinator();
   const [dead, witness] = [await connect({ servers, sessionTimeoutMs: 30_000 }), await connect({ servers })];
   atTestEnd(() => void witness.close());

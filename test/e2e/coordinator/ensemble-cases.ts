@@ -1,11 +1,11 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { type Ensemble, type EnsembleMember, type EnsembleOptions, eventually, type PeerNetwork } from '@reeve/testkit';
 
-/** How long members may look for each other, milliseconds: Apache's wait out `initLimit`, some of them twice. */
+/** The time allowed for an election. Apache ZooKeeper may wait out `initLimit` twice. */
 export const STEP_MS_MAX = 60_000;
 export const TEST_MS_MAX = 3 * STEP_MS_MAX;
 
-/** What every ensemble does when its members and its network fail, as tests. Gives the ensemble, for further ones. */
+/** Defines the failure tests that every ensemble must pass. Returns a getter for the ensemble. */
 export function ensembleCases(start: (options: EnsembleOptions) => Promise<Ensemble>): () => Ensemble {
   let ensemble: Ensemble;
   let network: PeerNetwork;
@@ -28,7 +28,7 @@ export function ensembleCases(start: (options: EnsembleOptions) => Promise<Ensem
   );
 
   test(
-    'a killed leader is replaced and comes back as a follower',
+    'a killed leader is replaced and rejoins as a follower',
     async () => {
       const first = await ensemble.leader();
       await first.kill();
@@ -41,7 +41,7 @@ export function ensembleCases(start: (options: EnsembleOptions) => Promise<Ensem
   );
 
   test(
-    'a leader that is cut off is replaced, and follows when the network has healed',
+    'a partitioned leader is replaced, and follows after the network heals',
     async () => {
       const first = await ensemble.leader();
       await network.isolate(first.id);
@@ -57,7 +57,7 @@ export function ensembleCases(start: (options: EnsembleOptions) => Promise<Ensem
   return () => ensemble;
 }
 
-/** Waits until a member says that it is this; `nothing` when it does not serve. */
+/** Waits until a member reports this mode. `nothing` means that it is not serving. */
 export function becomes(member: EnsembleMember, mode: string): Promise<unknown> {
   const is = async () => ((await member.standing())?.mode ?? 'nothing') === mode;
   return eventually(is, { what: `${member.name} becomes ${mode}`, deadlineMs: STEP_MS_MAX });

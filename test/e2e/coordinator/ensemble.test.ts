@@ -5,10 +5,10 @@ import { becomes, ensembleCases, STEP_MS_MAX, TEST_MS_MAX } from './ensemble-cas
 describe('an ensemble of coordinators', () => {
   const ensembleOf = ensembleCases(startReeveEnsemble);
 
-  // Apache ZooKeeper may find no leader then: the one thread that takes connections for elections waits for the first
-  // words of whoever dials, and a member that is not heard dials again and again.
+  // Apache ZooKeeper may elect no leader here: its single election listener thread blocks on each caller's first
+  // message, and the silenced member keeps calling.
   test(
-    'a leader that is not heard any more is replaced',
+    'a leader whose outgoing traffic is dropped is replaced',
     async () => {
       const ensemble = ensembleOf();
       const network = ensemble.network as PeerNetwork;
@@ -24,8 +24,8 @@ describe('an ensemble of coordinators', () => {
   );
 });
 
-// Apache ZooKeeper does, as the leader alone answers a sync (ZOOKEEPER-1675).
-test('a leader that was replaced while it was paused answers no read behind a sync with what is old', async () => {
+// Apache ZooKeeper fails this, because its leader answers a sync without a quorum (ZOOKEEPER-1675).
+test('a leader that was replaced while paused serves no stale read after a sync', async () => {
   const ensemble = await startReeveEnsemble();
   const first = await ensemble.leader();
   const late = await RawClient.open(first.port);

@@ -15,10 +15,10 @@ import {
 
 const CONFIG_PATH = '/zookeeper/config';
 
-/** A member whose `server.N` lines stand in a file beside its configuration. */
+/** A member whose `server.N` lines are in a dynamic configuration file. */
 interface Placed {
   readonly member: EnsembleMember;
-  /** Its own line. */
+  /** The member's own `server.N` line. */
   readonly line: string;
   readonly file: string;
 }
@@ -44,11 +44,11 @@ function writeLines(file: string, places: readonly Placed[]): string {
   return text;
 }
 
-/** Has the ensemble changed by its super user, and says what `/zookeeper/config` is after that. */
+/** Reconfigures the ensemble as the superuser, and returns the new `/zookeeper/config`. */
 async function reconfigured(member: EnsembleMember, change: { joining?: string; leaving?: string }): Promise<string> {
   const { joining = '', leaving = '' } = change;
   const lists = { joiningServers: joining, leavingServers: leaving, newMembers: '', curConfigId: -1 };
-  // Refused while one of those that stay has not caught up; asked for twice, it comes to the same.
+  // A reconfig is rejected while a remaining member is behind. Repeating it is safe.
   const ask = async () => {
     const client = await RawClient.open(member.port);
     try {
@@ -75,8 +75,8 @@ async function keepsInFile({ file, member }: Placed, description: string): Promi
   await eventually(isKept, { what: `${member.name} keeps in its file who belongs to the ensemble` });
 }
 
-describe('who belongs to the ensemble', () => {
-  test('is kept in the dynamicConfigFile of each member, and holds after all of them were restarted', async () => {
+describe('ensemble membership', () => {
+  test("is saved in each member's dynamicConfigFile and survives a full restart", async () => {
     const [one, two, three, four] = await Promise.all([placed(1), placed(2), placed(3), placed(4)]);
     const founders = [one, two, three];
     let old = '';
@@ -99,14 +99,14 @@ describe('who belongs to the ensemble', () => {
     await leaver.member.stop();
 
     await Promise.all(rest.map(({ member }) => member.stop()));
-    // What the tree says is newer.
+    // The configuration in the tree is newer than this file.
     writeFileSync(four.file, `${old}${four.line}\n`);
     await ensembleOf(rest).start();
     for (const place of rest) expect(await described(place)).toBe(shrunk);
     for (const place of rest) await keepsInFile(place, shrunk);
   }, 120_000);
 
-  test('leaves the file of a member as it was that does not belong to it any more, so that it can come back', async () => {
+  test("leaves a removed member's file unchanged, so that it can rejoin", async () => {
     const places = await Promise.all([placed(1), placed(2), placed(3)]);
     for (const { file } of places) writeLines(file, places);
     const ensemble = ensembleOf(places);
@@ -127,7 +127,7 @@ describe('who belongs to the ensemble', () => {
 });
 
 describe('a rolling restart', () => {
-  test('of all three members fails no write of a client that tries again', async () => {
+  test('of all three members fails no write of a client that retries', async () => {
     const ensemble = await startReeveEnsemble();
     const client = await connect({ servers: ensemble.connect });
     await client.create('/counter', Buffer.from('0'));
@@ -146,7 +146,7 @@ describe('a rolling restart', () => {
   }, 120_000);
 });
 
-/** Writes one number after the other, each until it is acknowledged. */
+/** Writes consecutive numbers, retrying each until it is acknowledged. */
 class Writer {
   written = 0;
   readonly failures: unknown[] = [];
@@ -169,7 +169,7 @@ class Writer {
         await client.setData('/counter', Buffer.from(String(this.written + 1)));
         this.written += 1;
       } catch (error) {
-        // Whether it took effect is not known: the same again does no harm.
+        // The outcome is unknown, and repeating the write is safe.
         if (error instanceof ClientError && error.code === 'connection_loss') continue;
         this.failures.push(error);
       }

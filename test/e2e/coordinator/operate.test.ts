@@ -6,7 +6,7 @@ import { describe, expect, test } from '@jest/globals';
 import { RawClient, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
-/** What `reeve coordinator --json` says when it serves. */
+/** The output of `reeve coordinator --json` once it is serving. */
 interface Serving {
   readonly process: TestProcess;
   readonly port: number;
@@ -21,7 +21,7 @@ async function serving(...words: readonly string[]): Promise<Serving> {
   return { process: started, ...(JSON.parse(READY.exec(started.stdout)?.[0] ?? '{}') as Omit<Serving, 'process'>) };
 }
 
-/** A zoo.cfg of these lines, in a directory of its own. */
+/** Writes a zoo.cfg with these lines to a new directory. */
 function zooCfg(...lines: readonly string[]): { readonly file: string; readonly dataDir: string } {
   const dataDir = temporaryDirectory();
   const file = join(dataDir, 'zoo.cfg');
@@ -46,7 +46,7 @@ async function text(port: number | undefined, path: string): Promise<string> {
 }
 
 describe('a coordinator', () => {
-  test('serves admin commands and metrics where it is told to on the command line, and nowhere else', async () => {
+  test('serves admin commands and metrics only on the ports given on the command line', async () => {
     const plain = await serving('--data-dir', temporaryDirectory(), '--port', '0');
     expect([plain.adminPort, plain.metricsPort]).toEqual([undefined, undefined]);
     const place = ['--data-dir', temporaryDirectory(), '--port', '0'];
@@ -55,13 +55,13 @@ describe('a coordinator', () => {
     expect(await text(metricsPort, '/metrics')).toMatch(/^znode_count 4$/m);
   });
 
-  test('keeps its data below a long path although there is no temporary directory, as in some containers', async () => {
+  test('uses a long data path without a temporary directory, as in some containers', async () => {
     const dataDir = join(temporaryDirectory(), 'd'.repeat(120));
     const words = ['coordinator', '--data-dir', dataDir, '--port', '0'];
     await startProcess(reeve(...words), { env: { TMPDIR: '/not/there' }, ready: /listening on/ });
   });
 
-  test('goes on without an admin server whose port is in use, and says so', async () => {
+  test('warns and continues if the admin port is in use', async () => {
     const { server, port } = await occupied();
     const { file } = zooCfg(LOCAL, `admin.serverPort=${port}`);
     const { process, ...ports } = await serving('--config', file);
@@ -75,7 +75,7 @@ describe('a coordinator', () => {
     server.close();
   });
 
-  test('does not start without the metrics it is to serve', async () => {
+  test('fails to start if it cannot serve metrics', async () => {
     const { server, port } = await occupied();
     const { file } = zooCfg('admin.enableServer=false', ...prometheus, `metricsProvider.httpPort=${port}`);
     const refused = new TestProcess(reeve('coordinator', '--config', file), {});
@@ -85,7 +85,7 @@ describe('a coordinator', () => {
     server.close();
   });
 
-  test('stops at Ctrl-C although somebody has not finished asking', async () => {
+  test('stops on Ctrl-C despite an incomplete request', async () => {
     const { file } = zooCfg(LOCAL, 'admin.serverPort=0', ...prometheus, 'metricsProvider.httpPort=0');
     const { process, adminPort, metricsPort } = await serving('--config', file);
     const sockets = [adminPort, metricsPort].map((port) => connect(port as number, '127.0.0.1'));
@@ -100,7 +100,7 @@ describe('a coordinator', () => {
     await Promise.all(ended);
   });
 
-  test('keeps an audit log of who changed what, over restarts', async () => {
+  test('keeps an audit log of changes across restarts', async () => {
     const { file, dataDir } = zooCfg('admin.enableServer=false', 'audit.enable=true');
     for (const path of ['/first', '/second']) {
       const { process, port } = await serving('--config', file);
@@ -126,14 +126,14 @@ describe('a coordinator', () => {
     expect(told[1]?.session).toMatch(/^0x[1-9a-f][0-9a-f]+$/);
   });
 
-  test('does not start without the audit log it is to keep', async () => {
+  test('fails to start if it cannot write its audit log', async () => {
     const { file } = zooCfg('admin.enableServer=false', 'audit.enable=true', 'audit.file=/dev/null/audit.log');
     const refused = new TestProcess(reeve('coordinator', '--config', file), {});
     expect((await refused.exited).code).toBe(5);
     expect(refused.stderr).toMatch(/Cannot write the audit log \/dev\/null\/audit\.log: .* Set audit\.file/);
   });
 
-  test('warns of a slow disk, once in a while', async () => {
+  test('warns about a slow disk, with a rate limit', async () => {
     const { file } = zooCfg('admin.enableServer=false', 'fsync.warningthresholdms=0');
     const { process, port } = await serving('--config', file);
     const client = await RawClient.open(port);

@@ -61,15 +61,15 @@ async function run(words: readonly string[], env: Readonly<Record<string, string
   return { code, stdout: child.stdout, stderr: child.stderr };
 }
 
-describe('over TLS with certificates on both sides', () => {
-  test('a task goes from a command to a master, a worker and back', async () => {
+describe('with mutual TLS', () => {
+  test('a task runs from the CLI through a master and a worker', async () => {
     await startProcess(reeve('master', ...files()), { ready: /started, connected to/ });
     await startProcess(reeve('worker', '--commands', ...files()), { ready: /started, connected to/ });
     const { code, stdout } = await run(['submit', '--wait', ...files(), '--', 'echo', 'by TLS']);
     expect({ code, stdout }).toEqual({ code: 0, stdout: 'by TLS\n' });
   }, 60_000);
 
-  test('files may be named by the environment', async () => {
+  test('certificate files can be set in the environment', async () => {
     const env = {
       REEVE_CONNECT: secure,
       REEVE_TLS_CA: authority.cert,
@@ -79,7 +79,7 @@ describe('over TLS with certificates on both sides', () => {
     expect((await run(['status'], env)).code).toBe(0);
   }, 30_000);
 
-  test('a command that cannot connect says why', async () => {
+  test('a command that cannot connect reports the reason', async () => {
     const cases: readonly (readonly [words: readonly string[], says: RegExp])[] = [
       [['--tls-ca', authority.cert], /Cannot reach a coordinator/],
       [['--tls-ca', alice.cert], /The server is reachable, but TLS failed: .*certificate/],
@@ -97,7 +97,7 @@ describe('over TLS with certificates on both sides', () => {
 });
 
 describe('reeve up', () => {
-  test('serves TLS where it is given a certificate', async () => {
+  test('serves TLS when it has a certificate', async () => {
     const both = authority.issue({ subject: '/CN=box' });
     const own = ['--tls-ca', authority.cert, '--tls-cert', both.cert, '--tls-key', both.key];
     const place = ['--port', '0', '--data-dir', join(temporaryDirectory(), 'data'), '--workers', '1', '--masters', '1'];
@@ -127,7 +127,7 @@ describe('SASL', () => {
     return connect({ servers: engine.address, sessionTimeoutMs: 5_000, auth, ...more });
   };
 
-  test('proves a name again after each reconnect', async () => {
+  test('authenticates again after each reconnect', async () => {
     const bob = await open(sasl('bob', 'pw'));
     const acl = [{ perms: 31, id: { scheme: 'sasl', id: 'bob' } }];
     await bob.create('/bobs', Buffer.from('x'), { acl });
@@ -139,13 +139,13 @@ describe('SASL', () => {
     await Promise.all([bob.close(), other.close()]);
   }, 60_000);
 
-  test('ends a client whose password is wrong, and says so', async () => {
+  test('closes a client with a wrong password and reports it', async () => {
     const refusal = open(sasl('bob', 'wrong'));
     await expect(refusal).rejects.toMatchObject({ code: 'auth_failed' });
     await expect(refusal).rejects.toThrow('the server rejected the user name or password');
   });
 
-  test('goes over TLS too', async () => {
+  test('works over TLS', async () => {
     const client = await open(sasl('bob', 'pw'), { servers: secure, tls: tls() });
     await client.create('/ours', null, { acl: [{ perms: 31, id: { scheme: 'auth', id: '' } }] });
     const { acl } = await client.getAcl('/ours');
@@ -153,7 +153,7 @@ describe('SASL', () => {
     await client.close();
   });
 
-  test('is what a command uses for an identity of that scheme, from the environment too', async () => {
+  test('is used by commands for a sasl identity, also from the environment', async () => {
     const words = ['status', '--connect', engine.address];
     expect((await run([...words, '--auth', 'sasl:bob:pw'])).code).toBe(0);
     const refused = await run(words, { REEVE_AUTH: 'sasl:bob:wrong' });

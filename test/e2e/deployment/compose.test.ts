@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const text = readFileSync(join(repository, 'deploy/docker/compose.yaml'), 'utf8');
 
-/** What this test knows of a service. */
+/** The fields of a Compose service that this test uses. */
 interface Service {
   readonly entrypoint?: readonly string[];
   readonly command: readonly string[];
@@ -25,8 +25,8 @@ interface Compose {
 const ADDRESSES = { 'coordinator-a': '127.0.0.1', 'coordinator-b': '127.0.0.2', 'coordinator-c': '127.0.0.3' } as const;
 const STOP_MS_MAX = 45_000;
 
-/** A service without its container: names, ports and folders are those of this machine, all else is as the file has it. */
-class ServiceHere {
+/** Runs a Compose service without its container. Host names, ports and directories are replaced by local ones. */
+class LocalService {
   readonly #service: Service;
   readonly #directory = temporaryDirectory();
   readonly #env: Readonly<Record<string, string>>;
@@ -70,26 +70,26 @@ class ServiceHere {
   }
 }
 
-describe('the machines of the compose file', () => {
-  // What one machine has stands for the others, which have the same.
+describe('the services of the Compose file', () => {
+  // One machine's services stand for the others, which are identical.
   const names = [...Object.keys(ADDRESSES), 'master-a', 'agent-a'];
-  let services: readonly ServiceHere[] = [];
+  let services: readonly LocalService[] = [];
 
   beforeAll(async () => {
     const shared = new Map<string, number>();
     for (const port of ['2181', '2888', '3888']) shared.set(port, await freePort());
     services = await Promise.all(
-      names.map(async (name) => new ServiceHere(name, new Map([...shared, ['7000', await freePort()]]))),
+      names.map(async (name) => new LocalService(name, new Map([...shared, ['7000', await freePort()]]))),
     );
     expect(await services[0]?.isHealthy()).toBe(false);
     for (const service of services) service.start();
   }, 30_000);
 
-  test('become healthy, and run tasks where they belong', async () => {
+  test('become healthy and run tasks on the right host', async () => {
     for (const [at, service] of services.entries()) {
       await eventually(() => service.isHealthy(), { what: `${names[at]} is healthy`, deadlineMs: 60_000 });
     }
-    const master = services.at(-2) as ServiceHere;
+    const master = services.at(-2) as LocalService;
     const fleet = JSON.stringify({ fleet: 'shell', commands: true, roll: { healthyMs: 100 } });
     const shell = (line: string) => master.run('sh', '-c', line).exited;
     expect(await shell(`echo '${fleet}' | reeve fleet apply -`)).toMatchObject({ code: 0 });

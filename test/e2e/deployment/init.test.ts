@@ -10,7 +10,7 @@ async function init(directory: string, hosts: string) {
   return { code, stderr: made.stderr };
 }
 
-test('each machine gets a folder of its own, and nobody else reads what is secret', async () => {
+test('reeve init writes one directory per machine, with secrets readable only by their owner', async () => {
   const directory = join(temporaryDirectory(), 'cluster');
   expect(await init(directory, 'alpha.example, 10.0.0.2\n::1')).toEqual({ code: 0, stderr: '' });
   expect(readdirSync(directory)).toEqual(expect.arrayContaining(['alpha.example', '10.0.0.2', '::1', 'operator.env']));
@@ -26,7 +26,7 @@ test.each([
   ['a machine named twice', 'a,b,a', { code: 2, stderr: /lists a host twice/ }],
   ['what is no name of a machine', 'a,../b', { code: 2, stderr: /Invalid host name .*"\.\.\/b"/ }],
 ])(
-  '%s is refused',
+  'reeve init rejects %s',
   async (_, hosts, { code, stderr }) => {
     const directory = temporaryDirectory();
     writeFileSync(join(directory, 'mine'), '');

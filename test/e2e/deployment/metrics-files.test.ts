@@ -19,7 +19,7 @@ import { labelsIn, metricsIn } from './metrics-queries.ts';
 const deploy = fileURLToPath(new URL('../../../deploy', import.meta.url));
 const RULES = join(deploy, 'prometheus/reeve.rules.yaml');
 
-// Both come with Prometheus.
+// promtool is installed together with Prometheus.
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 if (!hasPromtool) process.stderr.write('SKIPPED: Prometheus is not installed, and asks for nothing\n');
 
@@ -27,7 +27,7 @@ interface Rules {
   readonly groups: readonly { readonly rules: readonly { readonly alert: string; readonly expr: string }[] }[];
 }
 
-/** As far as it is looked at. */
+/** The fields of a dashboard that this test uses. */
 interface Dashboard {
   readonly panels: readonly { readonly title: string; readonly targets?: readonly { readonly expr: string }[] }[];
   readonly templating: { readonly list: readonly { readonly name: string; readonly definition?: string }[] };
@@ -36,7 +36,7 @@ interface Dashboard {
 const alerts = (parse(readFileSync(RULES, 'utf8')) as Rules).groups.flatMap(({ rules }) => rules);
 const dashboard = JSON.parse(readFileSync(join(deploy, 'grafana/reeve.json'), 'utf8')) as Dashboard;
 
-/** What the dashboard asks for, by the titles of its panels. */
+/** The dashboard's queries, by panel title. */
 const shown = [
   ...dashboard.panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr] as const)),
   ...dashboard.templating.list.flatMap(({ name, definition }) => {
@@ -45,7 +45,7 @@ const shown = [
   }),
 ];
 
-/** Every query of both files, with what it is for. */
+/** Every query of both files, with its alert or panel name. */
 const queries = [...alerts.map(({ alert, expr }) => [alert, expr] as const), ...shown];
 
 let ensemble: Ensemble;
@@ -67,7 +67,7 @@ async function labelsNow(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   return labelsIn(await Promise.all(urls.map(async (url) => (await fetch(url)).text())));
 }
 
-/** One that reads from all processes each second. */
+/** Starts a Prometheus that scrapes all processes every second. */
 async function startPrometheus(): Promise<string> {
   const directory = temporaryDirectory();
   const config = join(directory, 'prometheus.yml');
@@ -80,7 +80,7 @@ async function startPrometheus(): Promise<string> {
   return `http://${address}`;
 }
 
-/** The values that a query gives, as Grafana puts it for somebody who has chosen nothing. */
+/** Evaluates a query with Grafana's default variable values. */
 async function ask(prometheus: string, query: string): Promise<readonly number[]> {
   const asked = query.replaceAll('$__rate_interval', '10s').replaceAll(/\$\w+/g, '.*');
   const answer = await fetch(`${prometheus}/api/v1/query?${new URLSearchParams({ query: asked })}`);
@@ -100,7 +100,7 @@ beforeAll(async () => {
   ensemble = await startEnsemble({ name: 'Reeve', command });
   const ofOthers = await Promise.all([served('master'), served('worker', '--commands')]);
   urls = [...ofCoordinators, ...ofOthers];
-  // A little of everything: most figures have labels only when there is something to tell.
+  // Exercise every feature, because most metrics have labels only after their first event.
   await run('submit', '--wait', '--', 'true');
   await run('submit', '--queue', 'nobody', '--', 'true');
   await run('schedules', 'put', 'often', '--every', '1s', '--', 'true');
@@ -111,7 +111,7 @@ beforeAll(async () => {
 }, 90_000);
 
 describe('the alert rules and the dashboard', () => {
-  test('ask for metrics and labels that real processes serve', async () => {
+  test('use only metrics and labels that real processes export', async () => {
     const missingNow = async () => {
       const labels = await labelsNow();
       return queries.flatMap(([name, query]) =>
@@ -164,7 +164,7 @@ describe('the alert rules and the dashboard', () => {
   });
 });
 
-test('what a query asks for is found in it', () => {
+test('metricsIn() finds the metrics and labels of a query', () => {
   const query =
     'sum by (le, queue) (rate(a_bucket{queue=~"x|y{",b!=""}[5m])) / 0.1 > c_total offset 10m or absent(d == 1)';
   expect(metricsIn(query)).toEqual([

@@ -1,16 +1,16 @@
-/** A metric that a query asks for, and the labels that it must have for that. */
+/** A metric that a query uses, and the labels that it needs. */
 export interface AskedMetric {
   readonly metric: string;
   readonly labels: readonly string[];
 }
 
-/** Words of the query language that stand where names of metrics do. */
-const WORDS = new Set(['and', 'or', 'unless', 'offset', 'bool', 'inf', 'nan']);
+/** PromQL keywords that look like metric names. */
+const KEYWORDS = new Set(['and', 'or', 'unless', 'offset', 'bool', 'inf', 'nan']);
 const NAME = /[a-zA-Z_:][\w:]*/;
-/** Labels that Prometheus itself gives to what it reads. */
-const GIVEN = new Set(['instance', 'job']);
+/** Labels that Prometheus adds when it scrapes. */
+const SCRAPE_LABELS = new Set(['instance', 'job']);
 
-/** The metrics and labels that a query in PromQL names. Labels of `by` and `on` are asked of all its metrics. */
+/** Extracts the metrics and labels of a PromQL query. Labels in `by` and `on` are required of all its metrics. */
 export function metricsIn(query: string): readonly AskedMetric[] {
   const plain = query.replace(/"(\\.|[^"\\])*"/g, '""').replace(/\[[^\]]*\]/g, '');
   const grouped: string[] = [];
@@ -20,9 +20,9 @@ export function metricsIn(query: string): readonly AskedMetric[] {
   });
   const asked = new RegExp(`(?<![\\w.$])(${NAME.source})\\s*(\\{([^}]*)\\})?(?!\\s*\\()(?![\\w:])`, 'g');
   return [...bare.matchAll(asked)].flatMap(([, metric = '', , matchers = '']) => {
-    if (WORDS.has(metric.toLowerCase())) return [];
+    if (KEYWORDS.has(metric.toLowerCase())) return [];
     const labels = [...grouped, ...matchers.split(',').map((one) => NAME.exec(one)?.[0] ?? '')];
-    return [{ metric, labels: [...new Set(labels)].filter((name) => name !== '' && !GIVEN.has(name)) }];
+    return [{ metric, labels: [...new Set(labels)].filter((name) => name !== '' && !SCRAPE_LABELS.has(name)) }];
   });
 }
 
@@ -30,7 +30,7 @@ function namesIn(list: string): readonly string[] {
   return list.split(',').map((name) => name.trim());
 }
 
-/** The labels that each metric has in what processes serve to Prometheus, by its name. */
+/** Extracts the labels of each metric from Prometheus exposition texts. */
 export function labelsIn(texts: readonly string[]): ReadonlyMap<string, ReadonlySet<string>> {
   const found = new Map<string, Set<string>>();
   for (const line of texts.join('\n').split('\n')) {

@@ -4,7 +4,7 @@ import { type Engine, eventually, startProcess, startReeveCoordinator, TestProce
 import { startConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
 
-/** A process that says where it serves metrics. */
+/** A process and its metrics URL. */
 interface Served {
   readonly process: TestProcess;
   readonly url: string;
@@ -21,7 +21,7 @@ async function served(...words: readonly string[]): Promise<Served> {
   return { process, url: `http://127.0.0.1:${port}` };
 }
 
-/** The figures of Reeve at this moment, by name and labels. */
+/** Scrapes Reeve's metrics, keyed by name and labels. */
 async function figures({ url }: Served): Promise<ReadonlyMap<string, number>> {
   const lines = (await (await fetch(`${url}/metrics`)).text()).split('\n');
   const ours = lines.flatMap((line) => /^(reeve_.+) (\S+)$/.exec(line) ?? []);
@@ -43,7 +43,7 @@ beforeAll(async () => {
 }, 60_000);
 
 describe('masters and workers', () => {
-  test('tell how tasks ended, how long they took, and what waits where', async () => {
+  test('export task outcomes, durations and backlogs', async () => {
     await submit('--wait', '--', 'true');
     await submit('--wait', '--', 'false');
     await submit('--queue', 'nobody', '--', 'true');
@@ -83,7 +83,7 @@ describe('masters and workers', () => {
     await eventually(submitted, { what: 'what was submitted is counted' });
   }, 60_000);
 
-  test('have each of their metrics explained in the documentation', async () => {
+  test('export only documented metrics', async () => {
     const page = readFileSync(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8');
     const rows = page.split('\n').filter((line) => line.startsWith('| `reeve_'));
     const explained = rows.flatMap((row) => (row.split('|')[1] ?? '').match(/reeve_(?!coordinator)\w+/g) ?? []);
@@ -91,17 +91,17 @@ describe('masters and workers', () => {
     const console = await startConsole(engine.address);
     const { body } = await console.send('/metrics', { headers: { authorization: `Bearer ${console.readOnlyKey}` } });
     const told = [...[...texts, body].join('\n').matchAll(/^# TYPE (reeve_\S+) /gm)].map(([, name]) => name);
-    // Whoever ends a task counts it.
+    // The process that finishes a task counts it.
     expect(explained.toSorted()).toEqual([...new Set(told)].toSorted());
   });
 
-  test('have metrics of the console behind its key', async () => {
+  test("the console's metrics need an API key", async () => {
     const console = await startConsole(engine.address);
     expect((await console.send('/metrics')).status).toBe(401);
     expect((await console.send('/healthz')).body).toBe('ok\n');
   });
 
-  test('do not start where the port is taken, or without one', async () => {
+  test('fail to start if the metrics port is taken or missing', async () => {
     const { port } = new URL(worker.url);
     const cases = [
       [['worker', '--commands', '--metrics-port', port], 5, `127.0.0.1:${port} is in use`],
@@ -116,7 +116,7 @@ describe('masters and workers', () => {
     await Promise.all(checks);
   }, 30_000);
 
-  test('are healthy while they have a session, and only then', async () => {
+  test('are healthy only while they have a session', async () => {
     const both = () => Promise.all([health(master), health(worker)]);
     expect(await both()).toEqual(['200 ok', '200 ok']);
     await engine.kill();

@@ -9,7 +9,7 @@ const CONTAINED = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child']
 const [unshare = '', ...options] = CONTAINED;
 const isPermitted = spawnSync(unshare, [...options, 'true']).status === 0;
 
-/** Leaves a process behind that ends, and waits until nothing is left of it, not even a zombie. */
+/** Orphans a short-lived process, and waits until it has been reaped. */
 const LEAVES_ONE = `
 (setsid sh -c 'echo $$ > "$0"' "$0" &)
 until [ -s "$0" ]; do sleep 0.02; done

@@ -9,14 +9,14 @@ const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const directory = join(repository, 'deploy/systemd');
 const units = readdirSync(directory).filter((name) => name.endsWith('.service'));
 
-/** Where docs/operations/deployment.md has the command installed. */
+/** The install location used in docs/operations/deployment.md. */
 const COMMAND = '/opt/reeve/current/node_modules/.bin/reeve';
 
 const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
 if (!hasSystemd) process.stderr.write('SKIPPED: systemd is not installed, and does not check the service files\n');
 
-describe('the service files', () => {
-  test('are those of a coordinator, a master and an agent, and are part of the package', () => {
+describe('the systemd units', () => {
+  test('cover the coordinator, master and agent, and ship in the package', () => {
     expect(units).toEqual(['reeve-agent.service', 'reeve-coordinator.service', 'reeve-master.service']);
     const { files } = JSON.parse(readFileSync(join(repository, 'package.json'), 'utf8')) as { files: string[] };
     expect(files).toContain('deploy');
@@ -27,7 +27,7 @@ describe('the service files', () => {
     const unit = readFileSync(join(directory, name), 'utf8');
     expect(unit).toContain(`ExecStart=${COMMAND} `);
     writeFileSync(file, unit.replace(COMMAND, join(repository, 'bin/reeve.js')));
-    // A mistake is only a warning to it.
+    // systemd-analyze reports some mistakes only as warnings.
     const { status, stderr } = spawnSync('systemd-analyze', ['verify', file], { encoding: 'utf8' });
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
   });

@@ -13,9 +13,9 @@ const examples = examplesIn('three-machines.md', page.replaceAll('10.0.0.', '127
 
 const EXAMPLE_MS_MAX = 150_000;
 
-/** A shell with a network, processes and mounts of its own: any port is free there, and nothing outlives it. */
+/** A shell in its own network, PID and mount namespaces, so every port is free and nothing outlives it. */
 const SHELL = ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', 'bash'];
-/** Three machines that are there, with Debian and nothing else. `machines/bin` has what the reader calls on them and here. */
+/** Simulates three bare Debian machines. `machines/bin` has stand-ins for the commands that the guide uses. */
 const MACHINES = `ip link set lo up && mount -t tmpfs tmpfs "$WORLD" && mkdir "$WORLD/home" && cd "$WORLD/home" &&
 switch-on a 127.0.0.1 && switch-on b 127.0.0.2 && switch-on c 127.0.0.3`;
 const ANOTHER_B = 'rm -r "$WORLD/127.0.0.2" && switch-on b 127.0.0.2';
@@ -35,13 +35,13 @@ const isPermitted = spawnSync(unshare, [...options, '-c', MACHINES], { env: { ..
 if (!isPermitted)
   process.stderr.write('SKIPPED: machines of their own need root and Linux, with iproute2 and systemd\n');
 
-/** The terminal into which a reader types the whole page. */
+/** The single terminal in which the whole guide runs. */
 class Terminal {
   readonly #directory = temporaryDirectory();
   readonly #shell = new TestProcess(SHELL, { env, answer: () => undefined });
   #typed = 0;
 
-  /** Has lines carried out. What they wrote to standard error is there for whoever looks for a mistake. */
+  /** Runs shell lines. Their standard error is kept for diagnosis. */
   async type(lines: string): Promise<{ readonly code: number; readonly printed: string; readonly remarks: string }> {
     this.#typed += 1;
     const file = join(this.#directory, `${this.#typed}`);
@@ -62,12 +62,12 @@ class Terminal {
   }, 60_000);
 
   test.each(examples)(
-    '$title does what it says',
+    '$title prints the documented output',
     async ({ source, output }) => {
       if (source.startsWith('setup $b')) expect(await terminal.type(ANOTHER_B)).toEqual(NOTHING_SAID);
       const { code, printed, remarks } = await terminal.type(source);
       const expected = alike(output ?? printed);
-      // A machine that is missing is a reason for another exit code.
+      // A missing machine changes the exit code.
       const isDegraded = output?.includes('degraded') ?? false;
       expect({ printed: inWordsOf(expected, alike(printed)), code, remarks }).toEqual({
         printed: expected,
@@ -79,7 +79,7 @@ class Terminal {
   );
 
   test(
-    'the machine that leads can be lost as well',
+    "the cluster also survives the loss of the leader's machine",
     async () => {
       const { printed } = await terminal.type('npx reeve coordinator status');
       const [, leader] = /healthy: leader (\S+):2281,/.exec(printed) ?? [];

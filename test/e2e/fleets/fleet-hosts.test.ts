@@ -14,7 +14,7 @@ beforeAll(async () => {
 }, TEST_MS);
 
 test(
-  'workers outlive their agent, and the next one takes them over, also one that is ending',
+  'workers outlive their agent, and the next agent adopts them, including one that is stopping',
   async () => {
     const fleet = { ...base, fleet: 'orphans', count: 2, hosts: { host: ['h1'] }, queues: 'orphans', slots: 1 };
     await stage.deploy(fleet);
@@ -43,7 +43,7 @@ test(
 );
 
 test(
-  'a frozen agent costs no worker; a lost machine has its workers elsewhere',
+  "a frozen agent loses no workers, and a lost machine's workers are replaced elsewhere",
   async () => {
     const fleet = { ...base, fleet: 'away', count: 2, hosts: { host: ['h2', 'h3'] } };
     await stage.deploy(fleet);
@@ -71,7 +71,7 @@ test(
 );
 
 test(
-  'an agent that ends its workers when it stops leaves none, and their tasks run elsewhere at once',
+  'an agent that stops its workers on exit leaves none, and their tasks are reassigned at once',
   async () => {
     await stage.agent('h4', '--stop-workers', '500ms');
     const fleet = { ...base, fleet: 'leaving', count: 2, hosts: { host: ['h1', 'h4'] }, queues: 'leaving', slots: 2 };
@@ -89,7 +89,7 @@ test(
     expect(() => process.kill(pids[0] as number, 0)).toThrow('ESRCH');
     const statuses = await Promise.all(tasks.map((task) => task.finished()));
     expect(statuses.filter(({ outcome }) => outcome !== 'succeeded')).toEqual([]);
-    // A session that nobody ends lasts 10 s.
+    // A session that is not closed lasts 10 s.
     expect(performance.now() - stoppedAt).toBeLessThan(9_000);
   },
   TEST_MS,
@@ -99,7 +99,7 @@ test.each<[string, string, object]>([
   ['are finished', '1h', { outcome: 'succeeded', attempts: 1 }],
   ['are ended at the stated limit', '3s', { outcome: 'lost' }],
 ])(
-  'tasks that may run only once %s when an agent ends its workers',
+  'at-most-once tasks %s when an agent stops its workers',
   async (_, limit, end) => {
     const host = `h-${limit}`;
     await stage.agent(host, '--stop-workers', '100ms', '--finish-once', limit);
@@ -120,7 +120,7 @@ test.each<[string, string, object]>([
 );
 
 test(
-  'of two agents with one name only the first runs workers, until it is gone',
+  'of two agents with the same name, only the first runs workers until it exits',
   async () => {
     const fleet = { ...base, fleet: 'twins', count: 2, hosts: { host: ['h3'] } };
     await stage.deploy(fleet);
@@ -142,8 +142,8 @@ test(
   TEST_MS,
 );
 
-/** A handler that notes its process as long as it lives, and takes `stopMs` to end when it is told to. */
-const NOTING = `
+/** A handler that logs its pid while it runs, and takes `stopMs` to stop when aborted. */
+const LOGGING_HANDLER = `
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 export async function noting({ file, ms, stopMs }, { signal }) {
@@ -154,8 +154,8 @@ export async function noting({ file, ms, stopMs }, { signal }) {
   clearInterval(beat);
 }`;
 
-/** From when to when each attempt lived, in their order. */
-function livesIn(file: string): readonly { readonly from: number; readonly to: number }[] {
+/** Returns the time range of each attempt, in order. */
+function readAttemptRanges(file: string): readonly { readonly from: number; readonly to: number }[] {
   const lives = new Map<string, { readonly from: number; readonly to: number }>();
   for (const [, pid = '', at] of readFileSync(file, 'utf8').matchAll(/^(\d+) (\d+)$/gm)) {
     lives.set(pid, { from: lives.get(pid)?.from ?? Number(at), to: Number(at) });
@@ -163,28 +163,32 @@ function livesIn(file: string): readonly { readonly from: number; readonly to: n
   return [...lives.values()];
 }
 
-/** Sooner than the session of a killed worker expires, and than the slow handler stops by itself. */
+/** Shorter than a killed worker's session timeout and than the slow handler's stop time. */
 const AT_ONCE_MS = 4_000;
 
 test.each([
   ['stop when they are told to', 0],
   ['do not', 5_000],
 ])(
-  'the tasks of a killed worker run elsewhere at once, and never in two places, where they %s',
+  "a killed worker's tasks are reassigned at once, without overlap, when they %s",
   async (_, stopMs) => {
     const fleet = { fleet: 'killed', handlers: 'handlers.mjs', slots: 5, count: 2, queues: 'killed', roll: QUICK };
-    await stage.deploy({ ...fleet, hosts: { host: ['h1'] }, release: releaseOf({ version: 1, code: NOTING }) });
+    await stage.deploy({
+      ...fleet,
+      hosts: { host: ['h1'] },
+      release: releaseOf({ version: 1, code: LOGGING_HANDLER }),
+    });
     const directory = temporaryDirectory();
     const submit = (files: readonly string[], ms: number) =>
       stage.reeve.submitAll(
         files.map((file) => ({ handler: 'noting', payload: { file, ms, stopMs }, queue: 'killed' })),
       );
-    // From now on each slot has a process that waits for work.
+    // After this, every slot has an idle runner process.
     const warm = Array.from({ length: 10 }, (_, n) => join(directory, `warm-${n}`));
     await Promise.all((await submit(warm, 1_500)).map((task) => task.finished()));
     const files = Array.from({ length: 5 }, (_, n) => join(directory, `${n}`));
     const tasks = await submit(files, 3_000);
-    await eventually(() => files.every((file) => livesIn(file).length === 1), { what: 'all run' });
+    await eventually(() => files.every((file) => readAttemptRanges(file).length === 1), { what: 'all run' });
     const [busiest] = (await stage.reeve.workers())
       .filter(({ record }) => record?.fleet === 'killed')
       .toSorted((a, b) => b.assigned - a.assigned);
@@ -192,7 +196,7 @@ test.each([
     const killedAt = Date.now();
     const statuses = await Promise.all(tasks.map((task) => task.finished()));
     expect(statuses.filter(({ outcome }) => outcome !== 'succeeded')).toEqual([]);
-    const moved = files.map(livesIn).filter(({ length }) => length === 2);
+    const moved = files.map(readAttemptRanges).filter(({ length }) => length === 2);
     expect(moved.filter(([first, second]) => (second?.from ?? 0) <= (first?.to ?? 0))).toEqual([]);
     const tookMs = moved.map(([, second]) => (second?.from ?? 0) - killedAt).toSorted((a, b) => a - b);
     expect(tookMs[Math.floor(tookMs.length / 2)]).toBeLessThan(AT_ONCE_MS);

@@ -6,11 +6,14 @@ import { FleetStage, goodRelease, QUICK, releaseOf } from './fleet-stage.ts';
 
 const TEST_MS = 120_000;
 const DEADLINE_MS_MIN = 4_000;
-/** Beyond the deadlines: packing, shipping, and processes that start on a busy machine. */
+/** Time for packing, shipping and process start-up on a loaded machine. */
 const SLACK_MS = 8_000;
 const all = ['h1', 'h2', 'h3', 'h4'];
 let stage: FleetStage;
-/** How long it has taken to deploy a good release: a worker that has hardly longer may not even have said what it waits for. */
+/**
+ * The time that deploying a good release took. With a deadline close to that, a worker may not have logged anything
+ * yet.
+ */
 let deployMs = 0;
 
 beforeAll(async () => {
@@ -35,7 +38,7 @@ test.each<[string, Bad]>([
   ['hangs while it loads', { code: HANGS, reason: /waits for a lock/ }],
   ['hangs on one host after the other', { code: HANGS, hosts: all, reason: /waits for a lock/ }],
 ])(
-  'a release that %s goes back by itself within two deadlines, and its last words say why',
+  'a release that %s rolls back within two deadlines, and its last output shows why',
   async (_, { code, hosts = ['h2'], offers = [], check, reason }) => {
     const name = `on-${hosts.length}`;
     const fleet = { fleet: name, handlers: 'handlers.mjs', count: 2, hosts: { host: hosts } };
@@ -56,7 +59,7 @@ test.each<[string, Bad]>([
 );
 
 test(
-  'a release that hosts cannot run is refused before anything changes',
+  'a release that the hosts cannot run is rejected before anything changes',
   async () => {
     const release = goodRelease('99');
     writeFileSync(join(release, 'package.json'), JSON.stringify({ engines: { node: '>=99' } }));
@@ -72,7 +75,7 @@ test(
 );
 
 test(
-  'a release whose tasks fail goes back by itself, where the file says so',
+  'a release whose tasks fail rolls back if the fleet file asks for that',
   async () => {
     const fleet = { fleet: 'failing', handlers: 'handlers.mjs', queues: 'failing', hosts: { host: ['h1'] } };
     await stage.deploy({ ...fleet, release: goodRelease(1), roll: QUICK });

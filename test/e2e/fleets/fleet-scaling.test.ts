@@ -18,7 +18,7 @@ function startedIn(directory: string): number {
 }
 
 test(
-  'scaling down loses no long task, and charges none an attempt',
+  'scaling down loses no long task and uses up none of its attempts',
   async () => {
     const fleet = { ...base, fleet: 'shrinking', count: 3, slots: 1, queues: 'shrinking', stop: { drainMs: '100ms' } };
     await stage.deploy(fleet);
@@ -35,7 +35,7 @@ test(
 );
 
 test(
-  'a task that may run only once is ended by no roll and by no scaling, however long it takes',
+  'neither a deployment nor scaling interrupts a long at-most-once task',
   async () => {
     const directory = temporaryDirectory();
     const release = join(directory, 'release');
@@ -71,7 +71,7 @@ test(
 );
 
 test(
-  'a fleet of no workers has one as soon as a task waits for it',
+  'a fleet scales up from zero when a task is waiting',
   async () => {
     await stage.deploy({ ...base, fleet: 'asleep', queues: 'asleep', scale: { min: 0, max: 2 } });
     expect(await stage.workers('asleep')).toEqual([]);
@@ -82,7 +82,7 @@ test(
 );
 
 test(
-  'hosts that are drained are left when others have taken over, and used again when they are resumed',
+  'a drained host is vacated once others have taken over, and is used again after resume',
   async () => {
     const fleet = { ...base, fleet: 'moving', count: 2, queues: 'moving' };
     await stage.deploy(fleet);
@@ -97,7 +97,7 @@ test(
     };
     await eventually(isMoved, { what: 'all run on the other host', deadlineMs: 30_000 });
     expect(fewest).toBe(2);
-    // There is nowhere left to go.
+    // No other host is available.
     expect((await stage.run('hosts', 'drain', 'h2')).stderr).toMatch(/^No other host can run/);
     expect((await stage.run('hosts', 'resume', 'h1', 'h2')).exit.code).toBe(0);
     await stage.run('fleet', 'scale', 'moving', '4');

@@ -18,18 +18,18 @@ import { Member, reeve } from '../fleet.ts';
 const START_MS_MAX = 30_000;
 const handlers = fileURLToPath(new URL('../fixtures/ledger-handlers.mjs', import.meta.url));
 
-/** A roll for tests: a worker is healthy soon, and has time to start where the machine is busy. */
+/** Rollout settings for tests: a short health period, and a deadline that allows for a loaded machine. */
 export const QUICK = { healthyMs: 200, deadlineMs: 20_000 };
 
-/** A worker of a fleet, and the host that runs it. */
+/** A fleet's worker and its host. */
 export type FleetWorker = WorkerProcess & { readonly host: string };
 
-/** A release that works: `work` keeps a ledger. Each has another version, so that no two are the same. */
+/** Returns a working release whose `work` handler writes a ledger. The version makes each release distinct. */
 export function goodRelease(version: string | number): string {
   return releaseOf({ version, code: readFileSync(handlers, 'utf8') });
 }
 
-/** A folder with `handlers.mjs`, ready to be deployed. */
+/** Writes a deployable directory that contains `handlers.mjs`. */
 export function releaseOf({ version, code }: { readonly version: string | number; readonly code: string }): string {
   const folder = temporaryDirectory();
   writeFileSync(join(folder, 'handlers.mjs'), code);
@@ -38,12 +38,12 @@ export function releaseOf({ version, code }: { readonly version: string | number
 }
 
 interface Launching {
-  /** Which one it runs on; that with the name of the host unless given. */
+  /** The simulated machine. Default: the host name. */
   readonly machine?: string;
   readonly words?: readonly string[];
 }
 
-/** A coordinator, masters and agents as real processes: several hosts on one machine. */
+/** A coordinator, masters and agents as real processes, simulating several hosts on one machine. */
 export class FleetStage {
   readonly coordinator: Engine;
   readonly reeve: Reeve;
@@ -64,7 +64,7 @@ export class FleetStage {
     const coordinator = await startReeveCoordinator({ tickMs: 200 });
     const client = await openSession({ servers: coordinator.address });
     const stage = new FleetStage({ coordinator, client, reeve: await connect({ connect: coordinator.address }) });
-    // The last to be registered ends first.
+    // Cleanups run in reverse order of registration.
     atTestEnd(() => stage.#close());
     await stage.nextPrimary();
     await Promise.all(hosts.map((host) => stage.agent(host)));
@@ -75,7 +75,7 @@ export class FleetStage {
     return ['--connect', this.coordinator.address];
   }
 
-  /** Starts a master, and kills the one that was primary before. */
+  /** Starts a master and kills the previous primary. */
   async nextPrimary(): Promise<void> {
     const next = new Member('master', 'master', [...this.connect, '--session-timeout', '1s']);
     next.start();
@@ -85,14 +85,14 @@ export class FleetStage {
     this.#primary = next;
   }
 
-  /** Starts the agent of a host, or the next one. */
+  /** Starts or restarts a host's agent. */
   async agent(host: string, ...words: readonly string[]): Promise<TestProcess> {
     const agent = this.launchAgent(host, { words });
     await agent.line(/"agent_registered"/, START_MS_MAX);
     return agent;
   }
 
-  /** Starts an agent, on another machine where that is given. */
+  /** Starts an agent without waiting for it. */
   launchAgent(host: string, { machine = host, words: more = [] }: Launching = {}): TestProcess {
     const place = ['--label', `host=${host}`, '--data-dir', this.directoryOf(machine)];
     const words = ['agent', '--host', host, ...place, '--session-timeout', '2s', ...this.connect, ...more];
@@ -105,13 +105,13 @@ export class FleetStage {
     return join(this.#directory, host);
   }
 
-  /** Runs a `reeve` command to its end. */
+  /** Runs a `reeve` command until it exits. */
   async run(...words: readonly string[]): Promise<TestProcess & { readonly exit: ProcessExit }> {
     const command = new TestProcess(reeve(...words, ...this.connect), {});
     return Object.assign(command, { exit: await command.exited });
   }
 
-  /** Begins `reeve fleet apply` of a fleet; JSON is YAML, too. */
+  /** Starts `reeve fleet apply`. The file is JSON, which is valid YAML. */
   apply(fleet: Readonly<Record<string, unknown>>, ...words: readonly string[]): TestProcess {
     const file = join(this.#directory, `${fleet.fleet}.fleet.yaml`);
     writeFileSync(file, JSON.stringify(fleet));
@@ -129,7 +129,7 @@ export class FleetStage {
     return (await this.store.fleet(name)) as StoredFleet;
   }
 
-  /** The workers of a fleet, as the agents have them. */
+  /** Returns a fleet's workers as the agents report them. */
   async workers(fleet: string): Promise<readonly FleetWorker[]> {
     const hosts = await this.store.hosts();
     return hosts
@@ -137,7 +137,7 @@ export class FleetStage {
       .filter((worker) => worker.fleet === fleet);
   }
 
-  /** Waits until the workers of a fleet are as `condition` says. */
+  /** Waits until a fleet's workers satisfy `condition`. */
   async until(
     fleet: string,
     what: string,
@@ -158,13 +158,13 @@ export class FleetStage {
     return this.#agents.get(host) as TestProcess;
   }
 
-  /** Only the agent: its workers go on. */
+  /** Kills only the agent. Its workers keep running. */
   async killAgent(host: string): Promise<void> {
     this.agentOf(host).kill('SIGKILL');
     await this.agentOf(host).exited;
   }
 
-  /** A machine is lost: its agent, and the workers with all that they run. */
+  /** Simulates a lost machine by killing its agent, its workers and their tasks. */
   async lose(host: string): Promise<void> {
     await this.killAgent(host);
     this.#killWorkersOf(host);
@@ -178,7 +178,7 @@ export class FleetStage {
     await this.#client.close();
   }
 
-  /** Workers outlive their agents, which have written down who they are. */
+  /** Workers outlive their agent, so their pids are read from its state. */
   #killWorkersOf(host: string): void {
     const folder = join(this.directoryOf(host), 'workers');
     const notes = existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name, 'worker.json')) : [];
@@ -187,7 +187,7 @@ export class FleetStage {
       try {
         process.kill(-worker.pid, 'SIGKILL');
       } catch {
-        // It has ended.
+        // The process has already exited.
       }
     }
   }

@@ -14,7 +14,7 @@ beforeAll(async () => {
 }, TEST_MS);
 
 test(
-  'a roll under load loses no task, runs none twice, and leaves no worker too few',
+  'a rolling deployment under load loses no task, runs none twice, and keeps full capacity',
   async () => {
     const fleet = { fleet: 'loaded', handlers: 'handlers.mjs', slots: 2, count: 2, queues: 'loaded', roll: QUICK };
     await stage.deploy({ ...fleet, release: goodRelease(1) });
@@ -43,7 +43,7 @@ test(
 );
 
 test(
-  'a roll goes on when its primary is killed, at whatever step',
+  'a rolling deployment continues when the primary is killed at any step',
   async () => {
     const fleet = { fleet: 'bereft', handlers: 'handlers.mjs', count: 2, roll: QUICK };
     await stage.deploy({ ...fleet, release: goodRelease(1) });
@@ -64,7 +64,7 @@ test(
 );
 
 test(
-  'a file says the same however it was saved; Ctrl-C ends the following, not the roll',
+  'a fleet file means the same in any encoding, and Ctrl-C stops watching but not the deployment',
   async () => {
     const release = goodRelease(1);
     const fleet = { fleet: 'saved', handlers: 'handlers.mjs', release, roll: QUICK };
@@ -86,7 +86,7 @@ test(
 );
 
 test(
-  'what the workers of a fleet write is shown, and who asks for one that is not there is told',
+  "fleet logs shows the workers' output, and reports an unknown worker",
   async () => {
     const release = releaseOf({ version: 1, code: `console.log('here I am'); export const work = () => 1;` });
     await stage.deploy({ fleet: 'talking', handlers: 'handlers.mjs', count: 2, release, roll: QUICK });

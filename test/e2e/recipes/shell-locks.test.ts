@@ -1,16 +1,13 @@
-import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { type Client, connect } from '@reeve/client';
 import { atTestEnd, childrenIn, type Engine, eventually, startReeveCoordinator, TestProcess } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
-// Each test starts many processes.
-jest.setTimeout(60_000);
-
 const SESSION = ['--session-timeout', '4s'];
-/** Lives until it is told to end, and says so. */
-const PATIENT = 'trap "echo ends; exit 7" TERM INT; echo begins $REEVE_FENCE; while :; do sleep 0.05; done';
-/** Lives on whatever it is told. */
-const STUBBORN = 'trap "" TERM INT; echo begins; while :; do sleep 0.05; done';
+/** Runs until it is signalled, and prints when it starts and stops. */
+const STOPS_ON_SIGNAL = 'trap "echo ends; exit 7" TERM INT; echo begins $REEVE_FENCE; while :; do sleep 0.05; done';
+/** Ignores SIGTERM and SIGINT. */
+const IGNORES_SIGNALS = 'trap "" TERM INT; echo begins; while :; do sleep 0.05; done';
 
 let engine: Engine;
 let witness: Client;
@@ -43,15 +40,15 @@ const stands = (count: number, room: string) =>
     what: `${count} stand in line`,
   });
 
-/** Only the `reeve` itself, as Ctrl-C and service managers do it, and not what it has started. */
-function tell(child: TestProcess, signal: NodeJS.Signals): void {
+/** Signals only the `reeve` process, not its children, as service managers do. */
+function signalOnly(child: TestProcess, signal: NodeJS.Signals): void {
   process.kill(child.pid as number, signal);
 }
 
 describe('reeve lock', () => {
   const sh = (line: string) => ['--', 'sh', '-c', line];
 
-  test('runs a command while it holds the lock, and ends with its exit code', async () => {
+  test('runs a command while holding the lock, and exits with its exit code', async () => {
     expect(await ended(run('lock', name, ...sh('echo "fence $REEVE_FENCE"; exit 3')))).toEqual({
       code: 3,
       stdout: expect.stringMatching(/^fence \d+\n$/),
@@ -61,7 +58,7 @@ describe('reeve lock', () => {
     expect(await childrenIn(witness, `/reeve/locks/${name}`)).toEqual([]);
   });
 
-  test('says what is wrong with the command line', async () => {
+  test('reports usage errors', async () => {
     const [missing, unknown, notRun, wrong, both] = await Promise.all([
       ended(run('lock', name)),
       ended(run('lock', name, '--', 'no-such-command')),
@@ -77,15 +74,15 @@ describe('reeve lock', () => {
     await stands(0, `locks/${name}`);
   });
 
-  test('of several at once, one runs after the other', async () => {
+  test('runs concurrent commands one at a time', async () => {
     const line = 'mkdir "$0" || exit 9; sleep 0.1; rmdir "$0"';
     const place = `/tmp/reeve-${process.pid}-${name}`;
     const all = [1, 2, 3, 4].map(() => run('lock', name, ...sh(line), place));
     expect((await Promise.all(all.map(ended))).map(({ code }) => code)).toEqual([0, 0, 0, 0]);
   });
 
-  test('a job that runs on several machines runs on one: who only tries goes home', async () => {
-    const holder = run('lock', name, ...sh(PATIENT));
+  test('with --try, a job started on several machines runs on only one', async () => {
+    const holder = run('lock', name, ...sh(STOPS_ON_SIGNAL));
     await holder.line(/begins/);
     const [tried, waited, quiet] = await Promise.all([
       ended(run('lock', '--try', name, '--', 'true')),
@@ -101,35 +98,38 @@ describe('reeve lock', () => {
     expect(quiet).toEqual({ code: 124, stdout: '', stderr: '' });
     const shown = await ended(run('lock', '--who', '--json', name));
     expect(JSON.parse(shown.stdout)).toMatchObject({ role: 'holds', pid: holder.pid });
-    tell(holder, 'SIGINT');
+    signalOnly(holder, 'SIGINT');
     expect(await ended(holder)).toMatchObject({ code: 130, stdout: expect.stringMatching(/^begins \d+\nends\n$/) });
     await stands(0, `locks/${name}`);
   });
 
-  test('many share it, and nobody holds it alone meanwhile', async () => {
-    const readers = [run('lock', '--shared', name, ...sh(PATIENT)), run('lock', '--shared', name, ...sh(PATIENT))];
+  test('allows many shared holders, and no exclusive holder meanwhile', async () => {
+    const readers = [
+      run('lock', '--shared', name, ...sh(STOPS_ON_SIGNAL)),
+      run('lock', '--shared', name, ...sh(STOPS_ON_SIGNAL)),
+    ];
     await Promise.all(readers.map((reader) => reader.line(/begins/)));
     expect(await ended(run('lock', '--try', name, '--', 'true'))).toMatchObject({ code: 124 });
-    for (const reader of readers) tell(reader, 'SIGTERM');
+    for (const reader of readers) signalOnly(reader, 'SIGTERM');
     await Promise.all(readers.map((reader) => reader.exited));
     expect(await ended(run('lock', '--try', name, '--', 'echo', 'alone'))).toEqual(said('alone\n'));
   });
 
-  test('who waits and is interrupted leaves, and a command that does not end is killed', async () => {
-    const holder = run('lock', '--grace', '200ms', name, ...sh(STUBBORN));
+  test('an interrupted waiter leaves the queue, and a command that does not stop is killed', async () => {
+    const holder = run('lock', '--grace', '200ms', name, ...sh(IGNORES_SIGNALS));
     await holder.line(/begins/);
     const waiter = run('lock', name, '--', 'echo', 'never');
     await stands(2, `locks/${name}`);
-    tell(waiter, 'SIGINT');
+    signalOnly(waiter, 'SIGINT');
     expect(await ended(waiter)).toEqual({ code: 130, stdout: '', stderr: '' });
     await stands(1, `locks/${name}`);
-    tell(holder, 'SIGTERM');
+    signalOnly(holder, 'SIGTERM');
     expect(await ended(holder)).toMatchObject({ code: 130 });
     await stands(0, `locks/${name}`);
   });
 
-  test('whoever asks for the lock gets it from a command that gives way', async () => {
-    const holder = run('lock', '--revocable', name, ...sh(PATIENT));
+  test('a revocable holder gives the lock to a contender that asks for it', async () => {
+    const holder = run('lock', '--revocable', name, ...sh(STOPS_ON_SIGNAL));
     await holder.line(/begins/);
     const next = run('lock', name, '--', 'echo', 'next');
     await stands(2, `locks/${name}`);
@@ -141,20 +141,20 @@ describe('reeve lock', () => {
     expect(await ended(next)).toEqual(said('next\n'));
   });
 
-  test('all who share a lock are asked for it', async () => {
-    const shared = () => run('lock', '--shared', '--revocable', name, ...sh(PATIENT));
+  test('a revocation request reaches every shared holder', async () => {
+    const shared = () => run('lock', '--shared', '--revocable', name, ...sh(STOPS_ON_SIGNAL));
     const readers = [shared(), shared()];
     await Promise.all(readers.map((reader) => reader.line(/begins/)));
     expect(await ended(run('lock', '--revoke', name))).toMatchObject({ stdout: expect.stringContaining('asked 2') });
     for (const reader of readers) expect(await ended(reader)).toMatchObject({ code: 7 });
   });
 
-  test('when it is killed its command ends before the next one begins', async () => {
-    const holder = run('lock', ...SESSION, name, ...sh(PATIENT));
+  test('when it is killed, its command stops before the next one starts', async () => {
+    const holder = run('lock', ...SESSION, name, ...sh(STOPS_ON_SIGNAL));
     await holder.line(/begins/);
     const next = run('lock', name, '--', 'echo', 'next');
     await stands(2, `locks/${name}`);
-    tell(holder, 'SIGKILL');
+    signalOnly(holder, 'SIGKILL');
     await holder.line(/ends/);
     expect(next.stdout).toBe('');
     expect(await ended(next)).toEqual(said('next\n'));
@@ -163,7 +163,7 @@ describe('reeve lock', () => {
 
 describe('without a coordinator', () => {
   let other: Engine;
-  // Three quarters of it are left to the coordinator to come back in, a sixth to commands to end in.
+  // The coordinator has three quarters of this timeout to come back, and commands have a sixth to stop.
   const LONG = ['--session-timeout', '10s'];
 
   beforeAll(async () => {
@@ -173,8 +173,8 @@ describe('without a coordinator', () => {
   const runThere = (...words: readonly string[]) =>
     new TestProcess(reeve(...words), { env: { REEVE_CONNECT: other.address, NO_COLOR: '1' } });
 
-  test('a lock is lost, and its command ended; one that comes back soon changes nothing', async () => {
-    const holder = runThere('lock', ...LONG, name, '--', 'sh', '-c', PATIENT);
+  test('a lost lock stops its command, but a short outage changes nothing', async () => {
+    const holder = runThere('lock', ...LONG, name, '--', 'sh', '-c', STOPS_ON_SIGNAL);
     await holder.line(/begins/);
     await other.kill();
     await other.start();
@@ -194,21 +194,21 @@ describe('without a coordinator', () => {
     await other.start();
   });
 
-  test('who is elected stands again when the coordinator is back', async () => {
-    const leader = runThere('elect', ...LONG, name, '--', 'sh', '-c', PATIENT);
+  test('an elected process rejoins the election when the coordinator is back', async () => {
+    const leader = runThere('elect', ...LONG, name, '--', 'sh', '-c', STOPS_ON_SIGNAL);
     await leader.line(/begins/);
     await other.kill();
     await leader.line(/Lost leadership/);
     await other.start();
     await leader.line(/begins \d+\nends\nbegins \d+/);
-    tell(leader, 'SIGINT');
+    signalOnly(leader, 'SIGINT');
     expect(await ended(leader)).toMatchObject({ code: 130 });
   });
 });
 
 describe('reeve elect', () => {
-  test('runs the command on one, on the next when that one goes, and ends with it', async () => {
-    const first = run('elect', name, '--', 'sh', '-c', PATIENT);
+  test('runs the command on one candidate, fails over to the next, and exits with the command', async () => {
+    const first = run('elect', name, '--', 'sh', '-c', STOPS_ON_SIGNAL);
     await first.line(/begins (\d+)/);
     const second = run('elect', name, '--', 'sh', '-c', 'echo second $REEVE_FENCE; exit 5');
     await stands(2, `elections/${name}`);
@@ -222,7 +222,7 @@ describe('reeve elect', () => {
       { role: 'holds', pid: first.pid },
       { role: 'waits', pid: second.pid },
     ]);
-    tell(first, 'SIGINT');
+    signalOnly(first, 'SIGINT');
     expect(await ended(first)).toMatchObject({ code: 130, stdout: expect.stringMatching(/ends\n$/) });
     const { code, stdout } = await ended(second);
     expect({ code, stdout }).toEqual({ code: 5, stdout: expect.stringMatching(/^second \d+\n$/) });
@@ -231,7 +231,7 @@ describe('reeve elect', () => {
     await stands(0, `elections/${name}`);
   });
 
-  test('needs a command, and a coordinator to begin with', async () => {
+  test('needs a command and a reachable coordinator', async () => {
     expect(await ended(run('elect', name))).toMatchObject({ code: 2 });
     const nobody = run('elect', '-c', '127.0.0.1:1', '--session-timeout', '500ms', name, '--', 'true');
     expect(await ended(nobody)).toMatchObject({ code: 4 });
@@ -239,8 +239,8 @@ describe('reeve elect', () => {
 });
 
 describe('reeve semaphore', () => {
-  test('so many run at once, more when somebody says so', async () => {
-    const start = () => run('semaphore', name, '--leases', '2', '--', 'sh', '-c', PATIENT);
+  test('limits concurrent commands, and follows a raised limit', async () => {
+    const start = () => run('semaphore', name, '--leases', '2', '--', 'sh', '-c', STOPS_ON_SIGNAL);
     const running = [start(), start()];
     await Promise.all(running.map((child) => child.line(/begins/)));
     const third = start();
@@ -250,7 +250,7 @@ describe('reeve semaphore', () => {
     await third.line(/begins/);
     const shown = await ended(run('semaphore', name, '--who'));
     expect(shown.stdout.match(/holds/g)).toHaveLength(3);
-    for (const child of [...running, third]) tell(child, 'SIGTERM');
+    for (const child of [...running, third]) signalOnly(child, 'SIGTERM');
     await Promise.all([...running, third].map((child) => child.exited));
     await stands(0, `semaphores/${name}/leases`);
     expect(await ended(run('semaphore', name, '--resize', '4', '--revoke'))).toMatchObject({ code: 0 });

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { type Client, connect } from '@reeve/client';
 import { Queue } from '@reeve/recipes';
 import {
@@ -14,9 +14,6 @@ import {
   temporaryDirectory,
 } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
-
-// Each test starts several processes.
-jest.setTimeout(60_000);
 
 let engine: Engine;
 let witness: Client;
@@ -49,7 +46,7 @@ async function run(words: readonly string[], input = '') {
 describe('reeve queue', () => {
   const stats = () => new Queue(witness, { path: `${root}/queues/mails` }).stats();
 
-  test('prints what was put, the most urgent first, and says when there is nothing', async () => {
+  test('prints items in priority order, and reports an empty queue', async () => {
     expect(await run(['queue', 'put', 'mails', 'a', 'b'])).toEqual({
       code: 0,
       stdout: '',
@@ -65,7 +62,7 @@ describe('reeve queue', () => {
     });
   });
 
-  test('carries bytes as they are, and refuses too many of them', async () => {
+  test('carries binary items unchanged, and rejects oversized ones', async () => {
     const file = join(temporaryDirectory(), 'data');
     const data = randomBytes(1_000_000);
     writeFileSync(file, data);
@@ -84,7 +81,7 @@ describe('reeve queue', () => {
     });
   });
 
-  test('gives an item to a command, again when it fails, and at last to the queue of those that failed', async () => {
+  test('passes an item to a command, retries on failure, and then moves it to the dead-letter queue', async () => {
     await run(['queue', 'put', 'mails', 'x']);
     const take = ['queue', 'take', '--try', '--attempts', '2', 'mails', '--', '/bin/sh', '-c'];
     const work = 'echo "$(cat) $REEVE_ATTEMPT"; exit 7';
@@ -98,7 +95,7 @@ describe('reeve queue', () => {
     expect(await run(['queue', 'take', '--try', 'mails.failed', '--', 'cat'])).toMatchObject({ code: 0, stdout: 'x' });
   });
 
-  test('works on one item after the other until it is stopped, and gives back what it was at', async () => {
+  test('processes items until it is stopped, and releases the current one', async () => {
     const worker = begin(['queue', 'take', '--follow', 'mails', '--', '/bin/sh', '-c', 'cat; echo; exec sleep 600']);
     await eventually(async () => (await stats()).takers === 1, { what: 'it waits' });
     await run(['queue', 'put', 'mails', 'x']);
@@ -109,7 +106,7 @@ describe('reeve queue', () => {
     expect(await stats()).toMatchObject({ ready: 1, taken: 0, takers: 0 });
   });
 
-  test('an item comes back when whoever is at it is killed', async () => {
+  test('redelivers an item when its consumer is killed', async () => {
     await run(['queue', 'put', 'mails', 'x']);
     const words = ['queue', 'take', '--session-timeout', '2s', 'mails', '--', '/bin/sh', '-c', 'cat; exec sleep 600'];
     const worker = begin(words);
@@ -118,7 +115,7 @@ describe('reeve queue', () => {
     expect(await run(['queue', 'take', '--timeout', '15s', 'mails'])).toMatchObject({ code: 0, stdout: 'x\n' });
   });
 
-  test('waits for room, or does not, and keeps what is delayed', async () => {
+  test('blocks or fails when full, and holds delayed items', async () => {
     await run(['queue', 'put', '--delay', '1h', 'mails', 'later']);
     const put = ['queue', 'put', '--limit', '1', 'mails'];
     expect(await run([...put, '--try', 'x'])).toMatchObject({ code: 5, stderr: expect.stringContaining('no room') });
@@ -127,7 +124,7 @@ describe('reeve queue', () => {
     expect(await run(['queue', 'take', '--try', 'mails'])).toMatchObject({ code: 124 });
   });
 
-  test('says what there is, and what there is not', async () => {
+  test('lists queues and reports unknown ones', async () => {
     expect(await run(['queue', 'ls'])).toMatchObject({ code: 0, stderr: expect.stringContaining('No queues') });
     expect(await run(['queue', 'stats', 'mails'])).toMatchObject({
       code: 3,
@@ -143,7 +140,7 @@ describe('reeve queue', () => {
 });
 
 describe('reeve barrier', () => {
-  test('holds back who waits until it is opened', async () => {
+  test('blocks waiters until it is opened', async () => {
     expect(await run(['barrier', 'wait', 'gate'])).toMatchObject({ code: 0 });
     await run(['barrier', 'close', 'gate']);
     expect(await run(['barrier', 'wait', '--timeout', '50ms', 'gate'])).toMatchObject({
@@ -155,7 +152,7 @@ describe('reeve barrier', () => {
     expect((await waiting.exited).code).toBe(0);
   });
 
-  test('lets several commands begin together, and ends with their exit codes', async () => {
+  test('starts several commands together, and exits with their exit codes', async () => {
     const enter = (code: number) =>
       run(['barrier', 'enter', 'race', '--members', '2', '--', '/bin/sh', '-c', `echo in; exit ${code}`]);
     const both = await Promise.all([enter(3), enter(4)]);

@@ -1,15 +1,12 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
 import { atTestEnd, type Engine, eventually, startProcess, startReeveCoordinator, TestProcess } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
-// Each test starts many processes, and waits for sessions to expire.
-jest.setTimeout(60_000);
-
-/** What a command that has ended has said. */
-interface Ended {
+/** The exit code and output of a command. */
+interface CommandResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
@@ -18,7 +15,7 @@ interface Ended {
 describe('reeve service', () => {
   let coordinator: Engine;
   let nth = 0;
-  /** The service of each test. */
+  /** A new service name for each test. */
   let service: string;
 
   beforeAll(async () => {
@@ -32,7 +29,7 @@ describe('reeve service', () => {
 
   const environment = (connect = coordinator.address) => ({ REEVE_CONNECT: connect, NO_COLOR: '1' });
 
-  async function run(...words: readonly string[]): Promise<Ended> {
+  async function run(...words: readonly string[]): Promise<CommandResult> {
     const child = new TestProcess(reeve('service', ...words), { env: environment() });
     const { code } = await child.exited;
     return { code, stdout: child.stdout, stderr: child.stderr };
@@ -45,7 +42,7 @@ describe('reeve service', () => {
     return child;
   }
 
-  /** A `reeve service watch` that has told what there is. */
+  /** Starts `reeve service watch` and waits for its initial listing. */
   function watch(): Promise<TestProcess> {
     return startProcess(reeve('service', 'watch', service), { env: environment(), ready: / connected/ });
   }
@@ -56,7 +53,7 @@ describe('reeve service', () => {
     ['config', 'watch'],
     ['queue', 'ls'],
     ['barrier', 'open', 'b'],
-  ])('%s %s is called off by Ctrl-C while it looks for a coordinator', async (...words) => {
+  ])('%s %s stops on Ctrl-C while it is connecting', async (...words) => {
     const silent = createServer();
     let isAsked: 'no' | 'yes' = 'no';
     silent.on('connection', () => (isAsked = 'yes')).on('clientError', () => undefined);
@@ -71,7 +68,7 @@ describe('reeve service', () => {
     expect(child.stderr).toBe('reeve: interrupted\n');
   });
 
-  test('registers an instance for as long as a command runs, and ends as that does', async () => {
+  test('registers an instance while a command runs, and exits with its exit code', async () => {
     const watching = await watch();
     const line = 'echo "$REEVE_SERVICE at $REEVE_ADDRESS"; read -r _ < "$0"; exit 7';
     const fifo = `/tmp/${service}-${process.pid}.fifo`;
@@ -98,7 +95,7 @@ describe('reeve service', () => {
     expect((await watching.exited).code).toBe(130);
   });
 
-  test('tells those who watch that an instance was killed, and that it is back', async () => {
+  test('reports a killed instance to watchers, and its return', async () => {
     const watching = await watch();
     const first = await register('10.0.0.1:80', '--session-timeout', '2s');
     await watching.line(/appeared {2}10\.0\.0\.1:80/);
@@ -108,7 +105,7 @@ describe('reeve service', () => {
     await watching.line(/returned {2}10\.0\.0\.1:80/);
   });
 
-  test('registers again what was stopped for so long that its session has expired', async () => {
+  test('registers again after a pause that outlasted its session', async () => {
     const watching = await watch();
     const sleeper = await register('10.0.0.1:80', '--session-timeout', '2s');
     sleeper.kill('SIGSTOP');
@@ -119,7 +116,7 @@ describe('reeve service', () => {
     await sleeper.line(/registration interrupted; retrying\n.*registered 10\.0\.0\.1:80/);
   });
 
-  test('drains at Ctrl-C: callers are told first, and the command ends after the grace', async () => {
+  test('drains on Ctrl-C: callers are notified first, and the command stops after the grace period', async () => {
     const watching = await watch();
     const running = await register(
       '10.0.0.1:80',
@@ -137,7 +134,7 @@ describe('reeve service', () => {
     expect(running.stdout).toBe('serving\nasked to end\n');
   });
 
-  test('has an instance passed over while its probe does not find it well', async () => {
+  test('skips an instance while its probe fails', async () => {
     let status = 503;
     const server = createServer((_request, response) => response.writeHead(status).end()).listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -175,7 +172,7 @@ describe('reeve service', () => {
     expect(byKey[0]).toBe(byKey[1]);
   });
 
-  test('outlives a coordinator that is killed and started again', async () => {
+  test('survives a coordinator crash and restart', async () => {
     const running = await register('10.0.0.1:80');
     const watching = await watch();
     await coordinator.kill();
@@ -187,7 +184,7 @@ describe('reeve service', () => {
     await watching.line(/gone/);
   });
 
-  const mistakes: readonly (readonly [string, readonly string[], Partial<Record<keyof Ended, unknown>>])[] = [
+  const mistakes: readonly (readonly [string, readonly string[], Partial<Record<keyof CommandResult, unknown>>])[] = [
     [
       'a service without instances',
       ['resolve', 'none'],
@@ -205,11 +202,11 @@ describe('reeve service', () => {
       { stderr: expect.stringMatching(/^{"error":{"code":"no_instance"/) },
     ],
   ];
-  test.each(mistakes)('says of %s what is wrong', async (_what, words, said) => {
+  test.each(mistakes)('reports the error in %s', async (_what, words, said) => {
     expect(await run(...words)).toMatchObject(said);
   });
 
-  test('refuses an id that somebody else holds and keeps', async () => {
+  test('rejects an id that another live process holds', async () => {
     await register('10.0.0.1:80', '--id', 'one');
     const rival = await run('register', service, '--address', '10.0.0.2:80', '--id', 'one', '--session-timeout', '2s');
     expect(rival).toMatchObject({ code: 5, stderr: expect.stringContaining('Not registered yet') });

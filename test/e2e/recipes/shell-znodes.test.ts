@@ -76,7 +76,7 @@ describe('a znode', () => {
     expect(await znode(['get', path])).toMatchObject({ code: 3, stderr: `reeve: Znode ${path} not found\n` });
   }, 60_000);
 
-  test('holds bytes of any kind, from a file and back', async () => {
+  test('round-trips binary data through files', async () => {
     const file = join(temporaryDirectory(), 'bytes');
     const data = Buffer.from(Array.from({ length: 256 }, (_, i) => i));
     writeFileSync(file, data);
@@ -91,7 +91,7 @@ describe('a znode', () => {
     });
   }, 60_000);
 
-  test('is not created, set or deleted where that makes no sense', async () => {
+  test('rejects invalid creates, sets and deletes', async () => {
     for (const words of [
       ['get', 'relative'],
       ['get', '/ends/'],
@@ -108,7 +108,7 @@ describe('a znode', () => {
     expect(await witness.getChildren(root)).toEqual([]);
   }, 60_000);
 
-  test('is numbered, a container, or for some only, when it is asked to be', async () => {
+  test('can be sequential, a container, or restricted by an ACL', async () => {
     expect((await znode(['create', '-s', `${root}/n-`])).stdout).toBe(`${root}/n-0000000000\n`);
     expect(await znode(['create', '--container', `${root}/c`])).toMatchObject({ code: 0 });
     expect(await znode(['create', '--acl', 'world:anyone:r', `${root}/r`])).toMatchObject({ code: 0 });
@@ -119,7 +119,7 @@ describe('a znode', () => {
     });
   }, 60_000);
 
-  test('that is ephemeral is there while a command runs, which knows its path and whose exit code counts', async () => {
+  test('that is ephemeral exists while a command runs, which gets its path and sets the exit code', async () => {
     const line = ['sh', '-c', 'echo "$REEVE_ZNODE"; cat; exit 7'];
     const holder = new TestProcess(reeve('znode', 'create', '-e', `${root}/e`, 'hi', '--', ...line), {
       env: environment(),
@@ -133,7 +133,7 @@ describe('a znode', () => {
     expect(await znode(['create', '-e', `${root}/e`, '--', 'sh', '-c', 'exit 7'])).toMatchObject({ code: 7 });
   }, 60_000);
 
-  test('that is ephemeral is there until nothing is left of the command', async () => {
+  test("that is ephemeral exists until the command's last process has exited", async () => {
     const stubborn = 'echo $REEVE_ZNODE; (trap "" TERM; while :; do sleep 0.05; done) & echo pid $!; wait';
     const holder = new TestProcess(reeve('znode', 'create', '-e', `${root}/e`, '--', 'sh', '-c', stubborn), {
       env: environment(),
@@ -142,12 +142,12 @@ describe('a znode', () => {
     const left = Number(/pid (\d+)/.exec(holder.stdout)?.[1]);
     process.kill(holder.pid as number, 'SIGTERM');
     expect((await holder.exited).code).toBe(130);
-    // Gone, or a zombie that nobody has buried yet.
+    // The process is gone, or is a zombie that has not been reaped yet.
     expect(spawnSync('ps', ['-o', 'stat=', '-p', String(left)], { encoding: 'utf8' }).stdout).toMatch(/^(Z.*)?\s*$/);
     expect(await witness.exists(`${root}/e`)).toBeUndefined();
   }, 60_000);
 
-  test('that is held goes at Ctrl-C', async () => {
+  test('that is held is deleted on Ctrl-C', async () => {
     const holder = await startProcess(reeve('znode', 'create', '-e', `${root}/e`, '--hold'), {
       env: environment(),
       ready: /\/e$/m,
@@ -164,7 +164,7 @@ describe('a tree of znodes', () => {
     for (const name of ['a', 'a/1', 'a/2', 'b']) await witness.create(`${root}/${name}`, bytes(name));
   });
 
-  test('is listed, and drawn as deep and as far as it is asked to be', async () => {
+  test('is listed and drawn within the given depth and size', async () => {
     expect((await znode(['ls', root])).stdout).toBe('a\nb\n');
     expect((await znode(['ls', '-l', root])).stdout).toMatch(/^BYTES .* NAME\n +1 +2 +0 .* a\n +1 +0 +0 .* b\n$/);
     expect((await znode(['tree', root])).stdout).toBe(
@@ -180,7 +180,7 @@ describe('a tree of znodes', () => {
     expect(await znode(['tree', `${root}/nope`])).toMatchObject({ code: 3 });
   }, 60_000);
 
-  test('is exported and imported again, elsewhere, with all its bytes and access lists', async () => {
+  test('is exported and imported elsewhere with its data and ACLs', async () => {
     const file = join(temporaryDirectory(), 'tree.jsonl');
     const acl = [{ perms: 17, id: { scheme: 'world', id: 'anyone' } }];
     await witness.create(`${root}/b/raw`, Buffer.from([255, 0, 1]), { acl });
@@ -202,7 +202,7 @@ describe('a tree of znodes', () => {
     expect(lines((await znode(['export', copy])).stdout)).toEqual(lines(readFileSync(file, 'utf8')));
   }, 60_000);
 
-  test('that differs is imported over, past or not at all; one that was begun is finished', async () => {
+  test('that differs is overwritten, skipped or rejected on import, and a partial import resumes', async () => {
     const file = join(temporaryDirectory(), 'tree.jsonl');
     await znode(['export', root, '--out', file]);
     await witness.setData(`${root}/a/1`, bytes('changed'));
@@ -223,7 +223,7 @@ describe('a tree of znodes', () => {
     expect(await znode(['import', '-'], 'no export')).toMatchObject({ code: 2 });
   }, 60_000);
 
-  test('is deleted as far as the access lists allow, and what is left is named', async () => {
+  test('is deleted as far as the ACLs allow, and the remainder is listed', async () => {
     const acl = [{ perms: 1, id: { scheme: 'world', id: 'anyone' } }];
     await witness.create(`${root}/kept`, null);
     await witness.create(`${root}/kept/below`, null);
@@ -235,7 +235,7 @@ describe('a tree of znodes', () => {
   }, 60_000);
 });
 
-test('the workers that come, change and go are told to who follows them', async () => {
+test('watching workers reports those that join, change and leave', async () => {
   const path = new Layout('/reeve').worker('w1');
   const record: WorkerRecord = {
     host: 'here',
@@ -252,13 +252,13 @@ test('the workers that come, change and go are told to who follows them', async 
   const following = await startProcess(reeve('workers', '--watch', '--json'), { env: environment(), ready: /"ready"/ });
   await ensurePath(witness, '/reeve/workers');
   await witness.create(path, encodeWorker(record));
-  const told = (count: number) =>
+  const printedEvents = (count: number) =>
     eventually(() => json(following.stdout).length === count && json(following.stdout), { what: `${count} are told` });
-  await told(2);
+  await printedEvents(2);
   await witness.setData(path, encodeWorker({ ...record, phase: 'draining' }));
-  await told(3);
+  await printedEvents(3);
   await witness.delete(path);
-  expect(await told(4)).toMatchObject([
+  expect(await printedEvents(4)).toMatchObject([
     { kind: 'ready' },
     { kind: 'joined', workerId: 'w1', record: { phase: 'accepting', slots: 2 } },
     { kind: 'changed', workerId: 'w1', record: { phase: 'draining' } },
@@ -268,39 +268,47 @@ test('the workers that come, change and go are told to who follows them', async 
   expect((await following.exited).code).toBe(130);
 }, 60_000);
 
-describe('what happens to znodes', () => {
+describe('znode watch', () => {
   const follow = (...words: readonly string[]) =>
     startProcess(reeve('znode', 'watch', root, '--json', ...words), { env: environment(), ready: /"ready"/ });
 
-  const told = ({ stdout }: TestProcess) =>
+  const printedEvents = ({ stdout }: TestProcess) =>
     json(stdout).map(({ kind, path, data }) => [kind, path, data].filter((part) => typeof part === 'string').join(' '));
 
-  test('is told in order, until so many changes were told', async () => {
+  test('prints changes in order, up to the given count', async () => {
     await witness.create(`${root}/before`, null);
     const watching = await follow('--count', '3');
     await witness.create(`${root}/a`, bytes('1'));
-    await eventually(() => told(watching).length === 2, { what: 'the creation is told' });
+    await eventually(() => printedEvents(watching).length === 2, { what: 'the creation is told' });
     await witness.setData(`${root}/a`, bytes('2'));
-    await eventually(() => told(watching).length === 3, { what: 'the write is told' });
+    await eventually(() => printedEvents(watching).length === 3, { what: 'the write is told' });
     await witness.delete(`${root}/a`);
     expect((await watching.exited).code).toBe(0);
-    expect(told(watching)).toEqual(['ready', `created ${root}/a 1`, `changed ${root}/a 2`, `deleted ${root}/a`]);
+    expect(printedEvents(watching)).toEqual([
+      'ready',
+      `created ${root}/a 1`,
+      `changed ${root}/a 2`,
+      `deleted ${root}/a`,
+    ]);
   }, 60_000);
 
-  test('is told although the coordinator was killed meanwhile, and Ctrl-C ends it', async () => {
+  test('continues after a coordinator crash, and stops on Ctrl-C', async () => {
     const watching = await follow();
     await engine.kill();
-    await eventually(() => told(watching).at(-1) === 'stale', { what: 'it is known that nobody is in touch' });
+    await eventually(() => printedEvents(watching).at(-1) === 'stale', { what: 'it is known that nobody is in touch' });
     await engine.start();
-    await eventually(() => told(watching).at(-1) === 'ready', { what: 'it follows again', deadlineMs: 20_000 });
+    await eventually(() => printedEvents(watching).at(-1) === 'ready', {
+      what: 'it follows again',
+      deadlineMs: 20_000,
+    });
     await eventually(() => witness.state === 'connected', { what: 'the witness is back' });
     await witness.create(`${root}/after`, null);
-    await eventually(() => told(watching).at(-1) === `created ${root}/after`, { what: 'it is told' });
+    await eventually(() => printedEvents(watching).at(-1) === `created ${root}/after`, { what: 'it is told' });
     watching.kill('SIGINT');
     expect((await watching.exited).code).toBe(130);
   }, 60_000);
 
-  test('is told although the session has expired meanwhile', async () => {
+  test('continues after its session has expired', async () => {
     await witness.create(`${root}/gone`, null);
     const watching = await follow();
     watching.kill('SIGSTOP');
@@ -309,12 +317,12 @@ describe('what happens to znodes', () => {
     const sessions = async () => (await fourLetterWord(engine.port, 'cons')).match(/sid=/g)?.length;
     await eventually(async () => (await sessions()) === 1, { what: 'the session has expired', deadlineMs: 30_000 });
     watching.kill('SIGCONT');
-    await eventually(() => told(watching).filter((line) => line === 'ready').length === 2, {
+    await eventually(() => printedEvents(watching).filter((line) => line === 'ready').length === 2, {
       what: 'it follows again',
       deadlineMs: 20_000,
     });
-    // Some of it may have reached the process before it was stopped.
-    expect(told(watching).toSorted()).toEqual([
+    // Some events may have reached the process before it was paused.
+    expect(printedEvents(watching).toSorted()).toEqual([
       `created ${root}/new x`,
       `deleted ${root}/gone`,
       'ready',
@@ -325,7 +333,7 @@ describe('what happens to znodes', () => {
     await watching.exited;
   }, 60_000);
 
-  test('is told of trees that are larger than what one iteration may have waiting', async () => {
+  test("handles a tree that is larger than the iterator's buffer", async () => {
     const names = Array.from({ length: 66 }, (_, thousand) => thousand * 1_000);
     const create = (at: number) => ({ op: 'create', path: `${root}/n${at}`, data: null }) as const;
     for (const from of names) await witness.multi(Array.from({ length: 1_000 }, (_, n) => create(from + n)));
@@ -333,7 +341,7 @@ describe('what happens to znodes', () => {
     expect([code, stdout.trimEnd().split('\n').at(-1)]).toEqual([0, expect.stringContaining(`+ ${root}/n`)]);
   }, 60_000);
 
-  test('is waited for no longer than is said', async () => {
+  test('honours its timeout', async () => {
     expect(await znode(['watch', root, '--timeout', '50ms'])).toMatchObject({ code: 124 });
   }, 60_000);
 });

@@ -1,11 +1,11 @@
 import type { Reeve, TaskHandle } from '@reeve/sdk';
 import { WORKFLOW } from './commands.ts';
 
-/** Who calls, and what there is for that. */
+/** The caller, and the fixtures that a call can use. */
 interface Caller {
   readonly session: Reeve;
   readonly role: string;
-  /** A task that is finished, and one that waits for ever. */
+  /** The ids of a finished task and of one that never runs. */
   readonly done: string;
   readonly waiting: string;
 }
@@ -14,14 +14,14 @@ type Call = (caller: Caller) => Promise<unknown>;
 
 type Methods<T> = { [Name in keyof T]: T[Name] extends (...args: never[]) => unknown ? Name : never }[keyof T] & string;
 
-/** What a session has besides methods: `schedules` and the like. */
-type Parts = Exclude<keyof Reeve, Methods<Reeve>>;
+/** The SDK's sub-APIs, such as `schedules`. */
+type SubApi = Exclude<keyof Reeve, Methods<Reeve>>;
 
-/** Every method by which a program asks a coordinator for something. `task` asks for nothing, and all may `close`. */
+/** Every SDK method that contacts a coordinator. `task` does not, and every role may `close`. */
 type CallName =
   | Exclude<Methods<Reeve>, 'task' | 'close'>
   | `task.${Methods<TaskHandle>}`
-  | { [Part in Parts]: `${Part}.${Methods<Reeve[Part]>}` }[Parts];
+  | { [Part in SubApi]: `${Part}.${Methods<Reeve[Part]>}` }[SubApi];
 
 const HOURLY = { everyMs: 3_600_000, task: { argv: ['true'] } };
 const NOBODY = { queue: 'nobody' };
@@ -29,8 +29,8 @@ const REQUESTS = [{ argv: ['true'], ...NOBODY }];
 const AN_HOUR_AGO = () => ({ from: Date.now() - 3_600_000, until: Date.now() });
 
 /**
- * Which roles may make a call, by their first letters: viewers, submitters, workers, masters, operators. They come in this
- * order, so that operators may take away what all have tried to change. A method without a line here does not compile.
+ * The roles that may make each call, by initial: viewer, submitter, worker, master, operator. Roles run in that order,
+ * so operators can delete what the others tried to change. A method without an entry fails to compile.
  */
 export const CALLS: Readonly<Record<CallName, readonly [allowed: string, call: Call]>> = {
   submit: ['smo', ({ session }) => session.submit('nothing', null, NOBODY)],

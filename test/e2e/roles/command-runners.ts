@@ -26,13 +26,13 @@ const FILES = {
 
 const commandServer = compileProgram(new URL('./command-server.ts', import.meta.url));
 
-/** Gives a command, in which `{role}` and the like stand for what is known. */
+/** Runs a command line after substituting placeholders such as `{role}`. */
 type RunCommand = (
   line: string,
   options?: { readonly until?: RegExp | undefined; readonly role?: string },
 ) => Promise<CommandEnd>;
 
-/** Gives commands as the one or the other. */
+/** Runs commands under each role. */
 export class CommandRunners {
   readonly #stage: Stage;
   readonly #files = temporaryDirectory();
@@ -43,7 +43,7 @@ export class CommandRunners {
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(this.#files, name), text);
   }
 
-  /** Has an operator make what all others are to look at, and to try to change. */
+  /** Creates the fixtures as an operator. */
   async prepare(): Promise<void> {
     const operator = await this.#runnerFor('operator');
     for (const line of PREPARATIONS) {
@@ -54,7 +54,7 @@ export class CommandRunners {
     }
   }
 
-  /** Has everybody give each of these commands, and says with what it ended: by command, and by role. */
+  /** Runs each command under every role. Returns the results by command and role. */
   async runAll(rows: readonly CommandRow[]): Promise<readonly ReadonlyMap<string, CommandEnd>[]> {
     const ends = rows.map(() => new Map<string, CommandEnd>());
     const runAs = async (role: string) => {
@@ -64,7 +64,7 @@ export class CommandRunners {
         ends[at]?.set(role, await run(line, { until: how?.until }));
       }
     };
-    // Masters may do some of what operators do: what others are refused must still be there to do.
+    // Masters and operators run last, because they delete things that the other roles must still be refused.
     await Promise.all(EVERYBODY.filter((role) => role !== 'master' && role !== 'operator').map(runAs));
     await runAs('master');
     await runAs('operator');
@@ -82,15 +82,15 @@ export class CommandRunners {
     const submitter = sessions.get('submitter') as Reeve;
     const { taskId: waiting } = await submitter.submit('nothing', null, { queue: 'nobody' });
     const env = { REEVE_CONNECT: connect, REEVE_AUTH: authOf(own), REEVE_LOG_LEVEL: 'warn' };
-    const told = await JsonLineProcess.start(own, [process.execPath, commandServer, findProgramChunk()]);
+    const server = await JsonLineProcess.start(own, [process.execPath, commandServer, findProgramChunk()]);
     return (line, { until, role = own } = {}) => {
       const known = { role, files: this.#files, done, waiting, connect };
-      const words = line.split(' ').map((word) => filledIn(word, known));
-      return told.ask({ words, env, ...(until && { until: until.source }) }) as Promise<CommandEnd>;
+      const words = line.split(' ').map((word) => substitute(word, known));
+      return server.ask({ words, env, ...(until && { until: until.source }) }) as Promise<CommandEnd>;
     };
   }
 }
 
-function filledIn(word: string, known: Readonly<Record<string, string>>): string {
+function substitute(word: string, known: Readonly<Record<string, string>>): string {
   return word.replace(/\{(\w+)\}/g, (all, name: string) => known[name] ?? all);
 }

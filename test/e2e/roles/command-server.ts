@@ -1,15 +1,15 @@
 import { sleep } from '@reeve/base/timers';
 import { serveJsonLines } from '../../json-lines/serve-json-lines.ts';
 
-/** One command line of `reeve`. */
+/** A `reeve` command to run. */
 export interface CommandLine {
   readonly words: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** A regular expression: when the command has said this, it is told to stop. */
+  /** A regular expression. The command is stopped when its output matches. */
   readonly until?: string;
 }
 
-/** What a command ended with, and all that it said. */
+/** A command's exit code and combined output. */
 export interface CommandEnd {
   readonly exitCode: number | 'still running';
   readonly said: string;
@@ -19,41 +19,41 @@ interface Program {
   run(words: readonly string[], told: { readonly version: string; readonly stop: AbortSignal }): Promise<number>;
 }
 
-/** A command is told to stop after so long, milliseconds, and given up after as long again. */
-const PATIENCE_MS = 30_000;
+/** A command is stopped after this time, and abandoned after twice this time. */
+const COMMAND_TIMEOUT_MS = 30_000;
 
 const { run } = (await import(process.argv[2] as string)) as Program;
 
 /**
- * Gives one `reeve` command after the other in this process, whose name the first argument is: to start a process for each
- * takes longer than most of them.
+ * Runs `reeve` commands one at a time in this process, because starting a process takes longer than most commands. The
+ * first argument is the module that exports `run`.
  */
 await serveJsonLines(async ({ words, env, until }: CommandLine): Promise<CommandEnd> => {
   Object.assign(process.env, env);
   const stop = new AbortController();
   let said = '';
-  const hear = (text: string) => {
+  const onOutput = (text: string) => {
     said += text;
     if (until !== undefined && new RegExp(until).test(said)) stop.abort('SIGTERM');
   };
-  const restore = [process.stdout, process.stderr].map((stream) => overhear(stream, hear));
+  const restore = [process.stdout, process.stderr].map((stream) => capture(stream, onOutput));
   const giveUp = async () => {
-    await sleep(PATIENCE_MS, { ref: false });
+    await sleep(COMMAND_TIMEOUT_MS, { ref: false });
     stop.abort('SIGTERM');
-    await sleep(PATIENCE_MS, { ref: false });
+    await sleep(COMMAND_TIMEOUT_MS, { ref: false });
     return 'still running' as const;
   };
   const exitCode = await Promise.race([run(words, { version: '', stop: stop.signal }), giveUp()]);
-  for (const back of restore) back();
+  for (const restoreStream of restore) restoreStream();
   return { exitCode, said };
 });
 
-/** Takes what is written to a stream, until the function is called that this returns. */
-function overhear(stream: NodeJS.WriteStream, hear: (text: string) => void): () => void {
+/** Captures a stream's output until the returned function is called. */
+function capture(stream: NodeJS.WriteStream, onOutput: (text: string) => void): () => void {
   const { write } = stream;
   stream.setMaxListeners(0);
   stream.write = (chunk: Uint8Array | string, ...rest: readonly unknown[]) => {
-    hear(Buffer.from(chunk as string).toString());
+    onOutput(Buffer.from(chunk as string).toString());
     const done = rest.find((one) => typeof one === 'function');
     if (done !== undefined) queueMicrotask(() => done());
     return true;

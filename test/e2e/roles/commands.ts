@@ -1,22 +1,22 @@
-/** How one learns whether somebody may give a command. */
-interface How {
-  /** What it says when it is let in, where it goes on until it is told to stop. */
+/** How to recognise that a command was allowed or refused. */
+interface Expectation {
+  /** The output that shows that a long-running command was allowed. */
   readonly until?: RegExp;
-  /** With what it ends for those who may; 0 unless given. */
+  /** The exit code when allowed. Default: 0. */
   readonly exitCode?: number;
-  /** What others are told, where it is no role that they need. */
+  /** The refusal message, if it does not name a role. */
   readonly refusal?: RegExp;
 }
 
 /**
- * A command, the first letters of the roles that may give it (viewers, submitters, workers, masters, operators, and `-` for
- * whoever has none), and the words behind it. `{role}` and the like stand for what the stage knows.
+ * A command, the initials of the roles that may run it (viewer, submitter, worker, master, operator, and `-` for no
+ * role), and its arguments. Placeholders such as `{role}` are substituted.
  */
-export type CommandRow = readonly [command: string, allowed: string, words?: string, how?: How];
+export type CommandRow = readonly [command: string, allowed: string, words?: string, how?: Expectation];
 
 const ALL = 'vswmo';
 
-/** Those that ask no coordinator for anything that is there: what each does instead. */
+/** Commands that need no role, with the reason. */
 export const WITHOUT_ROLES: Readonly<Record<string, string>> = {
   up: 'starts a coordinator of its own',
   demo: 'starts coordinators of its own',
@@ -28,10 +28,10 @@ export const WITHOUT_ROLES: Readonly<Record<string, string>> = {
   completion: 'prints a script',
 };
 
-/** A workflow that has ended without a task of its own. */
+/** A finished workflow that submitted no tasks. */
 export const WORKFLOW = '01900000-0000-7000-8000-0000000000f1';
 
-/** What operators do before; a line with `{role}` once for each. */
+/** Setup commands that an operator runs. A line with `{role}` runs once per role. */
 export const PREPARATIONS: readonly string[] = [
   'submit --wait --tag kind=spare -- true',
   'schedules put nightly --every 1h -- true',
@@ -195,7 +195,7 @@ const ZNODES: readonly CommandRow[] = [
   ['znode import', 'swo', '{files}/znodes --into /reeve/locks/imported-{role}'],
 ];
 
-/** Each command, more than once where its options need different roles. They are given in this order, by operators last. */
+/** Every command, repeated where its options need different roles. They run in this order, and operators run last. */
 export const COMMANDS: readonly CommandRow[] = [
   ...PROCESSES,
   ...TASKS,

@@ -6,7 +6,7 @@ import { reeve as command, Member } from '../fleet.ts';
 jest.setTimeout(120_000);
 
 const SESSION_MS = 2_000;
-/** A frozen master is noticed when its session expires; the rest is what a busy machine may take. */
+/** A frozen master is detected when its session expires. The rest allows for a loaded machine. */
 const FAILOVER_MS_MAX = 2 * SESSION_MS + 4_000;
 
 let coordinator: Engine;
@@ -30,7 +30,7 @@ describe('reeve namespaces', () => {
     await startProcess(command(...words), { ready: /primary/ });
   });
 
-  test('create, use, list and delete one', async () => {
+  test('creates, uses, lists and deletes a namespace', async () => {
     expect(await run(...root, 'namespaces', 'create', 'images')).toMatchObject({
       code: 0,
       stdout: 'images  created\n',
@@ -70,14 +70,14 @@ describe('reeve namespaces', () => {
     ['a coordination service', ['lock', 'nightly', '--', 'true']],
     ['a worker', ['worker', '--commands']],
     ['a service', ['service', 'register', 'web', '--address', '10.0.0.7:80', '--', 'true']],
-  ])('%s refuses a name that nobody made', async (_what, words) => {
+  ])('%s rejects an unknown namespace', async (_what, words) => {
     const refused = await run(...root, '-n', 'imagse', ...words);
     expect(refused).toMatchObject({ code: 3, stderr: expect.stringContaining('there is no namespace "imagse"') });
     expect(refused.stderr).toContain('reeve namespaces create imagse');
   });
 });
 
-/** What a team sees of its namespace while masters die. */
+/** A client of one namespace, which records its task latencies while masters fail. */
 class Team {
   readonly runs = new Map<string, number>();
   longestMs = 0;
@@ -101,7 +101,7 @@ class Team {
     return team;
   }
 
-  /** One task after the other, each as soon as the last one is finished. */
+  /** Runs tasks back to back. */
   async work(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const startedAt = performance.now();
@@ -113,7 +113,7 @@ class Team {
   }
 }
 
-test('20 namespaces go on while one of three masters is killed and another freezes, and each task runs once', async () => {
+test('20 namespaces keep running while one of three masters is killed and another freezes, and each task runs once', async () => {
   const names = Array.from({ length: 20 }, (_, at) => `team-${at}`);
   const words = [
     '--connect',

@@ -13,7 +13,7 @@ import { authOf, EVERYBODY, STRANGER, type Stage, startStage } from './stage.ts'
 const TEST_MS = 120_000;
 const ALL_COMMANDS_MS = 300_000;
 
-/** What each role may do with a whole Reeve on the coordinator that `start` starts. */
+/** Defines the tests of each role's permissions, on the coordinator that `start` starts. */
 export function describeRoles(start: () => Promise<{ readonly address: string }>): void {
   let stage: Stage;
   let runners: CommandRunners;
@@ -32,23 +32,22 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
       ends = await runners.runAll(COMMANDS);
     }, ALL_COMMANDS_MS);
 
-    test('has a line in the table, or needs no role', async () => {
+    test('is in the table, or needs no role', async () => {
       const known = new Set([...COMMANDS.map(([command]) => command), ...Object.keys(WITHOUT_ROLES)]);
       expect([...known].toSorted()).toEqual((await commandNames()).toSorted());
     });
 
-    test.each(COMMANDS.map((row, at) => ({ line: [row[0], row[2]].join(' ').trim(), who: namesOf(row[1]), row, at })))(
-      '"$line" is for $who; all others learn which role they need',
-      ({ row, at }) => {
-        const found = EVERYBODY.map((role) => [role, verdictOn(ends[at]?.get(role), role, row)]);
-        const wanted = EVERYBODY.map((role) => [role, isAmong(role, row[1]) ? 'allowed' : 'refused']);
-        expect(Object.fromEntries(found)).toEqual(Object.fromEntries(wanted));
-      },
-    );
+    test.each(
+      COMMANDS.map((row, at) => ({ line: [row[0], row[2]].join(' ').trim(), who: expandRoles(row[1]), row, at })),
+    )('"$line" is allowed for $who, and names the required role to all others', ({ row, at }) => {
+      const found = EVERYBODY.map((role) => [role, classify(ends[at]?.get(role), role, row)]);
+      const wanted = EVERYBODY.map((role) => [role, isAmong(role, row[1]) ? 'allowed' : 'refused']);
+      expect(Object.fromEntries(found)).toEqual(Object.fromEntries(wanted));
+    });
   });
 
   test(
-    'a task of a submitter is assigned by a master and run by a worker that have no more than their roles',
+    'a task runs with a submitter, master and worker that each have only their own role',
     async () => {
       const task = await submitter().submitCommand(['true']);
       expect(await task.finished()).toMatchObject({ outcome: 'succeeded' });
@@ -57,7 +56,7 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
   );
 
   test(
-    'a task that submits others says that it is its worker who lacks the role',
+    'a task that submits children reports that its worker lacks the role',
     async () => {
       const { error } = await (await submitter().submit('sum', { depth: 1 })).finished();
       expect(error?.message).toBe('its worker may not do that for it: this needs the role master or submitter');
@@ -66,7 +65,7 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
   );
 
   test(
-    'a submitter replaces a task that waits, and nobody runs it any more',
+    'a submitter can replace a waiting task, which then never runs',
     async () => {
       // biome-ignore lint/suspicious/noThenProperty: the option has this name, and is never a function.
       const unique = { key: 'report', then: 'replace' } as const;
@@ -84,8 +83,10 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
     TEST_MS,
   );
 
-  test.each(Object.entries(CALLS).map(([name, [allowed, call]]) => ({ name, who: namesOf(allowed), allowed, call })))(
-    '$name is for $who; all others learn which role they need',
+  test.each(
+    Object.entries(CALLS).map(([name, [allowed, call]]) => ({ name, who: expandRoles(allowed), allowed, call })),
+  )(
+    '$name is allowed for $who, and names the required role to all others',
     async ({ allowed, call }) => {
       const found: [string, string][] = [];
       for (const role of EVERYBODY) {
@@ -109,7 +110,7 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
   );
 
   test(
-    'an instance of a service can be changed by nobody without a role, nor who follows the configuration, nor anything else',
+    'service instances, config followers and all other znodes are protected from clients without a role',
     async () => {
       const { address, client } = stage;
       const words = ['service', 'register', 'web', '--address', '10.0.0.7:80', '--connect', address];
@@ -126,8 +127,8 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
   );
 }
 
-/** The roles of these letters, for people. */
-function namesOf(allowed: string): string {
+/** Expands role initials to names. */
+function expandRoles(allowed: string): string {
   return EVERYBODY.filter((role) => isAmong(role, allowed)).join(', ');
 }
 
@@ -135,8 +136,8 @@ function isAmong(role: string, allowed: string): boolean {
   return allowed.includes(role === STRANGER ? '-' : role.charAt(0));
 }
 
-/** What the end of a command means; all that it said, where that is neither an answer nor a good refusal. */
-function verdictOn(
+/** Classifies a result as `allowed` or `refused`. For anything else, returns the command's output. */
+function classify(
   end: CommandEnd | undefined,
   role: string,
   [, allowed, , { until, exitCode = 0, refusal: other } = {}]: CommandRow,
@@ -148,19 +149,19 @@ function verdictOn(
   return end.exitCode === 5 ? refusal(end.said, { role, allowed }) : `exit code ${end.exitCode}: ${end.said}`;
 }
 
-/** `refused`, where the text names only roles that would do, and what gives one of them. */
+/** Returns `refused` if the message names only sufficient roles and the command that grants one. */
 function refusal(text: string, { role, allowed }: { readonly role: string; readonly allowed: string }): string {
   const [, named = ''] =
     /^(?:reeve: )?this needs the role (\w+(?: or \w+)*)(?:: nothing was changed)?$/m.exec(text) ?? [];
   const [, granted] = /reeve (?:-n \S+ )?access grant (\w+) IDENTITY/.exec(text) ?? [];
   const roles = named.split(' or ');
-  // Who may not even read, here or in another namespace, may be told so first.
+  // A caller that cannot even read, here or in another namespace, may be told to get the viewer role first.
   const isStranger = role === STRANGER || text.includes('reeve -n ');
   const isRight = roles.every((one) => isAmong(one, allowed) || (isStranger && one === 'viewer'));
   return isRight && granted === roles.at(-1) && !isAmong(role, allowed) ? 'refused' : text;
 }
 
-/** All commands that do something, by their words. */
+/** Lists the full names of all commands that have an action. */
 async function commandNames(): Promise<readonly string[]> {
   const names: string[] = [];
   type Command = Awaited<ReturnType<typeof buildProgram>>['program'];

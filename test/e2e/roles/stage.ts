@@ -6,25 +6,25 @@ import { connect, type Reeve } from '@reeve/sdk';
 import { atTestEnd, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { Member, reeve } from '../fleet.ts';
 
-/** Who has no role. */
+/** An identity without a role. */
 export const STRANGER = 'stranger';
-/** Operators come last, who may take away what all others have tried to change. */
+/** Operators come last, because they may delete what the others tried to change. */
 export const EVERYBODY: readonly string[] = [STRANGER, ...ROLES.toReversed()];
 
 const handlers = fileURLToPath(new URL('../fixtures/family-handlers.mjs', import.meta.url));
 
-/** A whole Reeve in which each role has one identity. */
+/** A cluster in which each role has one identity. */
 export interface Stage {
   readonly address: string;
-  /** The client of an operator. */
+  /** A client with the operator role. */
   readonly client: Client;
-  /** By role; that of the stranger was opened while there were no roles. */
+  /** One session per role. The stranger's was opened before roles were enforced. */
   readonly sessions: ReadonlyMap<string, Reeve>;
-  /** A task that is finished. */
+  /** The id of a finished task. */
   readonly done: string;
 }
 
-/** What `--auth` takes for the identity of a role. */
+/** Returns the `--auth` value for a role's identity. */
 export function authOf(role: string): string {
   return `digest:${role}:${role}-secret`;
 }
@@ -37,7 +37,7 @@ function authInfo(role: string) {
   return [{ scheme: 'digest', auth: Buffer.from(`${role}:${role}-secret`) }];
 }
 
-/** Puts roles into effect at this coordinator, and starts a master, a worker and an agent that have no more than theirs. */
+/** Enforces roles on the coordinator, and starts a master, a worker and an agent that each have only their own role. */
 export async function startStage(address: string): Promise<Stage> {
   const client = await openSession({ servers: address, auth: authInfo('operator') });
   atTestEnd(() => client.close());
@@ -63,7 +63,7 @@ export async function startStage(address: string): Promise<Stage> {
   return { address, client, sessions, done: task.taskId };
 }
 
-/** Before any master has run. */
+/** Sets up the operator before any master has run. */
 async function beginWithOperator(address: string): Promise<void> {
   const env = { REEVE_CONNECT: address, REEVE_AUTH: authOf('operator') };
   const granted = new TestProcess(reeve('access', 'grant', 'operator', identityOf('operator')), { env });

@@ -31,7 +31,7 @@ describe('schedules', () => {
     return master;
   }
 
-  /** All tasks of a schedule, by the ticks that they are for. */
+  /** Returns a schedule's tasks, grouped by tick. */
   async function tasksOf(schedule: string): Promise<ReadonlyMap<number, readonly TaskSummary[]>> {
     const byTick = new Map<number, TaskSummary[]>();
     let before: TaskId | undefined;
@@ -47,7 +47,7 @@ describe('schedules', () => {
     return byTick;
   }
 
-  test('each tick makes one task while primaries are killed', async () => {
+  test('each tick submits one task while primaries are killed', async () => {
     let primary = await startMaster('m0');
     await reeve.schedules.put('beat', { everyMs: 1_000, missed: 'all', overlap: 'allow', task: { argv: ['true'] } });
     for (let round = 1; round <= ROUNDS; round += 1) {
@@ -71,7 +71,7 @@ describe('schedules', () => {
     expect(ticks).toHaveLength((last - first) / 1_000 + 1);
   }, 120_000);
 
-  test('a command learns the moment that was meant', async () => {
+  test('a command receives its scheduled time', async () => {
     await startMaster('told');
     const argv = ['/bin/sh', '-c', 'echo "$REEVE_SCHEDULE $REEVE_SCHEDULE_AT"'];
     await reeve.schedules.put('told', { everyMs: 1_000, times: 1, task: { argv } });
@@ -82,7 +82,7 @@ describe('schedules', () => {
     expect(await reeve.schedules.get('told')).toMatchObject({ next: [], reason: { code: 'over' } });
   }, 60_000);
 
-  test('a tick joins a task that has the same unique key, and says which', async () => {
+  test('a tick joins a task with the same unique key, and records its id', async () => {
     await startMaster('unique');
     const task = { argv: ['sleep', '60'], unique: 'nightly' };
     const other = await reeve.submitCommand(task.argv, { unique: task.unique });
@@ -105,7 +105,7 @@ describe('schedules', () => {
     await reeve.task(own?.taskId as TaskId).cancel();
   }, 60_000);
 
-  test('the same schedule again changes nothing, and a wrong one is refused before it is written', async () => {
+  test('putting the same schedule changes nothing, and an invalid one is rejected before it is written', async () => {
     await startMaster('again');
     const rule = { cron: '30 2 * * *', timeZone: 'Europe/Berlin', lateMs: 3_600_000, times: 3 } as const;
     const request = { ...rule, task: { handler: 'report' } };
@@ -125,7 +125,7 @@ describe('schedules', () => {
     ['so many at a time as is said', { overlap: 'skip' }, { parallel: 2 }, 2],
     ['so many at a time, also where any number may run', { overlap: 'allow' }, { parallel: 2 }, 2],
   ] as const)(
-    'a backfill runs %s, and adds nothing when it is repeated after its end',
+    'a backfill runs %s, and repeating it afterwards adds nothing',
     async (_, policy, how, most) => {
       await startMaster('backfill');
       const go = join(temporaryDirectory(), 'go');
@@ -139,7 +139,7 @@ describe('schedules', () => {
       };
       const expected = ['running', 'running', 'waiting', 'waiting', 'waiting'].fill('waiting', most).join(' ');
       await eventually(async () => (await states()) === expected, { what: expected, deadlineMs: 20_000 });
-      // Whoever is submitted later starts: there were slots for more.
+      // A task submitted later starts, which shows that slots were free.
       await (await reeve.submitCommand(['true'])).result();
       expect(await states()).toBe(expected);
       writeFileSync(go, '');
@@ -152,7 +152,7 @@ describe('schedules', () => {
     60_000,
   );
 
-  test('a schedule whose tasks fail pauses itself, and goes on when somebody says so', async () => {
+  test('a schedule whose tasks fail pauses itself until it is resumed', async () => {
     await startMaster('failing');
     const task = { argv: ['/bin/sh', '-c', 'exit 3'] };
     await reeve.schedules.put('failing', { everyMs: 1_000, pauseAfterFailures: 2, task });

@@ -51,8 +51,8 @@ async function countOf(state: TaskState, queue: string): Promise<number> {
   return (await it.list({ state, queue, limit: 1_000 })).tasks.length;
 }
 
-describe('a change of many tasks from the shell', () => {
-  test('goes on when the primary dies: each task is run again exactly once', async () => {
+describe('a bulk change from the CLI', () => {
+  test('survives a primary crash, and retries each task exactly once', async () => {
     const directory = temporaryDirectory();
     const payload = { directory, ms: 0, failures: 1 };
     const requests = Array.from({ length: TASKS }, () => ({ handler: 'work', payload }));
@@ -76,7 +76,7 @@ describe('a change of many tasks from the shell', () => {
     expect([starts().length, new Set(starts())]).toEqual([TASKS, new Set([2])]);
   });
 
-  test('says at Ctrl-C how far it came, and goes on when it is given again', async () => {
+  test('reports its progress on Ctrl-C, and resumes when repeated', async () => {
     await submit('slow', 60);
     const words = ['cancel', '--queue', 'slow', '--yes', '--reason', 'not needed'];
     const broken = begin(...words, '--per-second', '10', '--log-level', 'debug');
@@ -93,7 +93,7 @@ describe('a change of many tasks from the shell', () => {
     await eventually(async () => (await countOf('cancelled', 'slow')) === 60, { what: 'all are', deadlineMs: 40_000 });
   });
 
-  test('leaves alone what came after it was counted', async () => {
+  test('skips tasks that arrived after the count', async () => {
     await submit('early', 3);
     const words = ['move', '--queue', 'early', '--to', 'late'];
     const counted = JSON.parse((await give(...words, '--dry-run', '--json')).stdout) as ChangePreview;
@@ -109,12 +109,12 @@ describe('a change of many tasks from the shell', () => {
     [['retry', '--state', 'failed'], /nothing was changed\nPass --yes/],
     [['delete', '--since', 'soon', '--yes'], /Invalid time "soon"/],
     [['delete', '01a1f9d8-ea13-7650-9fc1-40191144f53a', '--dry-run'], /cannot be combined/],
-  ])('%j is refused, with a reason', async (words, reason) => {
+  ])('%j is rejected with a reason', async (words, reason) => {
     const { code, stderr } = await give(...words);
     expect([code, stderr]).toEqual([2, expect.stringMatching(reason)]);
   });
 
-  test('asks first at a terminal', async () => {
+  test('asks for confirmation on a terminal', async () => {
     await submit('asked', 2);
     for (const [answer, left] of [
       ['n', 2],

@@ -29,12 +29,12 @@ async function start(role: 'master' | 'worker', name: string, words: readonly st
   return member;
 }
 
-/** A worker that serves a queue of its own. */
+/** Starts a worker for one queue. */
 function work(queue: string, ...places: readonly string[]): Promise<Member> {
   return start('worker', queue, ['--handlers', handlers, '--queues', queue, ...places]);
 }
 
-/** The sum of a tree, computed by as many tasks as it has nodes. */
+/** Sums a tree with one task per node. */
 async function sumIn(queue: string): Promise<unknown> {
   const task = await session.submit('sum', { depth: 2 }, { queue });
   return await task.result({ timeoutMs: RESULT_MS });
@@ -54,7 +54,7 @@ describe('a handler that waits for its children holds no slot', () => {
   );
 
   test(
-    'in a program',
+    'in an in-process worker',
     async () => {
       const { sum } = (await import(handlers)) as { sum: () => unknown };
       const options = { connect: address, queues: ['program'], signals: [], concurrency: 1 };
@@ -66,7 +66,7 @@ describe('a handler that waits for its children holds no slot', () => {
   );
 });
 
-describe('the children of a task', () => {
+describe('child tasks', () => {
   const directory = temporaryDirectory();
   const log = join(directory, 'log');
   const until = join(directory, 'until');
@@ -75,7 +75,7 @@ describe('the children of a task', () => {
   const notes = () => (existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n') : []);
 
   test(
-    'are found again by the next attempt, and not submitted twice',
+    "are found by the parent's next attempt and not submitted twice",
     async () => {
       const worker = await work('steps');
       parent = await session.submit('steps', { log, until }, { queue: 'steps' });
@@ -91,7 +91,7 @@ describe('the children of a task', () => {
   );
 
   test(
-    'name their parent, and can be listed by it',
+    'record their parent and can be listed by it',
     async () => {
       const { tasks } = await session.list({ parent: parent.taskId });
       expect(tasks.map(({ spec }) => spec?.parent)).toEqual(Array.from({ length: 3 }, () => parent.taskId));
@@ -105,7 +105,7 @@ describe('the children of a task', () => {
   );
 
   test(
-    'are new when a finished parent is run again',
+    'are submitted anew when a finished parent is retried',
     async () => {
       const before = notes().length;
       await parent.retry();
@@ -116,7 +116,7 @@ describe('the children of a task', () => {
   );
 
   test(
-    'run once each, although far fewer finished tasks are kept',
+    'run once each although retention keeps far fewer finished tasks',
     async () => {
       const root = '/kept';
       await start('master', 'few', ['--root', root, '--retain-max', '10']);
@@ -144,7 +144,7 @@ describe('the children of a task', () => {
   );
 
   test(
-    'tell of their failure as they do to other programs',
+    'report failure to the parent as they do to other clients',
     async () => {
       await work('failing');
       const task = await session.submit('learn', null, { queue: 'failing' });
@@ -158,7 +158,7 @@ describe('the children of a task', () => {
   );
 
   test(
-    'are not taken for others that an earlier attempt has submitted',
+    'are not confused with different children of an earlier attempt',
     async () => {
       const task = await session.submit('fickle', null, { queue: 'failing', retries: 1, backoffMs: 1 });
       const { outcome, error } = await task.finished({ timeoutMs: RESULT_MS });

@@ -7,7 +7,7 @@ import { Member } from '../fleet.ts';
 
 const sdk = new URL('../../../dist/index.js', import.meta.url).href;
 
-/** The sum of a tree: each node waits for the tasks of its branches. */
+/** Sums a tree. Each node waits for the tasks of its branches, through its own connection. */
 const handlers = (address: string) => `
 import { connect } from '${sdk}';
 const reeve = await connect({ connect: '${address}' });
@@ -23,7 +23,7 @@ test.each([
   ['a process each', '--slots', '2'],
   ['shared processes', '--concurrency', '2'],
 ])(
-  'tasks that wait for others hold no slot: %s',
+  'tasks that wait for other tasks hold no slot: %s',
   async (_, ...places) => {
     const { address } = await startReeveCoordinator({ tickMs: 100 });
     const file = join(temporaryDirectory(), 'handlers.mjs');

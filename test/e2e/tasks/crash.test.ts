@@ -5,7 +5,7 @@ import { connect } from '@reeve/sdk';
 import { atTestEnd, eventually, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { Member } from '../fleet.ts';
 
-/** No session expires within a test. */
+/** Long enough that no session expires during a test. */
 const SESSION = ['--session-timeout', '30s'];
 const SOON_MS = 5_000;
 
@@ -26,8 +26,8 @@ async function members() {
   return { start, reeve, leads };
 }
 
-describe('after kill -9 nobody waits for a session to expire:', () => {
-  test('the next master leads', async () => {
+describe('after kill -9, without waiting for the session to expire,', () => {
+  test('the standby master takes over', async () => {
     const { start, leads } = await members();
     const first = await start('master', 'm1');
     await eventually(() => leads('m1'), { what: 'm1 leads' });
@@ -36,7 +36,7 @@ describe('after kill -9 nobody waits for a session to expire:', () => {
     await eventually(() => leads('m2'), { what: 'm2 leads', deadlineMs: SOON_MS });
   }, 60_000);
 
-  test('the next master leads, also when the process was killed that watched over the first', async () => {
+  test("the standby master takes over even if the primary's crash watcher was killed first", async () => {
     const { start, leads } = await members();
     const first = await start('master', 'm1');
     await eventually(() => leads('m1'), { what: 'm1 leads' });
@@ -49,7 +49,7 @@ describe('after kill -9 nobody waits for a session to expire:', () => {
     await eventually(() => leads('m2'), { what: 'm2 leads', deadlineMs: SOON_MS });
   }, 60_000);
 
-  test('the tasks of a worker run elsewhere, and only there', async () => {
+  test("a worker's tasks run elsewhere, and only there", async () => {
     const { start, reeve } = await members();
     await start('master', 'm1');
     const first = await start('worker', 'w1', '--commands');

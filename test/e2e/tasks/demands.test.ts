@@ -1,11 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, expect, jest, test } from '@jest/globals';
+import { beforeAll, expect, test } from '@jest/globals';
 import { atTestEnd, startReeveCoordinator, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { Member, reeve } from '../fleet.ts';
-
-// Each test starts several processes.
-jest.setTimeout(60_000);
 
 let address = '';
 
@@ -30,7 +27,7 @@ async function run(...words: readonly string[]) {
   return { code, stdout: child.stdout, stderr: child.stderr };
 }
 
-/** Where the task ran whose id was printed, as `reeve tasks get` says it. */
+/** Returns the worker that ran a task, according to `reeve tasks get`. */
 async function workerOf(taskId: string): Promise<string | undefined> {
   const { stdout } = await run('tasks', 'get', taskId.trim(), '--json');
   return (JSON.parse(stdout) as { status?: { workerId?: string } }).status?.workerId;
@@ -42,7 +39,7 @@ async function ranOn(...words: readonly string[]): Promise<string> {
   return (await workerOf(taskId)) ?? stdout;
 }
 
-test('a task runs on a worker with its labels and memory, however it is submitted', async () => {
+test('a task runs on a worker with the required labels and memory, however it is submitted', async () => {
   for (const [options, worker] of [
     [['--on', 'zone=a', '--on', 'disk=ssd'], /^a-/],
     [['--on', 'zone=b'], /^b-/],
@@ -62,7 +59,7 @@ test('a task runs on a worker with its labels and memory, however it is submitte
   expect((await run('schedules', 'run', 'there', '--wait', '--json')).stdout).toMatch(/"workerId":"b-/);
 });
 
-test('a task that no worker can run waits, and status names what none offers', async () => {
+test('a task that no worker can run waits, and status names the missing requirement', async () => {
   const ids = [
     (await run('submit', '--on', 'zone=c', '--', 'true')).stdout.trim(),
     (await run('submit', '--memory', '2G', '--', 'true')).stdout.trim(),
@@ -80,7 +77,7 @@ test.each([
   [['--on', 'zone=a', '--on', 'zone=b'], 'zone=a is already set'],
   [['--memory', 'much'], 'Invalid memory size "much"'],
   [['--memory', '0'], '"0" is not between 1M and 1048576M'],
-])('submit %j is refused: %s', async (options, message) => {
+])('submit %j is rejected: %s', async (options, message) => {
   const { code, stderr } = await run('submit', ...options, '--', 'true');
   expect(stderr).toContain(message);
   expect(code).toBe(2);

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import { connect as openSession } from '@reeve/client';
 import type { AuditLog } from '@reeve/console/answers';
@@ -9,8 +9,6 @@ import { atTestEnd, eventually, startReeveCoordinator, TestProcess } from '@reev
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
-
-jest.setTimeout(60_000);
 
 const host = hostname();
 const open = deferred();
@@ -38,14 +36,14 @@ const change = (drain: unknown, name = host) => it.ask(`/hosts/${encodeURICompon
 const isDrained = async () => (await it.ask<{ workers: { drain?: object }[] }>('/workers')).workers[0]?.drain;
 
 describe('a drained host', () => {
-  test('finishes what it has and is given nothing new, whether it has an agent or not', async () => {
+  test('finishes its tasks and gets no new ones, with or without an agent', async () => {
     const running = await submit('wait');
     await eventually(async () => (await it.ask(`/tasks/${running}`)).state === 'running', { what: 'it runs' });
     expect(await run('hosts', 'drain', host, '--reason', 'new disk')).toBe(
       `${host}  drained; its workers take no new tasks\n`,
     );
     expect(await run('hosts', 'list')).toMatch(/ \d+ .*drained by .+@.+: new disk/);
-    // It may be given one more before the primary has heard of it.
+    // The host may get one more task before the primary sees the drain.
     const waiting = await eventually(
       async () => {
         const taskId = await submit('add');
@@ -61,7 +59,7 @@ describe('a drained host', () => {
     expect(await it.ask(`/tasks/${waiting}?waitMs=20000`)).toMatchObject({ state: 'succeeded' });
   });
 
-  test('can be drained over HTTP, by whoever may, and that is told', async () => {
+  test('can be drained over HTTP with the right permission, and the change is recorded', async () => {
     const told = { host, drain: { since: expect.any(Number), by: 'the console', reason: 'new disk' } };
     expect(await change({ reason: 'new disk' })).toEqual(told);
     expect(await change(false)).toEqual({ host });
@@ -108,7 +106,7 @@ describe('a drained host', () => {
   });
 });
 
-test('however much there is to read of hosts, it fits into the answers', async () => {
+test('host records that exceed one response are read in parts', async () => {
   const { address } = await startReeveCoordinator();
   const client = await openSession({ servers: address });
   atTestEnd(() => client.close());
@@ -116,7 +114,7 @@ test('however much there is to read of hosts, it fits into the answers', async (
     await client.create(path, null);
   const store = new FleetStore(client, '/many');
   const hosts = Array.from({ length: 80 }, (_, at) => `host-${at + 10}`);
-  // Together more than a client takes in one answer, 16 MiB.
+  // In total more than the client's 16 MiB response limit.
   const drain = { since: 1, reason: 'x'.repeat(250_000) };
   for (const name of hosts) expect(await store.drain([name], drain)).toBe('written');
   expect((await store.hosts()).map((found) => found.host)).toEqual(hosts);

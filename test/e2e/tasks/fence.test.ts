@@ -16,7 +16,7 @@ beforeAll(async () => {
   coordinator = await startReeveCoordinator({ tickMs: TICK_MS });
 }, TEST_MS);
 
-/** A fleet of its own root, with everything that is seen of it. */
+/** A cluster under its own root, with a record of its events. */
 class Stage {
   readonly root: string;
   readonly layout: Layout;
@@ -77,7 +77,7 @@ class Stage {
   }
 }
 
-/** A worker that finishes whatever it is given, a few at a time. */
+/** A fake worker that finishes its assignments a few at a time. */
 class Finisher {
   readonly #stage: Stage;
   readonly #store: WorkerStore;
@@ -108,7 +108,7 @@ class Finisher {
     await this.#store.register({ host: 'test', pid: 1, ...offer, labels: {}, fleet: 'test', startedAt: Date.now() });
   }
 
-  /** Resolves when everything that was given is finished. */
+  /** Resolves when all assignments are finished. */
   async settled(): Promise<void> {
     await this.#finishing;
   }
@@ -125,7 +125,7 @@ class Finisher {
   }
 }
 
-/** Assignments as they were created, with the zxid of each. */
+/** Returns the assignments in creation order, with their zxids. */
 function assignmentsIn({ events, layout }: Stage): readonly { taskId: TaskId; workerId: string; zxid: number }[] {
   return events.flatMap(({ type, path, zxid }) => {
     const place = layout.locate(path);
@@ -134,8 +134,8 @@ function assignmentsIn({ events, layout }: Stage): readonly { taskId: TaskId; wo
   });
 }
 
-/** The most assignments that one task ever had at the same time. */
-function mostAtOnce({ events, layout }: Stage): number {
+/** Returns the highest number of simultaneous assignments of any task. */
+function countMaxAssignments({ events, layout }: Stage): number {
   const live = new Map<TaskId, number>();
   let most = 0;
   for (const { type, path } of events) {
@@ -148,8 +148,8 @@ function mostAtOnce({ events, layout }: Stage): number {
   return most;
 }
 
-/** Takes over behind the back of whoever is primary. */
-async function usurp(stage: Stage): Promise<{ store: PrimaryStore; candidatePath: string }> {
+/** Takes over as primary without the current one noticing. */
+async function takeOver(stage: Stage): Promise<{ store: PrimaryStore; candidatePath: string }> {
   const mode = 'ephemeral_sequential';
   const candidatePath = await stage.client.create(`${stage.layout.masters}/candidate-`, null, { mode });
   const record = { masterId: 'usurper', host: 'test', pid: 1, since: Date.now() };
@@ -159,7 +159,7 @@ async function usurp(stage: Stage): Promise<{ store: PrimaryStore; candidatePath
   };
 }
 
-describe('the fence of a primary', () => {
+describe('primary fencing', () => {
   const stages: Stage[] = [];
   const members: Member[] = [];
 
@@ -182,7 +182,7 @@ describe('the fence of a primary', () => {
   }, TEST_MS);
 
   test(
-    'refuses every write of a master that was deposed and does not know it; it stands down, and may lead again later',
+    'rejects every write of a deposed master, which steps down and can be elected again',
     async () => {
       const stage = await stageAt('/deposed');
       masterOf(stage, 'alpha');
@@ -192,11 +192,11 @@ describe('the fence of a primary', () => {
       await stage.submit(TASKS / 2);
       await eventually(() => worker.finished > 200, { what: 'tasks are under way' });
 
-      const { candidatePath } = await usurp(stage);
+      const { candidatePath } = await takeOver(stage);
       const { zxid } = await stage.primaryIs('usurper');
-      // It may have given all there were: these it has yet to assign.
+      // The master may have assigned everything already, so give it more work.
       await stage.submit(TASKS / 2);
-      // It withdraws as soon as a write was refused, and stands again at the end of the line.
+      // It withdraws after the first rejected write, and rejoins the election at the back.
       await eventually(
         async () => (await stage.client.getChildren(stage.layout.masters)).every(isBehind(candidatePath)),
         {
@@ -217,7 +217,7 @@ describe('the fence of a primary', () => {
   );
 
   test(
-    'keeps a primary that was stopped past its session and goes on from changing anything',
+    'blocks a primary that resumes after its session has expired',
     async () => {
       const stage = await stageAt('/paused');
       const alpha = masterOf(stage, 'alpha');
@@ -233,11 +233,11 @@ describe('the fence of a primary', () => {
       alpha.resume();
       await eventually(() => worker.finished === TASKS, { what: 'all tasks are finished', deadlineMs: 60_000 });
 
-      expect(mostAtOnce(stage)).toBe(1);
+      expect(countMaxAssignments(stage)).toBe(1);
       expect(assignmentsIn(stage)).toHaveLength(TASKS);
       expect(await stage.primary()).toMatchObject({ masterId: 'beta', epoch });
 
-      // The one that was stopped is a backup like any other.
+      // The paused master is an ordinary standby again.
       await beta.kill();
       expect((await stage.primaryIs('alpha')).epoch).toBe(epoch + 1);
     },
@@ -245,14 +245,14 @@ describe('the fence of a primary', () => {
   );
 
   test(
-    'is what stops it: the same write without the check takes effect',
+    'is necessary: the same write succeeds without the check',
     async () => {
       const stage = await stageAt('/control');
       const master = masterOf(stage, 'alpha');
       await stage.primaryIs('alpha');
       await master.kill();
-      const { store: deposed } = await usurp(stage);
-      await usurp(stage);
+      const { store: deposed } = await takeOver(stage);
+      await takeOver(stage);
       const [taskId = '' as TaskId] = await stage.submit(1);
       const worker = new Finisher(stage, 'worker-1');
       await worker.register(1);

@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { AuditLog, LimitedKeys } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd, eventually, TestProcess } from '@reeve/testkit';
@@ -6,11 +6,9 @@ import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
 
-jest.setTimeout(60_000);
-
 let it: TestConsole;
 let connect = '';
-/** Ends all tasks that run. */
+/** Lets all running tasks finish. */
 let release = () => {};
 
 beforeAll(async () => {
@@ -38,8 +36,8 @@ const keysAre = (keys: readonly object[]) =>
     { what: `the keys are ${JSON.stringify(keys)}` },
   );
 
-describe('the keys that limit tasks', () => {
-  test('are told with how many run and wait, whoever has set the limit', async () => {
+describe('concurrency keys', () => {
+  test('are listed with their running and waiting counts, whoever set the limit', async () => {
     const serial = { key: 'serial:a/b', limit: 1, running: 1, ready: 1 };
     await keysAre([serial]);
     const set = new TestProcess(reeve('config', 'set', 'limits/customer/atOnce=5', '--connect', connect), {});
@@ -50,13 +48,13 @@ describe('the keys that limit tasks', () => {
     await it.ask('/tasks', { handler: 'bill', payload: null, keys: ['customer:42'] });
     await keysAre([{ key: 'customer:42', limit: 3, running: 3, ready: 1 }, serial]);
     expect((await it.ask<{ tasks: number }>('/tasks/groups?key=customer:42')).tasks).toBe(4);
-    // Without a limit of its own it has that of its family.
+    // A key without its own limit inherits its family's.
     expect(await change('customer:42', false)).toEqual({ key: 'customer:42', limit: 5 });
     await keysAre([serial, { key: 'customer:42', limit: 5, running: 4, ready: 0 }]);
     expect(await change('customer', false)).toEqual({ key: 'customer' });
   });
 
-  test('are limited by whoever may, where a setting can say it, and that is told', async () => {
+  test('can be limited with the right permission if the name is a valid config key, and the change is recorded', async () => {
     for (const [name, limit] of [
       ['serial', 2],
       ['customer:a/b', 2],
@@ -77,7 +75,7 @@ describe('the keys that limit tasks', () => {
     const page = await browser.newPage();
     await page.goto(it.link.replace('/#', '/queues#'));
     await page.getByRole('button', { name: 'Set limit: customer', exact: true }).press('Enter');
-    // What is typed at once is for the question.
+    // Keys typed immediately go to the dialog.
     await page.keyboard.type('2');
     await page.getByText('reeve config set limits/customer/atOnce=10').waitFor();
     await page.keyboard.press('Enter');

@@ -46,7 +46,7 @@ function member(role: 'master' | 'worker', name: string, ...more: readonly strin
 }
 
 test(
-  'a task goes on elsewhere where its killed worker had saved it, and shows how far it is',
+  'a task resumes from its checkpoint after its worker is killed, and shows its progress',
   async () => {
     const first = member('worker', 'first');
     await first.ready();
@@ -82,7 +82,7 @@ test(
 );
 
 test(
-  'a task tells of its attempts, and of who cancelled it',
+  'a task records its attempts and who cancelled it',
   async () => {
     await member('worker', 'third').ready();
     const task = await session.submit('fail', { times: 2 }, { retries: 5, backoffMs: 1 });
@@ -112,7 +112,7 @@ test(
 );
 
 test(
-  'what attempts wrote can be read when they have ended',
+  'the logs of finished attempts can be read',
   async () => {
     await member('worker', 'fourth').ready();
     const spoken = await session.submit('speak', { fails: false });
@@ -121,14 +121,14 @@ test(
     for (const task of [spoken, failed, command]) await task.finished({ timeoutMs: 60_000 });
     expect(await logsOf(spoken.taskId)).toBe('printed\nlogged 1\n');
     expect(await logsOf(failed.taskId)).toBe('printed\nlogged 1\n');
-    // They come by two pipes.
+    // The lines arrive through two pipes, in any order.
     expect((await logsOf(command.taskId)).split('\n').toSorted()).toEqual(['', 'err', 'out']);
   },
   TEST_MS,
 );
 
 test(
-  'what a task writes is shown while it runs, over its attempts, and as long as its worker is there in full',
+  "a task's log streams across attempts, and is complete while its worker is running",
   async () => {
     const worker = member('worker', 'fifth', '--queues', 'logs');
     await worker.ready();

@@ -28,13 +28,13 @@ async function recordOf(taskId: string): Promise<Record<string, unknown>> {
   return JSON.parse(String(data)) as Record<string, unknown>;
 }
 
-test('a task that is moved while its first attempt runs finds the children of that in the next one', async () => {
+test("a task that is moved during its first attempt finds that attempt's children in the next", async () => {
   const children: string[] = [];
   const moved: string[][] = [];
   const parent = async (_: unknown, { submit, attempt, taskId }: AttemptContext) => {
     children.push((await submit('child', null, { queue: 'nobody' })).taskId);
     if (attempt > 1) return;
-    // As when somebody moves it in the moment in which it is assigned.
+    // Simulates a move that races with the assignment.
     moved.push([...(await move(taskId, 'elsewhere'))]);
     throw new TypeError('again');
   };
@@ -49,13 +49,13 @@ test('a task that is moved while its first attempt runs finds the children of th
   await task.result({ timeoutMs: 30_000 });
   expect(moved).toEqual([[task.taskId]]);
   expect(children).toEqual([children[0], children[0]]);
-  // Run again as a whole, it has new ones.
+  // A retry of the finished task submits new children.
   await task.retry();
   await task.result({ timeoutMs: 30_000 });
   expect(new Set(children).size).toBe(2);
 }, 90_000);
 
-test('what a later release has written into a task stays when it is moved or run again', async () => {
+test('unknown fields from a later release survive a move and a retry', async () => {
   const task = await reeve.submit('nothing', { a: 1 }, { queue: 'nobody', delayMs: HOUR_MS });
   const path = layout.task(task.taskId as TaskId);
   const before = await recordOf(task.taskId);
@@ -68,7 +68,7 @@ test('what a later release has written into a task stays when it is moved or run
   expect(await recordOf(task.taskId)).toMatchObject({ colour: { of: 'later' }, queue: 'other', moved: 1 });
 }, 90_000);
 
-test('what waits for its time, or for its next attempt, starts at once when somebody wants that', async () => {
+test('a delayed or backing-off task can be started at once', async () => {
   const flaky = (_: unknown, { attempt }: AttemptContext) => {
     if (attempt === 1) throw new TypeError('not yet');
     return attempt;

@@ -7,7 +7,7 @@ import { reeve } from '../fleet.ts';
 
 const handlers = fileURLToPath(new URL('../fixtures/parent-handlers.mjs', import.meta.url));
 
-test('commands that wait for tasks of their own in the only two slots are named as the reason', async () => {
+test('commands that block the only two slots while waiting for their own tasks are reported as the cause', async () => {
   const data = join(temporaryDirectory(), 'data');
   const size = ['--masters', '1', '--workers', '1', '--slots', '2', '--handlers', handlers];
   const up = await startProcess(reeve('up', '--port', '0', '--data-dir', data, ...size), {

@@ -1,12 +1,10 @@
-import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { AuditLog, HandlerSummary } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
 import { atTestEnd, eventually, TestProcess } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
-
-jest.setTimeout(60_000);
 
 const ODD = 'images/it\'s "big"';
 const fail = () => {
@@ -42,7 +40,7 @@ const pausedOf = async (name: string) => {
 };
 
 describe('a paused handler', () => {
-  test('has no task started, and its tasks say who wanted that and why', async () => {
+  test('starts no tasks, and its tasks show who paused it and why', async () => {
     expect((await run('handlers', 'pause', 'add', '--reason', 'a bad release')).stdout).toBe('add  paused\n');
     expect((await run('handlers', 'list')).stdout).toMatch(/^add +1 +for .* by .+@.+: a bad release$/m);
     const waiting = await eventually(
@@ -64,7 +62,7 @@ describe('a paused handler', () => {
     expect((await run('handlers', 'pause', 'dad')).stderr).toMatch(/^No worker has loaded handler dad/);
   });
 
-  test('can be paused over HTTP, by whoever may, and that is told', async () => {
+  test('can be paused over HTTP with the right permission, and the change is recorded', async () => {
     const paused = { since: expect.any(Number), by: 'the console', reason: 'disk full' };
     expect(await change(ODD, { paused: { reason: 'disk full' } })).toEqual({ handler: ODD, paused });
     expect(await pausedOf(ODD)).toEqual(paused);
@@ -84,7 +82,7 @@ describe('a paused handler', () => {
     ['a handler with a long name', `/handlers/${encodeURIComponent('é'.repeat(187))}`, /at most 372 bytes/],
     ['a longer one', `/handlers/${'x'.repeat(373)}`, /at most 372 characters/],
     ['a queue whose name is no key', '/queues/__proto__', /is not a key/],
-  ])('%s is refused with the limit', async (_, path, detail) => {
+  ])('%s is rejected, naming the limit', async (_, path, detail) => {
     for (const paused of [{}, false]) {
       const refused = { status: 400, code: 'invalid_argument', detail: expect.stringMatching(detail) };
       expect(await it.ask(path, { paused }, 'PATCH')).toMatchObject(refused);

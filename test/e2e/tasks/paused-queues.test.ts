@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { deferred } from '@reeve/base';
 import type { AuditLog, Overview } from '@reeve/console/answers';
 import { startReeve } from '@reeve/library/testing';
@@ -6,8 +6,6 @@ import { atTestEnd, eventually, TestProcess } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
 import { reeve } from '../fleet.ts';
-
-jest.setTimeout(60_000);
 
 let it: TestConsole;
 let connect = '';
@@ -35,7 +33,7 @@ async function submit(handler: string): Promise<string> {
 }
 
 describe('a paused queue', () => {
-  test('gives nobody a task, says who wanted that and why, and lets running tasks go on', async () => {
+  test('assigns no tasks, shows who paused it and why, and lets running tasks finish', async () => {
     const running = await submit('wait');
     await eventually(async () => (await it.ask(`/tasks/${running}`)).state === 'running', { what: 'it runs' });
     await run('queues', 'pause', 'default', '--reason', 'disk full');
@@ -63,7 +61,7 @@ describe('a paused queue', () => {
     expect(await run('config', 'get', 'queues/default/limit')).toBe('1\n');
   });
 
-  test('is late when its oldest task has waited longer than was wished, on the first page and for whoever is told', async () => {
+  test('is reported as late, in the overview and by webhook, when its oldest task exceeds the threshold', async () => {
     await run('queues', 'set', 'default', '--limit', '0', '--late', '1s');
     expect(await run('queues', 'list')).toMatch(/LATENCY ALERT.*\n.*default +0 +0 +0 +1\.0 s/);
     const held = await submit('add');
@@ -77,7 +75,7 @@ describe('a paused queue', () => {
     expect(await it.ask('/queues/default', { lateMs: false }, 'PATCH')).toEqual({ queue: 'default' });
   });
 
-  test('can be limited over HTTP, by whoever may, and that is told', async () => {
+  test('can be limited over HTTP with the right permission, and the change is recorded', async () => {
     const change = (body: object) => it.ask('/queues/default', body, 'PATCH');
     expect(await change({ limit: 0 })).toEqual({ queue: 'default', limit: 0 });
     const long = 'q'.repeat(128);

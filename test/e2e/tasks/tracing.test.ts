@@ -1,4 +1,4 @@
-import { afterEach, beforeAll, expect, jest, test } from '@jest/globals';
+import { afterEach, beforeAll, expect, test } from '@jest/globals';
 import { context, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import {
@@ -11,8 +11,6 @@ import { startReeve, type TestReeve } from '@reeve/library/testing';
 import type { AttemptContext } from '@reeve/sdk/handlers';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { Member } from '../fleet.ts';
-
-jest.setTimeout(60_000);
 
 const exporter = new InMemorySpanExporter();
 const tracer = () => trace.getTracer('test');
@@ -36,7 +34,7 @@ function start(): void {
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
 }
 
-/** The spans of this name, as soon as there are so many. */
+/** Waits for `count` spans with this name. */
 async function spansOf(name: string, count = 1): Promise<readonly ReadableSpan[]> {
   const found = () => exporter.getFinishedSpans().filter((span) => span.name === name);
   await eventually(() => found().length >= count, { what: `${count} spans are called ${name}` });
@@ -58,14 +56,14 @@ afterEach(() => {
   exporter.reset();
 });
 
-test('a program that does not trace leaves no trace', async () => {
+test('an application without tracing adds no trace context', async () => {
   const task = await it.reeve.submit('add', { a: 1, b: 2 });
   expect(await task.result()).toBe(3);
   expect((await task.describe()).spec.trace).toBeUndefined();
   expect(exporter.getFinishedSpans()).toEqual([]);
 });
 
-test('a submit is a span, and each attempt another one that links to it and has those of the handler below it', async () => {
+test("a submit creates a span, and each attempt a linked span that is the parent of the handler's spans", async () => {
   start();
   const request = tracer().startSpan('request');
   const task = await context.with(trace.setSpan(context.active(), request), () =>
@@ -94,7 +92,7 @@ test('a submit is a span, and each attempt another one that links to it and has 
   expect(inner?.parentSpanContext?.spanId).toBe(run?.spanContext().spanId);
 });
 
-test('with trace: child, the span of an attempt is below that of the submit, also where a handler submits', async () => {
+test("with trace: child, an attempt's span is a child of the submit span, also for child tasks", async () => {
   start();
   expect(await (await it.reeve.submit('add', { a: 1, b: 2 }, { trace: 'child' })).result()).toBe(3);
   const [submit] = await spansOf('submit default');
@@ -109,7 +107,7 @@ test('with trace: child, the span of an attempt is below that of the submit, als
   await expect(wrong).rejects.toMatchObject({ code: 'invalid_task', message: expect.stringContaining('"child"') });
 });
 
-test('an attempt that fails says why, and a child links to the attempt that has submitted it', async () => {
+test('a failed attempt records its error, and a child task links to the attempt that submitted it', async () => {
   start();
   await it.reeve.submit('fail');
   const [failed] = await spansOf('run default');
@@ -126,7 +124,7 @@ test('an attempt that fails says why, and a child links to the attempt that has 
   expect(child?.links[0]?.context.spanId).toBe(submitOfChild?.spanContext().spanId);
 });
 
-test('many tasks that are submitted together share a span, and commands find it in their environment', async () => {
+test('a batch shares one span, and commands receive it in their environment', async () => {
   start();
   const asked = { shell: 'echo "$TRACEPARENT"', argv: [], queue: 'shell' };
   const tasks = await it.reeve.submitAll([asked, asked]);

@@ -32,15 +32,15 @@ beforeAll(async () => {
   atTestEnd(() => reeve.close());
 }, TEST_MS);
 
-/** A worker in this process that serves a queue of its own. */
+/** Starts an in-process worker for one queue. */
 async function work(queue: string, options: ProgramWorkerOptions): Promise<ProgramWorker> {
   const worker = await runWorker({ connect: coordinator.address, queues: [queue], signals: [], ...options });
   atTestEnd(() => worker.stop());
   return worker;
 }
 
-describe('a worker within a program', () => {
-  test('runs many attempts at the same time in the process of the program', async () => {
+describe('an in-process worker', () => {
+  test("runs many attempts concurrently in the application's process", async () => {
     let inside = 0;
     let letGo = () => {};
     const all = new Promise<void>((resolve) => {
@@ -58,7 +58,7 @@ describe('a worker within a program', () => {
     expect(results).toEqual(tasks.map(() => ({ pid: process.pid, at: '1970-01-01T00:00:00.000Z' })));
   });
 
-  test('tells what a handler throws, as it was thrown', async () => {
+  test("reports a handler's error unchanged", async () => {
     const thrown = new TypeError('no such customer');
     const bill = handler({
       name: 'bill',
@@ -74,7 +74,7 @@ describe('a worker within a program', () => {
     expect(told).toEqual([[thrown, { event: 'handler_failed', taskId, handler: 'bill', attempt: 1 }]]);
   });
 
-  test('has metrics, as text for those of the program', async () => {
+  test('exports metrics as text for the application to serve', async () => {
     const worker = await work('counted', { handlers: { meet: () => 1 }, concurrency: 7 });
     const task = await reeve.submit('meet', null, { queue: 'counted' });
     await task.result();
@@ -84,11 +84,11 @@ describe('a worker within a program', () => {
     const text = await worker.metrics();
     expect(text).toContain(`reeve_tasks_finished_total{${labels},outcome="succeeded"} 1\n`);
     expect(text).toMatch(/^reeve_worker_slots \d+$/m);
-    // Those of the process are the program's own.
+    // Process metrics are left to the application.
     expect(text).not.toMatch(/^(process|nodejs)_/m);
   });
 
-  test('adds its metrics to those of the other workers of the program', async () => {
+  test("merges its metrics with those of the application's other workers", async () => {
     const options = { handlers: { join: () => 1 }, concurrency: 7 };
     const one = await work('summed', options);
     const slots = async () => Number(/^reeve_worker_slots (\d+)$/m.exec(await one.metrics())?.[1]);
@@ -105,7 +105,7 @@ describe('a worker within a program', () => {
     expect([await slots(), await areCounted()]).toEqual([alone, true]);
   });
 
-  test('ends attempts at their time-out, whether they heed it or not', async () => {
+  test('times attempts out whether or not they honour the abort signal', async () => {
     const heed = (_: unknown, { signal }: { signal: AbortSignal }) =>
       new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(signal.reason)));
     const ignore = () => new Promise(() => {});
@@ -116,7 +116,7 @@ describe('a worker within a program', () => {
     }
   });
 
-  test('keeps what an attempt saves for the next one', async () => {
+  test('passes a checkpoint to the next attempt', async () => {
     const count = async (_: unknown, { saved, save, progress }: AttemptContext) => {
       progress(0.5);
       await save({ tries: ((saved as { tries: number } | undefined)?.tries ?? 0) + 1 });
@@ -129,11 +129,11 @@ describe('a worker within a program', () => {
   });
 
   test(
-    'is given many tasks at once also where it hears of them late',
+    'runs a batch even when it reads it late',
     async () => {
       const proxy = await startFaultProxy(coordinator.port);
       await work('far', { connect: proxy.address, handlers: { meet: () => 1 }, concurrency: 50 });
-      // Reading them takes longer than a batch lasts.
+      // Reading the batch takes longer than a batch stays valid.
       proxy.delay(700);
       const tasks = await reeve.submitAll(Array.from({ length: 50 }, () => ({ handler: 'meet', queue: 'far' })));
       const results = await Promise.all(tasks.map((task) => task.result({ timeoutMs: 40_000 })));
@@ -143,7 +143,7 @@ describe('a worker within a program', () => {
   );
 
   test(
-    'stops its attempts when its session may be lost, and runs them again with a higher fence',
+    'aborts its attempts when its session may be lost, and reruns them with a higher fencing token',
     async () => {
       const proxy = await startFaultProxy(coordinator.port);
       const fences: number[] = [];
@@ -176,7 +176,7 @@ describe('a worker within a program', () => {
     ['ends by the signal', 'bare', { code: null, signal: 'SIGTERM' }],
     ['leaves its end to the program where that listens too', 'listens', { code: 7, signal: null }],
   ])(
-    'finishes what runs at SIGTERM, and %s',
+    'drains on SIGTERM, and %s',
     async (_, mode, end) => {
       const argv = [process.execPath, program, coordinator.address, '/reeve', mode];
       const running = await startProcess(argv, { ready: /ready/ });
@@ -190,7 +190,7 @@ describe('a worker within a program', () => {
   );
 });
 
-describe('refused with a reason', () => {
+describe('rejects, with a reason,', () => {
   test.each<[string, ProgramWorkerOptions, RegExp]>([
     ['no handler', { handlers: {} }, /At least one handler is required/],
     ['a process of its own', { handlers: { a: handler({ isolate: true, run: () => 1 }) } }, /"a" sets "isolate"/],
@@ -202,7 +202,7 @@ describe('refused with a reason', () => {
     });
   });
 
-  test('an address where nobody answers', async () => {
+  test('an unreachable address', async () => {
     const silent = await startFaultProxy(coordinator.port);
     silent.stall('to_server', 'to_client');
     const options = { connect: silent.address, handlers: { a: () => 1 }, sessionTimeoutMs: 300 };

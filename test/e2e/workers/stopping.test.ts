@@ -2,17 +2,14 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { describe, expect, jest, test } from '@jest/globals';
+import { describe, expect, test } from '@jest/globals';
 import { atTestEnd, eventually, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
-// Each test starts several processes.
-jest.setTimeout(60_000);
-
-/** Ctrl-C is obeyed within 2 s; twice that where a machine is busy. */
+/** The target for Ctrl-C is 2 s. It is doubled for a loaded machine. */
 const STOP_MS_MAX = 4_000;
 
-/** The processes that a process has started, and those that these have; zombies are none. */
+/** Returns a process's descendants, without zombies. */
 function startedBy(pid: number | undefined): readonly number[] {
   const { stdout } = spawnSync('ps', ['-o', 'pid=,stat=', '--ppid', `${pid}`], { encoding: 'utf8' });
   const found = stdout.split('\n').filter((line) => line !== '' && !line.includes('Z'));
@@ -39,7 +36,7 @@ describe.each([
     return { box, started: await eventually(all, { what: 'so many processes are there', deadlineMs: 30_000 }) };
   };
 
-  test('obeys Ctrl-C at once, and leaves nothing behind', async () => {
+  test('stops at once on Ctrl-C and leaves nothing behind', async () => {
     const { box, started } = await begin();
     const at = performance.now();
     process.kill(box.pid as number, 'SIGINT');
@@ -49,14 +46,14 @@ describe.each([
     expect(started.filter(isAlive)).toEqual([]);
   });
 
-  test('takes its processes with it when it is killed', async () => {
+  test('leaves no child process running when it is killed', async () => {
     const { box, started } = await begin();
     process.kill(box.pid as number, 'SIGKILL');
     await eventually(() => !started.some(isAlive), { what: 'all of them have ended', deadlineMs: 20_000 });
   });
 });
 
-test('reeve up that is stopped as soon as it is up complains of nothing that was still starting', async () => {
+test('reeve up logs no errors about starting processes when it is stopped right after start-up', async () => {
   const box = up();
   await box.line(/up at (\S+):/, 60_000);
   process.kill(box.pid as number, 'SIGINT');
@@ -64,7 +61,7 @@ test('reeve up that is stopped as soon as it is up complains of nothing that was
   expect(box.stderr).not.toContain('has not started');
 });
 
-test('a reeve up of which each process is signalled, as by systemd, and twice, as by npm, finishes what runs', async () => {
+test('reeve up drains when every process is signalled (systemd) and signalled twice (npm)', async () => {
   const box = up();
   const [, connect = ''] = await box.line(/up at (\S+):/, 60_000);
   const running = join(temporaryDirectory(), 'running');
@@ -78,7 +75,7 @@ test('a reeve up of which each process is signalled, as by systemd, and twice, a
   expect(await box.exited).toEqual({ code: 0, signal: null });
 });
 
-test('a process of reeve up that alone is told to stop does so, and is started again', async () => {
+test('a child of reeve up that is signalled alone stops and is restarted', async () => {
   const box = up();
   const [, connect = ''] = await box.line(/up at (\S+):/, 60_000);
   const masters = await startProcess(reeve('masters', '--connect', connect, '--json'));
@@ -88,7 +85,7 @@ test('a process of reeve up that alone is told to stop does so, and is started a
 });
 
 test.each([['master'], ['worker', '--commands']])(
-  'reeve %s obeys Ctrl-C while no coordinator answers',
+  'reeve %s stops on Ctrl-C while the coordinator is unreachable',
   async (...words) => {
     const silent = createServer((socket) => socket.on('error', () => {}));
     const asked = new Promise((resolve) => silent.once('connection', resolve));

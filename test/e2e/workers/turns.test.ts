@@ -1,11 +1,9 @@
-import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import type { TurnAnswer } from '@reeve/console/turns';
 import { startReeve } from '@reeve/library/testing';
 import { connect, type Reeve } from '@reeve/sdk';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { startConsole, type TestConsole } from '../console-stage.ts';
-
-jest.setTimeout(60_000);
 
 const worker = { handlers: ['double'], leaseMs: 4_000 };
 let reeve: Reeve;
@@ -24,8 +22,8 @@ beforeAll(async () => {
 type Registered = Pick<TurnAnswer, 'lease'> & { readonly workerId: string };
 type Held = TurnAnswer['tasks'][number];
 
-describe('a worker that speaks HTTP', () => {
-  test('takes many tasks at once, and goes from console to console in the midst of them', async () => {
+describe('an HTTP worker', () => {
+  test('takes many tasks at once, and switches consoles while they run', async () => {
     const requests = Array.from({ length: 400 }, (_, n) => ({ handler: 'double', payload: n, queue: 'many' }));
     const { workerId, lease } = await first.ask<Registered>('/workers', { ...worker, slots: 60, queues: ['many'] });
     const tasks = await reeve.submitAll(requests);
@@ -33,14 +31,14 @@ describe('a worker that speaks HTTP', () => {
     let held: readonly Held[] = [];
     let last = lease;
     for (let turns = 0; started.size < requests.length || held.length > 0; turns += 1) {
-      // Some end, and some go on.
+      // Some tasks finish and the others keep running.
       const ended = held.slice(0, 40);
       const running = held.slice(40).map(({ taskId, fence }) => ({ taskId, fence }));
       const finished = ended.map(({ taskId, fence, payload }) => ({ taskId, fence, result: 2 * Number(payload) }));
       const say = { lease: last, free: 60 - running.length, waitMs: 2_000, running, finished };
       const at = turns % 5 === 4 ? second : first;
       const answer = await at.ask<TurnAnswer & { readonly status?: number }>(`/workers/${workerId}/turn`, say);
-      // The other console has just taken the session along.
+      // The other console has just taken over the session.
       if (answer.status === 503) continue;
       expect(answer.finished.filter(({ is }) => is !== 'written')).toEqual([]);
       expect(answer.stop).toEqual([]);
@@ -60,7 +58,7 @@ describe('a worker that speaks HTTP', () => {
     });
   });
 
-  test('may have any host, and say as much as it likes', async () => {
+  test('may use any host name and send large reports', async () => {
     const asked = { ...worker, host: "Ada's Mac / 2", queues: ['wordy'] };
     const { workerId, lease } = await first.ask<Registered>('/workers', asked);
     expect(workerId).toMatch(/^Ada-s-Mac-2-[0-9a-f]{10}$/);
@@ -81,7 +79,7 @@ describe('a worker that speaks HTTP', () => {
     expect(body).toContain(`reeve_attempts_total{${labels}} 1\n`);
   });
 
-  test('is told again to end a task when that answer was lost', async () => {
+  test('is told again to abort a task if that response was lost', async () => {
     const asked = { ...worker, leaseMs: 40_000, queues: ['unheard'] };
     const { workerId, lease } = await first.ask<Registered>('/workers', asked);
     const turn = (say: object) => first.ask<TurnAnswer>(`/workers/${workerId}/turn`, { waitMs: 10_000, ...say });
@@ -94,7 +92,7 @@ describe('a worker that speaks HTTP', () => {
       expect(await turn({ lease: given.lease, free: 0, running })).toMatchObject({ stop });
   });
 
-  test('is told of what it does not know, and says nothing of what is not its own', async () => {
+  test("is told about unknown attempts, and cannot report on another worker's", async () => {
     const [one, other] = await Promise.all([1, 2].map(() => first.ask<Registered>('/workers', worker)));
     const turn = (id = '', lease = '', more = {}) =>
       first.ask<Record<string, unknown>>(`/workers/${id}/turn`, { lease, free: 0, ...more });

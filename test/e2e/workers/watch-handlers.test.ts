@@ -5,7 +5,7 @@ import { connect } from '@reeve/sdk';
 import { atTestEnd, startProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
-test('reeve up --watch runs what a file of handlers says now, new handlers too', async () => {
+test('reeve up --watch reloads changed and new handlers', async () => {
   const directory = temporaryDirectory();
   const file = join(directory, 'handlers.ts');
   writeFileSync(file, "export const first = (): string => 'old';\n");
@@ -16,7 +16,7 @@ test('reeve up --watch runs what a file of handlers says now, new handlers too',
   atTestEnd(() => client.close());
   expect(await (await client.submit('first')).result()).toBe('old');
   writeFileSync(file, "export const first = (): string => 'newer';\nexport const second = first;\n");
-  // It waits until a worker has such a handler.
+  // The task waits until a worker has the handler.
   expect(await (await client.submit('second')).result({ timeoutMs: 30_000 })).toBe('newer');
   expect(await (await client.submit('first')).result()).toBe('newer');
   expect(up.stderr).toContain('handlers_changed');

@@ -22,21 +22,21 @@ import { reeve } from '../fleet.ts';
 
 const handlers = fileURLToPath(new URL('../fixtures/worker-handlers.mjs', import.meta.url));
 
-/** How the worker of a stage is started. */
+/** Options for the worker under test. */
 export interface StageOptions {
-  /** Where the worker connects to, perhaps through a proxy. */
+  /** The worker's address for the coordinator, which may be a proxy. */
   readonly connect: string;
-  /** Where the test connects to. */
+  /** The test's own address for the coordinator. */
   readonly direct?: string;
   readonly slots?: number;
   readonly sessionTimeoutMs?: number;
   readonly drainMs?: number;
-  /** Further options of `reeve worker`. */
+  /** Additional options for `reeve worker`. */
   readonly words?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** One real worker below a root of its own, and the hand of a primary that assigns to it. */
+/** One real worker under its own root. The test plays the primary and assigns tasks to it. */
 export class WorkerStage {
   readonly layout: Layout;
   readonly directory = temporaryDirectory();
@@ -63,7 +63,7 @@ export class WorkerStage {
     return new WorkerStage({ client, layout, process });
   }
 
-  /** The worker's id, once it is registered. */
+  /** Waits for the worker to register, and returns its id. */
   async workerId(except?: string): Promise<string> {
     const find = async () => (await this.client.getChildren(this.layout.workers)).find((id) => id !== except);
     return await eventually(find, { what: 'the worker is registered', deadlineMs: 20_000 });
@@ -84,13 +84,13 @@ export class WorkerStage {
     return taskId;
   }
 
-  /** Gives an attempt of a handler that notes what it does in files called by `name`. */
+  /** Assigns an attempt of a handler that logs to files named after `name`. */
   async handle(workerId: string, handler: string, name: string, spec: Partial<TaskSpec> = {}): Promise<TaskId> {
     const payload = { log: this.file(`${name}.log`), until: this.file(name) };
     return await this.give(workerId, { kind: 'handler', handler, payload }, spec);
   }
 
-  /** Gives a command that ignores SIGTERM and has a child that does so too. */
+  /** Assigns a command that ignores SIGTERM, as does its child. */
   async stubborn(workerId: string, name: string): Promise<TaskId> {
     const log = this.file(`${name}.log`);
     const line = `trap '' TERM; (trap '' TERM; sleep 1000 & wait) & printf '%s\\n' $! $$ > ${log}; while :; do sleep 1; done`;
@@ -107,7 +107,7 @@ export class WorkerStage {
     return await eventually(read, { what: `task ${taskId} has a status`, deadlineMs: 20_000 });
   }
 
-  /** The status of a repeatable task, which is assigned again when a worker that was held up hands it back. */
+  /** Waits for a task's final status, and reassigns the task whenever a stalled worker requeues it. */
   async insist(workerId: string, taskId: TaskId): Promise<TaskStatus> {
     const again = encodeAssignment({ attempt: 1, workersLost: 0, repeat: 'repeatable' });
     const hasEnded = async () => {
@@ -133,7 +133,7 @@ export class WorkerStage {
     return (await this.client.exists(this.layout.assignment(workerId, taskId))) !== undefined;
   }
 
-  /** What was noted under `name`, once there are so many lines. */
+  /** Waits until the log `name` has `count` lines, and returns them. */
   async notes(name: string, count = 1): Promise<readonly string[]> {
     const read = () => {
       const path = this.file(`${name}.log`);
@@ -143,7 +143,7 @@ export class WorkerStage {
     return await eventually(read, { what: `${name} has noted ${count} lines`, deadlineMs: 20_000 });
   }
 
-  /** Lets what waits for `name` go on. */
+  /** Unblocks the handler that waits for `name`. */
   release(name: string): void {
     writeFileSync(this.file(name), '');
   }

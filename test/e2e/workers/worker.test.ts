@@ -7,9 +7,9 @@ import { reeve } from '../fleet.ts';
 import { type StageOptions, WorkerStage } from './worker-stage.ts';
 
 const TEST_MS = 60_000;
-/** A module that sets the clock of its process. */
+/** A module that shifts the clock of its process. */
 const AN_HOUR_AHEAD = 'data:text/javascript,globalThis.real=Date.now;Date.now=()=>real()+3600000';
-/** Short enough to wait for its end; a tenth of it, which is left when nothing may run any more, is enough to look. */
+/** Short enough to wait for its expiry. The last tenth, in which no handler may run, is long enough to observe. */
 const SESSION_MS = 8_000;
 
 let coordinator: Engine;
@@ -23,7 +23,7 @@ async function begin(options: Partial<StageOptions> = {}): Promise<{ stage: Work
   return { stage, workerId: await stage.workerId() };
 }
 
-/** Whether a process runs. One that has ended but whose paused parent has not taken note of it does not. */
+/** Whether a process is running. A zombie whose parent is paused does not count. */
 function isAlive(pid: number): boolean {
   const { stdout } = spawnSync('ps', ['-o', 'stat=', '-p', `${pid}`], { encoding: 'utf8' });
   return stdout !== '' && !stdout.startsWith('Z');
@@ -34,8 +34,8 @@ async function gone(pids: readonly (string | number)[]): Promise<void> {
   await eventually(() => !pids.some((pid) => isAlive(Number(pid))), { what, deadlineMs: 20_000 });
 }
 
-describe('what comes of an attempt', () => {
-  test('success and failure are recorded, and the assignment goes', async () => {
+describe('attempt outcomes', () => {
+  test('success and failure are recorded, and the assignment is deleted', async () => {
     const { stage, workerId } = await begin();
     stage.release('free');
     const good = await stage.handle(workerId, 'wait', 'free');
@@ -51,14 +51,14 @@ describe('what comes of an attempt', () => {
     { words: [], niceness: 5 },
     { words: ['--nice', '0'], niceness: 0 },
     { words: ['--nice', '12'], niceness: 12 },
-  ])('beside a coordinator, what runs steps back for it: $words', async ({ words, niceness }) => {
+  ])('tasks run at a lower CPU priority next to a coordinator: $words', async ({ words, niceness }) => {
     const { stage, workerId } = await begin({ words });
     const taskId = await stage.give(workerId, { kind: 'command', argv: ['nice'] });
     const stdout = `${Math.max(niceness, getPriority())}\n`;
     expect(await stage.status(taskId)).toMatchObject({ result: { stdout } });
   });
 
-  test('a failure that may be followed by another attempt leaves a retry record', async () => {
+  test('a retryable failure writes a retry record', async () => {
     const { stage, workerId } = await begin();
     const retry = { attemptsMax: 2, backoffMs: 1_000, backoffMaxMs: 1_000 };
     const taskId = await stage.give(workerId, { kind: 'handler', handler: 'fail', payload: {} }, { retry });
@@ -66,7 +66,7 @@ describe('what comes of an attempt', () => {
     expect(await stage.hasStatus(taskId)).toBe(false);
   });
 
-  test('the wait for another attempt is right although the clock of the worker is not', async () => {
+  test("the retry delay is correct even if the worker's clock is wrong", async () => {
     const { stage, workerId } = await begin({ env: { NODE_OPTIONS: `--import=${AN_HOUR_AHEAD}` } });
     const retry = { attemptsMax: 2, backoffMs: 60_000, backoffMaxMs: 60_000 };
     const taskId = await stage.give(workerId, { kind: 'handler', handler: 'fail', payload: {} }, { retry });
@@ -78,7 +78,7 @@ describe('what comes of an attempt', () => {
     for (const at of [startedAt, finishedAt]) expect(Math.abs(Number(at) - Date.now())).toBeLessThan(60_000);
   });
 
-  test('a task that may run only once counts as begun before it begins', async () => {
+  test('an at-most-once task is marked as started before it starts', async () => {
     const { stage, workerId } = await begin();
     const payload = { log: stage.file('once.log'), until: stage.file('once') };
     const taskId = await stage.give(workerId, { kind: 'handler', handler: 'wait', payload }, { repeat: 'once' });
@@ -89,7 +89,7 @@ describe('what comes of an attempt', () => {
     expect(await stage.status(taskId)).toMatchObject({ outcome: 'succeeded' });
   });
 
-  test('what is cancelled ends as cancelled', async () => {
+  test('a cancelled attempt finishes as cancelled', async () => {
     const { stage, workerId } = await begin();
     const running = await stage.handle(workerId, 'wait', 'cancelled');
     await stage.notes('cancelled');
@@ -98,7 +98,7 @@ describe('what comes of an attempt', () => {
     expect((await stage.notes('cancelled', 2))[1]).toBe('aborted');
   });
 
-  test('an attempt whose assignment is taken away is stopped, and leaves no status', async () => {
+  test('an attempt whose assignment is revoked is stopped and writes no status', async () => {
     const { stage, workerId } = await begin();
     const taskId = await stage.handle(workerId, 'wait', 'taken');
     await stage.notes('taken');
@@ -110,7 +110,7 @@ describe('what comes of an attempt', () => {
     expect(await stage.hasStatus(taskId)).toBe(false);
   });
 
-  test('an assignment that does not get a slot is handed back', async () => {
+  test('an assignment that gets no slot is requeued', async () => {
     const { stage, workerId } = await begin();
     await stage.handle(workerId, 'wait', 'occupant');
     await stage.notes('occupant');
@@ -121,9 +121,9 @@ describe('what comes of an attempt', () => {
   });
 });
 
-describe('the session', () => {
+describe("the worker's session", () => {
   test(
-    'outlives a handler that blocks its event loop for longer',
+    'survives a handler that blocks its event loop for longer than the timeout',
     async () => {
       const { stage, workerId } = await begin({ sessionTimeoutMs: 4_000 });
       const payload = { log: stage.file('long.log'), ms: 10_000 };
@@ -135,7 +135,7 @@ describe('the session', () => {
   );
 
   test(
-    'a result that comes up without a connection is written with the next one',
+    'writes a result produced while disconnected after the reconnect',
     async () => {
       const proxy = await startFaultProxy(coordinator.port);
       const { stage, workerId } = await begin({ connect: proxy.address, direct: coordinator.address });
@@ -151,7 +151,7 @@ describe('the session', () => {
   );
 
   test(
-    'through a network that cuts connections within frames, every task runs once and ends once',
+    'runs and finishes every task once while connections are cut mid-frame',
     async () => {
       const proxy = await startFaultProxy(coordinator.port);
       const { stage, workerId } = await begin({ connect: proxy.address, direct: coordinator.address, slots: 2 });
@@ -173,7 +173,7 @@ describe('the session', () => {
   );
 
   test(
-    'when it is lost, handlers stop before it can have ended, and the worker comes back as another',
+    'stops its handlers before it can expire, and the worker then registers under a new id',
     async () => {
       const proxy = await startFaultProxy(coordinator.port);
       const { stage, workerId } = await begin({
@@ -199,9 +199,9 @@ describe('the session', () => {
   );
 });
 
-describe('the end of a worker', () => {
+describe('worker shutdown', () => {
   test(
-    'killed, it takes its handlers and commands with it',
+    'a killed worker leaves no handler or command running',
     async () => {
       const { stage, workerId } = await begin({ slots: 2 });
       await stage.handle(workerId, 'block', 'handler');
@@ -214,7 +214,7 @@ describe('the end of a worker', () => {
   );
 
   test(
-    'paused, its handlers and commands end while the session still lives; resumed, it comes back as another',
+    "a paused worker's handlers and commands stop before its session expires, and it resumes under a new id",
     async () => {
       const { stage, workerId } = await begin({ slots: 2, sessionTimeoutMs: SESSION_MS });
       await stage.handle(workerId, 'block', 'handler');
@@ -230,13 +230,13 @@ describe('the end of a worker', () => {
   );
 
   test(
-    'drained by a signal to all of its processes, it hands back what has not started and finishes what runs',
+    'on a signal to all its processes, it requeues unstarted attempts and finishes running ones',
     async () => {
       const { stage, workerId } = await begin();
       const running = await stage.handle(workerId, 'wait', 'running');
       const [pid] = await stage.notes('running');
       const waiting = await stage.handle(workerId, 'wait', 'unstarted');
-      // As systemd does it.
+      // systemd signals every process of a unit.
       process.kill(Number(pid), 'SIGTERM');
       stage.process.kill('SIGTERM');
       const isBack = async () => !(await stage.isAssigned(workerId, waiting));
@@ -255,7 +255,7 @@ describe('the end of a worker', () => {
   );
 
   test(
-    'what does not end within the drain is stopped, and left to others',
+    'attempts that outlast the drain timeout are stopped and requeued',
     async () => {
       const { stage, workerId } = await begin({ drainMs: 200, slots: 2 });
       const blocking = await stage.handle(workerId, 'block', 'blocking');
@@ -274,7 +274,7 @@ describe('the end of a worker', () => {
   );
 
   test(
-    'told to, it finishes what may run only once, however long that takes, and leaves the rest to others',
+    'it can wait for at-most-once tasks without a limit while requeueing the rest',
     async () => {
       const { stage, workerId } = await begin({ drainMs: 200, slots: 2, words: ['--finish-once'] });
       const once = await stage.handle(workerId, 'wait', 'once', { repeat: 'once' });
@@ -294,7 +294,7 @@ describe('the end of a worker', () => {
   );
 });
 
-test('a module that cannot be loaded is named before anything is registered', async () => {
+test('a module that fails to load is reported before the worker registers', async () => {
   const worker = await startProcess(
     reeve('worker', '--connect', coordinator.address, '--handlers', '/no/such/file.mjs'),
   );

@@ -14,12 +14,12 @@ beforeAll(async () => {
   reeve = await connect({ connect: address });
 }, TEST_MS);
 
-// Those of the next test have the same names.
+// The next test reuses the process names.
 afterEach(() => Promise.all(members.splice(0).map((member) => member.stop())), TEST_MS);
 
 afterAll(() => reeve.close());
 
-/** A member of this Reeve, for as long as the test lasts. */
+/** Starts a master or worker for the duration of the test. */
 async function start(role: 'master' | 'worker', name: string, ...words: readonly string[]): Promise<Member> {
   const member = new Member(role, name, ['--connect', address, ...words]);
   member.start();
@@ -28,7 +28,7 @@ async function start(role: 'master' | 'worker', name: string, ...words: readonly
   return member;
 }
 
-/** Two masters, and two workers that run one command at a time each. */
+/** Starts two masters, and two workers with one command slot each. */
 async function startAll(): Promise<{ masters: readonly Member[]; workers: readonly Member[] }> {
   const masters = [await start('master', 'm1'), await start('master', 'm2')];
   const workers = [
@@ -40,7 +40,7 @@ async function startAll(): Promise<{ masters: readonly Member[]; workers: readon
 
 const sh = (line: string) => ({ task: { argv: [], shell: line } });
 
-/** The worker that has a workflow. */
+/** Returns the worker that runs a workflow. */
 async function holderOf(run: TaskHandle, workers: readonly Member[]): Promise<Member> {
   const name = await eventually(async () => (await run.describe()).assignment?.workerId, { what: 'a worker has it' });
   return workers.find((worker) => name.startsWith(`${worker.name}-`)) as Member;
@@ -53,7 +53,7 @@ async function stepsOf(run: TaskHandle): Promise<Readonly<Record<string, string>
 
 describe('a workflow', () => {
   test(
-    'goes on when its worker and the primary are killed: one task for each item, and no slot taken by itself',
+    'survives the loss of its worker and the primary, with one task per item and no slot of its own',
     async () => {
       const { masters, workers } = await startAll();
       const workflow: Workflow = {
@@ -88,7 +88,7 @@ describe('a workflow', () => {
   );
 
   test(
-    'that failed goes on from there, with what had succeeded; or from any step',
+    'can be retried from its failure, keeping succeeded steps, or from any step',
     async () => {
       await startAll();
       const mark = `${temporaryDirectory()}/mark`;
@@ -130,7 +130,7 @@ describe('a workflow', () => {
   );
 
   test(
-    'that is cancelled ends what runs, and still cleans up; its worker may leave meanwhile',
+    'that is cancelled stops its running steps and runs its cleanup, even if its worker drains',
     async () => {
       const { workers } = await startAll();
       const steps = {
@@ -158,7 +158,7 @@ describe('a workflow', () => {
   );
 
   test(
-    'that is cancelled cleans up though its worker is killed meanwhile',
+    'that is cancelled runs its cleanup even if its worker is killed',
     async () => {
       const { workers } = await startAll();
       const steps = {

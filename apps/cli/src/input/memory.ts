@@ -1,12 +1,13 @@
+import { parseMebibytes } from '@reeve/base';
 import { quote, usageError } from '../cli-error.ts';
 import type { Bounds } from './numbers.ts';
 import { optionValue } from './option-value.ts';
 
 /** Parses a memory size to MiB: `512M`, `2G`, `1.5 GiB`, or a bare number of MiB. */
 export function parseMemory(text: string): number {
-  const [, number, unit = 'M'] = /^(\d+(?:\.\d+)?)\s*([MG])?i?B?$/i.exec(text) ?? [];
-  if (number === undefined) throw usageError(`Invalid memory size ${quote(text)}`, 'Examples: 512M, 8G.');
-  return Math.round(Number(number) * (unit.toUpperCase() === 'G' ? 1024 : 1));
+  const mebibytes = parseMebibytes(text);
+  if (mebibytes === undefined) throw usageError(`Invalid memory size ${quote(text)}`, 'Examples: 512M, 8G.');
+  return mebibytes;
 }
 
 /** Creates a parser for a memory option with bounds in MiB. */

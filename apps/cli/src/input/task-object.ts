@@ -1,10 +1,10 @@
-import { messageOf, nearest } from '@reeve/base';
-import type { SubmitOptions, TaskRequest } from '@reeve/sdk';
+import { CodedError, DURATION_MS_MAX, messageOf, nearest } from '@reeve/base';
+import type { ReeveFacts, SubmitOptions, TaskRequest } from '@reeve/sdk';
+import { buildOptionSchemas, OPTION_ALIASES } from '@reeve/sdk/options';
+import { resolveOptions } from '@reeve/sdk/requests';
 import * as z from 'zod';
 import { quote } from '../cli-error.ts';
-import { UNIQUE_SCOPES, UNIQUE_THENS, UNIQUE_WHILES } from '../commands/tasks/unique-options.ts';
-import { defined } from './defined.ts';
-import { DURATION_MS_MAX, parseDuration } from './duration.ts';
+import { parseDuration } from './duration.ts';
 import { parseMemory } from './memory.ts';
 
 /** A parsed value, or a problem phrased to follow the name of the input ("line 3 …"). */
@@ -28,43 +28,7 @@ function amountIn(number: z.ZodInt, parse: (text: string) => number) {
   });
 }
 
-// As in the SDK, word for word.
-const unique = z
-  .strictObject({
-    key: z.string(),
-    // biome-ignore lint/suspicious/noThenProperty: the option has this name, and is never a function.
-    then: z.enum(UNIQUE_THENS).exactOptional(),
-    while: z.enum(UNIQUE_WHILES).exactOptional(),
-    scope: z.enum(UNIQUE_SCOPES).exactOptional(),
-    forMs: z.int().exactOptional(),
-    replaceWithinMs: z.int().exactOptional(),
-  })
-  .readonly();
-
-const settings = {
-  id: z.string().optional(),
-  queue: z.string().optional(),
-  priority: z.int().optional(),
-  delay: durationIn.optional(),
-  timeout: durationIn.optional(),
-  retries: z.int().optional(),
-  backoff: durationIn.optional(),
-  once: z.boolean().optional(),
-  keys: z.array(z.string()).optional(),
-  unique: z.union([z.string(), unique], 'must be a key, or an object with one').optional(),
-  on: z.record(z.string(), z.string('must be text: put it in quotes')).optional(),
-  memory: memoryField.optional(),
-  tags: z.record(z.string(), z.string('must be text: put it in quotes')).optional(),
-  notify: z.string().optional(),
-  retryOf: z.string().optional(),
-  // As the SDK calls them.
-  delayMs: z.int().optional(),
-  timeoutMs: z.int().optional(),
-  backoffMs: z.int().optional(),
-  backoffMaxMs: z.int().optional(),
-  memoryMb: z.int().optional(),
-  repeat: z.enum(['repeatable', 'once']).optional(),
-};
+const settings = buildOptionSchemas(z);
 const handlerLine = z.strictObject({ handler: z.string().min(1), payload: z.unknown().optional(), ...settings });
 const commandLine = z.strictObject({
   argv: z.array(z.string()).optional(),
@@ -75,26 +39,25 @@ const commandLine = z.strictObject({
 });
 /** The words that say what a task runs, and how. */
 export const TASK_WORDS: Readonly<Record<string, unknown>> = { ...handlerLine.shape, ...commandLine.shape };
-type Settings = Pick<z.infer<typeof handlerLine>, keyof typeof settings>;
 
-/**
- * The task that an object in a file asks for: `{ handler, payload }` or `{ argv }`, with `queue`, `priority`, `delay`,
- * `timeout`, `retries`, `backoff`, `once`, `keys`, `unique`, `on`, `memory`, `tags`, `notify`, `retryOf` and `id` where wanted, or as
- * the SDK calls these.
- */
+/** Reads the task that an object in a file describes: `handler`, `argv` or `shell`, and any task options. */
 export function readTask(value: unknown): Reading<TaskRequest> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return { problem: 'is not a JSON object' };
-  if ('handler' in value) {
-    const read = readAs(handlerLine, value);
-    if ('problem' in read) return read;
-    const { handler, payload, ...rest } = read.value;
-    return { value: { handler, ...(payload === undefined ? {} : { payload }), ...optionsOf(rest) } };
-  }
-  if (!('argv' in value) && !('shell' in value)) return { problem: 'must have "handler", "argv" or "shell"' };
-  const read = readAs(commandLine, value);
+  if (!('handler' in value || 'argv' in value || 'shell' in value))
+    return { problem: 'must have "handler", "argv" or "shell"' };
+  const read = readAs<SubmitOptions>('handler' in value ? handlerLine : commandLine, value);
   if ('problem' in read) return read;
-  const { argv = [], shell, cwd, env, ...rest } = read.value;
-  return { value: defined({ argv, shell, cwd, env, ...optionsOf(rest) }) };
+  const task: Record<string, unknown> = 'handler' in value ? { ...read.value } : { argv: [], ...read.value };
+  // In files, the alias has always won over the canonical name.
+  for (const [alias, { of }] of Object.entries(OPTION_ALIASES))
+    if (task[alias] !== undefined && task[alias] !== false) delete task[of];
+  if (task.once === false) delete task.once;
+  try {
+    return { value: resolveOptions(task) as unknown as TaskRequest };
+  } catch (error) {
+    if (!(error instanceof CodedError)) throw error;
+    return { problem: `is invalid: ${error.message} ${(error.facts as ReeveFacts).advice}` };
+  }
 }
 
 /** Validates a value against a schema. The problem names the field, and suggests a name for a misspelled one. */
@@ -121,10 +84,4 @@ function namesAt(schema: unknown, path: readonly PropertyKey[]): readonly string
   if (schema instanceof z.ZodArray) return namesAt(schema.element, rest);
   if (!(schema instanceof z.ZodObject)) return [];
   return first === undefined ? Object.keys(schema.shape) : namesAt(schema.shape[String(first)], rest);
-}
-
-function optionsOf({ delay, timeout, backoff, once, memory, ...same }: Settings): SubmitOptions {
-  const repeat = once === true ? ('once' as const) : undefined;
-  const amounts = { delayMs: delay, timeoutMs: timeout, backoffMs: backoff, memoryMb: memory };
-  return { ...defined(same), ...defined({ ...amounts, repeat }) };
 }

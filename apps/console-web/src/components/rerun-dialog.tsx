@@ -1,4 +1,5 @@
 import type { TaskReport } from '@reeve/sdk';
+import { toRerunOptions } from '@reeve/sdk/options';
 import { useState } from 'preact/hooks';
 import { navigate } from '../data/address.ts';
 import { post } from '../data/api.ts';
@@ -45,25 +46,7 @@ export function RerunDialog({ task, onClose }: { readonly task: TaskReport; read
   );
 }
 
-/** Builds the request for a rerun. It omits options tied to the original, such as its times and deduplication key. */
-function toRerunRequest({ taskId, spec }: TaskReport): object {
-  const { work, queue, priority, timeoutMs, retry, repeat, keys, on, memoryMb, tags } = spec;
-  const { kind: _, ...what } = work;
-  return {
-    ...what,
-    queue,
-    ...(priority !== 0 && { priority }),
-    ...(timeoutMs > 0 && { timeoutMs }),
-    ...(retry.attemptsMax > 1 && {
-      retries: retry.attemptsMax - 1,
-      backoffMs: retry.backoffMs,
-      backoffMaxMs: retry.backoffMaxMs,
-    }),
-    ...(repeat === 'once' && { repeat }),
-    ...(keys && { keys }),
-    ...(on && { on }),
-    ...(memoryMb !== undefined && { memoryMb }),
-    ...(tags && { tags }),
-    retryOf: taskId,
-  };
+function toRerunRequest(task: TaskReport): object {
+  const { kind: _, ...work } = task.spec.work;
+  return { ...work, ...toRerunOptions(task) };
 }

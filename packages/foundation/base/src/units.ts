@@ -20,3 +20,6 @@ export function parseMebibytes(text: string): number | undefined {
   const [, count, unit = 'M'] = /^(\d+(?:\.\d+)?)\s*([MG])?i?B?$/i.exec(text) ?? [];
   return count === undefined ? undefined : Math.round(Number(count) * (unit.toUpperCase() === 'G' ? 1024 : 1));
 }
+
+/** Longer durations are almost certainly typos. */
+export const DURATION_MS_MAX = 3650 * DURATION_UNITS.d;

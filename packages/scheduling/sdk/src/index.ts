@@ -23,6 +23,7 @@ export type { CallOptions } from './connection/call.ts';
 export type { AsJson } from './handlers/as-json.ts';
 export * from './handlers.ts';
 export type { CreatedNamespace, DeleteNamespaceOptions, NamespaceReport, Namespaces } from './namespaces/namespaces.ts';
+export type { Duration, SubmitOptions, TaskOptionAliases, TaskOptions } from './options/submit-options.ts';
 export type { MasterSummary, PrimarySummary, WorkerSummary } from './query/membership-reader.ts';
 export type { LostWorker, NamespaceLead, Overview, QueueSummary, ReasonSummary, TaskCounts } from './query/overview.ts';
 export type { ListOptions, TaskPage, TaskState, TaskSummary } from './query/task-list.ts';
@@ -41,7 +42,6 @@ export {
   type HandlerRequest,
   type SubmitCommandOptions,
   type SubmitHandlerOptions,
-  type SubmitOptions,
   type TaskRequest,
   taskIdOf,
 } from './submit/task-request.ts';

@@ -1,4 +1,6 @@
 /** What checks a request before anything is submitted, without the rest of the SDK: commands start sooner. */
+
+export { resolveOptions } from './options/resolve-options.ts';
 export { checkSchedules } from './schedules/schedule-apply.ts';
 export { checkTask, isSame } from './submit/submitter.ts';
 export { buildSpec, taskIdOf } from './submit/task-request.ts';

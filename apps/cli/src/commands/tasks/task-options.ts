@@ -1,4 +1,5 @@
-import type { SubmitOptions } from '@reeve/sdk';
+import type { SubmitOptions, TaskOptions } from '@reeve/sdk';
+import { TASK_OPTIONS } from '@reeve/sdk/options';
 import { MEMORY_MB_MAX, PRIORITY_MAX, RETRIES_MAX } from '@reeve/tasks/task';
 import { type Command, Option } from 'commander';
 import { usageError } from '../../cli-error.ts';
@@ -15,6 +16,7 @@ export interface RawTaskOptions extends RawUnique {
   readonly queue?: string;
   readonly priority?: number;
   readonly delay?: number;
+  readonly runAt?: string;
   readonly timeout?: number;
   readonly retries?: number;
   readonly backoff?: number;
@@ -32,15 +34,13 @@ export interface RawTaskOptions extends RawUnique {
 interface TaskFlags<Value> {
   readonly flags: () => readonly Option[];
   readonly value: (raw: RawTaskOptions) => Value | undefined;
-  /** The option describes a single submit, so a schedule has no flag for it. */
-  readonly submitOnly?: true;
 }
 
 function flag<T>(names: string, description: string, parse?: (text: string, previous: T) => T): () => Option[] {
   return () => [parse === undefined ? new Option(names, description) : new Option(names, description).argParser(parse)];
 }
 
-/** The flags of each task option. It is separate from the SDK's table of schemas so that `--help` does not load zod. */
+/** The flags of each task option. */
 const TASK_FLAGS = {
   queue: {
     flags: () => [nameOption('task_queue', '-q, --queue <name>', 'Queue to submit to (default: "default")')],
@@ -57,7 +57,10 @@ const TASK_FLAGS = {
   delayMs: {
     flags: flag('--delay <duration>', 'Delay before the task can start, such as 30s', duration),
     value: (raw) => raw.delay,
-    submitOnly: true,
+  },
+  runAt: {
+    flags: flag('--run-at <time>', 'Earliest start, such as 2030-01-31T09:00:00+01:00'),
+    value: (raw) => raw.runAt,
   },
   timeoutMs: {
     flags: flag('--timeout <duration>', 'Timeout per attempt (default: none)', duration),
@@ -115,16 +118,14 @@ const TASK_FLAGS = {
   id: {
     flags: flag('--id <id>', 'Task id (UUIDv7); submitting the same id again has no effect'),
     value: (raw) => raw.id,
-    submitOnly: true,
   },
   retryOf: {
     flags: () => [nameOption('task', '--retry-of <id>', 'Mark the task as an edited rerun of this task')],
     value: (raw) => raw.retryOf,
-    submitOnly: true,
   },
   // The CLI starts no spans, so there is no trace to continue.
   trace: { flags: () => [], value: () => undefined },
-} satisfies { readonly [Name in keyof Required<SubmitOptions>]: TaskFlags<SubmitOptions[Name]> };
+} satisfies { readonly [Name in keyof Required<TaskOptions>]: TaskFlags<TaskOptions[Name]> };
 
 const allFlags: readonly (readonly [string, TaskFlags<unknown>])[] = Object.entries(TASK_FLAGS);
 
@@ -135,8 +136,9 @@ export function submitFlags(): readonly Option[] {
 
 /** Adds the flags of the task options that a schedule can set. */
 export function withTaskOptions(command: Command): Command {
-  for (const [, { flags, submitOnly }] of allFlags) {
-    if (submitOnly !== true) for (const option of flags()) command.addOption(option);
+  for (const [name, { flags }] of allFlags) {
+    if (TASK_OPTIONS[name as keyof TaskOptions].scope !== 'submit')
+      for (const option of flags()) command.addOption(option);
   }
   return command;
 }

@@ -1,4 +1,5 @@
 import type { ScheduleRequest, TaskRequest } from '@reeve/sdk';
+import { findSubmitOnlyOption, listOptions } from '@reeve/sdk/options';
 import * as z from 'zod';
 import { requireRight } from '../../auth/caller.ts';
 import { redactSchedule } from '../../auth/redaction.ts';
@@ -39,13 +40,12 @@ const fields = {
   task: taskRequest,
 } satisfies Readonly<Record<keyof ScheduleRequest, z.ZodType>>;
 
-const isSchedulable = ({ task: { id, delayMs, retryOf, trace } }: { readonly task: z.infer<typeof taskRequest> }) =>
-  (id ?? delayMs ?? retryOf ?? trace) === undefined;
+const isSchedulable = ({ task }: { readonly task: object }): boolean => findSubmitOnlyOption(task) === undefined;
 const schedule = z
   .strictObject(fields)
   .refine(isSchedulable, {
     path: ['task'],
-    error: 'a scheduled task cannot set "id", "delayMs", "retryOf" or "trace"',
+    error: `a scheduled task cannot set any of ${listOptions('submit').join(', ')}`,
   })
   .meta({ id: 'ScheduleRequest' });
 

@@ -1,5 +1,6 @@
 import type { TaskRequest } from '@reeve/sdk';
 import { buildWorkflowReport } from '@reeve/sdk/following';
+import { omitOptions } from '@reeve/sdk/options';
 import { checkedWorkflow } from '@reeve/sdk/requests';
 import { SPEC_DEFAULTS, workflowHandler } from '@reeve/tasks';
 import * as z from 'zod';
@@ -19,7 +20,7 @@ import { submitByKey } from '../tasks/submit-task.ts';
 import { toTaskSummary } from '../tasks/task-summary.ts';
 
 /** Retry options belong to the steps, not to the workflow. */
-const { retries: _, backoffMs: __, backoffMaxMs: ___, repeat: ____, ...options } = taskOptions;
+const options = omitOptions(taskOptions, 'retry');
 
 const EXAMPLE = {
   steps: { first: { task: { argv: ['true'] } }, second: { task: { argv: ['true'] }, after: 'first' } },

@@ -1,14 +1,12 @@
 import { messageOf, parseDurationMs } from '@reeve/base';
 import type { Schedule, ScheduledTask } from '@reeve/schedules';
+import type { SubmitOnlyOption } from '../options/submit-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { buildSpec, type CommandRequest, type HandlerRequest } from '../submit/task-request.ts';
 import { withCheckedWorkflow } from '../workflows/workflow-request.ts';
 
-/** Options that apply only to a task that is submitted once. */
-type SingleTaskOption = 'id' | 'delayMs' | 'retryOf' | 'trace';
-
 /** The task that a schedule submits at each tick. */
-export type ScheduledTaskRequest = Omit<HandlerRequest, SingleTaskOption> | Omit<CommandRequest, SingleTaskOption>;
+export type ScheduledTaskRequest = Omit<HandlerRequest, SubmitOnlyOption> | Omit<CommandRequest, SubmitOnlyOption>;
 
 /** The definition of a schedule: `cron` or `everyMs`, and a task. */
 export interface ScheduleRequest {

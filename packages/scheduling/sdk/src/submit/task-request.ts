@@ -23,57 +23,12 @@ import {
   validateSpec,
   type Work,
 } from '@reeve/tasks';
+import { resolveOptions } from '../options/resolve-options.ts';
+import type { SubmitOptions } from '../options/submit-options.ts';
 import { shown } from './argument-checks.ts';
 import { invalid, within } from './invalid-task.ts';
 import { notifyOf } from './notify-url.ts';
-import { type UniqueOptions, uniqueOf } from './unique-options.ts';
-
-/** When, where and how often a task runs. */
-export interface SubmitOptions {
-  /** The id of the task, made by `newTaskId()`; a new one unless given. Submitting one id twice makes one task. */
-  readonly id?: string;
-  /** The queue it waits in: letters, digits, `.`, `_`, `-`, at most 128; `default` unless given. */
-  readonly queue?: string;
-  /** Higher goes first; -1000 … 1000, 0 unless given. */
-  readonly priority?: number;
-  /** Milliseconds before which it does not start; 0 unless given. */
-  readonly delayMs?: number;
-  /** The most milliseconds one attempt may run; no limit unless given. */
-  readonly timeoutMs?: number;
-  /** How often it is tried again after a failure; 0 … 1000, 0 unless given, always 0 for `once`. */
-  readonly retries?: number;
-  /** The wait before the first retry, milliseconds, doubled for each further one; 1000 unless given. */
-  readonly backoffMs?: number;
-  /** The longest wait before a retry, milliseconds; 60000, or `backoffMs` where that is more, unless given. */
-  readonly backoffMaxMs?: number;
-  /** `once`: never started twice, whatever happens; it ends `lost` when its worker is lost. */
-  readonly repeat?: 'repeatable' | 'once';
-  /**
-   * Keys `family:value`, such as `customer:42`, at most 4. How many tasks with the same key run at the same time is set in
-   * the configuration, `limits/<family>/atOnce`; of the family `serial` it is always one.
-   */
-  readonly keys?: readonly string[];
-  /** A key of which there is at most one unfinished task, such as `invoice-42`; or an object that says more. */
-  readonly unique?: UniqueOptions | string;
-  /** Labels that its worker must have, such as `{ zone: 'a' }`; at most 8. */
-  readonly on?: Readonly<Record<string, string>>;
-  /** The memory that its worker must offer to each task, mebibytes: what `reeve worker --memory` says there. */
-  readonly memoryMb?: number;
-  /**
-   * What people find it by, such as `{ customer: '42' }`: at most 16 names of letters, digits, `.`, `_` and `-` (64), with a
-   * text of at most 256 characters each. Tasks that it submits have them too.
-   */
-  readonly tags?: Tags;
-  /** An address, `https://…`, that is told when the task has ended, by a signed webhook. Consoles deliver it. */
-  readonly notify?: string;
-  /** The id of a task that this one repeats, with changes. People are led from each to the other. */
-  readonly retryOf?: string;
-  /**
-   * Where programs trace: the spans of attempts `link` to the one that submits, unless given; `child` puts them below it, in
-   * one trace. That suits tasks that run at once.
-   */
-  readonly trace?: 'link' | 'child';
-}
+import { uniqueOf } from './unique-options.ts';
 
 /** A task for a handler, by name. */
 export interface HandlerRequest extends SubmitOptions {
@@ -107,9 +62,10 @@ export type SubmitHandlerOptions = SubmitOptions & Abortable;
 export type SubmitCommandOptions = Omit<CommandRequest, 'argv'> & Abortable;
 
 /** The specification of a new task, with every default filled in. Throws `invalid_task` when something is not legal. */
-export function buildSpec(task: TaskRequest, now: number): TaskSpec {
-  if (typeof task !== 'object' || task === null)
-    throw invalid(`${shown(task)} is no task`, 'Give an object with handler or argv.');
+export function buildSpec(request: TaskRequest, now: number): TaskSpec {
+  if (typeof request !== 'object' || request === null)
+    throw invalid(`Invalid task ${shown(request)}.`, 'Pass an object with "handler" or "argv".');
+  const task = resolveOptions(request) as TaskRequest;
   const work = workOf(task);
   const plain: TaskSpec = {
     work,
@@ -119,7 +75,7 @@ export function buildSpec(task: TaskRequest, now: number): TaskSpec {
       min: -PRIORITY_MAX,
       max: PRIORITY_MAX,
     }),
-    notBefore: notBeforeOf(task.delayMs ?? 0, now),
+    notBefore: toNotBefore(task, now),
     timeoutMs: duration(task.timeoutMs ?? SPEC_DEFAULTS.timeoutMs, 'timeoutMs'),
     retry: policyOf(task),
     repeat: task.repeat ?? SPEC_DEFAULTS.repeat,
@@ -252,8 +208,37 @@ function policyOf(task: TaskRequest): RetryPolicy {
 /** The last moment that a date can say, milliseconds since the epoch. */
 const DATE_MS_MAX = 8.64e15;
 
-function notBeforeOf(delayMs: number, now: number): number {
-  return delayMs === 0 ? 0 : now + within(delayMs, { name: 'delayMs', min: 0, max: DATE_MS_MAX - now });
+function toNotBefore({ delayMs = 0, runAt }: TaskRequest, now: number): number {
+  if (runAt === undefined) {
+    return delayMs === 0 || delayMs === null
+      ? 0
+      : now + within(delayMs, { name: 'delayMs', min: 0, max: DATE_MS_MAX - now });
+  }
+  if (delayMs !== 0) throw invalid('A task cannot have both "runAt" and "delay".', 'Remove one of them.');
+  const at = toTimestamp(runAt);
+  if (at !== undefined) return at > now ? at : 0;
+  throw invalid(
+    `Invalid runAt ${shown(runAt)}.`,
+    "Use a Date, milliseconds since the epoch, or a time with an offset, such as '2030-01-31T09:00:00+01:00'.",
+  );
+}
+
+/** A time without an offset would depend on the time zone of whichever process reads it. */
+const ISO_TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)$/i;
+/** Earlier than this, a number is more likely seconds or a date written as digits than milliseconds. */
+const TIMESTAMP_MS_MIN = 1e11;
+
+function toTimestamp(time: Date | number | string): number | undefined {
+  if (typeof time !== 'string') {
+    const at = time instanceof Date ? time.getTime() : time;
+    return Number.isInteger(at) && (time instanceof Date || at >= TIMESTAMP_MS_MIN) && at <= DATE_MS_MAX
+      ? at
+      : undefined;
+  }
+  const [, day, clock, offset = ''] = ISO_TIME.exec(time.trim()) ?? [];
+  const at = Date.parse(`${day}T${clock}${offset.toUpperCase()}`);
+  // Date.parse() turns 30 February into a day in March.
+  return Number.isNaN(at) || !new Date(`${day}T00:00Z`).toISOString().startsWith(`${day}`) ? undefined : at;
 }
 
 function duration(ms: number, name: string): number {

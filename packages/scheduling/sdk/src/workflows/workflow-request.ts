@@ -1,10 +1,11 @@
-import { nearest } from '@reeve/base';
 import { parseWorkflowName } from '@reeve/tasks';
 import type { Workflow } from '@reeve/workflows';
+import { suggestOption, WORK_FIELDS } from '../options/resolve-options.ts';
+import { OPTION_NAMES } from '../options/task-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { checkTask } from '../submit/submitter.ts';
-import type { CommandRequest, HandlerRequest, SubmitOptions, TaskRequest } from '../submit/task-request.ts';
+import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
 
 type Library = typeof import('@reeve/workflows');
 
@@ -15,28 +16,6 @@ export interface StepRequest {
   /** Whether the real unique key depends on a reference or on the item. */
   readonly hasDynamicUniqueKey: boolean;
 }
-
-const OPTIONS = Object.keys({
-  id: 0,
-  queue: 0,
-  priority: 0,
-  delayMs: 0,
-  timeoutMs: 0,
-  retries: 0,
-  backoffMs: 0,
-  backoffMaxMs: 0,
-  repeat: 0,
-  keys: 0,
-  unique: 0,
-  on: 0,
-  memoryMb: 0,
-  tags: 0,
-  notify: 0,
-  retryOf: 0,
-  trace: 0,
-} satisfies Record<keyof SubmitOptions, 0>);
-const HANDLER_KEYS: readonly (keyof HandlerRequest)[] = ['handler', 'payload'];
-const COMMAND_KEYS: readonly (keyof CommandRequest)[] = ['argv', 'shell', 'cwd', 'env'];
 
 /**
  * Validates a workflow, its nested workflows and the task of each step. Returns the workflow as it is stored.
@@ -94,13 +73,12 @@ function checkSteps(workflow: Workflow, library: Library): void {
 
 /** The type of a step's task accepts any key, so the compiler cannot catch a mistyped option. */
 function checkKeys(request: TaskRequest): void {
-  const known = [...('handler' in request ? HANDLER_KEYS : COMMAND_KEYS), ...OPTIONS];
+  const known: readonly string[] = [...WORK_FIELDS['handler' in request ? 'handler' : 'command'], ...OPTION_NAMES];
   const [unknown] = Object.entries(request).find(([key, value]) => value !== undefined && !known.includes(key)) ?? [];
   if (unknown === undefined) return;
   const key = unknown.slice(0, 200);
-  const similar = nearest(key, known);
   throw invalid(
-    `Unknown task option ${JSON.stringify(key)}.${similar === undefined ? '' : ` Did you mean "${similar}"?`}`,
+    `Unknown task option ${JSON.stringify(key)}. ${suggestOption(key, known)}`.trim(),
     `Valid options: ${known.join(', ')}.`,
   );
 }

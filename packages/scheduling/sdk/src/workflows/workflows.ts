@@ -5,6 +5,7 @@ import type { ChildTask, StepSummary, Workflow } from '@reeve/workflows';
 import { childTime } from '../children/child-id.ts';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { RetryOption } from '../options/submit-options.ts';
 import type { ListOptions, TaskPage, TaskSummary } from '../query/task-list.ts';
 import { ReeveError } from '../reeve-error.ts';
 import type { RetryOptions, TaskHandle, TaskReport } from '../results/task-handle.ts';
@@ -12,7 +13,7 @@ import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import { checkedWorkflow } from './workflow-request.ts';
 
 /** The options of any task, except those for retries: set these on the steps. */
-export type SubmitWorkflowOptions = Omit<SubmitHandlerOptions, 'retries' | 'backoffMs' | 'backoffMaxMs' | 'repeat'>;
+export type SubmitWorkflowOptions = Omit<SubmitHandlerOptions, RetryOption>;
 
 /** A workflow run and the status of each step. */
 export interface WorkflowReport {

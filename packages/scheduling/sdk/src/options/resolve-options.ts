@@ -1,0 +1,93 @@
+import { DURATION_MS_MAX, nearest, parseDurationMs, parseMebibytes } from '@reeve/base';
+import { shown } from '../submit/argument-checks.ts';
+import { invalid } from '../submit/invalid-task.ts';
+import type { SubmitOptions, TaskOptionAliases } from './submit-options.ts';
+import { type AliasKind, isAlias, OPTION_ALIASES, OPTION_NAMES, TASK_OPTIONS } from './task-options.ts';
+
+export const WORK_FIELDS = { handler: ['handler', 'payload'], command: ['argv', 'shell', 'cwd', 'env'] } as const;
+
+const CANONICAL: ReadonlySet<string> = new Set([
+  ...Object.keys(TASK_OPTIONS),
+  ...WORK_FIELDS.handler,
+  ...WORK_FIELDS.command,
+]);
+
+/** What to use instead of BullMQ's job options. */
+const BULLMQ_ADVICE: ReadonlyMap<string, string> = new Map([
+  ['attempts', 'Use "retries", which does not count the first attempt.'],
+  ['jobId', 'Use "unique" to deduplicate by your own key, or "id" with newTaskId().'],
+  ['deduplication', 'Use "unique".'],
+  ['removeOnComplete', 'Retention is a setting of the masters: see "reeve master --help".'],
+  ['removeOnFail', 'Retention is a setting of the masters: see "reeve master --help".'],
+  ['lifo', 'Use "priority".'],
+  ['parent', 'Submit the child from the handler of its parent, or use a workflow.'],
+]);
+
+/** Bounds the memory of a process that passes ever new names. */
+const WARNINGS_MAX = 100;
+const warned = new Set<string>();
+
+/**
+ * Replaces aliases with the canonical options. An unknown option causes a warning, not an error, because released
+ * applications may pass one.
+ *
+ * @throws ReeveError `invalid_task` for an alias with an invalid value
+ */
+export function resolveOptions<T extends SubmitOptions>(options: T): Omit<T, keyof TaskOptionAliases> {
+  let resolved: Record<string, unknown> | undefined;
+  for (const name in options) {
+    const value: unknown = options[name];
+    if (CANONICAL.has(name) || value === undefined) continue;
+    if (!isAlias(name)) {
+      warnOnce(name, `Unknown task option ${shown(name)} is ignored. ${suggestOption(name, OPTION_NAMES)}`);
+      continue;
+    }
+    resolved ??= { ...options } as Record<string, unknown>;
+    delete resolved[name];
+    const { of, kind } = OPTION_ALIASES[name];
+    if (name === 'backoff' && typeof value === 'object') {
+      warnOnce(
+        name,
+        'Task option "backoff" is ignored because it is an object. Give the first delay, such as \'2s\'; it doubles each time.',
+      );
+      continue;
+    }
+    const converted = convert(kind, value, name);
+    if (resolved[of] === undefined) resolved[of] = converted;
+    else if (resolved[of] !== converted) warnOnce(name, `Task option "${name}" is ignored because "${of}" is set too.`);
+  }
+  return (resolved ?? options) as Omit<T, keyof TaskOptionAliases>;
+}
+
+/** A sentence that names the option that was probably meant; empty when none is close. */
+export function suggestOption(name: string, known: readonly string[]): string {
+  const similar = nearest(name.slice(0, 200), known);
+  return BULLMQ_ADVICE.get(name) ?? (similar === undefined ? '' : `Did you mean "${similar}"?`);
+}
+
+/** Converts a duration to milliseconds. @throws ReeveError `invalid_task` */
+export function parseDurationOption(value: unknown, name: string): number {
+  const ms = typeof value === 'string' ? parseDurationMs(value) : value;
+  if (typeof ms === 'number' && Number.isInteger(ms) && ms >= 0 && ms <= DURATION_MS_MAX) return ms;
+  throw invalid(
+    `Invalid ${name} ${shown(value)}.`,
+    "Use a duration of at most ten years, such as '30s', '5m' or '1h30m', or whole milliseconds.",
+  );
+}
+
+function convert(kind: AliasKind, value: unknown, name: string): unknown {
+  if (kind === 'duration') return parseDurationOption(value, name);
+  if (kind === 'once') {
+    if (typeof value === 'boolean') return value ? 'once' : 'repeatable';
+    throw invalid(`Invalid ${name} ${shown(value)}.`, 'Use true or false.');
+  }
+  const mebibytes = typeof value === 'string' ? parseMebibytes(value) : value;
+  if (typeof mebibytes === 'number') return mebibytes;
+  throw invalid(`Invalid ${name} ${shown(value)}.`, "Use a size such as '512M' or '2G', or a number of MiB.");
+}
+
+function warnOnce(name: string, message: string): void {
+  if (warned.has(name) || warned.size === WARNINGS_MAX) return;
+  warned.add(name);
+  process.emitWarning(message.trim(), { type: 'ReeveWarning', code: 'REEVE_OPTION_IGNORED' });
+}

@@ -1,0 +1,73 @@
+import type { Tags } from '@reeve/tasks';
+import type { UniqueOptions } from '../submit/unique-options.ts';
+
+/** A number of milliseconds, or a string such as `'500ms'`, `'30s'`, `'5m'`, `'1h30m'` or `'3d'`. */
+export type Duration = number | string;
+
+/** The task options under their canonical names. Each has a row in `TASK_OPTIONS`. */
+export interface TaskOptions {
+  /** The task id, from `newTaskId()`. Submitting an id again has no effect while the task is retained. Default: a new id. */
+  readonly id?: string;
+  /** The queue: up to 128 letters, digits, `.`, `_` and `-`. Default: `default`. */
+  readonly queue?: string;
+  /** From -1000 to 1000; a higher priority starts first. Default: 0. */
+  readonly priority?: number;
+  /** `delay` in milliseconds. */
+  readonly delayMs?: number;
+  /** The earliest start: a `Date`, milliseconds since the epoch, or ISO 8601 with an offset. A past time starts at once. */
+  readonly runAt?: Date | number | string;
+  /** `timeout` in milliseconds. */
+  readonly timeoutMs?: number;
+  /** The number of retries after a failure, up to 1000. Default: 0. */
+  readonly retries?: number;
+  /** `backoff` in milliseconds. */
+  readonly backoffMs?: number;
+  /** `backoffMax` in milliseconds. */
+  readonly backoffMaxMs?: number;
+  /** `'once'` is the same as `once: true`. */
+  readonly repeat?: 'repeatable' | 'once';
+  /**
+   * Up to 4 concurrency keys of the form `family:value`, such as `customer:42`. The setting `limits/<family>/atOnce` limits
+   * how many tasks with the same key run concurrently. Tasks with the same `serial:` key run one at a time, in order.
+   */
+  readonly keys?: readonly string[];
+  /** A deduplication key, such as `invoice-42`: at most one unfinished task has it. */
+  readonly unique?: UniqueOptions | string;
+  /** Up to 8 labels that the worker must have, such as `{ zone: 'a' }`. */
+  readonly on?: Readonly<Record<string, string>>;
+  /** `memory` in MiB. */
+  readonly memoryMb?: number;
+  /** Up to 16 searchable tags, such as `{ customer: '42' }`. Child tasks inherit them. */
+  readonly tags?: Tags;
+  /** The URL of a signed webhook that a console calls when the task finishes. */
+  readonly notify?: string;
+  /** The id of the task that this one is an edited rerun of. The console links the two. */
+  readonly retryOf?: string;
+  /** With OpenTelemetry: `link` (default) links the spans of attempts to the submitting span; `child` nests them in it. */
+  readonly trace?: 'link' | 'child';
+}
+
+/** The spellings that the CLI flags and files use. Each stands for one of `TaskOptions`. */
+export interface TaskOptionAliases {
+  /** The time before the task can start. Default: none. */
+  readonly delay?: Duration;
+  /** The timeout of each attempt. Default: none. */
+  readonly timeout?: Duration;
+  /** The delay before the first retry; it doubles with each retry. Default: 1 second. */
+  readonly backoff?: Duration;
+  /** The maximum delay between retries. Default: 1 minute, or `backoff` if that is longer. */
+  readonly backoffMax?: Duration;
+  /** Runs the task at most once: it has no retries, and ends as `lost` if its worker dies. */
+  readonly once?: boolean;
+  /** The memory that the worker must offer per task: MiB, or a string such as `'2G'`. */
+  readonly memory?: number | string;
+}
+
+/** When, where and how often a task runs. */
+export interface SubmitOptions extends TaskOptions, TaskOptionAliases {}
+
+/** Options that describe a single submit, so a schedule cannot set them. */
+export type SubmitOnlyOption = 'id' | 'delayMs' | 'delay' | 'runAt' | 'retryOf' | 'trace';
+
+/** Options that a workflow sets on its steps, not on itself. */
+export type RetryOption = 'retries' | 'backoffMs' | 'backoff' | 'backoffMaxMs' | 'backoffMax' | 'repeat' | 'once';

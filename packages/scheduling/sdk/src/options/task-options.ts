@@ -1,0 +1,206 @@
+// The console's pages import this table, so it takes zod as an argument and uses nothing of Node.
+import type { NewTask } from '@reeve/tasks';
+import type * as zod from 'zod';
+import type { RetryOption, SubmitOnlyOption, SubmitOptions, TaskOptionAliases, TaskOptions } from './submit-options.ts';
+
+type Zod = typeof zod;
+
+/** How an alias is converted to the canonical option. */
+export type AliasKind = 'duration' | 'memory' | 'once';
+
+interface OptionDefinition<Name extends keyof TaskOptions> {
+  readonly description: string;
+  /** The shape in files and HTTP requests. `buildSpec` checks the values. */
+  readonly schema: (z: Zod) => zod.ZodType<TaskOptions[Name]>;
+  readonly scope: Name extends SubmitOnlyOption ? 'submit' : Name extends RetryOption ? 'retry' : 'any';
+  /** The value that an edited rerun of a task starts with. */
+  readonly onRerun: (task: NewTask) => TaskOptions[Name] | undefined;
+}
+
+const milliseconds = (z: Zod) => z.int().min(0);
+const strings = (z: Zod) => z.record(z.string(), z.string('must be a string; put the value in quotes'));
+const omit = () => undefined;
+
+/** Every task option. The file formats, the HTTP API, schedules, workflow steps and the console derive their lists from it. */
+export const TASK_OPTIONS: { readonly [Name in keyof Required<TaskOptions>]: OptionDefinition<Name> } = {
+  id: {
+    description: 'Task id (UUIDv7). Submitting the same id again has no effect.',
+    schema: (z) => z.string(),
+    scope: 'submit',
+    onRerun: omit,
+  },
+  queue: {
+    description: 'Queue to submit to.',
+    schema: (z) => z.string(),
+    scope: 'any',
+    onRerun: ({ spec }) => spec.queue,
+  },
+  priority: {
+    description: 'From -1000 to 1000; a higher priority starts first.',
+    schema: (z) => z.int(),
+    scope: 'any',
+    onRerun: ({ spec }) => spec.priority || undefined,
+  },
+  delayMs: { description: 'Delay before the task can start.', schema: milliseconds, scope: 'submit', onRerun: omit },
+  runAt: {
+    description: 'Earliest start: ISO 8601 with an offset, or milliseconds since the epoch.',
+    schema: (z) => z.union([z.string(), milliseconds(z)]),
+    scope: 'submit',
+    onRerun: omit,
+  },
+  timeoutMs: {
+    description: 'Timeout per attempt.',
+    schema: milliseconds,
+    scope: 'any',
+    onRerun: ({ spec }) => spec.timeoutMs || undefined,
+  },
+  retries: {
+    description: 'Number of retries after a failure.',
+    schema: (z) => z.int(),
+    scope: 'retry',
+    onRerun: ({ spec }) => spec.retry.attemptsMax - 1 || undefined,
+  },
+  backoffMs: {
+    description: 'Delay before the first retry; doubles each time.',
+    schema: milliseconds,
+    scope: 'retry',
+    onRerun: ({ spec: { retry } }) => (retry.attemptsMax > 1 ? retry.backoffMs : undefined),
+  },
+  backoffMaxMs: {
+    description: 'Maximum delay between retries.',
+    schema: milliseconds,
+    scope: 'retry',
+    onRerun: ({ spec: { retry } }) => (retry.attemptsMax > 1 ? retry.backoffMaxMs : undefined),
+  },
+  repeat: {
+    description: 'Whether the task runs at most once.',
+    schema: (z) => z.enum(['repeatable', 'once']),
+    scope: 'retry',
+    onRerun: ({ spec }) => (spec.repeat === 'once' ? 'once' : undefined),
+  },
+  keys: {
+    description: 'Concurrency keys, such as "customer:42".',
+    schema: (z) => z.array(z.string()),
+    scope: 'any',
+    onRerun: ({ spec }) => spec.keys,
+  },
+  unique: {
+    description: 'Deduplication key: at most one unfinished task has it.',
+    schema: (z) =>
+      z.union(
+        [
+          z.string(),
+          z.strictObject({
+            key: z.string(),
+            // biome-ignore lint/suspicious/noThenProperty: the option has this name and is never a function.
+            then: z.enum(['join', 'refuse', 'replace']).exactOptional(),
+            while: z.enum(['unfinished', 'waiting']).exactOptional(),
+            scope: z.enum(['handler', 'all']).exactOptional(),
+            forMs: milliseconds(z).exactOptional(),
+            replaceWithinMs: milliseconds(z).exactOptional(),
+          }),
+        ],
+        'must be a key, or an object with one',
+      ),
+    scope: 'any',
+    onRerun: omit,
+  },
+  on: {
+    description: 'Labels that the worker must have.',
+    schema: strings,
+    scope: 'any',
+    onRerun: ({ spec }) => spec.on,
+  },
+  memoryMb: {
+    description: 'Memory that the worker must offer per task.',
+    schema: (z) => z.int(),
+    scope: 'any',
+    onRerun: ({ spec }) => spec.memoryMb,
+  },
+  tags: { description: 'Searchable tags.', schema: strings, scope: 'any', onRerun: ({ spec }) => spec.tags },
+  notify: {
+    description: 'Webhook URL to call when the task finishes.',
+    schema: (z) => z.string(),
+    scope: 'any',
+    onRerun: omit,
+  },
+  retryOf: {
+    description: 'Id of the task that this one is an edited rerun of.',
+    schema: (z) => z.string(),
+    scope: 'submit',
+    onRerun: ({ taskId }) => taskId,
+  },
+  trace: {
+    description: 'Whether the spans of attempts link to the submitting span (default) or are its children.',
+    schema: (z) => z.enum(['link', 'child']),
+    scope: 'submit',
+    onRerun: omit,
+  },
+};
+
+export const OPTION_ALIASES: Readonly<
+  Record<keyof TaskOptionAliases, { readonly of: keyof TaskOptions; readonly kind: AliasKind }>
+> = {
+  delay: { of: 'delayMs', kind: 'duration' },
+  timeout: { of: 'timeoutMs', kind: 'duration' },
+  backoff: { of: 'backoffMs', kind: 'duration' },
+  backoffMax: { of: 'backoffMaxMs', kind: 'duration' },
+  once: { of: 'repeat', kind: 'once' },
+  memory: { of: 'memoryMb', kind: 'memory' },
+};
+
+export const OPTION_NAMES = Object.keys({ ...TASK_OPTIONS, ...OPTION_ALIASES }) as readonly (keyof SubmitOptions)[];
+
+/** The names, aliases included, that schedules (`submit`) or workflows (`retry`) do not accept. */
+export function listOptions(scope: 'submit' | 'retry'): readonly (keyof SubmitOptions)[] {
+  return OPTION_NAMES.filter((name) => TASK_OPTIONS[isAlias(name) ? OPTION_ALIASES[name].of : name].scope === scope);
+}
+
+export function isAlias(name: string): name is keyof TaskOptionAliases {
+  return Object.hasOwn(OPTION_ALIASES, name);
+}
+
+export type OptionSchemas = {
+  readonly [Name in keyof Required<SubmitOptions>]: zod.ZodExactOptional<zod.ZodType<Required<SubmitOptions>[Name]>>;
+};
+
+const ALIAS_FORMS: Readonly<Record<AliasKind, string>> = {
+  duration: ' A duration such as "30s", or milliseconds.',
+  memory: ' A size such as "2G", or MiB.',
+  once: '',
+};
+
+/** The zod shape of all options. */
+export function buildOptionSchemas(z: Zod): OptionSchemas {
+  const schemas = OPTION_NAMES.map((name) => {
+    if (!isAlias(name)) {
+      const { schema, description } = TASK_OPTIONS[name];
+      const unit = name.endsWith('Ms') ? ' In milliseconds.' : name.endsWith('Mb') ? ' In MiB.' : '';
+      return [name, schema(z).exactOptional().describe(`${description}${unit}`)];
+    }
+    const { of, kind } = OPTION_ALIASES[name];
+    const schema = kind === 'once' ? z.boolean() : z.union([z.string(), z.int().min(0)]);
+    return [name, schema.exactOptional().describe(`${TASK_OPTIONS[of].description}${ALIAS_FORMS[kind]}`)];
+  });
+  return Object.fromEntries(schemas) as OptionSchemas;
+}
+
+/** The shape without the options of a scope. */
+export function omitOptions<Scope extends 'submit' | 'retry'>(
+  schemas: OptionSchemas,
+  scope: Scope,
+): Omit<OptionSchemas, Scope extends 'submit' ? SubmitOnlyOption : RetryOption> {
+  const omitted: readonly string[] = listOptions(scope);
+  return Object.fromEntries(Object.entries(schemas).filter(([name]) => !omitted.includes(name))) as OptionSchemas;
+}
+
+/** The first option of a task that a schedule cannot set. */
+export function findSubmitOnlyOption(task: object): string | undefined {
+  return listOptions('submit').find((name) => (task as SubmitOptions)[name] !== undefined);
+}
+
+/** The options that an edited rerun of a task starts with. */
+export function toRerunOptions(task: NewTask): TaskOptions {
+  const values = Object.entries(TASK_OPTIONS).map(([name, { onRerun }]) => [name, onRerun(task)] as const);
+  return Object.fromEntries(values.filter(([, value]) => value !== undefined));
+}

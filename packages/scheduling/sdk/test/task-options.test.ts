@@ -1,0 +1,73 @@
+import { afterEach, describe, expect, jest, test } from '@jest/globals';
+import { listOptions, toRerunOptions } from '../src/options/task-options.ts';
+import { newTaskId } from '../src/submit/task-id.ts';
+import { buildSpec, type TaskRequest } from '../src/submit/task-request.ts';
+
+const NOW = Date.UTC(2030, 0, 1);
+const build = (options: object) => buildSpec({ handler: 'h', ...options } as TaskRequest, NOW);
+
+afterEach(() => void jest.restoreAllMocks());
+
+describe('buildSpec()', () => {
+  test.each([
+    [{ delay: '3d' }, { delayMs: 259_200_000 }],
+    [{ timeout: '1m30s' }, { timeoutMs: 90_000 }],
+    [{ timeout: 250 }, { timeoutMs: 250 }],
+    [
+      { retries: 1, backoff: '2s', backoffMax: '1h' },
+      { retries: 1, backoffMs: 2_000, backoffMaxMs: 3_600_000 },
+    ],
+    [{ once: true }, { repeat: 'once' }],
+    [{ once: false }, {}],
+    [{ memory: '2G' }, { memoryMb: 2_048 }],
+    [{ runAt: '2030-01-01T02:00:00+01:00' }, { delayMs: 3_600_000 }],
+    [{ runAt: new Date(NOW + 5) }, { delayMs: 5 }],
+    [{ runAt: NOW - 5 }, {}],
+  ])('reads %j as %j', (options, canonical) => {
+    expect(build(options)).toEqual(build(canonical));
+  });
+
+  test.each([
+    [{ delay: '3 fortnights' }, 'delay "3 fortnights"'],
+    [{ timeout: '30' }, 'timeout "30"'],
+    [{ once: 'yes' }, 'once "yes"'],
+    [{ memory: 'much' }, 'memory "much"'],
+    [{ runAt: '2030-01-31 09:00' }, 'runAt'],
+    [{ runAt: '2030-02-30T09:00Z' }, 'runAt'],
+    [{ runAt: 1_900_000_000 }, 'runAt'],
+    [{ runAt: NOW + 1, delay: '1s' }, 'both'],
+  ])('rejects %j', (options, words) => {
+    expect(() => build(options)).toThrow(words);
+  });
+
+  test.each([
+    ['attempts', '"retries"'],
+    ['prioritty', '"priority"'],
+  ])('warns once about the unknown option %s and suggests %s', (name, suggestion) => {
+    const warn = jest.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    expect([build({ [name]: 3 }), build({ [name]: 3 })]).toEqual([build({}), build({})]);
+    expect(warn.mock.calls).toEqual([[expect.stringContaining(suggestion), expect.anything()]]);
+  });
+});
+
+test('toRerunOptions() reproduces a task, apart from its timing and its unique key', () => {
+  const copied = {
+    queue: 'q',
+    priority: 1,
+    timeoutMs: 5,
+    retries: 2,
+    backoffMs: 3,
+    backoffMaxMs: 4,
+    keys: ['a:b'],
+    tags: { a: 'b' },
+  };
+  const taskId = newTaskId();
+  expect(toRerunOptions({ taskId, spec: build({ ...copied, delay: '1h', unique: 'u' }) })).toEqual({
+    ...copied,
+    retryOf: taskId,
+  });
+});
+
+test('listOptions() includes aliases', () => {
+  expect(listOptions('retry')).toEqual(expect.arrayContaining(['repeat', 'once']));
+});

@@ -68,8 +68,8 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
   test.each([
     ['relative', 'must start with /'],
     ['/ends/', 'must not end with /'],
-    ['/a//b', 'must not hold an empty name'],
-    ['/a/../b', 'must not hold a relative name'],
+    ['/a//b', 'must not contain an empty segment'],
+    ['/a/../b', 'must not contain a relative segment'],
   ])('refuses the path %s before it is sent', async (path, why) => {
     await expect(client.getData(path)).rejects.toMatchObject({
       code: 'invalid_argument',

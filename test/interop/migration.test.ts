@@ -91,7 +91,7 @@ describe.each([
   test('refuses access lists whose digests it is not shown', async () => {
     const { code, stderr } = await migrate(source, target, '--dry-run', '--all-persistent');
     expect(code).toBe(5);
-    expect(stderr).toMatch(/the source hides the digests in the access list of \/app\/guarded.*--from-auth/);
+    expect(stderr).toMatch(/source masks the digests in the ACL of \/app\/guarded.*--from-auth/);
   });
 
   test("says what it cannot know without the source's files, and changes nothing in a rehearsal", async () => {

@@ -158,7 +158,7 @@ describe('a restored coordinator', () => {
   test('is not restored over anything that is there', async () => {
     const refused = await coordinator('restore', '--from', file, '--data-dir', directory);
     expect(refused).toMatchObject({ code: 5, stdout: '' });
-    expect(refused.stderr).toMatch(/is not empty \(it holds .*\): restore into an empty or a new directory/);
+    expect(refused.stderr).toMatch(/is not empty \(it contains .*\)\. Restore into an empty or new directory/);
   });
 
   test('is not restored from a file with one changed byte', async () => {
@@ -168,7 +168,7 @@ describe('a restored coordinator', () => {
     writeFileSync(damaged, bytes);
     const refused = await coordinator('restore', '--from', damaged, '--data-dir', join(directory, 'never'));
     expect(refused.code).toBe(5);
-    expect(refused.stderr).toMatch(/damaged\.backup is damaged at byte \d+: .*Nothing of it was used/);
+    expect(refused.stderr).toMatch(/damaged\.backup is corrupt at byte \d+: .*Nothing was restored/);
     expect(readdirSync(directory)).not.toContain('never');
     const shown = await coordinator('inspect', '--file', damaged);
     expect(shown).toMatchObject({ code: 1, stdout: expect.stringMatching(/^damaged: /) });
@@ -192,7 +192,7 @@ describe('reeve coordinator inspect', () => {
     expect(code).toBe(1);
     expect(stdout).toMatch(/create {2}\/n1 {2}persistent/);
     expect(stdout).not.toMatch(/\/n19/);
-    expect(stdout).toMatch(/^damaged: \S+ at byte \d+: a batch is broken/m);
+    expect(stdout).toMatch(/^damaged: \S+ at byte \d+: an invalid batch/m);
     expect(stdout).toMatch(/^start-up would fail: /m);
   });
 });
@@ -234,7 +234,7 @@ describe('reeve migrate between two coordinators', () => {
     await eventually(begun, { what: 'the copy is under way' });
     target.process.kill('SIGKILL');
     expect(await copying.exited).toEqual({ code: 5, signal: null });
-    expect(copying.stderr).toMatch(/^reeve: .*the target.*repeat with --continue$/m);
+    expect(copying.stderr).toMatch(/^reeve: .*[Tt]he target.*Resume with --continue\.$/m);
     await reader.close();
     const again = await serve('--data-dir', join(directory, 'b'));
     const going = new TestProcess(reeve(...words, '--to', again.servers, '--continue', '--verify'), {});

@@ -78,7 +78,10 @@ describe('reeve config', () => {
       'billing/limits/max        1  5',
       'billing/name              1  "Jane Doe"',
     ]);
-    expect(await config('get', 'billing/tags')).toMatchObject({ code: 3, stderr: expect.stringContaining('no key') });
+    expect(await config('get', 'billing/tags')).toMatchObject({
+      code: 3,
+      stderr: expect.stringContaining('does not exist'),
+    });
     expect(await config('get', 'billing/tags', '--default', 'none')).toMatchObject({ code: 0, stdout: 'none\n' });
   }, 60_000);
 

@@ -1,4 +1,4 @@
-import { pathFault, sequentialPathFault } from '@reeve/wire';
+import { validatePath, validateSequentialPath } from '@reeve/wire';
 import { quote, usageError } from '../cli-error.ts';
 
 /** A `numbered` path may end in a slash, because the sequence number becomes the name. */
@@ -6,7 +6,7 @@ export type Naming = 'whole' | 'numbered';
 
 /** Validates a znode path. @throws CliError `usage` */
 export function znodePath(text: string, naming: Naming = 'whole'): string {
-  const fault = naming === 'whole' ? pathFault(text) : sequentialPathFault(text);
+  const fault = naming === 'whole' ? validatePath(text) : validateSequentialPath(text);
   if (fault === undefined) return text;
   throw usageError(`Invalid znode path ${quote(text)}: it ${fault}`, 'Example: /shop/tills/4.');
 }

@@ -1,6 +1,6 @@
 import { CodedError } from '@reeve/base';
 
-/** Why a backup, a restore or an inspection is not possible: what is wrong with which file or directory. */
+/** Why a backup, restore or inspection failed. */
 export type ArchiveFacts =
   | { readonly code: 'directory_missing'; readonly directory: string }
   | { readonly code: 'directory_foreign'; readonly directory: string; readonly what: string }
@@ -14,14 +14,14 @@ export type ArchiveFacts =
   | { readonly code: 'format_unknown'; readonly file: string; readonly what: string }
   | { readonly code: 'zookeeper_data_damaged'; readonly file: string; readonly offset: number; readonly what: string };
 
-/** What cannot be backed up, restored or read, and what to do about it. */
+/** The error type of backup, restore and inspection. */
 export class ArchiveError extends CodedError<ArchiveFacts> {
   constructor(facts: ArchiveFacts, options?: ErrorOptions) {
     super(facts, messageFor(facts), options);
   }
 }
 
-/** Whether an error came from the operating system. */
+/** Whether the error came from a system call. */
 export function isSystemError(error: unknown): boolean {
   return typeof error === 'object' && error !== null && 'syscall' in error;
 }
@@ -29,29 +29,29 @@ export function isSystemError(error: unknown): boolean {
 function messageFor(facts: ArchiveFacts): string {
   switch (facts.code) {
     case 'directory_missing':
-      return `${facts.directory} is not there: name the data directory of a coordinator`;
+      return `${facts.directory} does not exist. Specify a coordinator's data directory.`;
     case 'directory_foreign':
-      return `${facts.directory} is no data directory (${facts.what}): name the one that the coordinator was given`;
+      return `${facts.directory} is not a data directory (${facts.what}). Specify the coordinator's dataDir.`;
     case 'directory_unsettled':
       return (
-        `${facts.directory} kept changing while it was read (${facts.reason}): ` +
-        'try again, or when fewer snapshots are taken'
+        `${facts.directory} kept changing while it was being read (${facts.reason}). ` +
+        'Try again, or wait until the write load is lower.'
       );
     case 'target_not_empty':
-      return `${facts.directory} is not empty (it holds ${facts.found}): restore into an empty or a new directory`;
+      return `${facts.directory} is not empty (it contains ${facts.found}). Restore into an empty or new directory.`;
     case 'file_unreadable':
-      return `${facts.file} cannot be read: ${facts.reason}`;
+      return `Cannot read ${facts.file}: ${facts.reason}`;
     case 'file_unwritable':
-      return `${facts.file} cannot be written: ${facts.reason}`;
+      return `Cannot write ${facts.file}: ${facts.reason}`;
     case 'file_unrecognised':
-      return `${facts.file} is neither a log, nor a snapshot, nor a backup of Reeve: name one of these`;
+      return `${facts.file} is not a Reeve transaction log, snapshot or backup.`;
     case 'no_state':
-      return `${facts.file} holds transactions, no state: name the data directory, or a snapshot or backup`;
+      return `${facts.file} is a transaction log and contains no tree. Specify a data directory, snapshot or backup.`;
     case 'backup_damaged':
-      return `${facts.file} is damaged at byte ${facts.offset}: ${facts.what}. Nothing of it was used: take another backup`;
+      return `${facts.file} is corrupt at byte ${facts.offset}: ${facts.what}. Nothing was restored. Use another backup.`;
     case 'format_unknown':
-      return `${facts.file} has ${facts.what}, which this version cannot read`;
+      return `${facts.file} uses ${facts.what}, which this version of Reeve cannot read.`;
     case 'zookeeper_data_damaged':
-      return `${facts.file} is damaged at byte ${facts.offset}: ${facts.what}`;
+      return `${facts.file} is corrupt at byte ${facts.offset}: ${facts.what}`;
   }
 }

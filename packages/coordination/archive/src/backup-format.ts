@@ -1,37 +1,35 @@
 import { crc32 } from 'node:zlib';
 
 /*
- * A backup: a head (16 bytes: magic · version · crc of both), then sections of
+ * A backup is a header (16 bytes: magic · version · crc of both), followed by sections of
  *
  *   kind (4) · length (4) · crc of the bytes (4) · crc of the 12 bytes before (4) · bytes
  *
- * in the order facts, secret (when there is one), slices, end. The end counts the sections before it: a backup that was
- * cut short has none.
+ * in this order: facts, secret (optional), slices, end. The end section counts the others, which detects truncation.
  */
 const MAGIC = 'ReeveBkp';
 const VERSION = 1;
-/** How long the first part of a backup is. */
+/** The size of the file header. */
 export const BACKUP_HEAD_BYTES = 16;
-/** What precedes the bytes of each section. */
+/** The size of a section header. */
 export const SECTION_HEAD_BYTES = 16;
 
 const KINDS = ['facts', 'secret', 'slice', 'end'] as const;
-/** What a section holds. */
 export type SectionKind = (typeof KINDS)[number];
 
-/** What a backup says of the state it holds. */
+/** The metadata of a backup. */
 export interface BackupFacts {
-  /** Everything up to and including this zxid is in it, and nothing after it. */
+  /** The backup contains exactly the changes up to and including this zxid. */
   readonly zxid: number;
   readonly znodes: number;
   readonly sessions: number;
-  /** How many of the znodes are ephemerals of those sessions. */
+  /** How many of the znodes are ephemeral. */
   readonly ephemerals: number;
-  /** When it was made, milliseconds since the epoch. */
+  /** The creation time, in milliseconds since the epoch. */
   readonly madeMs: number;
 }
 
-/** The head of a section, checked. */
+/** A verified section header. */
 export interface SectionHead {
   readonly kind: SectionKind;
   readonly length: number;
@@ -46,7 +44,7 @@ export function backupHead(): Buffer {
   return bytes;
 }
 
-/** Whether these are the first bytes of a backup: of this version, of another, or not at all. */
+/** Classifies a file by its header. */
 export function readBackupHead(bytes: Buffer): 'known' | 'other_version' | 'no_backup' {
   const whole = bytes.length >= BACKUP_HEAD_BYTES && bytes.toString('latin1', 0, 8) === MAGIC;
   if (!whole || crc32(bytes.subarray(0, 12)) !== bytes.readUInt32BE(12)) return 'no_backup';
@@ -62,7 +60,7 @@ export function sectionHead(kind: SectionKind, bytes: Buffer): Buffer {
   return head;
 }
 
-/** The head of a section; `undefined` when it is broken. */
+/** Parses a section header. Returns `undefined` if it is corrupt. */
 export function readSectionHead(bytes: Buffer): SectionHead | undefined {
   const kind = KINDS[bytes.readUInt32BE(0) - 1];
   if (kind === undefined || crc32(bytes.subarray(0, 12)) !== bytes.readUInt32BE(12)) return undefined;

@@ -16,21 +16,21 @@ import { ByteStream } from './byte-stream.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
 
-/** A backup, read and checked to its last byte. */
-export interface ReadBackup {
+/** A fully loaded and verified backup. */
+export interface LoadedBackup {
   readonly facts: BackupFacts;
   readonly tree: Tree;
-  /** From which the passwords of the sessions are made; none where there never was one. */
+  /** The key that session passwords are derived from, if the source had one. */
   readonly secret: Buffer | undefined;
   readonly bytes: number;
 }
 
 /**
- * Reads a backup whole (`-`: standard input), checks every byte of it and loads what it holds.
+ * Reads, verifies and loads a backup. `-` means standard input.
  *
- * @throws ArchiveError `backup_damaged`, `format_unknown`, `file_unrecognised`, `file_unreadable`
+ * @throws ArchiveError `backup_damaged`, `format_unknown`, `file_unrecognised` or `file_unreadable`
  */
-export async function readBackup(file: string): Promise<ReadBackup> {
+export async function readBackup(file: string): Promise<LoadedBackup> {
   const chunks = file === '-' ? stdin : createReadStream(file, { highWaterMark: CHUNK_BYTES });
   const stream = new ByteStream(chunks as AsyncIterable<Buffer>);
   try {
@@ -62,7 +62,7 @@ class BackupReader {
     this.#stream = stream;
   }
 
-  async read(): Promise<ReadBackup> {
+  async read(): Promise<LoadedBackup> {
     await this.#head();
     for (;;) {
       const section = await this.#section();
@@ -74,21 +74,21 @@ class BackupReader {
 
   async #head(): Promise<void> {
     const head = await this.#stream.take(BACKUP_HEAD_BYTES);
-    const standing = head === undefined ? 'no_backup' : readBackupHead(head);
-    if (standing === 'no_backup') throw new ArchiveError({ code: 'file_unrecognised', file: this.#file });
-    if (standing === 'known') return;
-    throw new ArchiveError({ code: 'format_unknown', file: this.#file, what: 'another format of backup' });
+    const format = head === undefined ? 'no_backup' : readBackupHead(head);
+    if (format === 'no_backup') throw new ArchiveError({ code: 'file_unrecognised', file: this.#file });
+    if (format === 'known') return;
+    throw new ArchiveError({ code: 'format_unknown', file: this.#file, what: 'another backup format' });
   }
 
   async #section(): Promise<Section> {
     const { offset } = this.#stream;
     const bytes = await this.#stream.take(SECTION_HEAD_BYTES);
-    if (bytes === undefined) return this.#damaged(offset, 'it ends there, before its end');
+    if (bytes === undefined) return this.#damaged(offset, 'unexpected end of file');
     const head = readSectionHead(bytes);
-    if (head === undefined) return this.#damaged(offset, 'the head of a section is broken');
+    if (head === undefined) return this.#damaged(offset, 'invalid section header');
     const body = await this.#stream.take(head.length);
-    if (body === undefined) return this.#damaged(offset, 'it ends in the middle of that section');
-    if (crc32(body) !== head.crc) this.#damaged(offset, 'the checksum of that section does not match');
+    if (body === undefined) return this.#damaged(offset, 'the section is truncated');
+    if (crc32(body) !== head.crc) this.#damaged(offset, 'section checksum mismatch');
     return { kind: head.kind, bytes: body };
   }
 
@@ -98,14 +98,14 @@ class BackupReader {
     else this.#loader.take(bytes);
   }
 
-  async #finish(end: Buffer): Promise<ReadBackup> {
+  async #finish(end: Buffer): Promise<LoadedBackup> {
     const { offset } = this.#stream;
     if (end.length !== 4 || end.readUInt32BE(0) !== this.#sections) this.#damaged(offset, 'sections are missing');
-    if ((await this.#stream.take(1)) !== undefined) this.#damaged(offset, 'something follows its end');
+    if ((await this.#stream.take(1)) !== undefined) this.#damaged(offset, 'unexpected data after the end marker');
     this.#loader.finish();
     const facts = this.#facts;
-    if (facts === undefined || !isOf(facts, this.#tree)) {
-      return this.#damaged(offset, 'it does not hold what it says at its beginning');
+    if (facts === undefined || !matchesTree(facts, this.#tree)) {
+      return this.#damaged(offset, 'the contents do not match the metadata');
     }
     return { facts, tree: this.#tree, secret: this.#secret, bytes: offset };
   }
@@ -115,6 +115,6 @@ class BackupReader {
   }
 }
 
-function isOf({ zxid, znodes, sessions }: BackupFacts, tree: Tree): boolean {
+function matchesTree({ zxid, znodes, sessions }: BackupFacts, tree: Tree): boolean {
   return tree.lastZxid === zxid && tree.size === znodes && tree.sessions.size === sessions;
 }

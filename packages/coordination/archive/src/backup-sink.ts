@@ -8,16 +8,16 @@ import { ArchiveError, isSystemError } from './archive-error.ts';
 
 const BUFFERED_BYTES_MAX = 1024 * 1024;
 
-/** Where a backup goes, piece by piece. */
+/** The destination of a backup. */
 export interface BackupSink {
   write(bytes: Buffer): Promise<void>;
 }
 
-/** Fills a file by `work`; it is there under its name, whole and on disk, or not at all. */
-export async function intoFile<T>(file: string, work: (sink: BackupSink) => Promise<T>): Promise<T> {
+/** Writes a file atomically and durably, through a temporary file. */
+export async function writeToFile<T>(file: string, work: (sink: BackupSink) => Promise<T>): Promise<T> {
   const temporary = `${file}.${process.pid}.tmp`;
   try {
-    const result = await filled(temporary, work);
+    const result = await writeTemporary(temporary, work);
     await rename(temporary, file);
     await nodeDisk.syncDirectory(dirname(file));
     return result;
@@ -28,8 +28,8 @@ export async function intoFile<T>(file: string, work: (sink: BackupSink) => Prom
   }
 }
 
-// Readable by its owner alone: it holds what the access lists protect, and the secret of the sessions.
-async function filled<T>(file: string, work: (sink: BackupSink) => Promise<T>): Promise<T> {
+// Mode 0600, because a backup contains ACL-protected data and the session secret.
+async function writeTemporary<T>(file: string, work: (sink: BackupSink) => Promise<T>): Promise<T> {
   const handle = await open(file, 'w', 0o600);
   try {
     const sink = new FileSink(handle);
@@ -65,14 +65,14 @@ class FileSink implements BackupSink {
   }
 }
 
-/** A stream, such as standard output, and what says that nobody reads it any more. */
+/** An output stream, and a signal that is aborted when its reader goes away. */
 export interface BackupStream {
   readonly stream: Writable;
   readonly signal: AbortSignal;
 }
 
-/** Writes to a stream no faster than it is read. */
-export function intoStream({ stream, signal }: BackupStream): BackupSink {
+/** Writes to a stream with backpressure. */
+export function streamSink({ stream, signal }: BackupStream): BackupSink {
   return {
     async write(bytes) {
       signal.throwIfAborted();

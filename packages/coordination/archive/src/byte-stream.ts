@@ -1,7 +1,7 @@
 import { codeOf } from '@reeve/base';
 import { Reader } from '@reeve/wire';
 
-/** Bytes that come in chunks, taken in pieces of any length. Holds no more than a chunk and the piece asked for. */
+/** Reads pieces of any length from a chunked stream, buffering at most one chunk plus the current piece. */
 export class ByteStream {
   readonly #chunks: AsyncIterator<Buffer>;
   readonly #reader = new Reader();
@@ -14,21 +14,21 @@ export class ByteStream {
     this.#chunks = chunks[Symbol.asyncIterator]();
   }
 
-  /** How many bytes have been taken. */
+  /** The number of bytes consumed. */
   get offset(): number {
     return this.#offset;
   }
 
-  /** The next `length` bytes; `undefined` when fewer are left. */
+  /** Returns the next `length` bytes, or `undefined` if the stream ends first. */
   async take(length: number): Promise<Buffer | undefined> {
     while (this.#held.length - this.#at < length) if (!(await this.#pull())) return undefined;
     return this.#advance(length);
   }
 
   /**
-   * What `decode` makes of the bytes that follow; it may be called again with more of them.
+   * Decodes the next value. `decode` is retried with more data if it runs out.
    *
-   * @returns the value and the bytes it took; `undefined` when the stream ends in the middle of it
+   * @returns the value and its bytes, or `undefined` if the stream ends first
    */
   async decode<T>(decode: (reader: Reader) => T): Promise<{ value: T; bytes: Buffer } | undefined> {
     for (;;) {
@@ -43,7 +43,7 @@ export class ByteStream {
     }
   }
 
-  /** Lets go of the source before its end. */
+  /** Closes the source early. */
   async close(): Promise<void> {
     await this.#chunks.return?.();
   }
@@ -55,7 +55,7 @@ export class ByteStream {
     return bytes;
   }
 
-  /** At least doubles what is held, so that a long record is not tried chunk by chunk. */
+  /** At least doubles the buffer, so that a long record is not decoded again for every chunk. */
   async #pullMore(): Promise<boolean> {
     const wanted = (this.#held.length - this.#at) * 2;
     if (!(await this.#pull())) return false;

@@ -1,39 +1,39 @@
 import { resolve } from 'node:path';
 import { type Tree, takeSnapshot } from '@reeve/tree';
 import { type BackupFacts, backupHead, type SectionKind, sectionHead } from './backup-format.ts';
-import { type BackupSink, type BackupStream, intoFile, intoStream } from './backup-sink.ts';
-import { type DataPlace, loadState, readSecret } from './data-directory.ts';
+import { type BackupSink, type BackupStream, streamSink, writeToFile } from './backup-sink.ts';
+import { type DataDirectories, loadState, readSecret } from './data-directory.ts';
 
-/** A backup that was made. */
-export interface MadeBackup {
+/** The result of `createBackup`. */
+export interface CreatedBackup {
   readonly facts: BackupFacts;
   readonly bytes: number;
 }
 
 /**
- * Makes a backup of a coordinator's directories, without its help and without disturbing it: the state as of the last
- * whole batch of its log, in one file that is there whole and on disk, or not at all.
+ * Backs up a data directory as of the last complete log batch. It only reads files, so the coordinator can keep
+ * running. An output file is written atomically.
  *
- * @param out a file, or a stream such as standard output
- * @throws ArchiveError, JournalError
+ * @param out a path, or a stream such as standard output
+ * @throws ArchiveError or JournalError
  * @example
  * await createBackup({ dataDirectory: './data', logDirectory: './data', logger: silent }, 'monday.backup');
  */
-export async function createBackup(place: DataPlace, out: string | BackupStream): Promise<MadeBackup> {
-  const { tree } = await loadState(place);
-  const secret = await readSecret(place.dataDirectory);
+export async function createBackup(directories: DataDirectories, out: string | BackupStream): Promise<CreatedBackup> {
+  const { tree } = await loadState(directories);
+  const secret = await readSecret(directories.dataDirectory);
   const write = (sink: BackupSink) => writeBackup(sink, tree, secret);
-  return typeof out === 'string' ? intoFile(resolve(out), write) : write(intoStream(out));
+  return typeof out === 'string' ? writeToFile(resolve(out), write) : write(streamSink(out));
 }
 
-async function writeBackup(sink: BackupSink, tree: Tree, secret: Buffer | undefined): Promise<MadeBackup> {
-  const facts = factsOf(tree);
+async function writeBackup(sink: BackupSink, tree: Tree, secret: Buffer | undefined): Promise<CreatedBackup> {
+  const facts = describeTree(tree);
   const head = backupHead();
   await sink.write(head);
   const sections = new Sections(sink, head.length);
   await sections.add('facts', Buffer.from(JSON.stringify(facts)));
   if (secret !== undefined) await sections.add('secret', secret);
-  // A stream may keep what it is given for a while.
+  // Copy each slice, because its buffer is reused and a stream may hold on to it.
   for (const slice of takeSnapshot(tree).slices) await sections.add('slice', Buffer.from(slice));
   const end = Buffer.alloc(4);
   end.writeUInt32BE(sections.count);
@@ -60,7 +60,7 @@ class Sections {
   }
 }
 
-function factsOf(tree: Tree): BackupFacts {
+function describeTree(tree: Tree): BackupFacts {
   const { lastZxid: zxid, size: znodes, sessions } = tree;
   const ephemerals = [...sessions.keys()].reduce((sum, session) => sum + [...tree.ephemeralsOf(session)].length, 0);
   return { zxid, znodes, sessions: sessions.size, ephemerals, madeMs: Date.now() };

@@ -3,61 +3,60 @@ import { join } from 'node:path';
 import { type Backoff, backoffMs, codeOf, type Logger, messageOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import {
-  contentsOf,
   EPOCHS_FILE,
   JournalError,
-  type JournalPlace,
+  type JournalLocation,
   nodeDisk,
   type Recovered,
   type RecoverySink,
   readJournal,
   SESSION_SECRET_FILE,
+  selectContents,
 } from '@reeve/journal';
 import { apply, decodeTxn, nobody, SnapshotLoader, Tree } from '@reeve/tree';
 import { Reader } from '@reeve/wire';
 import { ArchiveError } from './archive-error.ts';
 
-/** The directories of a coordinator, which may be at work there. */
-export interface DataPlace {
+/** The directories of a coordinator, which may be running. */
+export interface DataDirectories {
   readonly dataDirectory: string;
-  /** Where the log lies; the same unless it was put elsewhere. */
+  /** Often the same as `dataDirectory`. */
   readonly logDirectory: string;
   readonly logger: Logger;
 }
 
-/** The state that a coordinator's directories hold. */
 export interface LoadedState {
   readonly tree: Tree;
   readonly recovered: Recovered;
 }
 
 const ATTEMPTS_MAX = 8;
-const pause: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.2 };
+const RETRY_BACKOFF: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.2 };
 
 /**
- * Loads the state as of the last whole batch of the log, or of an earlier zxid. A coordinator at work there is not
- * disturbed: where files come and go while they are read, they are read again.
+ * Loads the state as of the last complete log batch, or as of `untilZxid`. Safe while the coordinator is running: it
+ * retries if files change during the read.
  *
- * @throws ArchiveError, JournalError
+ * @throws ArchiveError or JournalError
  */
-export async function loadState(place: DataPlace, untilZxid?: number): Promise<LoadedState> {
-  return whileItChanges(place, async (journal) => {
+export async function loadState(directories: DataDirectories, untilZxid?: number): Promise<LoadedState> {
+  return retryWhileChanging(directories, async (journal) => {
     const tree = new Tree();
-    const { recovered } = await readJournal(journal, filling(tree), untilZxid);
+    const { recovered } = await readJournal(journal, treeSink(tree), untilZxid);
     return { tree, recovered };
   });
 }
 
 /**
- * What a start would find, without loading it.
+ * Verifies the files as a startup would, without building the tree.
  *
- * @throws ArchiveError, JournalError
+ * @throws ArchiveError or JournalError
  */
-export async function rehearse(place: DataPlace): Promise<Recovered> {
-  return whileItChanges(place, async (journal) => (await readJournal(journal, readOnly)).recovered);
+export async function verifyRecovery(directories: DataDirectories): Promise<Recovered> {
+  return retryWhileChanging(directories, async (journal) => (await readJournal(journal, discardingSink)).recovered);
 }
 
-/** The key of the sessions' passwords; none where no coordinator has started yet. */
+/** Reads the session secret. Returns `undefined` if no coordinator has created it yet. */
 export async function readSecret(dataDirectory: string): Promise<Buffer | undefined> {
   try {
     return await readFile(join(dataDirectory, SESSION_SECRET_FILE));
@@ -67,18 +66,18 @@ export async function readSecret(dataDirectory: string): Promise<Buffer | undefi
   }
 }
 
-/** Refuses what is no data directory of a coordinator. @throws ArchiveError */
-export async function requireDataDirectory({ dataDirectory, logDirectory }: DataPlace): Promise<void> {
-  const names = await namesIn(dataDirectory);
-  const { snapshots, segments } = contentsOf(names, await namesIn(logDirectory));
+/** Checks that the directory belongs to a coordinator. @throws ArchiveError */
+export async function requireDataDirectory({ dataDirectory, logDirectory }: DataDirectories): Promise<void> {
+  const names = await listDirectory(dataDirectory);
+  const { snapshots, segments } = selectContents(names, await listDirectory(logDirectory));
   const marks = [SESSION_SECRET_FILE, EPOCHS_FILE, 'version-2'];
   if (snapshots.length + segments.length > 0 || marks.some((mark) => names.includes(mark))) return;
-  const what = names.length === 0 ? 'it is empty' : 'it holds neither snapshot nor log';
+  const what = names.length === 0 ? 'it is empty' : 'it contains no snapshot or transaction log';
   throw new ArchiveError({ code: 'directory_foreign', directory: dataDirectory, what });
 }
 
-/** The names in a directory. @throws ArchiveError */
-export async function namesIn(directory: string): Promise<readonly string[]> {
+/** Lists a directory. @throws ArchiveError */
+export async function listDirectory(directory: string): Promise<readonly string[]> {
   try {
     return await readdir(directory);
   } catch (error) {
@@ -89,34 +88,37 @@ export async function namesIn(directory: string): Promise<readonly string[]> {
   }
 }
 
-/** Reads, and reads again when what was found may only be the trace of a coordinator at work. */
-async function whileItChanges<T>(place: DataPlace, read: (journal: JournalPlace) => Promise<T>): Promise<T> {
-  await requireDataDirectory(place);
-  const journal = { ...place, disk: nodeDisk };
+/** Retries a read whose failure may have been caused by concurrent writes. */
+async function retryWhileChanging<T>(
+  directories: DataDirectories,
+  read: (journal: JournalLocation) => Promise<T>,
+): Promise<T> {
+  await requireDataDirectory(directories);
+  const journal = { ...directories, disk: nodeDisk };
   for (let attempt = 1; ; attempt += 1) {
-    const before = await fingerprint(place);
+    const before = await fingerprint(directories);
     try {
       return await read(journal);
     } catch (error) {
-      if (!mayPass(error) || (await fingerprint(place)) === before) throw error;
-      if (attempt === ATTEMPTS_MAX) throw unsettled(place, error);
+      if (!mayBeTransient(error) || (await fingerprint(directories)) === before) throw error;
+      if (attempt === ATTEMPTS_MAX) throw unsettled(directories, error);
     }
-    await sleep(backoffMs(pause, attempt, Math.random));
+    await sleep(backoffMs(RETRY_BACKOFF, attempt, Math.random));
   }
 }
 
-/** A file that has gone was purged; damage may be a batch that is being written. */
-function mayPass(error: unknown): boolean {
+/** A missing file may have been purged, and apparent corruption may be a write in progress. */
+function mayBeTransient(error: unknown): boolean {
   if (codeOf(error) === 'ENOENT') return true;
   return error instanceof JournalError && (error.code === 'log_corrupt' || error.code === 'log_missing');
 }
 
-function unsettled({ dataDirectory: directory }: DataPlace, cause: unknown): ArchiveError {
+function unsettled({ dataDirectory: directory }: DataDirectories, cause: unknown): ArchiveError {
   return new ArchiveError({ code: 'directory_unsettled', directory, reason: messageOf(cause) }, { cause });
 }
 
-/** Names, sizes and times of all files: what differs when something was written meanwhile. */
-async function fingerprint({ dataDirectory, logDirectory }: DataPlace): Promise<string> {
+/** The names, sizes and modification times of all files, for detecting concurrent writes. */
+async function fingerprint({ dataDirectory, logDirectory }: DataDirectories): Promise<string> {
   const lines: string[] = [];
   for (const directory of new Set([dataDirectory, logDirectory])) {
     for (const name of await readdir(directory)) {
@@ -127,7 +129,7 @@ async function fingerprint({ dataDirectory, logDirectory }: DataPlace): Promise<
   return lines.sort().join('\n');
 }
 
-function filling(tree: Tree): RecoverySink {
+function treeSink(tree: Tree): RecoverySink {
   const reader = new Reader();
   return {
     async snapshot(_zxid, slices) {
@@ -144,7 +146,7 @@ function filling(tree: Tree): RecoverySink {
   };
 }
 
-const readOnly: RecoverySink = {
+const discardingSink: RecoverySink = {
   async snapshot(_zxid, slices) {
     for await (const slice of slices) void slice;
   },

@@ -2,10 +2,9 @@ import { open } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { CodedError, messageOf } from '@reeve/base';
 import {
-  contentsOf,
   EPOCHS_FILE,
   type Epochs,
-  installIn,
+  findInstall,
   JournalError,
   nodeDisk,
   type Recovered,
@@ -13,19 +12,26 @@ import {
   type SegmentEnd,
   SegmentReader,
   SnapshotReader,
+  selectContents,
 } from '@reeve/journal';
 import { decodeTxn, SnapshotLoader, Tree } from '@reeve/tree';
 import { Reader, type SessionId } from '@reeve/wire';
 import { ArchiveError, isSystemError } from './archive-error.ts';
 import { BACKUP_HEAD_BYTES, readBackupHead } from './backup-format.ts';
 import { readBackup } from './backup-reader.ts';
-import { type DataPlace, loadState, namesIn, rehearse, requireDataDirectory } from './data-directory.ts';
+import {
+  type DataDirectories,
+  listDirectory,
+  loadState,
+  requireDataDirectory,
+  verifyRecovery,
+} from './data-directory.ts';
 import { type ZnodeFacts, znodeFacts } from './tree-facts.ts';
 import { type DataDisplay, type TxnFacts, touches, txnFacts } from './txn-facts.ts';
 
-/** What to show. */
+/** Filters and display options of an inspection. */
 export interface InspectFilter {
-  /** Only what touches this znode or anything below it. */
+  /** Only transactions and znodes at or under this path. */
   readonly path: string;
   readonly fromZxid: number;
   readonly untilZxid: number;
@@ -33,11 +39,11 @@ export interface InspectFilter {
   readonly display: DataDisplay;
 }
 
-/** One thing that an inspection finds, in the order of the files. */
+/** One result of an inspection. Results come in file order. */
 export type InspectItem =
   /**
-   * A file, before what is in it. `from` and `until` are its first and last zxid. An `install` is a whole snapshot from
-   * the leader that a start has yet to put in the place of everything else.
+   * A file, emitted before its contents. An `install` is a complete snapshot from the leader that will replace all
+   * other files at the next start.
    */
   | {
       readonly kind: 'file';
@@ -52,51 +58,54 @@ export type InspectItem =
       readonly znodes?: number;
       readonly sessions?: number;
       readonly madeMs?: number;
-      /** Bytes of a write that did not get through, at the end. */
+      /** The size of an incomplete write at the end of the file. */
       readonly tornBytes?: number;
     }
-  /** What a member of an ensemble has promised, and whose history it has. */
+  /** The accepted and current epochs of an ensemble member. */
   | ({ readonly kind: 'epochs'; readonly file: string } & Epochs)
   | ({ readonly kind: 'txn' } & { readonly txn: TxnFacts })
   | ({ readonly kind: 'znode' } & { readonly znode: ZnodeFacts })
   | { readonly kind: 'session'; readonly session: SessionId; readonly timeoutMs: number }
-  /** Something that no crash explains. */
+  /** Corruption that a crash cannot explain. */
   | { readonly kind: 'damage'; readonly file: string; readonly offset?: number; readonly what: string }
-  /** What a start would do with the directory: serve, or refuse. */
+  /** Whether a coordinator would start from this directory. */
   | ({ readonly kind: 'start'; readonly verdict: 'serves' } & Recovered)
   | { readonly kind: 'start'; readonly verdict: 'refuses'; readonly code: string; readonly message: string };
 
 /**
- * Shows the files of a data directory and the transactions in them, and what a start would do with it. A coordinator may
- * be at work there. Damage is an item, not an error.
+ * Lists the files and transactions of a data directory, and whether a coordinator would start from it. Safe while the
+ * coordinator is running. Corruption is reported as an item instead of thrown.
  *
  * @throws ArchiveError
  */
-export async function* inspectDirectory(place: DataPlace, filter: InspectFilter): AsyncGenerator<InspectItem> {
-  await requireDataDirectory(place);
-  const names = await namesIn(place.dataDirectory);
-  const { snapshots, segments } = contentsOf(names, await namesIn(place.logDirectory));
-  yield* inspectEpochs(place.dataDirectory);
-  const type = installIn(names) === undefined ? 'snapshot' : 'install';
-  for (const { name } of snapshots.toReversed()) yield* inspectSnapshot(join(place.dataDirectory, name), type);
-  for (const { name } of segments) yield* inspectLog(join(place.logDirectory, name), filter);
-  yield await startOf(place);
+export async function* inspectDirectory(
+  directories: DataDirectories,
+  filter: InspectFilter,
+): AsyncGenerator<InspectItem> {
+  await requireDataDirectory(directories);
+  const names = await listDirectory(directories.dataDirectory);
+  const { snapshots, segments } = selectContents(names, await listDirectory(directories.logDirectory));
+  yield* inspectEpochs(directories.dataDirectory);
+  const type = findInstall(names) === undefined ? 'snapshot' : 'install';
+  for (const { name } of snapshots.toReversed()) yield* inspectSnapshot(join(directories.dataDirectory, name), type);
+  for (const { name } of segments) yield* inspectLog(join(directories.logDirectory, name), filter);
+  yield await checkStartup(directories);
 }
 
 /**
- * Shows one log file, snapshot or backup.
+ * Inspects one log file, snapshot or backup.
  *
- * @throws ArchiveError `file_unrecognised`, `file_unreadable`
+ * @throws ArchiveError `file_unrecognised` or `file_unreadable`
  */
 export async function* inspectFile(file: string, filter: InspectFilter): AsyncGenerator<InspectItem> {
-  const type = typeOf(file, await firstBytes(file));
+  const type = detectFileType(file, await firstBytes(file));
   if (type === 'snapshot') yield* inspectSnapshot(file, type);
   else if (type === 'log') yield* inspectLog(file, filter);
   else yield* inspectBackup(file);
 }
 
-/** What a file is, by its first bytes; a log may have lost them. */
-function typeOf(file: string, head: Buffer): 'snapshot' | 'log' | 'backup' {
+/** Detects a file's type from its magic bytes. A log with a damaged header is recognized by its name. */
+function detectFileType(file: string, head: Buffer): 'snapshot' | 'log' | 'backup' {
   const magic = head.toString('latin1', 0, 8);
   if (magic === 'ReeveSnp') return 'snapshot';
   if (magic === 'ReeveLog' || /^log\.[0-9a-f]+$/.test(basename(file))) return 'log';
@@ -105,21 +114,21 @@ function typeOf(file: string, head: Buffer): 'snapshot' | 'log' | 'backup' {
 }
 
 /**
- * Shows the state that a data directory held at a zxid: sessions, then znodes.
+ * Lists the sessions and znodes of a data directory as of a zxid.
  *
- * @throws ArchiveError, JournalError
+ * @throws ArchiveError or JournalError
  */
-export async function* inspectTree(place: DataPlace, filter: InspectFilter): AsyncGenerator<InspectItem> {
-  const { tree } = await loadState(place, filter.untilZxid);
-  yield* stateOf(tree, filter);
+export async function* inspectTree(directories: DataDirectories, filter: InspectFilter): AsyncGenerator<InspectItem> {
+  const { tree } = await loadState(directories, filter.untilZxid);
+  yield* listState(tree, filter);
 }
 
-/** Shows the state that a backup or a snapshot holds. @throws ArchiveError, JournalError */
+/** Lists the sessions and znodes of a backup or snapshot. @throws ArchiveError or JournalError */
 export async function* inspectFileTree(file: string, filter: InspectFilter): AsyncGenerator<InspectItem> {
-  const type = typeOf(file, await firstBytes(file));
+  const type = detectFileType(file, await firstBytes(file));
   if (type === 'log') throw new ArchiveError({ code: 'no_state', file });
   const tree = type === 'backup' ? (await readBackup(file)).tree : await snapshotTree(file);
-  yield* stateOf(tree, filter);
+  yield* listState(tree, filter);
 }
 
 async function snapshotTree(file: string): Promise<Tree> {
@@ -130,7 +139,7 @@ async function snapshotTree(file: string): Promise<Tree> {
   return tree;
 }
 
-function* stateOf(tree: Tree, { path, display }: InspectFilter): Generator<InspectItem> {
+function* listState(tree: Tree, { path, display }: InspectFilter): Generator<InspectItem> {
   for (const [session, timeoutMs] of tree.sessions) yield { kind: 'session', session, timeoutMs };
   for (const znode of znodeFacts(tree, path, display)) yield { kind: 'znode', znode };
 }
@@ -141,7 +150,7 @@ function* inspectEpochs(directory: string): Generator<InspectItem> {
     const epochs = readEpochs(directory);
     if (epochs !== undefined) yield { kind: 'epochs', file, ...epochs };
   } catch (error) {
-    yield damageOf(file, error);
+    yield toDamageItem(file, error);
   }
 }
 
@@ -149,7 +158,7 @@ async function* inspectSnapshot(file: string, type: 'snapshot' | 'install'): Asy
   try {
     yield { kind: 'file', type, file, ...(await new SnapshotReader(nodeDisk, file).check()) };
   } catch (error) {
-    yield damageOf(file, error);
+    yield toDamageItem(file, error);
   }
 }
 
@@ -158,19 +167,19 @@ async function* inspectBackup(file: string): AsyncGenerator<InspectItem> {
     const { facts, bytes } = await readBackup(file);
     yield { kind: 'file', type: 'backup', file, bytes, ...facts };
   } catch (error) {
-    yield damageOf(file, error);
+    yield toDamageItem(file, error);
   }
 }
 
 async function* inspectLog(file: string, filter: InspectFilter): AsyncGenerator<InspectItem> {
   const segment = await openSegment(file);
   if (!(segment instanceof SegmentReader)) return yield segment;
-  const { item, damage } = survey(file, segment);
+  const { item, damage } = summarizeLog(file, segment);
   yield item;
   try {
-    yield* txnsOf(segment, filter);
+    yield* listTransactions(segment, filter);
   } catch (error) {
-    // Said below, behind what is good of the file.
+    // The damage is reported below, after the valid transactions.
     if (damage === undefined) throw error;
   }
   if (damage !== undefined) yield damage;
@@ -180,17 +189,17 @@ async function openSegment(file: string): Promise<SegmentReader | InspectItem> {
   try {
     return await SegmentReader.open(nodeDisk, dirname(file), basename(file));
   } catch (error) {
-    return damageOf(file, error);
+    return toDamageItem(file, error);
   }
 }
 
-/** What can be said of a log file before its transactions are shown. */
-function survey(file: string, segment: SegmentReader): { item: InspectItem; damage?: InspectItem } {
+/** Summarizes a log file in a first pass. */
+function summarizeLog(file: string, segment: SegmentReader): { item: InspectItem; damage?: InspectItem } {
   let fromZxid: number | undefined;
   let untilZxid: number | undefined;
   let txns = 0;
   let bytes = 0;
-  const factsOf = (end: Partial<SegmentEnd>) => {
+  const toFileItem = (end: Partial<SegmentEnd>) => {
     const range = fromZxid === undefined || untilZxid === undefined ? {} : { fromZxid, untilZxid };
     const torn = end.tornBytes ? { tornBytes: end.tornBytes } : {};
     return { kind: 'file', type: 'log', file, bytes: end.goodBytes ?? bytes, ...range, txns, ...torn } as const;
@@ -198,18 +207,18 @@ function survey(file: string, segment: SegmentReader): { item: InspectItem; dama
   try {
     const batches = segment.batches();
     for (let next = batches.next(); ; next = batches.next()) {
-      if (next.done === true) return { item: factsOf(next.value) };
+      if (next.done === true) return { item: toFileItem(next.value) };
       fromZxid ??= next.value.entries[0]?.zxid;
       untilZxid = next.value.entries.at(-1)?.zxid;
       txns += next.value.entries.length;
       bytes = next.value.offset;
     }
   } catch (error) {
-    return { item: factsOf({}), damage: damageOf(file, error) };
+    return { item: toFileItem({}), damage: toDamageItem(file, error) };
   }
 }
 
-function* txnsOf(segment: SegmentReader, filter: InspectFilter): Generator<InspectItem> {
+function* listTransactions(segment: SegmentReader, filter: InspectFilter): Generator<InspectItem> {
   const reader = new Reader();
   for (const { entries } of segment.batches()) {
     for (const { zxid, payload } of entries) {
@@ -221,7 +230,7 @@ function* txnsOf(segment: SegmentReader, filter: InspectFilter): Generator<Inspe
   }
 }
 
-function damageOf(file: string, error: unknown): InspectItem {
+function toDamageItem(file: string, error: unknown): InspectItem {
   if (!(error instanceof CodedError) && !isSystemError(error)) throw error;
   if (error instanceof JournalError && error.facts.code === 'log_corrupt') {
     return { kind: 'damage', file, offset: error.facts.offset, what: error.facts.what };
@@ -230,10 +239,10 @@ function damageOf(file: string, error: unknown): InspectItem {
   return { kind: 'damage', file, what: messageOf(error) };
 }
 
-async function startOf(place: DataPlace): Promise<InspectItem> {
+async function checkStartup(directories: DataDirectories): Promise<InspectItem> {
   try {
-    readEpochs(place.dataDirectory);
-    return { kind: 'start', verdict: 'serves', ...(await rehearse(place)) };
+    readEpochs(directories.dataDirectory);
+    return { kind: 'start', verdict: 'serves', ...(await verifyRecovery(directories)) };
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
     return { kind: 'start', verdict: 'refuses', code: error.code, message: error.message };

@@ -2,38 +2,39 @@ import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codeOf } from '@reeve/base';
 import {
+  listSnapshots,
   lockDirectory,
   nodeDisk,
   SESSION_SECRET_FILE,
-  snapshotsIn,
   UNFINISHED_RESTORE_FILE,
   writeSnapshot,
 } from '@reeve/journal';
 import { takeSnapshot } from '@reeve/tree';
 import { ArchiveError } from './archive-error.ts';
-import { type ReadBackup, readBackup } from './backup-reader.ts';
-import { namesIn } from './data-directory.ts';
+import { type LoadedBackup, readBackup } from './backup-reader.ts';
+import { listDirectory } from './data-directory.ts';
 
-/** Where a backup is restored to. */
-export interface RestorePlace {
+/** The destination of a restore. */
+export interface RestoreTarget {
   readonly dataDirectory: string;
-  /** Where the coordinator will keep its log; must be empty as well. */
+  /** The coordinator's log directory. It must be empty too. */
   readonly logDirectory: string;
   readonly signal: AbortSignal;
 }
 
 /**
- * Restores a backup (`-`: standard input) into an empty or a new directory, from which a coordinator then starts with
- * the same znodes, zxids and sessions. The backup is checked whole before anything is written.
+ * Restores a backup into an empty or new directory, preserving znodes, zxids and sessions. `-` means standard input.
+ * The whole backup is verified before anything is written.
  *
- * @throws ArchiveError, JournalError `directory_locked`, `directory_unusable`
+ * @throws ArchiveError
+ * @throws JournalError `directory_locked` or `directory_unusable`
  */
-export async function restoreBackup(file: string, place: RestorePlace): Promise<ReadBackup> {
-  for (const directory of new Set([place.dataDirectory, place.logDirectory])) await requireEmpty(directory);
+export async function restoreBackup(file: string, directories: RestoreTarget): Promise<LoadedBackup> {
+  for (const directory of new Set([directories.dataDirectory, directories.logDirectory])) await requireEmpty(directory);
   const backup = await readBackup(file);
-  const lock = await lockDirectory(place.dataDirectory);
+  const lock = await lockDirectory(directories.dataDirectory);
   try {
-    await fill(place, backup);
+    await fill(directories, backup);
   } finally {
     await lock.release();
   }
@@ -41,7 +42,7 @@ export async function restoreBackup(file: string, place: RestorePlace): Promise<
 }
 
 async function requireEmpty(directory: string): Promise<void> {
-  const names = await namesIn(directory).catch((error: unknown) => {
+  const names = await listDirectory(directory).catch((error: unknown) => {
     if (codeOf(error) === 'directory_missing') return [];
     throw error;
   });
@@ -49,14 +50,14 @@ async function requireEmpty(directory: string): Promise<void> {
   if (found !== undefined) throw new ArchiveError({ code: 'target_not_empty', directory, found });
 }
 
-/** The mark keeps a coordinator from starting, empty, in a directory whose restore was cut short. */
-async function fill({ dataDirectory, signal }: RestorePlace, { tree, secret }: ReadBackup): Promise<void> {
+/** The marker file stops a coordinator from starting with an empty tree after an interrupted restore. */
+async function fill({ dataDirectory, signal }: RestoreTarget, { tree, secret }: LoadedBackup): Promise<void> {
   const mark = join(dataDirectory, UNFINISHED_RESTORE_FILE);
   await writeDurably(mark, Buffer.alloc(0));
   await nodeDisk.syncDirectory(dataDirectory);
   try {
     if (secret !== undefined) await writeDurably(join(dataDirectory, SESSION_SECRET_FILE), secret);
-    await writeSnapshot({ disk: nodeDisk, dataDirectory }, takeSnapshot(tree), { pace: 'alone', signal });
+    await writeSnapshot({ disk: nodeDisk, dataDirectory }, takeSnapshot(tree), { pace: 'foreground', signal });
   } catch (error) {
     await empty(dataDirectory);
     throw error;
@@ -66,7 +67,7 @@ async function fill({ dataDirectory, signal }: RestorePlace, { tree, secret }: R
 }
 
 async function empty(directory: string): Promise<void> {
-  const ours = snapshotsIn(await namesIn(directory)).map(({ name }) => name);
+  const ours = listSnapshots(await listDirectory(directory)).map(({ name }) => name);
   for (const name of [...ours, SESSION_SECRET_FILE, UNFINISHED_RESTORE_FILE]) {
     await rm(join(directory, name), { force: true });
   }

@@ -2,17 +2,17 @@ import type { Tree } from '@reeve/tree';
 import type { Acl, SessionId } from '@reeve/wire';
 import { type DataDisplay, dataFacts, isWithin, type PartFacts } from './txn-facts.ts';
 
-/** One znode of a state, as it is shown. */
+/** A znode in inspection output. */
 export interface ZnodeFacts extends Pick<PartFacts, 'bytes' | 'data' | 'encoding'> {
   readonly path: string;
   readonly lifetime: string;
   readonly ttlMs?: number;
-  /** The session that an ephemeral belongs to. */
+  /** The owning session of an ephemeral znode. */
   readonly owner?: SessionId;
   readonly version: number;
   readonly cversion: number;
   readonly aversion: number;
-  /** How many children were ever created: the next sequence number. */
+  /** The next sequence number: how many children were ever created. */
   readonly creates: number;
   readonly children: number;
   readonly czxid: number;
@@ -23,7 +23,7 @@ export interface ZnodeFacts extends Pick<PartFacts, 'bytes' | 'data' | 'encoding
   readonly acl: readonly Acl[];
 }
 
-/** The znodes at `root` and below, in no order that means anything. */
+/** Yields the znodes at and under `root`, in no particular order. */
 export function* znodeFacts(tree: Tree, root: string, display: DataDisplay): Generator<ZnodeFacts> {
   for (const znode of tree.znodes()) {
     const path = tree.path(znode);

@@ -2,14 +2,14 @@ import { unreachable } from '@reeve/base';
 import type { LoggedTxn, Txn, TxnPart } from '@reeve/tree';
 import type { Acl, ErrorName, SessionId } from '@reeve/wire';
 
-/** One change of a transaction, as it is shown. `data` only where it was asked for. */
+/** One operation of a transaction in inspection output. `data` is included only on request. */
 export interface PartFacts {
   readonly kind: TxnPart['kind'];
   readonly path: string;
-  /** The length of the data. */
+  /** The data length. */
   readonly bytes?: number;
   readonly data?: string;
-  /** How `data` stands there: as text where it is text. */
+  /** The encoding of `data`: `utf8` for printable text. */
   readonly encoding?: 'utf8' | 'base64';
   readonly version?: number;
   readonly lifetime?: string;
@@ -17,7 +17,7 @@ export interface PartFacts {
   readonly acl?: readonly Acl[];
 }
 
-/** One transaction of a log, as it is shown. */
+/** A logged transaction in inspection output. */
 export interface TxnFacts extends Omit<PartFacts, 'kind' | 'path'> {
   readonly zxid: number;
   readonly timeMs: number;
@@ -26,18 +26,18 @@ export interface TxnFacts extends Omit<PartFacts, 'kind' | 'path'> {
   readonly kind: Txn['kind'];
   readonly path?: string;
   readonly parts?: readonly PartFacts[];
-  /** Why nothing happened. */
+  /** The error code of a failed request. */
   readonly error?: ErrorName;
-  /** Of a session that was opened. */
+  /** The timeout of a created session. */
   readonly timeoutMs?: number;
-  /** What a session that ended took with it. */
+  /** The ephemeral znodes deleted by closing a session. */
   readonly ephemerals?: readonly string[];
 }
 
-/** Whether data is shown or only counted. */
+/** Whether to show znode data or only its length. */
 export type DataDisplay = 'shown' | 'counted';
 
-/** What to show of a transaction. */
+/** Converts a logged transaction for display. */
 export function txnFacts(zxid: number, { txn, ...origin }: LoggedTxn, display: DataDisplay): TxnFacts {
   const { timeMs, session, xid } = origin;
   const head = { zxid, timeMs, session, xid, kind: txn.kind };
@@ -75,12 +75,12 @@ function partFacts(part: TxnPart, display: DataDisplay): PartFacts {
   }
 }
 
-/** The length of data, and the data where it is asked for. Null data has neither. */
+/** Returns the data length, and the data if requested. Null data has neither. */
 export function dataFacts(bytes: Buffer | null, display: DataDisplay): Pick<PartFacts, 'bytes' | 'data' | 'encoding'> {
   if (bytes === null) return {};
   if (display === 'counted') return { bytes: bytes.length };
   const text = bytes.toString('utf8');
-  // Text that comes back the same and holds nothing that a terminal would obey.
+  // Show as text only if it is valid UTF-8 without terminal control characters.
   const isText = !hasControl(text) && Buffer.from(text, 'utf8').equals(bytes);
   const shown = isText
     ? ({ data: text, encoding: 'utf8' } as const)
@@ -93,13 +93,13 @@ function hasControl(text: string): boolean {
   return /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/.test(text);
 }
 
-/** Whether a transaction touches a znode or anything below it. */
+/** Whether a transaction affects `root` or a znode under it. */
 export function touches(facts: TxnFacts, root: string): boolean {
   const paths = [facts.path, ...(facts.parts ?? []).map(({ path }) => path), ...(facts.ephemerals ?? [])];
   return paths.some((path) => path !== undefined && isWithin(path, root));
 }
 
-/** Whether a path is `root` or lies below it. */
+/** Whether `path` equals `root` or is under it. */
 export function isWithin(path: string, root: string): boolean {
   return root === '/' || path === root || path.startsWith(`${root}/`);
 }

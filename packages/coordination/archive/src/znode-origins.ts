@@ -1,21 +1,21 @@
 import { basename, resolve } from 'node:path';
-import { type DataPlace, loadState, namesIn } from './data-directory.ts';
+import { type DataDirectories, listDirectory, loadState } from './data-directory.ts';
 import { readZooKeeperFiles, type ZnodeOrigins } from './zookeeper/data-files.ts';
 
 /**
- * Reads from a server's files what the protocol does not tell: which znodes are containers, and which have a time to
- * live. The directory is Apache ZooKeeper's or Reeve's; the server may be at work there.
+ * Reads which znodes are containers or have a TTL, which the protocol does not expose, from the data directory of
+ * ZooKeeper or Reeve. Safe while the server is running.
  *
- * @throws ArchiveError, JournalError
+ * @throws ArchiveError or JournalError
  */
-export async function readOrigins(place: DataPlace): Promise<ZnodeOrigins> {
-  const names = await namesIn(place.dataDirectory);
-  const isZooKeepers = names.includes('version-2') || basename(resolve(place.dataDirectory)) === 'version-2';
-  return isZooKeepers ? readZooKeeperFiles(place) : reeveOrigins(place);
+export async function readOrigins(directories: DataDirectories): Promise<ZnodeOrigins> {
+  const names = await listDirectory(directories.dataDirectory);
+  const isZooKeepers = names.includes('version-2') || basename(resolve(directories.dataDirectory)) === 'version-2';
+  return isZooKeepers ? readZooKeeperFiles(directories) : reeveOrigins(directories);
 }
 
-async function reeveOrigins(place: DataPlace): Promise<ZnodeOrigins> {
-  const { tree } = await loadState(place);
+async function reeveOrigins(directories: DataDirectories): Promise<ZnodeOrigins> {
+  const { tree } = await loadState(directories);
   return {
     lastZxid: tree.lastZxid,
     get(path) {

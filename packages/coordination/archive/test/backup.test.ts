@@ -6,14 +6,14 @@ import { temporaryDirectory } from '@reeve/testkit';
 import { Span } from '@reeve/wire';
 import { readBackup } from '../src/backup-reader.ts';
 import { createBackup } from '../src/create-backup.ts';
-import { loadState, rehearse } from '../src/data-directory.ts';
+import { loadState, verifyRecovery } from '../src/data-directory.ts';
 import { restoreBackup } from '../src/restore-backup.ts';
 import { znodeFacts } from '../src/tree-facts.ts';
 import { create, placeOf, session, WrittenLog } from './written-log.ts';
 
 const never = new AbortController().signal;
 
-/** A directory with sessions and znodes of every kind. */
+/** Creates a data directory with a session and every type of znode. */
 async function filledDirectory(): Promise<string> {
   const directory = temporaryDirectory();
   const log = await WrittenLog.open(directory);
@@ -38,7 +38,7 @@ async function znodesOf(directory: string) {
 }
 
 describe('a backup', () => {
-  test('restored elsewhere is the same state: znodes, zxids, counters, sessions, and their secret', async () => {
+  test('restores the same znodes, zxids, counters, sessions and session secret', async () => {
     const source = await filledDirectory();
     const file = join(temporaryDirectory(), 'x.backup');
     const { facts } = await createBackup(placeOf(source), file);
@@ -49,10 +49,10 @@ describe('a backup', () => {
     const { tree } = await loadState(placeOf(target));
     expect([tree.lastZxid, [...tree.sessions]]).toEqual([8, [[session, 9_000]]]);
     expect(readFileSync(join(target, 'session.secret'))).toEqual(Buffer.alloc(32, 7));
-    expect(await rehearse(placeOf(target))).toMatchObject({ snapshotZxid: 8, lastZxid: 8, entries: 0 });
+    expect(await verifyRecovery(placeOf(target))).toMatchObject({ snapshotZxid: 8, lastZxid: 8, entries: 0 });
   });
 
-  test('with any byte changed, or cut off anywhere, is refused', async () => {
+  test('is rejected if any byte is changed or it is truncated', async () => {
     const directory = temporaryDirectory();
     const file = join(directory, 'x.backup');
     await createBackup(placeOf(await filledDirectory()), file);
@@ -71,7 +71,7 @@ describe('a backup', () => {
     await expect(readBackup(damaged)).rejects.toMatchObject({ code: 'backup_damaged' });
   });
 
-  test('leaves no file behind when it cannot be made', async () => {
+  test('leaves no file behind when it fails', async () => {
     const directory = temporaryDirectory();
     await expect(createBackup(placeOf(directory), join(directory, 'x'))).rejects.toMatchObject({
       code: 'directory_foreign',
@@ -83,13 +83,13 @@ describe('a backup', () => {
     expect(readdirSync(directory)).toEqual([]);
   });
 
-  test('is not taken of a directory that is not there, which is not made', async () => {
+  test('fails for a missing directory without creating it', async () => {
     const directory = join(temporaryDirectory(), 'typo');
     await expect(loadState(placeOf(directory))).rejects.toMatchObject({ code: 'directory_missing' });
     expect(readdirSync(join(directory, '..'))).toEqual([]);
   });
 
-  test('is whole whatever a coordinator does with its files meanwhile', async () => {
+  test('is consistent while a coordinator writes and purges files', async () => {
     const directory = temporaryDirectory();
     const log = await WrittenLog.open(directory, 512);
     let written = 0;
@@ -118,13 +118,13 @@ describe('a backup', () => {
 });
 
 describe('a restore', () => {
-  test('that was cut short keeps a coordinator from starting there', async () => {
+  test('that was interrupted prevents a coordinator from starting', async () => {
     const directory = await filledDirectory();
     writeFileSync(join(directory, 'restore.unfinished'), '');
-    await expect(rehearse(placeOf(directory))).rejects.toMatchObject({ code: 'restore_unfinished' });
+    await expect(verifyRecovery(placeOf(directory))).rejects.toMatchObject({ code: 'restore_unfinished' });
   });
 
-  test('is refused where there is something, in either directory', async () => {
+  test('fails if the data or log directory is not empty', async () => {
     const file = join(temporaryDirectory(), 'x.backup');
     await createBackup(placeOf(await filledDirectory()), file);
     const full = await filledDirectory();
@@ -139,7 +139,7 @@ describe('a restore', () => {
     expect(readdirSync(empty)).toEqual([]);
   });
 
-  test('that is given up leaves the directory empty', async () => {
+  test('that is aborted leaves the directory empty', async () => {
     const file = join(temporaryDirectory(), 'x.backup');
     await createBackup(placeOf(await filledDirectory()), file);
     const target = temporaryDirectory();

@@ -43,8 +43,8 @@ function txnsOf(items: readonly InspectItem[]): number[] {
   return items.flatMap((item) => (item.kind === 'txn' ? [item.txn.zxid] : []));
 }
 
-describe('an inspection of a directory', () => {
-  test('shows each file, each transaction, and what a start would do', async () => {
+describe('inspectDirectory()', () => {
+  test('lists each file, each transaction and the startup verdict', async () => {
     const directory = await written();
     const items = await all(inspectDirectory(placeOf(directory), everything));
     expect(items[0]).toMatchObject({ kind: 'file', type: 'log', txns: 6, fromZxid: 1, untilZxid: 6 });
@@ -58,18 +58,18 @@ describe('an inspection of a directory', () => {
     ['a znode and those below it', { path: '/b' }, [3, 4]],
     ['a range of zxids', { fromZxid: 2, untilZxid: 3 }, [2, 3]],
     ['another session', { session: '0000000000000009' as typeof session }, []],
-  ])('shows only %s when asked to', async (_, filter, zxids) => {
+  ])('filters by %s', async (_, filter, zxids) => {
     const items = await all(inspectDirectory(placeOf(await written()), { ...everything, ...filter }));
     expect(txnsOf(items)).toEqual(zxids);
   });
 
-  test('shows data as text where it is text, else in base64', async () => {
+  test('shows printable data as text and other data as base64', async () => {
     const items = await all(inspectDirectory(placeOf(await written()), { ...everything, display: 'shown' }));
     expect(items[2]).toMatchObject({ txn: { data: 'data of /a', encoding: 'utf8', bytes: 10 } });
     expect(items[4]).toMatchObject({ txn: { data: '/w==', encoding: 'base64', bytes: 1 } });
   });
 
-  test('shows the end of a write that did not get through, which a start would cut off', async () => {
+  test('reports a torn write without removing it', async () => {
     const directory = await written();
     const log = logOf(directory);
     const bytes = readFileSync(log);
@@ -80,7 +80,7 @@ describe('an inspection of a directory', () => {
     expect(readFileSync(log).length).toBe(bytes.length + 68);
   });
 
-  test('shows damage behind what is good of the file, and that a start would refuse it', async () => {
+  test('reports corruption after the valid transactions, and that startup would fail', async () => {
     const directory = await written();
     const log = logOf(directory);
     const bytes = readFileSync(log);
@@ -90,13 +90,13 @@ describe('an inspection of a directory', () => {
     const items = await all(inspectDirectory(placeOf(directory), everything));
     expect(txnsOf(items)).toEqual([1]);
     expect(items.slice(-2)).toMatchObject([
-      { kind: 'damage', file: log, offset: expect.any(Number), what: expect.stringMatching(/^a batch is broken/) },
+      { kind: 'damage', file: log, offset: expect.any(Number), what: expect.stringMatching(/^an invalid batch/) },
       { kind: 'start', verdict: 'refuses', code: 'log_corrupt' },
     ]);
   });
 });
 
-describe('an inspection of the directory of a member', () => {
+describe('inspectDirectory() on an ensemble member', () => {
   test('shows its epochs', async () => {
     const directory = await written();
     writeEpochs(directory, { acceptedEpoch: 3, currentEpoch: 2 });
@@ -104,15 +104,15 @@ describe('an inspection of the directory of a member', () => {
     expect(first).toEqual({ kind: 'epochs', file: join(directory, 'epochs'), acceptedEpoch: 3, currentEpoch: 2 });
   });
 
-  test('shows that its epochs are damaged, and that a start would refuse them', async () => {
+  test('reports corrupt epochs, and that startup would fail', async () => {
     const directory = await written();
     writeFileSync(join(directory, 'epochs'), 'reeve epochs 1\nacceptedEpoch=3\n');
     const items = await all(inspectDirectory(placeOf(directory), everything));
-    expect(items[0]).toMatchObject({ kind: 'damage', what: 'it is not made of its four lines' });
+    expect(items[0]).toMatchObject({ kind: 'damage', what: 'invalid format' });
     expect(items.at(-1)).toMatchObject({ verdict: 'refuses', code: 'epochs_corrupt' });
   });
 
-  test('shows a snapshot that was being installed, and nothing of what it takes the place of', async () => {
+  test('shows an interrupted installation instead of the files it replaces', async () => {
     const directory = await interruptedInstall();
     const place = placeOf(directory);
     const items = await all(inspectDirectory(place, everything));
@@ -126,7 +126,10 @@ describe('an inspection of the directory of a member', () => {
   });
 });
 
-/** A directory whose owner died when a snapshot from the leader was whole, and the old files still there. */
+/**
+ * Creates a directory as left by a crash after the leader's snapshot was complete, but before the old files were
+ * deleted.
+ */
 async function interruptedInstall(): Promise<string> {
   const theirs = temporaryDirectory();
   const log = await WrittenLog.open(theirs, 4096);
@@ -139,8 +142,8 @@ async function interruptedInstall(): Promise<string> {
   return directory;
 }
 
-describe('an inspection of a state', () => {
-  test('shows sessions and znodes as they were at a zxid', async () => {
+describe('inspectTree()', () => {
+  test('lists the sessions and znodes as of a zxid', async () => {
     const place = placeOf(await written());
     const paths = async (untilZxid: number) => {
       const items = await all(inspectTree(place, { ...everything, untilZxid }));
@@ -154,7 +157,7 @@ describe('an inspection of a state', () => {
     expect((await all(inspectTree(place, everything)))[0]).toEqual({ kind: 'session', session, timeoutMs: 9_000 });
   });
 
-  test('is refused where the log of that time is gone', async () => {
+  test('fails if the log for that zxid was purged', async () => {
     const directory = temporaryDirectory();
     const log = await WrittenLog.open(directory, 256);
     for (let i = 1; i <= 20; i += 1) await log.append(create(`/n${i}`, i));
@@ -166,7 +169,7 @@ describe('an inspection of a state', () => {
   });
 });
 
-test('an inspection refuses a file that is none of ours', async () => {
+test('inspectFile() rejects an unrecognized file', async () => {
   const file = join(temporaryDirectory(), 'x');
   writeFileSync(file, 'something else entirely');
   await expect(all(inspectFile(file, everything))).rejects.toMatchObject({ code: 'file_unrecognised' });

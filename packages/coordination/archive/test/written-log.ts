@@ -2,15 +2,15 @@ import { silent } from '@reeve/base';
 import { type Entry, type Journal, nodeDisk, openJournal } from '@reeve/journal';
 import { encodeTxn, openList, type Tree, type Txn, takeSnapshot } from '@reeve/tree';
 import { type SessionId, Span, sessionIdOf, Writer } from '@reeve/wire';
-import type { DataPlace } from '../src/data-directory.ts';
+import type { DataDirectories } from '../src/data-directory.ts';
 
 export const session: SessionId = sessionIdOf(1, 2);
 
-export function placeOf(directory: string): DataPlace {
+export function placeOf(directory: string): DataDirectories {
   return { dataDirectory: directory, logDirectory: directory, logger: silent };
 }
 
-/** The creation of a child of the root, the `nth`. */
+/** Builds the transaction that creates the root's `nth` child. */
 export function create(path: string, nth: number, changes: Partial<Extract<Txn, { kind: 'create' }>> = {}): Txn {
   const data = Span.of(Buffer.from(`data of ${path}`));
   return {
@@ -25,7 +25,7 @@ export function create(path: string, nth: number, changes: Partial<Extract<Txn, 
   };
 }
 
-/** A journal of transactions, numbered from 1, written as a coordinator does. */
+/** Writes a journal as a coordinator does, with zxids starting at 1. */
 export class WrittenLog {
   readonly #journal: Journal;
   readonly #waiting = new Map<number, () => void>();
@@ -48,7 +48,7 @@ export class WrittenLog {
     return log;
   }
 
-  /** Appends transactions as one batch; resolves when they are on disk. */
+  /** Appends transactions as one batch and waits until they are durable. */
   async append(...txns: readonly Txn[]): Promise<void> {
     const entries = txns.map((txn): Entry => {
       const writer = new Writer();
@@ -61,7 +61,7 @@ export class WrittenLog {
     await done;
   }
 
-  /** Writes a snapshot, and removes what it made superfluous. */
+  /** Writes a snapshot and purges old files. */
   snapshot(tree: Tree): Promise<void> {
     return this.#journal.snapshot(takeSnapshot(tree));
   }

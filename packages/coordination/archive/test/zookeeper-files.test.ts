@@ -7,7 +7,7 @@ import { aclList, OPEN_ACL, Writer } from '@reeve/wire';
 import { adler32 } from '../src/zookeeper/adler32.ts';
 import { readZooKeeperFiles } from '../src/zookeeper/data-files.ts';
 
-/** The owner of a container, of a znode with a time to live of 2^32 + 5 ms, of an ephemeral, and of none. */
+/** The stored `ephemeralOwner` of each znode type. The TTL is 2^32 + 5 ms. */
 const owners = { container: '8000000000000000', ttl: 'ff00000100000005', ephemeral: '0100000a2b3c0000', none: '0' };
 
 interface StoredZnode {
@@ -86,7 +86,7 @@ function read(directory: string) {
   return readZooKeeperFiles({ dataDirectory: directory, logDirectory: directory });
 }
 
-test('the checksum of ZooKeeper is the one of RFC 1950, in pieces or at once', () => {
+test('adler32() matches RFC 1950, in one call or incrementally', () => {
   expect(adler32(Buffer.from('Wikipedia'))).toBe(0x11e60398);
   const bytes = Buffer.alloc(100_000, 255);
   expect(adler32(bytes.subarray(70_001), adler32(bytes.subarray(0, 70_001)))).toBe(adler32(bytes));
@@ -104,7 +104,7 @@ describe("ZooKeeper's files", () => {
   test.each([
     ['snapshot.5', kinds],
     ['snapshot.5.gz', gzipSync(kinds)],
-  ])('tell the kind of each znode (%s)', async (name, bytes) => {
+  ])('yield the type of each znode (%s)', async (name, bytes) => {
     const origins = await read(directoryOf({ [name]: bytes }));
     expect(['/', '/c', '/t', '/e', '/p', '/x'].map((path) => origins.get(path))).toEqual([
       { czxid: 0, lifetime: 'persistent', ttlMs: 0 },
@@ -116,7 +116,7 @@ describe("ZooKeeper's files", () => {
     ]);
   });
 
-  test('are read on from the snapshot to the end of the log, half-written records and zeros apart', async () => {
+  test('are replayed from the snapshot to the last complete log record', async () => {
     const head = record(
       5,
       1,
@@ -183,7 +183,7 @@ describe("ZooKeeper's files", () => {
     ]);
   });
 
-  test('tell nothing of a multi that failed, whichever part of it did', async () => {
+  test('yield no changes for a failed multi, whichever operation failed', async () => {
     const deletes = new Writer();
     deletes.string('/p');
     const creates = new Writer();
@@ -212,13 +212,13 @@ describe("ZooKeeper's files", () => {
     }
   });
 
-  test('fall back to the snapshot before one that is still being written', async () => {
+  test('fall back to the previous snapshot if the newest is incomplete', async () => {
     const older = snapshot([root, { path: '/c', owner: owners.container, czxid: 2 }]);
     const files = { 'snapshot.5': kinds.subarray(0, 900), 'snapshot.2': older, 'log.1': logHead };
     expect((await read(directoryOf(files))).get('/c')).toMatchObject({ lifetime: 'container' });
   });
 
-  test('are refused when they are damaged, or compressed with snappy', async () => {
+  test('are rejected if corrupt or compressed with snappy', async () => {
     const changed = Buffer.from(kinds);
     changed[200] = (changed[200] as number) ^ 1;
     await expect(read(directoryOf({ 'snapshot.5': changed }))).rejects.toMatchObject({

@@ -1,11 +1,11 @@
-import { pathFault, sequentialPathFault } from '@reeve/wire';
+import { validatePath, validateSequentialPath } from '@reeve/wire';
 import type { CreateOptions, TransactionPart } from './coordination.ts';
 
 type Data = Uint8Array | null | undefined;
 
 /** Returns a description of the invalid argument, or `undefined` if the arguments are valid. */
 export function validateArguments(path: string, data?: Data): string | undefined {
-  const fault = pathFault(path);
+  const fault = validatePath(path);
   if (fault !== undefined) return `path ${JSON.stringify(path)} ${fault}`;
   return validateData(data);
 }
@@ -16,7 +16,7 @@ export function validateCreate(
   data: Data,
   { mode = 'persistent', ttlMs }: CreateOptions,
 ): string | undefined {
-  const fault = mode.includes('sequential') ? sequentialPathFault(path) : pathFault(path);
+  const fault = mode.includes('sequential') ? validateSequentialPath(path) : validatePath(path);
   if (fault !== undefined) return `path ${JSON.stringify(path)} ${fault}`;
   const expires = mode === 'persistent_with_ttl' || mode === 'persistent_sequential_with_ttl';
   if (expires && !(ttlMs !== undefined && ttlMs > 0)) return `mode ${mode} requires a ttlMs greater than 0`;

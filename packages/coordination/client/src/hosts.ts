@@ -1,5 +1,5 @@
 import type { Random } from '@reeve/base';
-import { pathFault } from '@reeve/wire';
+import { validatePath } from '@reeve/wire';
 import { clientError } from './client-error.ts';
 import { NameAddresses } from './name-addresses.ts';
 
@@ -31,7 +31,7 @@ export function parseConnectString(text: string): ConnectString {
     const detail = 'Invalid connect string: it contains "@". List only hosts, and pass credentials in `auth`.';
     throw clientError({ code: 'invalid_argument', outcome: 'failed' }, detail);
   }
-  const fault = pathFault(path);
+  const fault = validatePath(path);
   if (fault !== undefined) throw invalidConnectString(text, `chroot ${path} ${fault}`);
   const hosts = list.split(',').map((entry) => parseHost(entry.trim(), text));
   return { hosts, chroot: path === '/' ? '' : path };

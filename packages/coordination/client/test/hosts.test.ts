@@ -42,7 +42,7 @@ test.each([
   ['a:0', 'between 1 and 65535; got 0'],
   ['a:65536', 'between 1 and 65535; got 65536'],
   ['a:1/app/', 'must not end with /'],
-  ['a:1/app//x', 'must not hold an empty name'],
+  ['a:1/app//x', 'must not contain an empty segment'],
 ])('parseConnectString() rejects %j', (text, why) => {
   expect(() => parseConnectString(text)).toThrow(
     expect.objectContaining({ code: 'invalid_argument', message: expect.stringContaining(why) }),

@@ -1,26 +1,26 @@
 import { crc32 } from 'node:zlib';
 
-/** One entry of the log: opaque bytes at a zxid. */
+/** A log entry: an opaque payload and its zxid. */
 export interface Entry {
   readonly zxid: number;
   readonly payload: Buffer;
 }
 
 /*
- * A batch is what one write puts on disk, and so what a crash may tear:
+ * A batch is the unit of one disk write, and so the unit that a crash can tear:
  *
- *   header (32 bytes)  magic · crc of the rest of the header, begun with the nonce of the file · body length ·
+ *   header (32 bytes)  magic · crc of the rest of the header, seeded with the segment's nonce · body length ·
  *                      body crc · zxid before the batch (8) · count of records · mark
  *   body               count x { zxid (8) · length (4) · payload }
  *   trailer (4 bytes)  mark, then zeros up to the next multiple of 32
  *
- * Aligned to 32 bytes, a header never lies across two disk sectors. Marks end in a byte that is not zero: in a file
- * of zeros, a write that got only half-way is told from one that was damaged later. Payloads are made by clients, who do
- * not know the nonce: nothing that they write passes for a header.
+ * The 32-byte alignment keeps a header within one disk sector. Marks end in a non-zero byte, which distinguishes a torn
+ * write in a zero-filled file from later corruption. Clients do not know the nonce, so their payloads cannot pass as
+ * headers.
  */
 const MAGIC = 0x52764231;
 const MARK = 0x6d61726b;
-/** Batches begin at multiples of this. */
+/** Batches start at multiples of this. */
 export const ALIGNMENT = 32;
 const HEADER_BYTES = 32;
 const TRAILER_BYTES = 4;
@@ -28,7 +28,7 @@ const RECORD_HEAD_BYTES = 12;
 const SECTOR_BYTES = 512;
 const TWO32 = 4294967296;
 
-/** A batch that is being filled: records are encoded as they come, so nothing else is kept of them. */
+/** A batch being built. Entries are encoded as they are added, and not retained. */
 export class Batch {
   #bytes: Buffer;
   #position = HEADER_BYTES;
@@ -52,12 +52,12 @@ export class Batch {
     return this.#lastZxid;
   }
 
-  /** What the batch will take on disk, bytes. */
+  /** The batch's size on disk. */
   get length(): number {
     return aligned(this.#position + TRAILER_BYTES);
   }
 
-  /** Whether the batch stays within so many bytes with `entry`; one alone may be of any length. */
+  /** Whether `entry` fits within `bytesMax`. An empty batch accepts an entry of any size. */
   hasRoomFor(entry: Entry, bytesMax: number): boolean {
     return this.#count === 0 || this.#position + RECORD_HEAD_BYTES + entry.payload.length <= bytesMax;
   }
@@ -75,7 +75,10 @@ export class Batch {
     this.#count += 1;
   }
 
-  /** The finished bytes for the file of `nonce`, valid until `clear`; `previousZxid` is what the log ended with before. */
+  /**
+   * Finalizes the batch for a segment with the given nonce. The result is valid until `clear`. `previousZxid` is the
+   * last zxid before this batch.
+   */
   seal(previousZxid: number, nonce: number): Buffer {
     const bytes = this.#bytes;
     const bodyEnd = this.#position;
@@ -104,46 +107,45 @@ export class Batch {
   }
 }
 
-/** A batch found in a log file. */
 interface FoundBatch {
   readonly kind: 'batch';
   readonly previousZxid: number;
   readonly entries: Entry[];
-  /** Where the next one begins. */
+  /** The offset of the next batch. */
   readonly end: number;
 }
 
-/** What is found at an offset of a log file. */
-export type Found =
+/** The result of reading at an offset of a segment. */
+export type BatchReadResult =
   | FoundBatch
-  /** Nothing but zeros, or nothing at all. */
+  /** Only zeros, or the end of the file. */
   | { readonly kind: 'end' }
-  /** A write that did not get through: it was never acknowledged. */
+  /** An incomplete write, which was never acknowledged. */
   | { readonly kind: 'torn' }
-  /** Something that no crash explains. */
+  /** Corruption that a crash cannot explain. */
   | { readonly kind: 'damaged'; readonly what: string };
 
-/** Reads what is at `offset` of a whole log file, whose nonce is `nonce`. Payloads are views into `bytes`. */
-export function readBatch(bytes: Buffer, offset: number, nonce: number): Found {
+/** Reads the batch at `offset` of a segment. Payloads are views into `bytes`. */
+export function readBatch(bytes: Buffer, offset: number, nonce: number): BatchReadResult {
   if (isZero(bytes, offset)) return { kind: 'end' };
-  const extent = headerHolds(bytes, offset, nonce) ? extentAt(bytes, offset) : undefined;
-  const found = extent === undefined ? withoutHeader(bytes, offset) : readWhole(bytes, offset, extent);
+  const extent = isHeaderValid(bytes, offset, nonce) ? extentAt(bytes, offset) : undefined;
+  const found = extent === undefined ? withoutHeader(bytes, offset) : readBody(bytes, offset, extent);
   if (found.kind === 'batch') return found;
-  // Where its length is known, nothing inside a broken batch is looked at: that is what clients wrote.
+  // If the broken batch's length is known, skip its body: that is client data and could resemble a batch.
   const next = nextBatch(bytes, extent?.end ?? offset + ALIGNMENT, nonce);
   if (next === undefined) return found;
-  return { kind: 'damaged', what: `a batch is broken, and a good one follows at byte ${next}` };
+  return { kind: 'damaged', what: `an invalid batch is followed by a valid one at byte ${next}` };
 }
 
-function withoutHeader(bytes: Buffer, offset: number): Found {
+function withoutHeader(bytes: Buffer, offset: number): BatchReadResult {
   const whole = offset + HEADER_BYTES <= bytes.length && bytes[offset + HEADER_BYTES - 1] !== 0;
-  return whole ? { kind: 'damaged', what: 'the head of the last batch is broken' } : { kind: 'torn' };
+  return whole ? { kind: 'damaged', what: 'the last batch has an invalid header' } : { kind: 'torn' };
 }
 
-function readWhole(bytes: Buffer, offset: number, { bodyEnd, end }: Extent): Found {
+function readBody(bytes: Buffer, offset: number, { bodyEnd, end }: Extent): BatchReadResult {
   const bodyStart = offset + HEADER_BYTES;
   if (bodyEnd + TRAILER_BYTES > bytes.length) return { kind: 'torn' };
-  if (bodyHolds(bytes, offset, bodyEnd)) {
+  if (isBodyValid(bytes, offset, bodyEnd)) {
     return {
       kind: 'batch',
       previousZxid: getLong(bytes, offset + 16),
@@ -152,13 +154,13 @@ function readWhole(bytes: Buffer, offset: number, { bodyEnd, end }: Extent): Fou
     };
   }
   if (bytes[bodyEnd + TRAILER_BYTES - 1] === 0 || hasZeroSector(bytes, bodyStart, bodyEnd)) return { kind: 'torn' };
-  return { kind: 'damaged', what: 'the checksum of the last batch does not match, though it was written whole' };
+  return { kind: 'damaged', what: 'checksum mismatch in the last batch, which was written completely' };
 }
 
-/** How far a batch goes, as its header says. */
+/** The extent of a batch, according to its header. */
 interface Extent {
   readonly bodyEnd: number;
-  /** Where the next one begins. */
+  /** The offset of the next batch. */
   readonly end: number;
 }
 
@@ -167,7 +169,7 @@ function extentAt(bytes: Buffer, offset: number): Extent {
   return { bodyEnd, end: aligned(bodyEnd + TRAILER_BYTES) };
 }
 
-function headerHolds(bytes: Buffer, offset: number, nonce: number): boolean {
+function isHeaderValid(bytes: Buffer, offset: number, nonce: number): boolean {
   return (
     offset + HEADER_BYTES <= bytes.length &&
     bytes.readUInt32BE(offset) === MAGIC &&
@@ -175,7 +177,7 @@ function headerHolds(bytes: Buffer, offset: number, nonce: number): boolean {
   );
 }
 
-function bodyHolds(bytes: Buffer, offset: number, bodyEnd: number): boolean {
+function isBodyValid(bytes: Buffer, offset: number, bodyEnd: number): boolean {
   return crc32(bytes.subarray(offset + HEADER_BYTES, bodyEnd)) === bytes.readUInt32BE(offset + 12);
 }
 
@@ -191,17 +193,19 @@ function decode(bytes: Buffer, bodyStart: number, bodyEnd: number): Entry[] {
   return entries;
 }
 
-/** Where the next whole batch begins at or after `from`: what follows damage tells it from a torn end. */
+/**
+ * Finds the next valid batch at or after `from`. One that follows a broken batch proves corruption, not a torn write.
+ */
 function nextBatch(bytes: Buffer, from: number, nonce: number): number | undefined {
   for (let at = from; at + HEADER_BYTES <= bytes.length; at += ALIGNMENT) {
-    if (!headerHolds(bytes, at, nonce)) continue;
+    if (!isHeaderValid(bytes, at, nonce)) continue;
     const { bodyEnd } = extentAt(bytes, at);
-    if (bodyEnd <= bytes.length && bodyHolds(bytes, at, bodyEnd)) return at;
+    if (bodyEnd <= bytes.length && isBodyValid(bytes, at, bodyEnd)) return at;
   }
   return undefined;
 }
 
-/** Disks write sectors whole: one that is still zero was never reached by the write. */
+/** Disks write whole sectors, so an all-zero sector was never written. */
 function hasZeroSector(bytes: Buffer, start: number, end: number): boolean {
   for (let at = start; at < end; ) {
     const sectorEnd = Math.min(end, at - (at % SECTOR_BYTES) + SECTOR_BYTES);
@@ -211,13 +215,13 @@ function hasZeroSector(bytes: Buffer, start: number, end: number): boolean {
   return false;
 }
 
-/** Whether `bytes[start, end)` is nothing but zeros, or nothing at all. */
+/** Whether `bytes[start, end)` contains only zeros. */
 export function isZero(bytes: Buffer, start: number, end: number = bytes.length): boolean {
   for (let at = start; at < end; at += 1) if (bytes[at] !== 0) return false;
   return true;
 }
 
-/** The next multiple of `alignment`. */
+/** Rounds up to a multiple of `ALIGNMENT`. */
 function aligned(length: number): number {
   return Math.ceil(length / ALIGNMENT) * ALIGNMENT;
 }

@@ -9,29 +9,29 @@ import { nodeDisk } from './disk.ts';
 import { JournalError } from './journal-error.ts';
 
 const NAME_PATTERN = /^owner\.(\d+)\.[0-9a-f]+\.sock$/;
-/** Unix sockets have short names: 108 bytes on Linux, 104 elsewhere. */
+/** Unix socket paths are limited to 108 bytes on Linux and 104 elsewhere. */
 const SOCKET_PATH_BYTES_MAX = 100;
 const PROBE_DEADLINE_MS = 2_000;
 const deadCodes: ReadonlySet<string | undefined> = new Set(['ECONNREFUSED', 'ENOENT']);
 const ATTEMPTS = 5;
 const PAUSE_MS = 40;
 
-/** Memory that looks like a directory: in many containers it can be written to although the temporary one cannot. */
+/** A fallback that is writable in many containers whose temporary directory is not. */
 const SHARED_MEMORY = '/dev/shm';
 
-/** A data directory that nobody else can use until `release`, or until this process is gone, however it dies. */
+/** An exclusive lock on a directory, held until `release` or until the process dies. */
 export interface DirectoryLock {
   release(): Promise<void>;
 }
 
 /**
- * Takes a data directory for this process.
+ * Locks a data directory.
  *
- * Each owner listens on a Unix socket of its own name in the directory, and looks for others only after that: of two that
- * start at once, at least one sees the other. A socket that nobody listens on belongs to a dead process, whatever its
- * process id is used for today.
+ * Each contender first listens on its own Unix socket in the directory and then looks for others, so of two that start
+ * together at least one sees the other. A socket that refuses connections belongs to a dead process, even if its pid
+ * has been reused.
  *
- * @throws JournalError `directory_locked`, `directory_unusable`
+ * @throws JournalError `directory_locked` or `directory_unusable`
  */
 export async function lockDirectory(directory: string): Promise<DirectoryLock> {
   await makeUsable(directory);
@@ -41,7 +41,7 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
     if (holder === undefined) return lock;
     await lock.release();
     if (attempt === ATTEMPTS) throw new JournalError({ code: 'directory_locked', directory, holder });
-    // Two that start at once may both have given way: chance lets one be first.
+    // Two contenders may both have backed off. Jitter lets one of them win.
     await sleep(PAUSE_MS * attempt * (0.5 + Math.random()));
   }
 }
@@ -72,7 +72,7 @@ async function claim(directory: string): Promise<DirectoryLock & { readonly name
   };
 }
 
-/** The living owner besides `own`; sockets of the dead are cleared away. */
+/** Finds a live owner other than `own`, and deletes the sockets of dead ones. */
 async function otherOwner(directory: string, own: string): Promise<string | undefined> {
   for (const name of await readdir(directory)) {
     const pid = NAME_PATTERN.exec(name)?.[1];
@@ -102,20 +102,20 @@ function isAlive(path: string): Promise<boolean> {
     };
     socket.once('connect', () => settle(true));
     socket.once('error', (error) => settle(!deadCodes.has(codeOf(error))));
-    // Whoever does not answer in time is stopped or busy: a dead process's socket refuses at once.
+    // A timeout means a stopped or busy process. A dead one's socket refuses immediately.
     socket.setTimeout(PROBE_DEADLINE_MS, () => settle(true));
   });
 }
 
-/** Reaches a long directory through a short link of its own, for as long as `use` takes. */
+/** Calls `use` with the socket's path, through a temporary symlink if the real path is too long. */
 async function withShortPath<T>(directory: string, name: string, use: (path: string) => Promise<T>): Promise<T> {
   const direct = join(directory, name);
   if (Buffer.byteLength(direct) <= SOCKET_PATH_BYTES_MAX) return use(direct);
-  const shelter = await mkdtemp(join(tmpdir(), 'reeve-')).catch(() => mkdtemp(join(SHARED_MEMORY, 'reeve-')));
+  const linkDirectory = await mkdtemp(join(tmpdir(), 'reeve-')).catch(() => mkdtemp(join(SHARED_MEMORY, 'reeve-')));
   try {
-    await symlink(directory, join(shelter, 'd'));
-    return await use(join(shelter, 'd', name));
+    await symlink(directory, join(linkDirectory, 'd'));
+    return await use(join(linkDirectory, 'd', name));
   } finally {
-    await rm(shelter, { recursive: true, force: true });
+    await rm(linkDirectory, { recursive: true, force: true });
   }
 }

@@ -5,36 +5,35 @@ import { makeDirectory } from './make-directory.ts';
 
 /** An open file of a `Disk`. */
 export interface DiskFile {
-  /** Writes all of `bytes` at `position`. On a `durable` file it resolves when they are on disk. */
+  /** Writes all of `bytes` at `position`. In `durable` mode, resolves once they are synced. */
   write(bytes: Uint8Array, position: number): Promise<void>;
-  /** Reads up to `bytes.length` bytes from `position`; fewer only where the file ends. */
+  /** Reads `bytes.length` bytes at `position`, or fewer at the end of the file. */
   read(bytes: Uint8Array, position: number): Promise<number>;
-  /** Cuts the file to `length` bytes and resolves when that is on disk. */
+  /** Truncates the file and syncs it. */
   truncate(length: number): Promise<void>;
-  /** Resolves when everything written so far is on disk. */
+  /** Flushes all earlier writes to disk. */
   sync(): Promise<void>;
   close(): Promise<void>;
 }
 
 /**
- * How a file is opened: `durable` and `buffered` create it and fail when it is there (each write on disk when it
- * resolves, or at the next `sync`), `existing` reads and mends one that is there, `read` only reads it.
+ * `durable` creates a new file and syncs every write. `buffered` creates a new file and syncs only on `sync`. Both fail
+ * if the file exists. `existing` opens a file for reading and writing, and `read` opens it read-only.
  */
 export type OpenMode = 'durable' | 'buffered' | 'existing' | 'read';
 
-/** What the journal needs of a disk. Errors carry Node's codes (`ENOSPC`, `EIO`, …). */
+/** The file system interface of the journal. Errors carry Node's codes, such as `ENOSPC` and `EIO`. */
 export interface Disk {
   open(path: string, mode: OpenMode): Promise<DiskFile>;
-  /** The names in a directory, which is made when it is missing. */
+  /** Lists a directory, creating it if it is missing. */
   list(directory: string): Promise<readonly string[]>;
-  /** The length of a file, bytes. */
   size(path: string): Promise<number>;
-  /** What may still be written to the disk of a directory, bytes. */
+  /** The free bytes on the directory's file system. */
   spaceLeft(directory: string): Promise<number>;
   rename(from: string, to: string): Promise<void>;
-  /** Removes a file; one that is missing already is no error. */
+  /** Deletes a file if it exists. */
   remove(path: string): Promise<void>;
-  /** Resolves when the names made and removed in `directory` are on disk. */
+  /** Makes the creations, renames and deletions in `directory` durable. */
   syncDirectory(directory: string): Promise<void>;
 }
 
@@ -45,7 +44,8 @@ const fsyncFile = promisify(fsync);
 const ftruncateFile = promisify(ftruncate);
 
 const created = constants.O_RDWR | constants.O_CREAT | constants.O_EXCL;
-// O_DSYNC makes one thread-pool hop of a write and its sync; where it is missing (0), `write` syncs by itself.
+// O_DSYNC combines a write and its sync into one thread pool call. Where it is unavailable (0), `write` syncs
+// explicitly.
 const dataSync = constants.O_DSYNC ?? 0;
 const flags: Record<OpenMode, number> = {
   durable: created | dataSync,
@@ -54,7 +54,7 @@ const flags: Record<OpenMode, number> = {
   read: constants.O_RDONLY,
 };
 
-/** The real disk. */
+/** The real file system. */
 export const nodeDisk: Disk = {
   async open(path, mode) {
     const fd = await openFile(path, flags[mode], 0o600);
@@ -83,7 +83,7 @@ export const nodeDisk: Disk = {
   },
 };
 
-/** The real disk for those who would rather be fast than safe (`forceSync=no`): nothing waits for a sync. */
+/** The real file system without syncs, for `forceSync=no`. A power failure can lose acknowledged writes. */
 export const unsyncedDisk: Disk = {
   ...nodeDisk,
   async open(path, mode) {

@@ -8,26 +8,26 @@ import { JournalError } from './journal-error.ts';
 const VERSION = 1;
 const PATTERN = /^(reeve epochs 1\nacceptedEpoch=(\d{1,16})\ncurrentEpoch=(\d{1,16})\n)crc32=([0-9a-f]{8})\n$/;
 
-/** What a member of an ensemble must not forget, named as in ZooKeeper's files. */
+/** The durable election state of an ensemble member, named as in ZooKeeper. */
 export interface Epochs {
-  /** The newest epoch that a leader was promised: none before it is followed any more. */
+  /** The highest epoch promised to a leader. The member never follows an older one. */
   readonly acceptedEpoch: number;
-  /** The epoch of the leader whose history this member has taken over; never beyond the accepted one. */
+  /** The epoch of the last leader that this member synchronized with. At most `acceptedEpoch`. */
   readonly currentEpoch: number;
 }
 
-/** What the epochs need of a disk: nothing may happen before they are on it, so each call returns when it is done. */
+/** The file system interface for epochs. It is synchronous, because nothing may proceed until they are durable. */
 export interface EpochDisk {
-  /** A file's text; `undefined` when there is none. */
+  /** Returns the file's text, or `undefined` if it does not exist. */
   read(path: string): string | undefined;
-  /** Makes or replaces a file; returns when all of it is on disk. */
+  /** Creates or replaces a file, and syncs it. */
   write(path: string, text: string): void;
   rename(from: string, to: string): void;
-  /** Returns when the names made in `directory` are on disk. */
+  /** Makes the creations and renames in `directory` durable. */
   syncDirectory(directory: string): void;
 }
 
-/** The real disk. */
+/** The real file system. */
 export const nodeEpochDisk: EpochDisk = {
   read(path) {
     try {
@@ -56,9 +56,9 @@ function withDescriptor(path: string, flags: number, use: (fd: number) => void):
 }
 
 /**
- * The epochs that a member wrote last; `undefined` where none ever did.
+ * Reads the stored epochs. Returns `undefined` if none were ever written.
  *
- * @throws JournalError `epochs_corrupt`, `format_unknown`: to guess could mean to vote twice in one epoch
+ * @throws JournalError `epochs_corrupt` or `format_unknown`, because guessing could mean voting twice in one epoch
  */
 export function readEpochs(dataDirectory: string, disk: EpochDisk = nodeEpochDisk): Epochs | undefined {
   const file = join(dataDirectory, EPOCHS_FILE);
@@ -66,18 +66,18 @@ export function readEpochs(dataDirectory: string, disk: EpochDisk = nodeEpochDis
   return text === undefined ? undefined : parse(file, text);
 }
 
-/** Replaces the epochs; they are on disk when it returns, and when it throws either the old ones are or these. */
+/** Replaces the epochs atomically and durably. */
 export function writeEpochs(dataDirectory: string, epochs: Epochs, disk: EpochDisk = nodeEpochDisk): void {
   const { acceptedEpoch, currentEpoch } = epochs;
   const areEpochs = [acceptedEpoch, currentEpoch].every((epoch) => Number.isSafeInteger(epoch) && epoch >= 0);
   invariant(areEpochs && currentEpoch <= acceptedEpoch, `epochs ${acceptedEpoch} and ${currentEpoch}`);
   const file = join(dataDirectory, EPOCHS_FILE);
-  disk.write(`${file}.tmp`, textOf(epochs));
+  disk.write(`${file}.tmp`, serialize(epochs));
   disk.rename(`${file}.tmp`, file);
   disk.syncDirectory(dataDirectory);
 }
 
-function textOf({ acceptedEpoch, currentEpoch }: Epochs): string {
+function serialize({ acceptedEpoch, currentEpoch }: Epochs): string {
   const body = `reeve epochs ${VERSION}\nacceptedEpoch=${acceptedEpoch}\ncurrentEpoch=${currentEpoch}\n`;
   return `${body}crc32=${checksum(body)}\n`;
 }
@@ -86,11 +86,9 @@ function parse(file: string, text: string): Epochs {
   const found = Number(/^reeve epochs (\d{1,9})\n/.exec(text)?.[1] ?? VERSION);
   if (found !== VERSION) throw new JournalError({ code: 'format_unknown', file, version: found, readable: VERSION });
   const parts = PATTERN.exec(text);
-  if (parts === null)
-    throw new JournalError({ code: 'epochs_corrupt', file, what: 'it is not made of its four lines' });
+  if (parts === null) throw new JournalError({ code: 'epochs_corrupt', file, what: 'invalid format' });
   const [, body = '', acceptedEpoch, currentEpoch, crc] = parts;
-  if (checksum(body) !== crc)
-    throw new JournalError({ code: 'epochs_corrupt', file, what: 'its checksum does not match' });
+  if (checksum(body) !== crc) throw new JournalError({ code: 'epochs_corrupt', file, what: 'checksum mismatch' });
   return { acceptedEpoch: Number(acceptedEpoch), currentEpoch: Number(currentEpoch) };
 }
 

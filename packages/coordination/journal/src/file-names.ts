@@ -1,8 +1,8 @@
-/** The file of a data directory that holds the key from which the passwords of sessions are made. */
+/** Contains the key that session passwords are derived from. */
 export const SESSION_SECRET_FILE = 'session.secret';
 
-/** The file that stands in a data directory while a backup is being restored into it: nothing may start there. */
+/** A marker that exists during a restore. A coordinator refuses to start while it is present. */
 export const UNFINISHED_RESTORE_FILE = 'restore.unfinished';
 
-/** The file of a data directory that holds the epochs of a member of an ensemble. */
+/** Contains the epochs of an ensemble member. */
 export const EPOCHS_FILE = 'epochs';

@@ -1,43 +1,43 @@
 import { join } from 'node:path';
 import { invariant, messageOf } from '@reeve/base';
 import { finishInstall, installName, TEMPORARY_INSTALL_NAME } from './install-files.ts';
-import type { JournalPlace } from './journal-place.ts';
+import type { JournalLocation } from './journal-place.ts';
 import { SLICE_HEAD_BYTES, writeSliceHead } from './snapshot-format.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
 
-/** A snapshot of what another member has, to take the place of all that this one has. */
+/** A snapshot being received from the leader, which will replace all local state. */
 export interface IncomingSnapshot {
-  /** Resolves when the slice is written: whoever waits for that before the next one is never ahead of the disk. */
+  /** Writes a slice. Await it before the next one for backpressure. */
   take(slice: Buffer): Promise<void>;
   /**
-   * Makes the snapshot the only content; it is on disk when this resolves. A crash leaves either all that was there
-   * before or this. No log is there to mend it, so it must hold no traces of what came after its zxid.
+   * Atomically and durably replaces the journal's contents with the snapshot. No log follows it, so it must not contain
+   * changes after its zxid.
    */
   finish(lastZxidSeen: number): Promise<void>;
-  /** Forgets it; nothing has changed then. */
+  /** Discards the snapshot, leaving the journal unchanged. */
   abandon(): Promise<void>;
 }
 
-/** The file of a snapshot that is being installed; `install-files.ts` tells its names. */
+/** Writes the file of an incoming snapshot. `install-files.ts` describes the steps. */
 export class InstallWriter {
   readonly zxid: number;
-  readonly #place: JournalPlace;
+  readonly #location: JournalLocation;
   readonly #file: Promise<SnapshotWriter>;
-  /** What was taken, one slice after the other: the first failure is that of all that follows. */
+  /** The chain of slice writes. The first failure fails all later ones. */
   #written: Promise<void>;
   #state: 'open' | 'ended' = 'open';
 
-  constructor(place: JournalPlace, zxid: number) {
+  constructor(location: JournalLocation, zxid: number) {
     this.zxid = zxid;
-    this.#place = place;
-    this.#file = SnapshotWriter.begin(place.disk, join(place.dataDirectory, TEMPORARY_INSTALL_NAME), zxid);
+    this.#location = location;
+    this.#file = SnapshotWriter.begin(location.disk, join(location.dataDirectory, TEMPORARY_INSTALL_NAME), zxid);
     this.#written = this.#file.then(() => undefined);
-    // Whoever takes or finishes next is told.
+    // The next `take` or `end` reports the error.
     this.#written.catch(() => undefined);
   }
 
   async take(slice: Buffer): Promise<void> {
-    invariant(this.#state === 'open', 'a snapshot that is finished or abandoned takes no slices');
+    invariant(this.#state === 'open', 'take() requires an open snapshot');
     const bytes = Buffer.allocUnsafe(SLICE_HEAD_BYTES + slice.length);
     writeSliceHead(bytes, 0, slice);
     slice.copy(bytes, SLICE_HEAD_BYTES);
@@ -45,25 +45,28 @@ export class InstallWriter {
     await this.#written;
   }
 
-  /** Writes the end of it, and says how many bytes it takes; nothing that counts is changed yet. */
+  /** Completes the temporary file and returns its size. The journal is still unchanged. */
   async end(lastZxidSeen: number): Promise<number> {
-    invariant(this.#state === 'open', 'a snapshot that is finished or abandoned is not finished again');
-    invariant(lastZxidSeen <= this.zxid, `what is installed as of ${this.zxid} holds traces up to ${lastZxidSeen}`);
+    invariant(this.#state === 'open', 'end() requires an open snapshot');
+    invariant(
+      lastZxidSeen <= this.zxid,
+      `the snapshot at zxid ${this.zxid} must not contain changes up to ${lastZxidSeen}`,
+    );
     await this.#written;
     const bytes = await (await this.#file).finish(lastZxidSeen);
     this.#state = 'ended';
     return bytes;
   }
 
-  /** Puts it in the place of everything, once it has ended. */
+  /** Replaces the journal's contents. Call it after `end`. */
   async install(): Promise<void> {
-    const { disk, dataDirectory } = this.#place;
+    const { disk, dataDirectory } = this.#location;
     await disk.rename(join(dataDirectory, TEMPORARY_INSTALL_NAME), join(dataDirectory, installName(this.zxid)));
     await disk.syncDirectory(dataDirectory);
-    await finishInstall(this.#place);
+    await finishInstall(this.#location);
   }
 
-  /** Removes what was written, unless it may count already. Never fails: what stays a start removes. */
+  /** Deletes the temporary file, unless `end` has completed. Never throws: the next start deletes any leftover. */
   async abandon(): Promise<void> {
     if (this.#state === 'ended') return;
     this.#state = 'ended';
@@ -71,7 +74,7 @@ export class InstallWriter {
     try {
       await (await this.#file).abandon();
     } catch (error) {
-      this.#place.logger.debug(
+      this.#location.logger.debug(
         { reason: messageOf(error) },
         'cannot delete an abandoned snapshot; the next start deletes it',
       );

@@ -1,6 +1,6 @@
 import { CodedError } from '@reeve/base';
 
-/** Why a journal cannot be opened or changed: what is wrong with which file, and where in it. */
+/** Why a journal cannot be opened or modified. */
 export type JournalFacts =
   | { readonly code: 'log_corrupt'; readonly file: string; readonly offset: number; readonly what: string }
   | { readonly code: 'log_missing'; readonly directory: string; readonly afterZxid: number; readonly found: string }
@@ -12,7 +12,7 @@ export type JournalFacts =
       readonly code: 'format_unknown';
       readonly file: string;
       readonly version: number;
-      /** The only format that would do. */
+      /** The format version that this release supports. */
       readonly readable: number;
     }
   | { readonly code: 'foreign_data'; readonly directory: string }
@@ -20,62 +20,62 @@ export type JournalFacts =
   | { readonly code: 'directory_locked'; readonly directory: string; readonly holder: string }
   | { readonly code: 'directory_unusable'; readonly directory: string; readonly reason: string };
 
-/** The journal refuses to open rather than to lose or invent something. */
+/** The journal fails rather than risk losing or inventing data. */
 export class JournalError extends CodedError<JournalFacts> {
   constructor(facts: JournalFacts, options?: ErrorOptions) {
     super(facts, messageFor(facts), options);
   }
 }
 
-/** A zxid as every tool of the protocol prints it. */
+/** Formats a zxid in hexadecimal, as ZooKeeper's tools do. */
 export function hexZxid(zxid: number): string {
   return `0x${zxid.toString(16)}`;
 }
 
-const RESTORE = 'restore the directory from another member or a backup';
+const RESTORE = 'restore the directory from a backup or another member';
 
 function messageFor(facts: JournalFacts): string {
   switch (facts.code) {
     case 'log_corrupt':
       return (
-        `${facts.file} is damaged at byte ${facts.offset}: ${facts.what}. Starting would lose acknowledged writes: ` +
-        `${RESTORE}; to give up everything from there on, truncate the file to ${facts.offset} bytes and move ` +
-        'every later log file and snapshot away'
+        `${facts.file} is corrupt at byte ${facts.offset}: ${facts.what}. Starting would lose acknowledged writes, so ` +
+        `${RESTORE}. To discard everything from that point instead, truncate the file to ${facts.offset} bytes and move ` +
+        'all later log files and snapshots out of the directory.'
       );
     case 'log_missing':
       return (
-        `${facts.directory} lacks the log that follows zxid ${hexZxid(facts.afterZxid)}: ${facts.found}. ` +
-        `Put the missing log files back, or ${RESTORE}`
+        `${facts.directory} is missing the log after zxid ${hexZxid(facts.afterZxid)}: ${facts.found}. ` +
+        `Put the missing log files back, or ${RESTORE}.`
       );
     case 'snapshot_corrupt':
-      return `${facts.file} is damaged (${facts.what}), and no older snapshot with all its logs is there: ${RESTORE}`;
+      return `${facts.file} is corrupt (${facts.what}), and there is no older snapshot with a complete log. To recover, ${RESTORE}.`;
     case 'epochs_corrupt':
       return (
-        `${facts.file} is damaged (${facts.what}). Without it this member might vote twice in one epoch: ` +
-        'empty its directories, and let it take everything from the other members'
+        `${facts.file} is corrupt (${facts.what}). Without it, this member could vote twice in one epoch. ` +
+        'Empty its data and log directories, keeping myid, so that it resynchronizes from the other members.'
       );
     case 'beyond_snapshot':
       return (
-        `${facts.directory} cannot be taken back to zxid ${hexZxid(facts.zxid)}: its snapshots go beyond that, and what ` +
-        `came before them is not whole (${facts.reason}). Nothing was changed: let the member take a snapshot from the leader`
+        `Cannot truncate ${facts.directory} to zxid ${hexZxid(facts.zxid)}: its snapshots are newer, and the earlier ` +
+        `history is incomplete (${facts.reason}). Nothing was changed. The member needs a snapshot from the leader.`
       );
     case 'log_unwritable':
-      return `${facts.directory} takes no writes (${facts.reason}): nothing was changed. Mend the disk first`;
+      return `Cannot write to ${facts.directory} (${facts.reason}). Nothing was changed. Fix the disk first.`;
     case 'format_unknown':
       return (
-        `${facts.file} is of format ${facts.version}, and this version of Reeve reads format ${facts.readable} only: ` +
-        'start the version that wrote it, or take a backup with that one and restore it into an empty dataDir with this one'
+        `${facts.file} has format version ${facts.version}, but this release of Reeve reads only version ${facts.readable}. ` +
+        'Run the release that wrote it, or create a backup with that release and restore it into an empty dataDir with this one.'
       );
     case 'foreign_data':
       return (
-        `${facts.directory} holds data of Apache ZooKeeper (version-2), which Reeve cannot read: ` +
-        'choose an empty dataDir, and bring the znodes over with "reeve migrate"'
+        `${facts.directory} contains Apache ZooKeeper data (version-2), which Reeve cannot use. ` +
+        'Choose an empty dataDir, and copy the znodes with "reeve migrate".'
       );
     case 'restore_unfinished':
-      return `a restore into ${facts.directory} was cut short: remove what it left there, and restore again`;
+      return `A restore into ${facts.directory} was interrupted. Empty the directory and restore again.`;
     case 'directory_locked':
-      return `${facts.directory} is in use by another coordinator (${facts.holder}): stop it, or choose another dataDir`;
+      return `${facts.directory} is in use by another coordinator (${facts.holder}). Stop it or choose another dataDir.`;
     case 'directory_unusable':
-      return `${facts.directory} cannot be used as a data directory: ${facts.reason}. Make it writable for this user, or choose another dataDir`;
+      return `Cannot use ${facts.directory} as a data directory: ${facts.reason}. Make it writable for this user or choose another dataDir.`;
   }
 }

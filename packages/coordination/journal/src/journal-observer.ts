@@ -1,9 +1,8 @@
-/** Who keeps figures of the disk. Told by batch and by snapshot, not by entry. */
+/** Receives disk statistics, once per batch or snapshot. */
 export interface JournalObserver {
-  /** A batch of so many entries is on disk; how long it took from its write on, milliseconds. */
+  /** A batch was written and synced. */
   synced(entries: number, tookMs: number): void;
-  /** A snapshot is on disk; how long making and writing it took, milliseconds. */
+  /** A snapshot was written. */
   snapshotTaken(tookMs: number): void;
-  /** A snapshot could not be taken. */
   snapshotFailed(): void;
 }

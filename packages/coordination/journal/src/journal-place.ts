@@ -1,12 +1,12 @@
 import type { Logger } from '@reeve/base';
 import type { Disk } from './disk.ts';
 
-/** Where a journal lies. */
-export interface JournalPlace {
+/** The location of a journal. */
+export interface JournalLocation {
   readonly disk: Disk;
-  /** Holds the snapshots. */
+  /** Contains the snapshots. */
   readonly dataDirectory: string;
-  /** Holds the log. */
+  /** Contains the log segments. */
   readonly logDirectory: string;
   readonly logger: Logger;
 }

@@ -5,33 +5,31 @@ import { type IncomingSnapshot, InstallWriter } from './incoming-snapshot.ts';
 import { hexZxid, JournalError } from './journal-error.ts';
 import type { JournalObserver } from './journal-observer.ts';
 import { Log, type LogListener } from './log.ts';
-import { prepareCut } from './log-cut.ts';
+import { prepareTruncation } from './log-cut.ts';
 import type { SnapshotSource } from './portions.ts';
 import type { Recovered, RecoverySink } from './read-journal.ts';
 import { recover } from './recover.ts';
 import { purge } from './retention.ts';
 import { writeSnapshot } from './snapshots.ts';
 
-/** Everything a journal has to be told. */
 export interface JournalSettings {
   readonly disk: Disk;
-  /** Where snapshots lie. */
+  /** Contains the snapshots. */
   readonly dataDirectory: string;
-  /** Where the log lies; may be the same, and is best on a disk of its own. */
+  /** Contains the log segments. It can be `dataDirectory`, but performs best on its own disk. */
   readonly logDirectory: string;
   readonly logger: Logger;
-  /** A log file is followed by the next when it would grow beyond this, bytes. */
+  /** The size at which a log segment is rolled. */
   readonly segmentBytesMax: number;
-  /** Entries after which a snapshot is due; it waits until the log has grown to the size of the last one as well. */
+  /** The entries between snapshots. A snapshot also waits until the log has grown by the size of the previous one. */
   readonly snapshotEntries: number;
-  /** How many snapshots are kept, with the logs they need; `all` keeps everything. */
+  /** The number of snapshots to retain, along with the segments they need. */
   readonly snapshotsKept: number | 'all';
-  /** How often a full disk is tried again. */
+  /** The backoff for probing a full disk. */
   readonly retry: Backoff;
   readonly observer?: JournalObserver;
 }
 
-/** The settings of a journal that nobody has tuned, all but its place. */
 export const JOURNAL_DEFAULTS = {
   segmentBytesMax: 16 * 1024 * 1024,
   snapshotEntries: 100_000,
@@ -39,19 +37,19 @@ export const JOURNAL_DEFAULTS = {
   retry: { baseMs: 250, factor: 2, ceilingMs: 5_000, jitter: 0.2 },
 } as const satisfies Partial<JournalSettings>;
 
-/** What a disk says that cannot be used at all. */
-const diskReasons: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EIO', 'ENOSPC', 'EDQUOT']);
+/** System error codes that mean the directory is unusable. */
+const UNUSABLE_CODES: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EIO', 'ENOSPC', 'EDQUOT']);
 
-/** A journal, and what it held. */
+/** An open journal and a summary of its recovery. */
 export interface OpenedJournal {
   readonly journal: Journal;
   readonly recovered: Recovered;
 }
 
 /**
- * Opens the journal: gives back what it holds through `sink`, then takes entries and tells `listener`.
+ * Opens the journal and replays its contents into `sink`. `listener` then receives the results of appends.
  *
- * @throws JournalError when what is on disk cannot be trusted; nothing was changed then
+ * @throws JournalError if the files are corrupt or incomplete, in which case they are left unchanged
  */
 export async function openJournal(
   settings: JournalSettings,
@@ -66,21 +64,21 @@ async function recoverFrom(settings: JournalSettings, sink: RecoverySink): Promi
   try {
     return await recover(settings, sink);
   } catch (error) {
-    const reason = diskReasons.has(codeOf(error) ?? '') ? messageOf(error) : undefined;
+    const reason = UNUSABLE_CODES.has(codeOf(error) ?? '') ? messageOf(error) : undefined;
     if (reason === undefined) throw error;
     const directory = settings.logDirectory;
     throw new JournalError({ code: 'directory_unusable', directory, reason }, { cause: error });
   }
 }
 
-/** The log of entries and the snapshots that shorten it. It does not know what it stores. */
+/** A write-ahead log with snapshots. Entries and snapshot slices are opaque to it. */
 export class Journal {
   readonly #settings: JournalSettings;
   readonly #log: Log;
   #entriesSince: number;
   #bytesSince: number;
   #snapshotBytes: number;
-  #snapshotting: { readonly done: Promise<void>; readonly calledOff: AbortController } | undefined;
+  #snapshotting: { readonly done: Promise<void>; readonly cancel: AbortController } | undefined;
   #installing: InstallWriter | undefined;
   readonly #closing = new AbortController();
 
@@ -93,17 +91,17 @@ export class Journal {
     this.#snapshotBytes = recovered.snapshotBytes;
   }
 
-  /** The last entry known to be on disk. */
+  /** The zxid of the last durable entry. */
   get lastZxid(): number {
     return this.#log.lastZxid;
   }
 
-  /** Bytes taken and not yet on disk: whoever appends must pause before they grow without end. */
+  /** Bytes appended but not yet durable. The caller must apply backpressure to bound them. */
   get backlogBytes(): number {
     return this.#log.backlogBytes;
   }
 
-  /** Whether it is time for `snapshot`. */
+  /** Whether the caller should call `snapshot`. */
   get snapshotDue(): boolean {
     return (
       this.#snapshotting === undefined &&
@@ -113,16 +111,16 @@ export class Journal {
     );
   }
 
-  /** Takes entries, in zxid order. They share one write and one sync with whatever else waits. */
+  /** Appends entries in zxid order. All pending entries share one write and one sync. */
   append(entries: readonly Entry[]): void {
     this.#log.append(entries);
     this.#entriesSince += entries.length;
     for (const entry of entries) this.#bytesSince += entry.payload.length;
   }
 
-  /** Writes a snapshot while entries go on coming, then removes what it made superfluous. Never fails, only logs. */
+  /** Writes a snapshot in the background, then purges old files. Failures are logged instead of thrown. */
   snapshot(source: SnapshotSource): Promise<void> {
-    invariant(!this.#log.isRewriting, 'no snapshot is begun while the log is being changed');
+    invariant(!this.#log.isRewriting, 'cannot start a snapshot while the log is being rewritten');
     this.#entriesSince = 0;
     this.#bytesSince = 0;
     this.#snapshotting ??= this.#begin(source);
@@ -130,30 +128,28 @@ export class Journal {
   }
 
   /**
-   * Drops every entry after `zxid`; what waits to be written is written first. When it resolves that is on disk,
-   * `lastZxid` is the last entry that is left, and appending goes on from there. Nothing may be appended before. A
-   * snapshot that is being made is given up.
+   * Durably drops every entry after `zxid`, after flushing pending entries and cancelling any snapshot in progress.
+   * Nothing may be appended until it resolves.
    *
-   * A crash leaves a beginning of the log that reaches at least as far as `zxid`. If the disk fails in the middle the
-   * log is told to have failed, and only a restart knows where it ends.
+   * A crash leaves a prefix of the log that reaches at least `zxid`. A disk error midway fails the log until a restart.
    *
-   * @throws JournalError `beyond_snapshot` when a snapshot holds what is to be dropped, and no older one makes up for
-   * it; `log_unwritable` when the log has failed
+   * @throws JournalError `beyond_snapshot` if the snapshots are newer than `zxid` and no older history exists
+   * @throws JournalError `log_unwritable` if the log has failed
    */
   truncate(zxid: number): Promise<void> {
     return this.#log.rewrite(async () => {
-      await this.#callOffSnapshot();
+      await this.#cancelSnapshot();
       const { lastZxid } = this;
-      return zxid >= lastZxid ? async () => lastZxid : prepareCut(this.#settings, zxid);
+      return zxid >= lastZxid ? async () => lastZxid : prepareTruncation(this.#settings, zxid);
     });
   }
 
   /**
-   * Begins to take a snapshot of what another member has, as of `zxid`; one at a time. The journal goes on as before until
-   * that is finished, which nothing may be appended during: then it holds nothing else.
+   * Starts receiving the leader's snapshot at `zxid`, one at a time. The journal works normally until `finish`, which
+   * replaces its contents. Nothing may be appended during `finish`.
    */
   install(zxid: number): IncomingSnapshot {
-    invariant(this.#installing === undefined, 'one snapshot is installed at a time');
+    invariant(this.#installing === undefined, 'only one snapshot can be installed at a time');
     const writer = new InstallWriter(this.#settings, zxid);
     this.#installing = writer;
     return {
@@ -163,7 +159,7 @@ export class Journal {
     };
   }
 
-  /** Gives up snapshots; resolves when all that was appended is on disk, or has failed, and the files are closed. */
+  /** Cancels snapshots, flushes pending entries and closes the files. */
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#snapshotting?.done;
@@ -175,10 +171,10 @@ export class Journal {
     try {
       await this.#log.rewrite(async () => {
         const bytes = await writer.end(lastZxidSeen);
-        await this.#callOffSnapshot();
+        await this.#cancelSnapshot();
         return async () => {
           await writer.install();
-          return this.#beginAnew(writer.zxid, bytes);
+          return this.#resetAfterInstall(writer.zxid, bytes);
         };
       });
     } finally {
@@ -191,37 +187,37 @@ export class Journal {
     if (this.#installing === writer) this.#installing = undefined;
   }
 
-  #beginAnew(zxid: number, snapshotBytes: number): number {
+  #resetAfterInstall(zxid: number, snapshotBytes: number): number {
     this.#snapshotBytes = snapshotBytes;
     this.#entriesSince = 0;
     this.#bytesSince = 0;
     const facts = { zxid: hexZxid(zxid), bytes: snapshotBytes };
-    const message = "installed the leader's snapshot; the local log is replaced";
+    const message = "installed the leader's snapshot, replacing the local log";
     this.#settings.logger.info({ event: 'snapshot_installed', ...facts }, message);
     return zxid;
   }
 
-  async #callOffSnapshot(): Promise<void> {
-    this.#snapshotting?.calledOff.abort();
+  async #cancelSnapshot(): Promise<void> {
+    this.#snapshotting?.cancel.abort();
     await this.#snapshotting?.done;
   }
 
-  #begin(source: SnapshotSource): { readonly done: Promise<void>; readonly calledOff: AbortController } {
-    const calledOff = new AbortController();
-    const signal = AbortSignal.any([this.#closing.signal, calledOff.signal]);
+  #begin(source: SnapshotSource): { readonly done: Promise<void>; readonly cancel: AbortController } {
+    const cancel = new AbortController();
+    const signal = AbortSignal.any([this.#closing.signal, cancel.signal]);
     const done = this.#write(source, signal).finally(() => {
       this.#snapshotting = undefined;
     });
-    return { done, calledOff };
+    return { done, cancel };
   }
 
   async #write(source: SnapshotSource, signal: AbortSignal): Promise<void> {
     const { logger, snapshotsKept, observer } = this.#settings;
-    const begunMs = performance.now();
+    const startedMs = performance.now();
     try {
       const logReaches = (zxid: number) => this.#log.reaches(zxid);
-      this.#snapshotBytes = await writeSnapshot(this.#settings, source, { pace: 'beside_others', signal, logReaches });
-      observer?.snapshotTaken(performance.now() - begunMs);
+      this.#snapshotBytes = await writeSnapshot(this.#settings, source, { pace: 'background', signal, logReaches });
+      observer?.snapshotTaken(performance.now() - startedMs);
       const facts = { zxid: hexZxid(source.zxid), bytes: this.#snapshotBytes };
       logger.info({ event: 'snapshot_taken', ...facts }, 'snapshot taken');
       if (snapshotsKept !== 'all') await purge(this.#settings, snapshotsKept);

@@ -1,68 +1,69 @@
 import { join } from 'node:path';
 import { messageOf } from '@reeve/base';
 import { JournalError } from './journal-error.ts';
-import type { JournalPlace } from './journal-place.ts';
+import type { JournalLocation } from './journal-place.ts';
 import { type Recovered, type RecoverySink, readJournal } from './read-journal.ts';
-import { SegmentReader, segmentsIn } from './segment.ts';
-import { snapshotsIn } from './snapshots.ts';
+import { listSegments, SegmentReader } from './segment.ts';
+import { listSnapshots } from './snapshots.ts';
 
-/** The log file that holds the point where the log is cut, as it will be. */
+/** The temporary name of the truncated copy of a segment. */
 export const CUT_LOG_NAME = 'log.cut';
-/** What says that snapshots and log do not reach back as far as one asks. */
-const uncovered: ReadonlySet<string> = new Set(['log_missing', 'snapshot_corrupt']);
+/** Error codes that mean the history does not reach back to the target zxid. */
+const HISTORY_MISSING_CODES: ReadonlySet<string> = new Set(['log_missing', 'snapshot_corrupt']);
 
-const nothing: RecoverySink = {
+const discardingSink: RecoverySink = {
   async snapshot(_zxid, slices) {
     for await (const slice of slices) void slice;
   },
   entries: () => undefined,
 };
 
-/** Files to go, in this order, and one to be replaced. */
+/** The files to delete, in order, and the segment to replace. */
 interface Cut {
   readonly lastZxid: number;
   readonly snapshots: readonly string[];
-  /** Newest first: a crash in between leaves a log without a gap. */
+  /** Newest first, so that a crash midway leaves no gap in the log. */
   readonly segments: readonly string[];
-  /** The file that `cutLogName` takes the place of. */
+  /** The segment that `CUT_LOG_NAME` replaces. */
   readonly shortened: string | undefined;
 }
 
 /**
- * Prepares to drop every entry after `zxid`, and every snapshot that may hold traces of them; nothing that counts is
- * changed yet. What is returned does it: a crash in the middle leaves a beginning of the log that reaches `zxid`.
+ * Prepares to drop every entry after `zxid`, and every snapshot that may contain such changes. The returned function
+ * performs the truncation. A crash during it leaves a prefix of the log that reaches `zxid`.
  *
- * @throws JournalError `beyond_snapshot` when no older snapshot and log make up for those that would go
+ * @throws JournalError `beyond_snapshot` if the remaining snapshots and log cannot rebuild the state at `zxid`
  */
-export async function prepareCut(place: JournalPlace, zxid: number): Promise<() => Promise<number>> {
-  const { disk, dataDirectory, logDirectory } = place;
-  const { snapshotZxid, lastZxid } = await readUntil(place, zxid);
-  const snapshots = snapshotsIn(await disk.list(dataDirectory)).filter((snapshot) => snapshot.zxid > snapshotZxid);
-  const segments = segmentsIn(await disk.list(logDirectory)).reverse();
+export async function prepareTruncation(location: JournalLocation, zxid: number): Promise<() => Promise<number>> {
+  const { disk, dataDirectory, logDirectory } = location;
+  const { snapshotZxid, lastZxid } = await readUntil(location, zxid);
+  const snapshots = listSnapshots(await disk.list(dataDirectory)).filter((snapshot) => snapshot.zxid > snapshotZxid);
+  const segments = listSegments(await disk.list(logDirectory)).reverse();
   const holder = segments.find(({ firstZxid }) => firstZxid <= zxid)?.name;
   const cut: Cut = {
     lastZxid,
     snapshots: snapshots.map(({ name }) => join(dataDirectory, name)),
     segments: segments.filter(({ firstZxid }) => firstZxid > zxid).map(({ name }) => join(logDirectory, name)),
-    shortened: holder !== undefined && (await writeShortened(place, holder, zxid)) === 'written' ? holder : undefined,
+    shortened:
+      holder !== undefined && (await writeShortened(location, holder, zxid)) === 'written' ? holder : undefined,
   };
-  return () => perform(place, cut);
+  return () => perform(location, cut);
 }
 
-async function readUntil(place: JournalPlace, zxid: number): Promise<Recovered> {
+async function readUntil(location: JournalLocation, zxid: number): Promise<Recovered> {
   try {
-    return (await readJournal(place, nothing, zxid)).recovered;
+    return (await readJournal(location, discardingSink, zxid)).recovered;
   } catch (error) {
-    if (!(error instanceof JournalError) || !uncovered.has(error.code)) throw error;
-    const facts = { directory: place.dataDirectory, zxid, reason: messageOf(error) };
+    if (!(error instanceof JournalError) || !HISTORY_MISSING_CODES.has(error.code)) throw error;
+    const facts = { directory: location.dataDirectory, zxid, reason: messageOf(error) };
     throw new JournalError({ code: 'beyond_snapshot', ...facts }, { cause: error });
   }
 }
 
-async function writeShortened(place: JournalPlace, name: string, zxid: number): Promise<'written' | 'whole_as_it_is'> {
-  const { disk, logDirectory } = place;
+async function writeShortened(location: JournalLocation, name: string, zxid: number): Promise<'written' | 'unchanged'> {
+  const { disk, logDirectory } = location;
   const bytes = (await SegmentReader.open(disk, logDirectory, name)).cutAfter(zxid);
-  if (bytes === undefined) return 'whole_as_it_is';
+  if (bytes === undefined) return 'unchanged';
   const path = join(logDirectory, CUT_LOG_NAME);
   await disk.remove(path);
   const file = await disk.open(path, 'durable');
@@ -77,7 +78,7 @@ async function writeShortened(place: JournalPlace, name: string, zxid: number): 
   return 'written';
 }
 
-async function perform({ disk, dataDirectory, logDirectory }: JournalPlace, cut: Cut): Promise<number> {
+async function perform({ disk, dataDirectory, logDirectory }: JournalLocation, cut: Cut): Promise<number> {
   for (const path of cut.snapshots) await disk.remove(path);
   if (cut.snapshots.length > 0) await disk.syncDirectory(dataDirectory);
   for (const path of cut.segments) {

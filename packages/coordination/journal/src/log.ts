@@ -7,68 +7,67 @@ import { hexZxid, JournalError } from './journal-error.ts';
 import type { JournalObserver } from './journal-observer.ts';
 import { SegmentWriter } from './segment-writer.ts';
 
-/** Why the log takes no more entries. `disk_full` passes when space is made; `disk_failed` is for good. */
+/** Why the log rejects entries. `disk_full` clears when space is freed. `disk_failed` lasts until a restart. */
 export interface LogFault {
   readonly code: 'disk_full' | 'disk_failed';
-  /** What the disk said. */
+  /** The system error message. */
   readonly reason: string;
 }
 
-/** Who learns what became of the entries. Called in order, never from inside `append`. */
+/** Receives the results of appends, in order and never synchronously from `append`. */
 export interface LogListener {
-  /** Every entry up to and including `zxid` is on disk. */
+  /** Every entry up to and including `zxid` is durable. */
   persisted(zxid: number): void;
   /**
-   * Nothing after the last `persisted` is on disk, nor will be; `append` drops what it gets until `recovered`. Told once
-   * more when a disk that was full fails for good.
+   * All entries after the last `persisted` are discarded, and so is everything appended until `recovered`. Called again
+   * if a full disk then fails permanently.
    */
   failed(fault: LogFault): void;
-  /** The log takes entries again. */
+  /** The log accepts entries again. */
   recovered(): void;
 }
 
-/** How the log writes. */
 export interface LogSettings {
   readonly directory: string;
   readonly disk: Disk;
   readonly logger: Logger;
-  /** A log file is followed by the next when it would grow beyond this, bytes. */
+  /** The size at which a log segment is rolled. */
   readonly segmentBytesMax: number;
-  /** How often a full disk is tried again. */
+  /** The backoff for probing a full disk. */
   readonly retry: Backoff;
   readonly observer?: JournalObserver;
 }
 
 const BATCH_CAPACITY = 256 * 1024;
-/** Beyond it what comes waits for the next batch: one write must not be asked to take more than it can (2 GiB). */
+/** Further entries go into the next batch, because a single write is limited to 2 GiB. */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024;
-/** Space that must be there before a disk that was full is trusted again. */
+/** The free space required before writes resume on a full disk. */
 const PROBE_BYTES = 1024 * 1024;
 const PROBE_NAME = 'log.probe';
-const fullCodes: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT']);
+const DISK_FULL_CODES: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT']);
 
 /**
- * The log of entries: whatever waits while one batch is being written becomes the next batch. So any number of entries
- * shares one write and one sync, and a lone one waits for nobody.
+ * A log with group commit. Entries that arrive during a write form the next batch and share one sync. An entry that
+ * arrives while the log is idle is written immediately.
  */
 export class Log {
   readonly #settings: LogSettings;
   readonly #listener: LogListener;
   readonly #segments: SegmentWriter;
   #state: 'open' | 'rewriting' | 'failed' | 'closed' = 'open';
-  /** Why it failed, as long as it has. */
+  /** The reason for the current failure. */
   #failure = '';
   #filling = new Batch(BATCH_CAPACITY);
-  /** The batch that is being written, or was last. */
+  /** The batch being written, or the last one written. */
   #other = new Batch(BATCH_CAPACITY);
-  /** Batches that are full and wait, before the one that is being filled; whoever appends bounds them. */
+  /** Full batches queued ahead of `#filling`. The caller bounds them through `backlogBytes`. */
   #full: Batch[] = [];
   #writing: Promise<void> | undefined;
   #rewriting: Promise<void> | undefined;
   #probing: { readonly timer: NodeJS.Timeout; running?: Promise<void> } | undefined;
   #lastZxid: number;
 
-  /** @param lastZxid what the log on disk ends with; entries to come are greater */
+  /** @param lastZxid the last zxid on disk. Appended entries must be greater. */
   constructor(settings: LogSettings, listener: LogListener, lastZxid: number) {
     this.#settings = settings;
     this.#listener = listener;
@@ -76,26 +75,25 @@ export class Log {
     this.#lastZxid = lastZxid;
   }
 
-  /** The last entry known to be on disk. */
+  /** The zxid of the last durable entry. */
   get lastZxid(): number {
     return this.#lastZxid;
   }
 
-  /** Whether `rewrite` is under way. */
   get isRewriting(): boolean {
     return this.#rewriting !== undefined;
   }
 
-  /** Bytes taken and not yet on disk: whoever appends must pause before they grow without end. */
+  /** Bytes appended but not yet durable. The caller must apply backpressure to bound them. */
   get backlogBytes(): number {
     let bytes = this.#writing === undefined ? 0 : this.#other.length;
     for (const batch of this.#full) bytes += batch.length;
     return bytes + (this.#filling.count === 0 ? 0 : this.#filling.length);
   }
 
-  /** Takes entries, in zxid order; they are copied. `persisted` says when they are on disk. */
+  /** Copies and queues entries in zxid order. The listener's `persisted` reports when they are durable. */
   append(entries: readonly Entry[]): void {
-    invariant(this.#state !== 'rewriting', 'nothing is appended to a log whose files are being changed');
+    invariant(this.#state !== 'rewriting', 'cannot append while the log is being rewritten');
     if (this.#state !== 'open') return;
     for (const entry of entries) {
       if (!this.#filling.hasRoomFor(entry, BATCH_BYTES_MAX)) this.#closeFilling();
@@ -105,9 +103,9 @@ export class Log {
   }
 
   /**
-   * Resolves when an entry that was appended is on disk.
+   * Resolves once the entry with this zxid is durable.
    *
-   * @throws JournalError `log_unwritable` when it will not be
+   * @throws JournalError `log_unwritable` if it never will be
    */
   async reaches(zxid: number): Promise<void> {
     while (this.#lastZxid < zxid) {
@@ -117,13 +115,14 @@ export class Log {
   }
 
   /**
-   * Changes the files of the log when all that was appended is on disk; nothing may be appended until it is done. While
-   * `prepare` runs nothing that counts is changed, and when it fails the log goes on as before. What it returns changes
-   * the files and says what the log ends with then; when that fails, only a restart may tell what is on disk.
+   * Rewrites the log's files after flushing pending entries. Nothing may be appended until it resolves.
+   *
+   * `prepare` must not change the log, so its failure is harmless. The function that it returns changes the files and
+   * returns the new last zxid. If that function fails, the log fails until a restart.
    */
   async rewrite(prepare: () => Promise<() => Promise<number>>): Promise<void> {
     if (this.#state === 'failed') throw this.#unwritable();
-    invariant(this.#state === 'open', `a log that is ${this.#state} is not changed`);
+    invariant(this.#state === 'open', `cannot rewrite a log that is ${this.#state}`);
     this.#state = 'rewriting';
     this.#rewriting = this.#rewrite(prepare).finally(() => {
       this.#rewriting = undefined;
@@ -132,7 +131,7 @@ export class Log {
     await this.#rewriting;
   }
 
-  /** Resolves when all that was appended is on disk, or has failed, and the files are closed. */
+  /** Flushes pending entries and closes the files. */
   async close(): Promise<void> {
     await this.#rewriting?.catch(() => undefined);
     while (this.#writing !== undefined) await this.#writing;
@@ -158,7 +157,7 @@ export class Log {
       await this.#segments.finishCurrent();
       this.#lastZxid = await perform();
     } catch (error) {
-      this.#failForGood(error);
+      this.#failPermanently(error);
       throw error;
     }
   }
@@ -176,7 +175,7 @@ export class Log {
     this.#filling = new Batch(BATCH_CAPACITY);
   }
 
-  /** Begins to write what waits, if anything does; the batch that was written last is filled again. */
+  /** Starts writing the next batch, if any. The two batch buffers are swapped and reused. */
   #flush(): void {
     const full = this.#full.shift();
     if (full === undefined && this.#filling.count === 0) return;
@@ -187,46 +186,46 @@ export class Log {
   }
 
   async #write(batch: Batch): Promise<void> {
-    const begunMs = performance.now();
+    const startedMs = performance.now();
     try {
-      // Whatever is thrown comes with the promise, in a later turn: so no failure is told from inside `append`, and none
-      // of the next write before `persisted` of this one.
+      // Errors arrive asynchronously, so a failure is never reported from inside `append`, or before the `persisted` of
+      // the previous batch.
       await this.#segments.write(batch, this.#lastZxid);
     } catch (error) {
       return this.#fail(error);
     }
-    this.#settings.observer?.synced(batch.count, performance.now() - begunMs);
+    this.#settings.observer?.synced(batch.count, performance.now() - startedMs);
     const persisted = batch.lastZxid;
     this.#lastZxid = persisted;
     batch.clear();
     this.#writing = undefined;
-    // The next write starts first, so that the disk works while this one's replies are made.
+    // Start the next write first, so that the disk is busy while the responses are built.
     this.#flush();
     this.#listener.persisted(persisted);
   }
 
   #fail(error: unknown): void {
-    if (!fullCodes.has(codeOf(error))) return this.#failForGood(error);
+    if (!DISK_FULL_CODES.has(codeOf(error))) return this.#failPermanently(error);
     const facts = this.#failed({ code: 'disk_full', reason: messageOf(error) });
     this.#settings.logger.error(
       { event: 'disk_full', ...facts },
-      'the disk is full; refusing writes until there is space',
+      'the disk is full; rejecting writes until space is freed',
     );
     this.#probeLater(1);
     this.#listener.failed({ code: facts.code, reason: facts.reason });
   }
 
-  /** After a failed sync the page cache claims to hold what the disk does not: only a restart may read it again. */
-  #failForGood(error: unknown): void {
+  /** Fails permanently. After a failed sync, the page cache may show data that is not on disk. */
+  #failPermanently(error: unknown): void {
     const facts = this.#failed({ code: 'disk_failed', reason: messageOf(error) });
     this.#settings.logger.error(
       { event: 'disk_failed', ...facts },
-      'the disk failed; refusing writes until a restart, check the disk first',
+      'disk failure; rejecting writes until the disk is checked and the coordinator is restarted',
     );
     this.#listener.failed({ code: facts.code, reason: facts.reason });
   }
 
-  /** Drops all that waits; says what is to be said of it. */
+  /** Discards all pending entries and returns the fields to log. */
   #failed(fault: LogFault): LogFault & { readonly directory: string; readonly lastZxid: string } {
     this.#state = 'failed';
     this.#failure = fault.reason;
@@ -250,7 +249,7 @@ export class Log {
 
   async #probe(failures: number): Promise<void> {
     try {
-      await this.#segments.mend();
+      await this.#segments.repair();
       await this.#writeProbe();
     } catch (error) {
       return this.#probeFailed(error, failures);
@@ -264,7 +263,7 @@ export class Log {
 
   #probeFailed(error: unknown, failures: number): void {
     if (this.#state !== 'failed') return;
-    if (!fullCodes.has(codeOf(error))) return this.#fail(error);
+    if (!DISK_FULL_CODES.has(codeOf(error))) return this.#fail(error);
     this.#settings.logger.debug({ failures, reason: messageOf(error) }, 'the disk is still full');
     this.#probeLater(failures + 1);
   }

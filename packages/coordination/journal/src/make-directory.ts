@@ -3,8 +3,8 @@ import { dirname, resolve } from 'node:path';
 import { codeOf } from '@reeve/base';
 
 /**
- * Makes a directory and what is missing above it, each level once. Node's own `recursive` tries for ever where the
- * file system answers ENOENT to a mkdir below a directory that is there, as /proc does.
+ * Creates a directory and its missing ancestors. Node's `recursive` option loops forever if `mkdir` returns ENOENT
+ * under an existing directory, as in /proc.
  */
 export async function makeDirectory(directory: string): Promise<void> {
   const missing: string[] = [];
@@ -29,7 +29,7 @@ async function makeLevel(path: string): Promise<void> {
   try {
     await mkdir(path);
   } catch (error) {
-    // Another process may have been faster.
+    // Another process may have created it.
     if (codeOf(error) !== 'EEXIST') throw error;
   }
 }

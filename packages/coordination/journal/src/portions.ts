@@ -1,58 +1,61 @@
 import { sleep } from '@reeve/base/timers';
 import { SLICE_HEAD_BYTES, writeSliceHead } from './snapshot-format.ts';
 
-/** The share of the time that making a snapshot takes. */
-const SHARE = 0.1;
-const PORTION_MS_MIN = 1;
-const PORTION_BYTES_MIN = 512 * 1024;
-const PORTION_BYTES_MAX = 4 * 1024 * 1024;
+/** The fraction of time spent serializing a background snapshot. */
+const TIME_FRACTION = 0.1;
+const CHUNK_MS_MIN = 1;
+const CHUNK_BYTES_MIN = 512 * 1024;
+const CHUNK_BYTES_MAX = 4 * 1024 * 1024;
 
-/** The state as of some zxid, in slices that are made while writes go on. */
+/** A fuzzy snapshot: its slices are serialized while writes continue. */
 export interface SnapshotSource {
-  /** Everything up to and including this zxid is in it; later entries may be, and are replayed over it. */
+  /** The snapshot contains all changes up to this zxid. It may contain later ones, so replay must be idempotent. */
   readonly zxid: number;
-  /** Each of them is there until the next one is taken. */
+  /** Each slice is only valid until the next one is requested. */
   readonly slices: Iterable<Buffer>;
-  /** The last zxid that may have left a trace in the slices; asked when the last one has been taken. */
+  /** The last zxid that the slices may reflect. Call it after the last slice. */
   lastZxidSeen(): number;
 }
 
-/** How slices are made: beside other work, or as fast as they are taken; and what calls it off. */
+/** Whether to serialize in the background or at full speed, and a signal to cancel. */
 export interface SnapshotPace {
-  readonly pace: 'beside_others' | 'alone';
+  readonly pace: 'background' | 'foreground';
   readonly signal: AbortSignal;
 }
 
-/** Some slices of a snapshot, in one buffer that is used again for the next portion. */
-export interface Portion {
-  /** As a snapshot file has them: each behind its length and checksum. */
+/** Several slices in one buffer, which is reused for the next chunk. */
+export interface SnapshotChunk {
+  /** The slices in file format, each preceded by its length and checksum. */
   readonly bytes: Buffer;
   readonly slices: readonly Buffer[];
 }
 
 /**
- * The slices of a snapshot, some at a time, for the disk or for another member. Beside others they are made in a tenth of
- * the time, however long whoever takes them is busy with a portion.
+ * Yields a snapshot's slices in chunks. In the background, serialization takes about a tenth of the time, in addition
+ * to the time that the consumer spends on each chunk.
  *
- * @throws the reason of `signal` when that calls it off
+ * @throws the abort reason of `signal`
  */
-export async function* portionsOf(source: SnapshotSource, { pace, signal }: SnapshotPace): AsyncGenerator<Portion> {
-  const portions = new Portions(source.slices);
-  for (let portion = portions.next(); portion.slices.length > 0; portion = portions.next()) {
-    yield portion;
-    if (pace === 'alone') signal.throwIfAborted();
-    else await sleep(portions.pauseMs, { signal });
+export async function* snapshotChunks(
+  source: SnapshotSource,
+  { pace, signal }: SnapshotPace,
+): AsyncGenerator<SnapshotChunk> {
+  const chunker = new Chunker(source.slices);
+  for (let chunk = chunker.next(); chunk.slices.length > 0; chunk = chunker.next()) {
+    yield chunk;
+    if (pace === 'foreground') signal.throwIfAborted();
+    else await sleep(chunker.pauseMs, { signal });
   }
 }
 
 /**
- * Makes slices in a share of the time: the longer the last portion took the longer the pause after it, and the later that
- * ended under load the larger the next portion. So a snapshot gets ahead under any load, and is hardly felt.
+ * Throttles serialization to a fraction of the time. The pause is proportional to the time that the last chunk took. If
+ * load delays the end of a pause, the next chunk is larger, so the snapshot progresses under any load.
  */
-class Portions {
+class Chunker {
   readonly #slices: Iterator<Buffer>;
-  /** One buffer for all portions: new ones would have the rest of the process collect them. */
-  #bytes = Buffer.allocUnsafe(PORTION_BYTES_MIN);
+  /** One buffer is reused for all chunks, to avoid garbage collection. */
+  #bytes = Buffer.allocUnsafe(CHUNK_BYTES_MIN);
   #length = 0;
   #endedMs = performance.now();
   #tookMs = 0;
@@ -61,26 +64,26 @@ class Portions {
     this.#slices = slices[Symbol.iterator]();
   }
 
-  /** How long others should have their turn now, milliseconds. */
+  /** How long to yield before the next chunk. */
   get pauseMs(): number {
-    return this.#tookMs * (1 / SHARE - 1);
+    return this.#tookMs * (1 / TIME_FRACTION - 1);
   }
 
-  /** Some slices, there until the next portion is made; none after the last. */
-  next(): Portion {
-    const begunMs = performance.now();
-    const lateMs = begunMs - this.#endedMs - this.pauseMs;
-    const untilMs = begunMs + Math.max(PORTION_MS_MIN, lateMs * SHARE);
+  /** Returns the next chunk, which is valid until the next call. It has no slices at the end. */
+  next(): SnapshotChunk {
+    const startedMs = performance.now();
+    const lateMs = startedMs - this.#endedMs - this.pauseMs;
+    const untilMs = startedMs + Math.max(CHUNK_MS_MIN, lateMs * TIME_FRACTION);
     this.#length = 0;
     const ends: number[] = [];
-    while (this.#length === 0 || (this.#length < PORTION_BYTES_MAX && performance.now() < untilMs)) {
+    while (this.#length === 0 || (this.#length < CHUNK_BYTES_MAX && performance.now() < untilMs)) {
       const slice = this.#slices.next();
       if (slice.done === true) break;
       this.#add(slice.value);
       ends.push(this.#length);
     }
     this.#endedMs = performance.now();
-    this.#tookMs = this.#endedMs - begunMs;
+    this.#tookMs = this.#endedMs - startedMs;
     const slices = ends.map((end, index) => this.#bytes.subarray((ends[index - 1] ?? 0) + SLICE_HEAD_BYTES, end));
     return { bytes: this.#bytes.subarray(0, this.#length), slices };
   }

@@ -1,20 +1,20 @@
 import { join } from 'node:path';
-import type { JournalPlace } from './journal-place.ts';
-import { segmentsIn } from './segment.ts';
-import { snapshotsIn } from './snapshots.ts';
+import type { JournalLocation } from './journal-place.ts';
+import { listSegments } from './segment.ts';
+import { listSnapshots } from './snapshots.ts';
 
-/** Removes all but the newest `keep` snapshots, and the log files that none of those needs. */
-export async function purge(place: JournalPlace, keep: number): Promise<void> {
-  const { disk, dataDirectory, logDirectory, logger } = place;
-  const snapshots = snapshotsIn(await disk.list(dataDirectory));
+/** Deletes all but the newest `keep` snapshots, and the segments that those do not need. */
+export async function purge(location: JournalLocation, keep: number): Promise<void> {
+  const { disk, dataDirectory, logDirectory, logger } = location;
+  const snapshots = listSnapshots(await disk.list(dataDirectory));
   const oldestKept = snapshots[keep - 1];
   if (oldestKept === undefined) return;
-  const superfluous = snapshots.slice(keep).map(({ name }) => join(dataDirectory, name));
-  const segments = segmentsIn(await disk.list(logDirectory));
+  const obsolete = snapshots.slice(keep).map(({ name }) => join(dataDirectory, name));
+  const segments = listSegments(await disk.list(logDirectory));
   for (const [index, { name }] of segments.entries()) {
     const next = segments[index + 1];
-    if (next !== undefined && next.firstZxid <= oldestKept.zxid + 1) superfluous.push(join(logDirectory, name));
+    if (next !== undefined && next.firstZxid <= oldestKept.zxid + 1) obsolete.push(join(logDirectory, name));
   }
-  for (const path of superfluous) await disk.remove(path);
-  if (superfluous.length > 0) logger.debug({ files: superfluous.length }, 'deleted old snapshots and logs');
+  for (const path of obsolete) await disk.remove(path);
+  if (obsolete.length > 0) logger.debug({ files: obsolete.length }, 'deleted old snapshots and logs');
 }

@@ -4,12 +4,11 @@ import type { Batch } from './batch.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { newNonce, SPARE_NAME, segmentHeader, segmentHeaderBytes, segmentName } from './segment.ts';
 
-/** Where and how log files are written. */
 export interface SegmentSettings {
   readonly directory: string;
   readonly disk: Disk;
   readonly logger: Logger;
-  /** A log file is followed by the next when it would grow beyond this, bytes. */
+  /** The size at which a log segment is rolled. */
   readonly segmentBytesMax: number;
 }
 
@@ -17,9 +16,9 @@ interface OpenSegment {
   readonly path: string;
   readonly file: DiskFile;
   readonly nonce: number;
-  /** Whether it was filled with zeros beforehand. */
-  readonly isFilled: boolean;
-  /** Where the good bytes end. */
+  /** Whether the file was preallocated with zeros. */
+  readonly isPreallocated: boolean;
+  /** The end of the valid data. */
   position: number;
 }
 
@@ -29,44 +28,44 @@ type Spare =
   | { readonly kind: 'ready'; readonly file: DiskFile };
 
 const FILL_BYTES = 256 * 1024;
-/** How many files of full length must fit on the disk before one is prepared: what is left when it is scarce is for entries. */
+/** Preallocate only if this many segments fit on the disk. Scarce space is left for entries. */
 const SPARE_ROOM_FILES = 4;
-/** How long none is prepared after that went wrong. */
-const SPARE_REST_MS = 60_000;
-/** When so much of a file is written, or half of it, the next is prepared: whoever writes hardly anything needs none. */
+/** How long to pause preallocation after a failure. */
+const SPARE_RETRY_MS = 60_000;
+/** Preallocate once this much of a segment, or half of it, is written. A mostly idle log needs no spare. */
 const SPARE_DUE_BYTES = 1024 * 1024;
-/** How often it is looked whether the file is still there: one that was removed takes writes as if nothing had happened. */
-const LOOK_EVERY_MS = 1_000;
+/** How often to check that the segment still exists. Writes to a deleted file succeed silently. */
+const EXISTS_CHECK_MS = 1_000;
 
 /**
- * The files of the log, written one after the other. The next is filled with zeros beforehand, and a file that was not is
- * left for it: a sync in a file that need not grow takes a third of the time, as the file system has nothing to note.
+ * Writes the log segments. It preallocates the next segment with zeros, and switches to it early if the current one was
+ * not preallocated. A sync takes a third of the time when the file does not grow, because no metadata changes.
  */
 export class SegmentWriter {
   readonly #settings: SegmentSettings;
   #current: OpenSegment | undefined;
-  #lookedMs = 0;
+  #checkedMs = 0;
   #spare: Spare = { kind: 'none' };
   #spareNotBeforeMs = 0;
-  /** Files that are left, one after the other. */
-  #leaving: Promise<void> = Promise.resolve();
+  /** The chain of previous segments being closed. */
+  #closingPrevious: Promise<void> = Promise.resolve();
   #closing = false;
 
   constructor(settings: SegmentSettings) {
     this.#settings = settings;
   }
 
-  /** Appends a batch to a log that ends with `previousZxid`; resolves when it is on disk. */
+  /** Writes and syncs a batch that follows `previousZxid`. */
   async write(batch: Batch, previousZxid: number): Promise<void> {
     const segment = this.#segmentFor(batch) ?? (await this.#begin(batch.firstZxid));
     await segment.file.write(batch.seal(previousZxid, segment.nonce), segment.position);
-    if (performance.now() - this.#lookedMs > LOOK_EVERY_MS) await this.#look(segment);
+    if (performance.now() - this.#checkedMs > EXISTS_CHECK_MS) await this.#checkExists(segment);
     segment.position += batch.length;
     if (this.#needsSpare(segment)) this.#prepareSpare();
   }
 
-  /** After a failed write: cuts the file where its good bytes end, so that nothing of that write is ever read. */
-  async mend(): Promise<void> {
+  /** Truncates the segment after a failed write, so that no part of that write is ever read. */
+  async repair(): Promise<void> {
     await this.#spareSettled();
     await this.#dropSpare();
     const segment = this.#current;
@@ -77,16 +76,16 @@ export class SegmentWriter {
     if (segment.position <= segmentHeaderBytes) await this.#settings.disk.remove(segment.path);
   }
 
-  /** Closes the file that is being written, without zeros beyond its last batch: the next batch begins a new one. */
+  /** Trims and closes the current segment. The next batch starts a new one. */
   async finishCurrent(): Promise<void> {
-    await this.#leaving;
+    await this.#closingPrevious;
     const segment = this.#current;
     if (segment === undefined) return;
     this.#current = undefined;
     await this.#close(segment);
   }
 
-  /** Closes the files; the zeros beyond the last batch go. */
+  /** Trims and closes the current segment, and deletes the spare. */
   async close(): Promise<void> {
     this.#closing = true;
     await this.#spareSettled();
@@ -97,15 +96,15 @@ export class SegmentWriter {
     }
   }
 
-  async #look({ path }: OpenSegment): Promise<void> {
+  async #checkExists({ path }: OpenSegment): Promise<void> {
     await this.#settings.disk.size(path);
-    this.#lookedMs = performance.now();
+    this.#checkedMs = performance.now();
   }
 
   #segmentFor(batch: Batch): OpenSegment | undefined {
     const segment = this.#current;
     if (segment === undefined) return undefined;
-    if (!segment.isFilled && this.#spare.kind === 'ready') return undefined;
+    if (!segment.isPreallocated && this.#spare.kind === 'ready') return undefined;
     return segment.position + batch.length > this.#settings.segmentBytesMax ? undefined : segment;
   }
 
@@ -118,7 +117,7 @@ export class SegmentWriter {
     const { directory, disk } = this.#settings;
     const path = join(directory, segmentName(firstZxid));
     const segment = { path, ...(await this.#newFile(path)), nonce: newNonce(), position: 0 };
-    this.#leave();
+    this.#closePrevious();
     this.#current = segment;
     const header = segmentHeader(segment.nonce);
     await segment.file.write(header, 0);
@@ -130,29 +129,29 @@ export class SegmentWriter {
   async #newFile(path: string): Promise<Pick<OpenSegment, 'file' | 'isFilled'>> {
     const { directory, disk } = this.#settings;
     const spare = this.#spare;
-    if (spare.kind !== 'ready') return { file: await disk.open(path, 'durable'), isFilled: false };
+    if (spare.kind !== 'ready') return { file: await disk.open(path, 'durable'), isPreallocated: false };
     this.#spare = { kind: 'none' };
     try {
       await disk.rename(join(directory, SPARE_NAME), path);
     } catch (error) {
       await spare.file.close();
       if (codeOf(error) !== 'ENOENT') throw error;
-      // Somebody has removed it.
+      // The spare was deleted externally.
       return this.#newFile(path);
     }
-    return { file: spare.file, isFilled: true };
+    return { file: spare.file, isPreallocated: true };
   }
 
-  /** Closes the file that was written so far while the next is written already; zeros that stay there do no harm. */
-  #leave(): void {
+  /** Closes the previous segment in the background. If trimming fails, the trailing zeros are harmless. */
+  #closePrevious(): void {
     const segment = this.#current;
     if (segment === undefined) return;
-    this.#leaving = this.#leaving
+    this.#closingPrevious = this.#closingPrevious
       .then(() => this.#close(segment))
       .catch((error: unknown) => {
         this.#settings.logger.debug(
           { file: segment.path, reason: messageOf(error) },
-          'cannot cut the unused end off a log file; it stays',
+          'cannot trim the unused end of a log file; leaving it',
         );
       });
   }
@@ -170,7 +169,7 @@ export class SegmentWriter {
       this.#noSpare();
       this.#settings.logger.debug(
         { reason: messageOf(error) },
-        'cannot prepare the next log file; creating it when needed',
+        'cannot preallocate the next log file; creating it when needed',
       );
     });
     this.#spare = { kind: 'filling', done };
@@ -178,7 +177,7 @@ export class SegmentWriter {
 
   #noSpare(): void {
     this.#spare = { kind: 'none' };
-    this.#spareNotBeforeMs = performance.now() + SPARE_REST_MS;
+    this.#spareNotBeforeMs = performance.now() + SPARE_RETRY_MS;
   }
 
   async #fillSpare(): Promise<void> {

@@ -1,22 +1,22 @@
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { ALIGNMENT, Batch, type Entry, type Found, isZero, readBatch } from './batch.ts';
+import { ALIGNMENT, Batch, type BatchReadResult, type Entry, isZero, readBatch } from './batch.ts';
 import type { Disk } from './disk.ts';
 import { JournalError } from './journal-error.ts';
 
-/** Log files begin with this many bytes of header; batches follow. */
+/** The size of a segment's header, which precedes the batches. */
 export const segmentHeaderBytes = ALIGNMENT;
-/** The file that is filled with zeros to become the next log file. */
+/** The preallocated file that becomes the next segment. */
 export const SPARE_NAME = 'log.spare';
 const MAGIC = 'ReeveLog';
-/** Written and read; 1 had no nonce. */
+/** The only supported format. Version 1 had no nonce. */
 const VERSION = 2;
 const MARK = 0x6d61726b;
 const TWO32 = 4294967296;
 const NAME_PATTERN = /^log\.([0-9a-f]{1,16})$/;
 
-/** A log file: `log.<zxid of its first entry, hexadecimal>`. */
+/** A log segment, named `log.<first zxid in hexadecimal>`. */
 export interface SegmentName {
   readonly name: string;
   readonly firstZxid: number;
@@ -26,8 +26,8 @@ export function segmentName(firstZxid: number): string {
   return `log.${firstZxid.toString(16)}`;
 }
 
-/** The log files among the names of a directory, oldest first. */
-export function segmentsIn(names: readonly string[]): SegmentName[] {
+/** Selects the segments from a directory listing, oldest first. */
+export function listSegments(names: readonly string[]): SegmentName[] {
   return names
     .flatMap((name) => {
       const hex = NAME_PATTERN.exec(name)?.[1];
@@ -36,14 +36,14 @@ export function segmentsIn(names: readonly string[]): SegmentName[] {
     .sort((a, b) => a.firstZxid - b.firstZxid);
 }
 
-/** A nonce for a log file: part of what its batches are known by, and nothing that a client can guess. */
+/** Returns a random seed for a segment's batch checksums, so that clients cannot forge a batch header in their data. */
 export function newNonce(): number {
   return randomInt(TWO32);
 }
 
 /**
- * The first bytes of a log file: magic (8) · version · crc of both · nonce · crc of all that · zeros · mark. Magic,
- * version and their crc are where every format has them.
+ * Builds a segment header: magic (8) · version · crc of both · nonce · crc of all that · zeros · mark. The first three
+ * fields have the same position in every format version.
  */
 export function segmentHeader(nonce: number): Buffer {
   const header = Buffer.alloc(segmentHeaderBytes);
@@ -56,22 +56,22 @@ export function segmentHeader(nonce: number): Buffer {
   return header;
 }
 
-/** How the reading of a log file ended: where its good bytes end, and how many follow that were never acknowledged. */
+/** The end of a segment: the length of its valid data, and the size of any incomplete write after it. */
 export interface SegmentEnd {
   readonly goodBytes: number;
   readonly tornBytes: number;
 }
 
-/** A batch, and where it was found. */
-export interface PlacedBatch {
+/** A batch and its position. */
+export interface LocatedBatch {
   readonly entries: readonly Entry[];
-  /** The zxid that the log ended with before it. */
+  /** The last zxid before this batch. */
   readonly previousZxid: number;
-  /** Where in the file it begins, bytes. */
+  /** The batch's byte offset in the segment. */
   readonly offset: number;
 }
 
-/** One log file, read whole; its batches are handed out in order. */
+/** Loads a whole segment into memory and iterates over its batches. */
 export class SegmentReader {
   readonly #bytes: Buffer;
   readonly #file: string;
@@ -94,11 +94,11 @@ export class SegmentReader {
   }
 
   /**
-   * Every good batch, and in the end where the file's good bytes end.
+   * Yields each valid batch, then returns where the valid data ends.
    *
-   * @throws JournalError `log_corrupt`, `format_unknown`
+   * @throws JournalError `log_corrupt` or `format_unknown`
    */
-  *batches(): Generator<PlacedBatch, SegmentEnd> {
+  *batches(): Generator<LocatedBatch, SegmentEnd> {
     const nonce = this.#nonce();
     if (nonce === undefined) return { goodBytes: 0, tornBytes: this.#written(0) };
     let offset = segmentHeaderBytes;
@@ -110,7 +110,7 @@ export class SegmentReader {
     }
   }
 
-  /** The file as it would be without the entries after `zxid`; `undefined` when it has none of them. */
+  /** Returns the segment's contents without the entries after `zxid`, or `undefined` if it has none. */
   cutAfter(zxid: number): Buffer | undefined {
     for (const { entries, previousZxid, offset } of this.batches()) {
       const kept = entries.filter((entry) => entry.zxid <= zxid);
@@ -124,7 +124,7 @@ export class SegmentReader {
     return undefined;
   }
 
-  /** The nonce of the file; none when a crash tore its header, which is on disk before any batch is begun. */
+  /** Returns the segment's nonce, or `undefined` if a crash tore the header, which is synced before any batch. */
   #nonce(): number | undefined {
     const bytes = this.#bytes;
     const whole = bytes.length >= segmentHeaderBytes && bytes[segmentHeaderBytes - 1] !== 0;
@@ -136,10 +136,10 @@ export class SegmentReader {
       }
       if (crc32(bytes.subarray(0, 20)) === bytes.readUInt32BE(20)) return bytes.readUInt32BE(16);
     }
-    return this.#damaged(0, 'the head of the file is broken');
+    return this.#damaged(0, 'invalid file header');
   }
 
-  #end(found: Exclude<Found, { kind: 'batch' }>, offset: number): SegmentEnd {
+  #end(found: Exclude<BatchReadResult, { kind: 'batch' }>, offset: number): SegmentEnd {
     if (found.kind === 'damaged') this.#damaged(offset, found.what);
     return { goodBytes: offset, tornBytes: found.kind === 'torn' ? this.#written(offset) : 0 };
   }
@@ -148,7 +148,7 @@ export class SegmentReader {
     throw new JournalError({ code: 'log_corrupt', file: this.#file, offset, what });
   }
 
-  /** Bytes from `offset` up to the zeros at the end. */
+  /** The number of bytes from `offset` to the trailing zeros. */
   #written(offset: number): number {
     const bytes = this.#bytes;
     let end = bytes.length;

@@ -3,18 +3,15 @@ import { ALIGNMENT, getLong, putLong } from './batch.ts';
 
 /*
  * A snapshot file: header (32 bytes: magic · version · zxid · crc), slices of { length (4) · crc (4) · bytes }, and a
- * trailer of { ffffffff · count of slices · last zxid seen in it (8) · crc (4) }. Written under another name and
- * renamed when whole, so that a file of this name without its trailer is damage, never a crash.
+ * trailer of { ffffffff · count of slices · last zxid seen in it (8) · crc (4) }. The file is written under
+ * a temporary name and renamed when complete, so a missing trailer means corruption and not a crash.
  */
 const MAGIC = 'ReeveSnp';
-/** The format that is written and read. */
+/** The only supported format. */
 export const VERSION = 1;
 const TRAILER_MARK = 0xffffffff;
-/** How long a snapshot's first part is. */
 export const headerBytes = ALIGNMENT;
-/** What precedes each slice. */
 export const SLICE_HEAD_BYTES = 8;
-/** How long a snapshot's last part is. */
 export const TRAILER_BYTES = 20;
 
 export function header(zxid: number): Buffer {
@@ -26,7 +23,7 @@ export function header(zxid: number): Buffer {
   return bytes;
 }
 
-/** The zxid in a header; its format when that is another one; `undefined` when it is broken. */
+/** Parses a header. Returns its version if that is unsupported, or `undefined` if it is corrupt. */
 export function readHeader(bytes: Buffer): { readonly zxid: number } | { readonly version: number } | undefined {
   const whole = bytes.toString('latin1', 0, 8) === MAGIC && crc32(bytes.subarray(0, 20)) === bytes.readUInt32BE(20);
   if (!whole) return undefined;
@@ -48,7 +45,7 @@ export function trailer(count: number, lastZxidSeen: number): Buffer {
   return bytes;
 }
 
-/** What a trailer says; `undefined` when it is none, or broken. */
+/** Parses a trailer. Returns `undefined` if it is invalid. */
 export function readTrailer(bytes: Buffer): { readonly count: number; readonly lastZxidSeen: number } | undefined {
   if (bytes.readUInt32BE(0) !== TRAILER_MARK || crc32(bytes.subarray(0, 16)) !== bytes.readUInt32BE(16))
     return undefined;

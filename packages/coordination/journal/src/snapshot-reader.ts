@@ -5,15 +5,15 @@ import { headerBytes, readHeader, readTrailer, SLICE_HEAD_BYTES, TRAILER_BYTES, 
 
 const WINDOW_BYTES = 1024 * 1024;
 
-/** What a snapshot says of itself, once every byte of it has been checked. */
+/** The metadata of a verified snapshot. */
 export interface SnapshotFacts {
   readonly zxid: number;
-  /** The last zxid that may have left a trace in it: the log must reach at least as far. */
+  /** The last zxid that the snapshot may reflect. The log must reach at least this far. */
   readonly lastZxidSeen: number;
   readonly bytes: number;
 }
 
-/** A snapshot file, read in one pass without ever being held whole. */
+/** Streams a snapshot file without loading all of it into memory. */
 export class SnapshotReader {
   readonly #disk: Disk;
   readonly #path: string;
@@ -24,9 +24,9 @@ export class SnapshotReader {
   }
 
   /**
-   * Reads and checks every byte.
+   * Verifies the whole file.
    *
-   * @throws JournalError `snapshot_corrupt`, `format_unknown`
+   * @throws JournalError `snapshot_corrupt` or `format_unknown`
    */
   async check(): Promise<SnapshotFacts> {
     const parts = this.#parts();
@@ -36,7 +36,7 @@ export class SnapshotReader {
     }
   }
 
-  /** The slices as they were written. */
+  /** Yields the verified slices. */
   async *slices(): AsyncGenerator<Buffer> {
     yield* this.#parts();
   }
@@ -45,11 +45,11 @@ export class SnapshotReader {
     const bytes = await this.#disk.size(this.#path);
     const file = await this.#disk.open(this.#path, 'read');
     try {
-      const window = new Window(file, bytes);
-      const zxid = this.#zxid(await window.take(headerBytes));
+      const reader = new BufferedReader(file, bytes);
+      const zxid = this.#zxid(await reader.take(headerBytes));
       let count = 0;
-      for (; window.left > TRAILER_BYTES; count += 1) yield await this.#slice(window);
-      const lastZxidSeen = this.#trailer(await window.take(TRAILER_BYTES), count);
+      for (; reader.left > TRAILER_BYTES; count += 1) yield await this.#slice(reader);
+      const lastZxidSeen = this.#trailer(await reader.take(TRAILER_BYTES), count);
       return { zxid, lastZxidSeen, bytes };
     } finally {
       await file.close();
@@ -58,25 +58,23 @@ export class SnapshotReader {
 
   #zxid(bytes: Buffer | undefined): number {
     const found = bytes === undefined ? undefined : readHeader(bytes);
-    if (found === undefined) return this.#damaged('its head is broken');
+    if (found === undefined) return this.#damaged('invalid header');
     if ('zxid' in found) return found.zxid;
     throw new JournalError({ code: 'format_unknown', file: this.#path, version: found.version, readable: VERSION });
   }
 
-  async #slice(window: Window): Promise<Buffer> {
-    const offset = window.offset;
-    const head = await window.take(SLICE_HEAD_BYTES);
-    const slice = head === undefined ? undefined : await window.take(head.readUInt32BE(0));
-    if (head === undefined || slice === undefined)
-      return this.#damaged(`it ends in the middle of byte ${offset}'s slice`);
-    if (crc32(slice) !== head.readUInt32BE(4))
-      this.#damaged(`the checksum of the slice at byte ${offset} does not match`);
+  async #slice(reader: BufferedReader): Promise<Buffer> {
+    const offset = reader.offset;
+    const head = await reader.take(SLICE_HEAD_BYTES);
+    const slice = head === undefined ? undefined : await reader.take(head.readUInt32BE(0));
+    if (head === undefined || slice === undefined) return this.#damaged(`the slice at byte ${offset} is truncated`);
+    if (crc32(slice) !== head.readUInt32BE(4)) this.#damaged(`checksum mismatch in the slice at byte ${offset}`);
     return slice;
   }
 
   #trailer(bytes: Buffer | undefined, count: number): number {
     const found = bytes === undefined ? undefined : readTrailer(bytes);
-    if (found === undefined || found.count !== count) return this.#damaged('its end is broken or missing');
+    if (found === undefined || found.count !== count) return this.#damaged('the trailer is invalid or missing');
     return found.lastZxidSeen;
   }
 
@@ -85,8 +83,8 @@ export class SnapshotReader {
   }
 }
 
-/** Reads a file from its beginning through a buffer of its own. */
-class Window {
+/** A buffered sequential file reader. */
+class BufferedReader {
   readonly #file: DiskFile;
   readonly #size: number;
   #bytes: Buffer = Buffer.allocUnsafe(0);
@@ -98,17 +96,17 @@ class Window {
     this.#size = size;
   }
 
-  /** How far the file has been taken. */
+  /** The number of bytes consumed. */
   get offset(): number {
     return this.#start;
   }
 
-  /** Bytes not taken yet. */
+  /** The number of bytes remaining. */
   get left(): number {
     return this.#size - this.#start;
   }
 
-  /** The next `length` bytes, which belong to the caller; `undefined` when the file is shorter than that. */
+  /** Returns the next `length` bytes, which the caller may retain, or `undefined` if the file ends first. */
   async take(length: number): Promise<Buffer | undefined> {
     if (length > this.left) return undefined;
     if (this.#start + length > this.#loadedAt + this.#bytes.length) await this.#load(length);

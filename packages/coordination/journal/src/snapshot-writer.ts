@@ -1,10 +1,10 @@
 import type { Disk, DiskFile } from './disk.ts';
 import { header, headerBytes, TRAILER_BYTES, trailer } from './snapshot-format.ts';
 
-/** So that the sync of a large snapshot does not hold up the log's for long. */
+/** Sync in small steps, so that a large snapshot does not delay the log's syncs. */
 const SYNC_EVERY_BYTES = 1024 * 1024;
 
-/** A snapshot file while it is being written, under a name that no start takes for a snapshot. */
+/** Writes a snapshot under a temporary name that recovery ignores. */
 export class SnapshotWriter {
   readonly #disk: Disk;
   readonly #path: string;
@@ -20,7 +20,7 @@ export class SnapshotWriter {
     this.#file = file;
   }
 
-  /** Begins a file, in place of one that was not finished. */
+  /** Creates the file, replacing any unfinished one. */
   static async begin(disk: Disk, path: string, zxid: number): Promise<SnapshotWriter> {
     await disk.remove(path);
     const writer = new SnapshotWriter(disk, path, await disk.open(path, 'buffered'));
@@ -33,7 +33,7 @@ export class SnapshotWriter {
     return writer;
   }
 
-  /** Writes so many slices, each behind its head. */
+  /** Appends `count` slices that are already in file format. */
   async write(bytes: Buffer, count: number): Promise<void> {
     await this.#file.write(bytes, this.#position);
     this.#position += bytes.length;
@@ -43,7 +43,7 @@ export class SnapshotWriter {
     this.#synced = this.#position;
   }
 
-  /** Ends the file; resolves with its length when all of it is on disk. */
+  /** Writes the trailer, syncs and closes the file, and returns its size. */
   async finish(lastZxidSeen: number): Promise<number> {
     await this.#file.write(trailer(this.#count, lastZxidSeen), this.#position);
     await this.#file.sync();
@@ -51,13 +51,13 @@ export class SnapshotWriter {
     return this.#position + TRAILER_BYTES;
   }
 
-  /** Removes the file, as far as it has come. */
+  /** Closes and deletes the file. */
   async abandon(): Promise<void> {
     await this.#close();
     await this.#disk.remove(this.#path);
   }
 
-  /** Once: by then the system may have given the number of the file to another one. */
+  /** Closes only once, because the file descriptor may have been reused since. */
   async #close(): Promise<void> {
     if (this.#state === 'closed') return;
     this.#state = 'closed';

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import type { Disk } from './disk.ts';
-import { portionsOf, type SnapshotPace, type SnapshotSource } from './portions.ts';
+import { type SnapshotPace, type SnapshotSource, snapshotChunks } from './portions.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
 
 const NAME_PATTERN = /^snapshot\.([0-9a-f]{1,16})$/;
-/** A snapshot that is being written, until it is whole. */
+/** The name of a snapshot until it is complete. */
 export const TEMPORARY_SNAPSHOT_NAME = 'snapshot.tmp';
 
-/** A snapshot file: `snapshot.<zxid, hexadecimal>`. */
+/** A snapshot file, named `snapshot.<zxid in hexadecimal>`. */
 export interface SnapshotName {
   readonly name: string;
   readonly zxid: number;
@@ -17,8 +17,8 @@ export function snapshotName(zxid: number): string {
   return `snapshot.${zxid.toString(16)}`;
 }
 
-/** The snapshots among the names of a directory, newest first. */
-export function snapshotsIn(names: readonly string[]): SnapshotName[] {
+/** Selects the snapshots from a directory listing, newest first. */
+export function listSnapshots(names: readonly string[]): SnapshotName[] {
   return names
     .flatMap((name) => {
       const hex = NAME_PATTERN.exec(name)?.[1];
@@ -27,29 +27,32 @@ export function snapshotsIn(names: readonly string[]): SnapshotName[] {
     .sort((a, b) => b.zxid - a.zxid);
 }
 
-/** Where a snapshot goes. */
-export interface SnapshotPlace {
+export interface SnapshotLocation {
   readonly disk: Disk;
   readonly dataDirectory: string;
 }
 
-/** A snapshot that is to be written. */
+/** Options of `writeSnapshot`. */
 export interface SnapshotJob extends SnapshotPace {
   /**
-   * Resolves when the log on disk reaches a zxid: a snapshot must not hold traces of what a crash could still take. Not
-   * there where no log goes with it.
+   * Resolves once the log is durable up to a zxid, so that a snapshot never contains changes that a crash could lose.
+   * Omitted if there is no log.
    */
   readonly logReaches?: (zxid: number) => Promise<void>;
 }
 
-/** Writes a snapshot; it is there, whole and on disk, or not at all. Says how many bytes it takes. */
-export async function writeSnapshot(place: SnapshotPlace, source: SnapshotSource, job: SnapshotJob): Promise<number> {
-  const { disk, dataDirectory: directory } = place;
+/** Writes a snapshot atomically and durably, and returns its size. */
+export async function writeSnapshot(
+  location: SnapshotLocation,
+  source: SnapshotSource,
+  job: SnapshotJob,
+): Promise<number> {
+  const { disk, dataDirectory: directory } = location;
   const temporary = join(directory, TEMPORARY_SNAPSHOT_NAME);
   const writer = await SnapshotWriter.begin(disk, temporary, source.zxid);
   let length: number;
   try {
-    for await (const { bytes, slices } of portionsOf(source, job)) await writer.write(bytes, slices.length);
+    for await (const { bytes, slices } of snapshotChunks(source, job)) await writer.write(bytes, slices.length);
     const lastZxidSeen = source.lastZxidSeen();
     await job.logReaches?.(lastZxidSeen);
     length = await writer.finish(lastZxidSeen);

@@ -20,7 +20,7 @@ function payloadLists(): fc.Arbitrary<string[]> {
   return fc.array(fc.string({ maxLength: 900 }), { minLength: 1, maxLength: 4 });
 }
 
-/** Performs steps until they are done or the disk is; says what was appended, and how much of it acknowledged. */
+/** Runs the steps until they finish or the disk fails. Returns the appended entries and how many were acknowledged. */
 async function perform(disk: MemoryDisk, todo: readonly Step[]): Promise<{ appended: Entry[]; acknowledged: number }> {
   const { journal, log } = await opened(settingsOf(disk, { segmentBytesMax: 2048 }));
   const appended: Entry[] = [];
@@ -44,7 +44,7 @@ function texts(entries: readonly Entry[]): string[] {
   return entries.map(({ payload }) => payload.toString());
 }
 
-/** The whole state that a journal gives back: the snapshot's, then the entries'. */
+/** The recovered state: the snapshot's contents followed by the entries. */
 function state({ snapshot, entries }: Opened): string[] {
   const before: string[] = snapshot === undefined ? [] : JSON.parse(snapshot.slices.join(''));
   return [...before, ...texts(entries)];
@@ -69,7 +69,7 @@ describe('a crash', () => {
     );
   });
 
-  test('that persisted the sectors of the last write in any order is no damage', async () => {
+  test('that persisted only some sectors of the last write is not treated as corruption', async () => {
     const sectors = fc.array(fc.boolean(), { minLength: 24, maxLength: 24 });
     await fc.assert(
       fc.asyncProperty(steps, fc.string({ minLength: 600, maxLength: 6000 }), sectors, async (todo, last, kept) => {
@@ -86,27 +86,27 @@ describe('a crash', () => {
   });
 });
 
-test('an empty log file that a start removed does not come back behind a later one', async () => {
+test('does not resurrect an empty segment that recovery deleted', async () => {
   const disk = new MemoryDisk();
   disk.put(`${DIRECTORY}/log.9`, Buffer.alloc(0));
   await opened(settingsOf(disk));
   expect([...disk.afterPowerCut(() => false).files.keys()]).toEqual([]);
 });
 
-describe('a byte that changes on disk', () => {
-  test('anywhere is refused by a code, or costs the last write at most', async () => {
+describe('a corrupted byte', () => {
+  test('at any position fails recovery with a coded error, or loses at most the last write', async () => {
     await fc.assert(
-      fc.asyncProperty(steps, fc.nat(), fc.integer({ min: 1, max: 255 }), async (todo, place, change) => {
+      fc.asyncProperty(steps, fc.nat(), fc.integer({ min: 1, max: 255 }), async (todo, location, change) => {
         const disk = new MemoryDisk();
         const { appended } = await perform(disk, todo);
-        corrupt(disk, place, change);
+        corrupt(disk, location, change);
         const outcome = await opened(settingsOf(disk)).then(state, (error: unknown) => codeOf(error) ?? error);
         if (typeof outcome === 'string') {
           expect(['log_corrupt', 'log_missing', 'snapshot_corrupt', 'format_unknown']).toContain(outcome);
         } else {
           const recovered = outcome as string[];
           expect(recovered).toEqual(texts(appended).slice(0, recovered.length));
-          // Only the very last write can be mistaken for one that a crash cut short.
+          // Only the last write can be mistaken for a torn one.
           expect(recovered.length).toBeGreaterThanOrEqual(appended.length - lastWrite(todo));
         }
       }),
@@ -129,10 +129,10 @@ function sizes(disk: MemoryDisk): Map<string, number> {
   return new Map([...disk.files].map(([path, { bytes }]) => [path, bytes.length]));
 }
 
-/** Takes back some sectors of what was written since `before`, as a disk may that reorders within one write. */
+/** Zeroes some sectors written since `before`, as a disk that reorders within one write might. */
 function zeroSectors(disk: MemoryDisk, before: Map<string, number>, kept: readonly boolean[]): void {
   for (const [path, { bytes }] of disk.files) {
-    // The header of a new file is a write of its own, on disk before the first batch.
+    // A new segment's header is a separate write, synced before the first batch.
     const start = before.get(path) ?? segmentHeaderBytes;
     for (let at = start, i = 0; at < bytes.length; i += 1) {
       const end = Math.min(bytes.length, at - (at % 512) + 512);
@@ -142,10 +142,10 @@ function zeroSectors(disk: MemoryDisk, before: Map<string, number>, kept: readon
   }
 }
 
-function corrupt(disk: MemoryDisk, place: number, change: number): void {
+function corrupt(disk: MemoryDisk, location: number, change: number): void {
   const files = [...disk.files.values()].filter(({ bytes }) => bytes.length > 0);
   const total = files.reduce((sum, { bytes }) => sum + bytes.length, 0);
-  let at = total === 0 ? 0 : place % total;
+  let at = total === 0 ? 0 : location % total;
   for (const { bytes } of files) {
     if (at < bytes.length) {
       bytes[at] = (bytes[at] as number) ^ change;

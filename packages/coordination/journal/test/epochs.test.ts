@@ -17,11 +17,11 @@ function written(): MemoryEpochDisk {
 }
 
 describe('the epochs of a member', () => {
-  test('are unknown where none were written', () => {
+  test('are undefined before the first write', () => {
     expect(readEpochs(temporaryDirectory())).toBeUndefined();
   });
 
-  test('come back from a file that people can read, and nothing else is left', () => {
+  test('are stored in one readable file', () => {
     const directory = temporaryDirectory();
     writeEpochs(directory, first);
     writeEpochs(directory, second);
@@ -32,7 +32,7 @@ describe('the epochs of a member', () => {
     );
   });
 
-  test.each([0, 1, 2])('are the old ones when the disk fails before step %d of a change', (step) => {
+  test.each([0, 1, 2])('keep their old values if the disk fails before step %d of a write', (step) => {
     const disk = written();
     disk.stepsUntilPowerCut = step;
     expect(() => writeEpochs('/data', second, disk)).toThrow('EIO');
@@ -40,37 +40,37 @@ describe('the epochs of a member', () => {
     expect([first, second]).toContainEqual(readEpochs('/data', disk));
   });
 
-  test('are on disk when the change returns', () => {
+  test('are durable when writeEpochs() returns', () => {
     const disk = written();
     writeEpochs('/data', second, disk);
     expect(readEpochs('/data', disk.afterPowerCut())).toEqual(second);
   });
 
-  test('are refused when a byte of the file has changed, is missing or is one too many', () => {
+  test('are rejected if a byte is changed, removed or added', () => {
     const text = written().files.get(FILE) ?? '';
-    const place = fc.nat({ max: text.length - 1 });
+    const location = fc.nat({ max: text.length - 1 });
     const changes = fc.oneof(
-      fc.tuple(place, fc.integer({ min: 1, max: 127 })).map(([at, by]) => {
+      fc.tuple(location, fc.integer({ min: 1, max: 127 })).map(([at, by]) => {
         const byte = String.fromCharCode(text.charCodeAt(at) ^ by);
         return text.slice(0, at) + byte + text.slice(at + 1);
       }),
-      place.map((length) => text.slice(0, length)),
+      location.map((length) => text.slice(0, length)),
       fc.string({ minLength: 1 }).map((more) => text + more),
     );
     fc.assert(
       fc.property(changes, (changed) => {
         const disk = new MemoryEpochDisk();
         disk.files.set(FILE, changed);
-        expect(() => readEpochs('/data', disk)).toThrow(/^\/data\/epochs is (damaged|of format)/);
+        expect(() => readEpochs('/data', disk)).toThrow(/^\/data\/epochs (is corrupt|has format)/);
       }),
     );
   });
 
-  test('of another format are refused with what to do', () => {
+  test('in another format are rejected with advice', () => {
     const disk = new MemoryEpochDisk();
     disk.files.set(FILE, 'reeve epochs 2\nsomething else\n');
     expect(() => readEpochs('/data', disk)).toThrow(
-      '/data/epochs is of format 2, and this version of Reeve reads format 1 only: start the version that wrote it',
+      '/data/epochs has format version 2, but this release of Reeve reads only version 1. Run the release that wrote it',
     );
   });
 
@@ -78,7 +78,7 @@ describe('the epochs of a member', () => {
     { acceptedEpoch: 1, currentEpoch: 2 },
     { acceptedEpoch: -1, currentEpoch: -1 },
     { acceptedEpoch: 1.5, currentEpoch: 1 },
-  ])('are not written as $acceptedEpoch and $currentEpoch', (epochs) => {
+  ])('cannot be written as $acceptedEpoch and $currentEpoch', (epochs) => {
     const disk = written();
     expect(() => writeEpochs('/data', epochs, disk)).toThrow('invariant');
     expect(readEpochs('/data', disk)).toEqual(first);

@@ -22,7 +22,7 @@ export function settingsOf(disk: Disk, changes: Partial<JournalSettings> = {}): 
   };
 }
 
-/** What a journal gave back, and a journal to go on with. */
+/** An open journal and the data that it recovered. */
 export interface Opened {
   readonly journal: Journal;
   readonly recovered: Recovered;
@@ -47,7 +47,7 @@ export async function opened(settings: JournalSettings): Promise<Opened> {
   return { journal, recovered, snapshot, entries, log };
 }
 
-/** Remembers what the log said, and lets a test wait for it. */
+/** Records the log's callbacks, and lets a test wait for them. */
 class Listener {
   persistedZxid = 0;
   readonly faults: LogFault[] = [];
@@ -69,7 +69,7 @@ class Listener {
     this.#check();
   }
 
-  /** Resolves when `zxid` is on disk, or the log has failed. */
+  /** Resolves when `zxid` is durable or the log has failed. */
   settled(zxid: number): Promise<void> {
     const faults = this.faults.length;
     return this.until(() => this.persistedZxid >= zxid || this.faults.length > faults);
@@ -93,7 +93,7 @@ export function zxids(entries: readonly Entry[]): number[] {
   return entries.map(({ zxid }) => zxid);
 }
 
-/** A journal on `disk` that holds entries up to a zxid, each written by itself. */
+/** Creates a journal with entries up to a zxid, each in its own batch. */
 export async function written(disk: MemoryDisk, upTo: number, changes = {}): Promise<Opened> {
   const open = await opened(settingsOf(disk, changes));
   for (let zxid = open.journal.lastZxid + 1; zxid <= upTo; zxid += 1) {
@@ -108,7 +108,7 @@ export async function snapshotAt({ journal }: Opened, zxid: number, lastZxidSeen
   await journal.snapshot({ zxid, slices, lastZxidSeen: () => lastZxidSeen });
 }
 
-/** The files of the data directory. */
+/** Lists the data directory. */
 export function names(disk: MemoryDisk): string[] {
   return [...disk.files.keys()].map((path) => path.slice(DIRECTORY.length + 1)).sort();
 }

@@ -5,7 +5,7 @@ import type { Entry } from '../src/batch.ts';
 import { type Opened, opened, settingsOf } from './fixtures.ts';
 import { MemoryDisk } from './memory-disk.ts';
 
-/** What may be asked of a journal; numbers are shares of what there is, in percent. */
+/** An operation on a journal. Numbers are percentages of its current contents. */
 type Action =
   | { readonly kind: 'append'; readonly gaps: readonly number[]; readonly waits: 'for_all' | 'for_nothing' }
   | { readonly kind: 'snapshot'; readonly at: number }
@@ -13,7 +13,7 @@ type Action =
   | { readonly kind: 'install'; readonly at: number; readonly slices: number }
   | { readonly kind: 'reopen' };
 
-/** An action, and perhaps a crash so many changes of the disk after its begin. */
+/** An action, optionally followed by a crash after a number of disk changes. */
 interface Step {
   readonly action: Action;
   readonly crash: { readonly afterChanges: number; readonly keeps: readonly boolean[] } | undefined;
@@ -45,22 +45,22 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
   { minLength: 1, maxLength: 14 },
 );
 
-/** An entry as the model remembers it. */
+/** An entry in the model. */
 interface Remembered {
   readonly zxid: number;
   readonly text: string;
 }
 
-/** What may be on disk: the content is one of these. */
+/** The possible contents of the disk. */
 type Candidates = readonly (readonly Remembered[])[];
 
-/** Performs steps on a journal and knows, without looking at the disk, what must be there. */
+/** Runs steps on a journal, and models what the disk must contain. */
 class History {
   readonly #settings = { segmentBytesMax: 400, logDirectory: '/log' };
   #disk = new MemoryDisk();
   #open: Opened | undefined;
   #content: readonly Remembered[] = [];
-  /** Snapshots that may be on disk, by how far they hold traces. */
+  /** The highest zxid that any snapshot on disk may reflect. */
   #snapshotsReach = 0;
   #made = 0;
 
@@ -101,7 +101,7 @@ class History {
     invariant(this.#opened.log.faults.length === 0, 'the disk did not fail');
   }
 
-  /** What may be there afterwards, first what is there when nothing goes wrong. */
+  /** Returns the possible contents afterwards, starting with the crash-free result. */
   #perform(action: Action): Promise<Candidates> {
     switch (action.kind) {
       case 'append':
@@ -125,7 +125,7 @@ class History {
     const lastZxid = added.at(-1)?.zxid ?? 0;
     if (waits === 'for_all') await log.settled(lastZxid);
     const after = [...this.#content, ...added];
-    // In a crash what follows the last that was acknowledged may be there, from the beginning on.
+    // After a crash, any prefix of the unacknowledged entries may have survived.
     return prefixes(after, this.#acknowledged(after));
   }
 
@@ -144,7 +144,7 @@ class History {
     const before = this.#content;
     const zxid = Math.floor((this.#lastZxid * at) / 100);
     const left = before.filter((one) => one.zxid <= zxid);
-    // What had not been waited for may never have been written when the power went.
+    // Unacknowledged entries may never have been written before the power cut.
     const all = prefixes(before, Math.min(left.length, this.#acknowledged()));
     try {
       await this.#journal.truncate(zxid);
@@ -181,7 +181,7 @@ class History {
     return prefixes(this.#content, this.#acknowledged());
   }
 
-  /** How much of some content is on disk for sure. */
+  /** The length of the prefix that is certainly durable. */
   #acknowledged(content = this.#content): number {
     const { lastZxid } = this.#journal;
     return content.filter(({ zxid }) => zxid <= lastZxid).length;
@@ -201,7 +201,7 @@ class History {
   }
 }
 
-/** Everything from at least the first `length` on, the whole first. */
+/** Returns all prefixes of at least `length` entries, longest first. */
 function prefixes(content: readonly Remembered[], length: number): Candidates {
   return Array.from({ length: content.length - length + 1 }, (_, i) => content.slice(0, content.length - i));
 }
@@ -219,7 +219,7 @@ function texts(content: readonly Remembered[]): string {
   return `[${content.map(({ zxid, text }) => `${zxid}:${text.replaceAll('.', '')}`).join(' ')}]`;
 }
 
-test('whatever is appended, truncated and installed, and wherever it crashes, a journal holds what it must', async () => {
+test('a journal matches its model under random appends, truncations, installations and crashes', async () => {
   await fc.assert(
     fc.asyncProperty(steps, async (todo) => {
       const history = new History();

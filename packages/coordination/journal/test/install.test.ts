@@ -13,8 +13,8 @@ function slicesAt(zxid: number): string[] {
   return [`leader at ${zxid}`, 'and more'];
 }
 
-describe('a snapshot that comes from another member', () => {
-  test.each([3, 10, 40])('as of zxid %d is all there is afterwards, whatever was there before', async (zxid) => {
+describe('a snapshot from the leader', () => {
+  test.each([3, 10, 40])('at zxid %d replaces all earlier contents', async (zxid) => {
     const disk = new MemoryDisk();
     const open = await written(disk, 20);
     await snapshotAt(open, 5);
@@ -27,7 +27,7 @@ describe('a snapshot that comes from another member', () => {
     expect([entries, recovered.lastZxid]).toEqual([[], zxid]);
   });
 
-  test('is followed by the entries that are appended', async () => {
+  test('can be followed by appended entries', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 20);
     await installed(open, 10);
@@ -38,7 +38,7 @@ describe('a snapshot that comes from another member', () => {
     expect([snapshot?.zxid, entries]).toEqual([10, [entry(12, 'theirs')]]);
   });
 
-  test('leaves the journal as it was until it is finished', async () => {
+  test('leaves the journal unchanged until it is finished', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 5);
     const incoming = open.journal.install(9);
@@ -49,16 +49,16 @@ describe('a snapshot that comes from another member', () => {
     expect(zxids((await opened(settingsOf(disk.afterPowerCut()))).entries)).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
-  test('is forgotten when it is abandoned, and another may come', async () => {
+  test('can be abandoned and followed by another', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 5);
     const incoming = open.journal.install(9);
     const taken = incoming.take(Buffer.from('half of it'));
-    expect(() => open.journal.install(10)).toThrow('one snapshot is installed at a time');
+    expect(() => open.journal.install(10)).toThrow('one snapshot can be installed at a time');
     await incoming.abandon();
     await taken;
     expect(names(disk)).toEqual(['log.1']);
-    await expect(incoming.take(Buffer.from('more'))).rejects.toThrow('takes no slices');
+    await expect(incoming.take(Buffer.from('more'))).rejects.toThrow('requires an open snapshot');
     await installed(open, 8);
     expect(open.journal.lastZxid).toBe(8);
   });
@@ -71,14 +71,14 @@ describe('a snapshot that comes from another member', () => {
     expect(names(disk)).toEqual(['log.1']);
   });
 
-  test('that holds traces of what came after it is refused', async () => {
+  test('is rejected if it contains changes after its zxid', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 5);
-    await expect(open.journal.install(9).finish(11)).rejects.toThrow('as of 9 holds traces up to 11');
+    await expect(open.journal.install(9).finish(11)).rejects.toThrow('zxid 9 must not contain changes up to 11');
     expect([names(disk), open.journal.lastZxid]).toEqual([['log.1'], 5]);
   });
 
-  test('that does not fit on the disk changes nothing, and the log goes on', async () => {
+  test('that does not fit on the disk changes nothing, and the log keeps working', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 5);
     disk.freeBytes = 100;
@@ -92,7 +92,7 @@ describe('a snapshot that comes from another member', () => {
     expect([names(disk), open.log.faults, open.journal.lastZxid]).toEqual([['log.1'], [], 6]);
   });
 
-  test('whose disk fails when it takes the place of the rest leaves that to a restart', async () => {
+  test('is completed by a restart if the disk fails during the replacement', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 20);
     const incoming = open.journal.install(9);
@@ -103,7 +103,7 @@ describe('a snapshot that comes from another member', () => {
     expect((await opened(settingsOf(disk.afterKill()))).snapshot).toEqual({ zxid: 9, slices: ['theirs'] });
   });
 
-  test('counts for when the next snapshot is due', async () => {
+  test('resets the count towards the next snapshot', async () => {
     const open = await written(new MemoryDisk(), 12);
     expect(open.journal.snapshotDue).toBe(true);
     await installed(open, 20);
@@ -111,10 +111,10 @@ describe('a snapshot that comes from another member', () => {
   });
 });
 
-describe('a crash while a snapshot from another member is installed', () => {
+describe('a crash during a snapshot installation', () => {
   const settings = { segmentBytesMax: 256, logDirectory: '/log' };
 
-  /** A journal of several files and two snapshots, made once. */
+  /** A journal with several segments and two snapshots, built once. */
   const base = (async () => {
     const disk = new MemoryDisk();
     const open = await opened(settingsOf(disk, settings));

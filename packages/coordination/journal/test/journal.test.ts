@@ -6,7 +6,7 @@ import type { DiskFile, OpenMode } from '../src/disk.ts';
 import { DIRECTORY, entry, names, opened, settingsOf, snapshotAt, written, zxids } from './fixtures.ts';
 import { MemoryDisk } from './memory-disk.ts';
 
-/** A disk on which a write that holds a certain text does not end before it may. */
+/** A disk that blocks writes containing a given text until they are released. */
 class HoldingDisk extends MemoryDisk {
   readonly events: string[] = [];
   release = () => {};
@@ -54,20 +54,20 @@ function flip(disk: MemoryDisk, name: string, offset: number): void {
 }
 
 describe('a journal', () => {
-  test('an empty directory gives nothing back', async () => {
+  test('recovers nothing from an empty directory', async () => {
     const { recovered, entries, snapshot } = await opened(settingsOf(new MemoryDisk()));
     expect(recovered).toMatchObject({ lastZxid: 0, entries: 0, tornBytes: 0 });
     expect([entries, snapshot]).toEqual([[], undefined]);
   });
 
-  test('what was acknowledged comes back after a power cut, in order and byte for byte', async () => {
+  test('recovers acknowledged entries after a power cut, in order and byte for byte', async () => {
     const disk = new MemoryDisk();
     await written(disk, 25);
     const { entries } = await opened(settingsOf(disk.afterPowerCut()));
     expect(entries).toEqual(Array.from({ length: 25 }, (_, i) => entry(i + 1)));
   });
 
-  test('entries that come while a write is running share the next one', async () => {
+  test('batches the entries that arrive during a write', async () => {
     const disk = new MemoryDisk();
     const { journal, log } = await opened(settingsOf(disk));
     for (let zxid = 1; zxid <= 50; zxid += 1) journal.append([entry(zxid)]);
@@ -79,7 +79,7 @@ describe('a journal', () => {
     expect(said).toEqual([0, 1, 50]);
   });
 
-  test('an entry larger than a log file gets a file of its own', async () => {
+  test('gives an oversized entry its own segment', async () => {
     const disk = new MemoryDisk();
     const { journal, log } = await opened(settingsOf(disk));
     journal.append([entry(1)]);
@@ -92,7 +92,7 @@ describe('a journal', () => {
     expect(names(disk)).toEqual(['log.1', 'log.2']);
   });
 
-  test('the log goes on in new files, and closing leaves no zeros behind', async () => {
+  test('rolls segments, and trims the trailing zeros on close', async () => {
     const disk = new MemoryDisk();
     const { journal } = await written(disk, 200);
     await journal.close();
@@ -101,7 +101,7 @@ describe('a journal', () => {
     expect((await opened(settingsOf(disk))).entries).toHaveLength(200);
   });
 
-  test('a file that has to grow is left for the first that was prepared, which is filled to its end', async () => {
+  test('switches early from a growing segment to the first preallocated one', async () => {
     const disk = new MemoryDisk();
     const first = await written(disk, 50);
     expect(names(disk).filter((name) => name !== 'log.spare')).toHaveLength(2);
@@ -114,7 +114,7 @@ describe('a journal', () => {
     expect((await opened(settingsOf(disk.afterPowerCut()))).entries).toHaveLength(80);
   });
 
-  test('a prepared file that somebody removes is made up for', async () => {
+  test('survives the deletion of its spare segment', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 35);
     for (let zxid = 36; zxid <= 100; zxid += 1) {
@@ -126,14 +126,14 @@ describe('a journal', () => {
     expect((await opened(settingsOf(disk))).entries).toHaveLength(100);
   });
 
-  test('appending goes on after a restart', async () => {
+  test('continues appending after a restart', async () => {
     const disk = new MemoryDisk();
     await (await written(disk, 3)).journal.close();
     await (await written(disk, 6)).journal.close();
     expect(zxids((await opened(settingsOf(disk))).entries)).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
-  test('a snapshot is due after so many entries, and again after as many more', async () => {
+  test('makes a snapshot due after snapshotEntries entries', async () => {
     const open = await written(new MemoryDisk(), 9);
     expect(open.journal.snapshotDue).toBe(false);
     open.journal.append([entry(10)]);
@@ -143,7 +143,7 @@ describe('a journal', () => {
     expect(open.journal.snapshotDue).toBe(false);
   });
 
-  test('a snapshot comes back slice by slice, then the entries after it', async () => {
+  test('recovers a snapshot slice by slice, then the entries after it', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 12);
     await snapshotAt(open, 10, 12);
@@ -155,7 +155,7 @@ describe('a journal', () => {
     expect(recovered).toMatchObject({ snapshotZxid: 10, lastZxid: 13, entries: 3 });
   });
 
-  test('only the newest snapshots are kept, with the logs they need', async () => {
+  test('retains only the newest snapshots and the segments they need', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 10, { segmentBytesMax: 512 });
     for (const zxid of [10, 20, 30, 40]) {
@@ -169,7 +169,7 @@ describe('a journal', () => {
     expect(zxids((await opened(settingsOf(disk))).entries).at(-1)).toBe(41);
   });
 
-  test('a snapshot that is being written when the journal closes is given up', async () => {
+  test('cancels a snapshot in progress when it closes', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 3);
     function* endless() {
@@ -181,7 +181,7 @@ describe('a journal', () => {
     expect(names(disk)).toEqual(['log.1']);
   });
 
-  test('a snapshot with traces of an entry ends only when the log on disk has that entry', async () => {
+  test('completes a snapshot only after the entries it reflects are durable', async () => {
     const disk = new HoldingDisk();
     const { journal } = await written(disk, 3);
     journal.append([entry(4, 'held')]);
@@ -194,14 +194,14 @@ describe('a journal', () => {
     await journal.close();
   });
 
-  test('a snapshot with traces of an entry that the log will never have is given up', async () => {
+  test('discards a snapshot that reflects an entry the log never persisted', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 3);
     await snapshotAt(open, 3, 4);
     expect(names(disk)).toEqual(['log.1']);
   });
 
-  test('a snapshot that fails changes nothing and is tried later', async () => {
+  test('is unchanged by a failed snapshot, and can retry it', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 3);
     disk.failing = 'ENOSPC';
@@ -213,8 +213,8 @@ describe('a journal', () => {
   });
 });
 
-describe('damage', () => {
-  test('a damaged newest snapshot falls back to the one before it and its logs', async () => {
+describe('corruption', () => {
+  test('a corrupt newest snapshot falls back to the previous one and its logs', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 10);
     await snapshotAt(open, 5);
@@ -225,24 +225,24 @@ describe('damage', () => {
     expect(zxids(entries)).toEqual([6, 7, 8, 9, 10]);
   });
 
-  test('a damaged only snapshot is made up for by a log that begins at the beginning', async () => {
+  test('a corrupt only snapshot falls back to a complete log', async () => {
     const disk = new MemoryDisk();
     await snapshotAt(await written(disk, 10), 10);
     flip(disk, 'snapshot.a', 45);
     expect(zxids((await opened(settingsOf(disk))).entries)).toHaveLength(10);
   });
 
-  test('a damaged only snapshot whose log is gone is refused by name', async () => {
+  test('a corrupt only snapshot with a purged log fails with the file name', async () => {
     const disk = new MemoryDisk();
     await snapshotAt(await written(disk, 10), 10);
     flip(disk, 'snapshot.a', 45);
     disk.files.delete(`${DIRECTORY}/log.1`);
     const { code, message } = await refusal(disk);
     expect(code).toBe('snapshot_corrupt');
-    expect(message).toContain('/data/snapshot.a is damaged (the checksum of the slice at byte 32 does not match)');
+    expect(message).toContain('/data/snapshot.a is corrupt (checksum mismatch in the slice at byte 32)');
   });
 
-  test('a damaged snapshot proves how far the log must reach', async () => {
+  test('a corrupt snapshot still proves how far the log must reach', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 5);
     await snapshotAt(open, 5);
@@ -253,10 +253,10 @@ describe('damage', () => {
     disk.files.delete(`${DIRECTORY}/log.1`);
     const { code, message } = await refusal(disk);
     expect(code).toBe('log_missing');
-    expect(message).toContain('the log ends there, but a snapshot shows that it went on to 0x6');
+    expect(message).toContain('the log ends there, but a snapshot shows changes up to 0x6');
   });
 
-  test('a lost log file in the middle is refused, and says which zxid is missing', async () => {
+  test('a missing segment fails with the missing zxid', async () => {
     const disk = new MemoryDisk();
     await (await written(disk, 200)).journal.close();
     const lost = names(disk)[1] as string;
@@ -264,43 +264,43 @@ describe('damage', () => {
     const { code, message } = await refusal(disk);
     expect(code).toBe('log_missing');
     expect(message).toContain(
-      `lacks the log that follows zxid 0x${(Number.parseInt(lost.slice(4), 16) - 1).toString(16)}`,
+      `is missing the log after zxid 0x${(Number.parseInt(lost.slice(4), 16) - 1).toString(16)}`,
     );
   });
 
-  test('a damaged batch with good ones behind it is refused with file, offset and what to do', async () => {
+  test('a corrupt batch followed by valid ones fails with the file, offset and advice', async () => {
     const disk = new MemoryDisk();
     await written(disk, 3);
     flip(disk, 'log.1', 32 + 32 + 14);
     const { code, message } = await refusal(disk);
     expect(code).toBe('log_corrupt');
     expect(message).toContain(
-      '/data/log.1 is damaged at byte 32: a batch is broken, and a good one follows at byte 96',
+      '/data/log.1 is corrupt at byte 32: an invalid batch is followed by a valid one at byte 96',
     );
     expect(message).toContain('truncate the file to 32 bytes');
   });
 
-  test('a batch that looks torn, but has good ones behind it, is damage', async () => {
+  test('a batch that looks torn but is followed by valid ones is corruption', async () => {
     const disk = new MemoryDisk();
     await written(disk, 3);
     bytesOf(disk, 'log.1').fill(0, 32, 96);
     expect((await refusal(disk)).code).toBe('log_corrupt');
   });
 
-  test('a last batch that was written whole and has rotted is refused, not taken for a torn one', async () => {
+  test('a complete but corrupt last batch is not mistaken for a torn write', async () => {
     const disk = new MemoryDisk();
     await written(disk, 1);
     flip(disk, 'log.1', 32 + 32 + 14);
     expect((await refusal(disk)).code).toBe('log_corrupt');
   });
 
-  test('a directory of Apache ZooKeeper is not taken for an empty one', async () => {
+  test('a ZooKeeper data directory is not mistaken for an empty one', async () => {
     const disk = new MemoryDisk();
     await disk.open(`${DIRECTORY}/version-2`, 'buffered');
     expect(await refusal(disk)).toMatchObject({ code: 'foreign_data' });
   });
 
-  test('a file of a later format is left alone', async () => {
+  test('a newer format is rejected', async () => {
     const disk = new MemoryDisk();
     await written(disk, 1);
     const bytes = bytesOf(disk, 'log.1');
@@ -309,7 +309,7 @@ describe('damage', () => {
     expect(await refusal(disk)).toMatchObject({ code: 'format_unknown' });
   });
 
-  test('a file of the format before is refused with what to do', async () => {
+  test('an older format is rejected with advice', async () => {
     const disk = new MemoryDisk();
     const header = Buffer.alloc(32);
     header.write('ReeveLog');
@@ -318,11 +318,11 @@ describe('damage', () => {
     header.write('mark', 28);
     await (await disk.open(`${DIRECTORY}/log.1`, 'durable')).write(header, 0);
     expect((await refusal(disk)).message).toContain(
-      '/data/log.1 is of format 1, and this version of Reeve reads format 2 only: start the version that wrote it, or',
+      '/data/log.1 has format version 1, but this release of Reeve reads only version 2. Run the release that wrote it, or',
     );
   });
 
-  test('a file whose head is gone, but not what follows it, is not taken for one that was just begun', async () => {
+  test('a segment with a zeroed header but later data is not mistaken for a new one', async () => {
     const disk = new MemoryDisk();
     await written(disk, 20);
     bytesOf(disk, 'log.1').fill(0, 0, 512);
@@ -330,7 +330,7 @@ describe('damage', () => {
   });
 });
 
-/** An empty batch, again and again at every alignment that its place in the file may have. */
+/** A payload that contains a forged empty batch at every possible alignment. */
 function crafted(nonce: number): Buffer {
   const evil = new Batch(1000).seal(0, nonce).subarray(0, 32);
   const data = Buffer.alloc(33 * 32 + 64, 'A');
@@ -338,8 +338,8 @@ function crafted(nonce: number): Buffer {
   return data;
 }
 
-describe('a client that writes what looks like the log', () => {
-  test('cannot pass for a batch that follows a torn one, whatever it knows', async () => {
+describe('a payload that imitates a batch', () => {
+  test('is not mistaken for a batch after a torn write, even with the right nonce', async () => {
     const disk = new MemoryDisk();
     const { journal, log } = await written(disk, 1);
     const nonce = bytesOf(disk, 'log.1').readUInt32BE(16);
@@ -349,7 +349,7 @@ describe('a client that writes what looks like the log', () => {
     expect(zxids((await opened(settingsOf(disk))).entries)).toEqual([1]);
   });
 
-  test('cannot pass for a batch where the head of the torn one never reached the disk', async () => {
+  test('is not mistaken for a batch when the torn header never reached the disk', async () => {
     const disk = new MemoryDisk();
     const { journal, log } = await written(disk, 1);
     const nonce = bytesOf(disk, 'log.1').readUInt32BE(16);
@@ -359,7 +359,7 @@ describe('a client that writes what looks like the log', () => {
     expect(zxids((await opened(settingsOf(disk))).entries)).toEqual([1]);
   });
 
-  test('cannot foretell what batches are known by, because each file has a nonce of its own', async () => {
+  test('cannot predict the checksum, because each segment has its own nonce', async () => {
     const disk = new MemoryDisk();
     await written(disk, 200);
     const logs = names(disk).filter((name) => name !== 'log.spare');
@@ -368,8 +368,8 @@ describe('a client that writes what looks like the log', () => {
   });
 });
 
-describe('a disk that fails', () => {
-  test('a full disk refuses entries, and takes them again when there is space', async () => {
+describe('disk failures', () => {
+  test('a full disk rejects entries until space is freed', async () => {
     const disk = new MemoryDisk();
     const { journal, log } = await written(disk, 2);
     disk.freeBytes = 20;
@@ -388,7 +388,7 @@ describe('a disk that fails', () => {
     ]);
   });
 
-  test('no log file is prepared where there is hardly room for entries', async () => {
+  test('no segment is preallocated when space is scarce', async () => {
     const disk = new MemoryDisk();
     disk.freeBytes = 3 * 4096;
     const { log } = await written(disk, 100);
@@ -396,7 +396,7 @@ describe('a disk that fails', () => {
     expect(names(disk)).toEqual(['log.1', 'log.40']);
   });
 
-  test('a disk that fills up in the very first write leaves nothing behind', async () => {
+  test('a disk that fills up during the first write leaves no files', async () => {
     const disk = new MemoryDisk();
     const { journal, log } = await opened(settingsOf(disk));
     disk.freeBytes = 40;
@@ -410,7 +410,7 @@ describe('a disk that fails', () => {
     expect(zxids((await opened(settingsOf(disk))).entries)).toEqual([1]);
   });
 
-  test('a full disk that then fails in another way is not tried again', async () => {
+  test('a full disk that then fails permanently is not probed again', async () => {
     const disk = new MemoryDisk();
     const { journal, log } = await written(disk, 2);
     disk.freeBytes = 20;
@@ -426,7 +426,7 @@ describe('a disk that fails', () => {
     expect([log.recoveries, log.persistedZxid]).toEqual([0, 2]);
   });
 
-  test('a failed sync is never tried again: what the cache holds cannot be trusted', async () => {
+  test('a failed sync is never retried, because the page cache cannot be trusted', async () => {
     const disk = new MemoryDisk();
     const { journal, log } = await written(disk, 2);
     disk.failing = 'EIO';

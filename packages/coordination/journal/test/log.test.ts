@@ -6,9 +6,9 @@ import { Log } from '../src/log.ts';
 import { DIRECTORY, entry } from './fixtures.ts';
 import { MemoryDisk } from './memory-disk.ts';
 
-/** A disk that throws at once, instead of rejecting, when a write holds a certain text. */
-class HastyDisk extends MemoryDisk {
-  /** Lengths of what was written, headers of files apart. */
+/** A disk that throws synchronously when a write contains a given text. */
+class ThrowingDisk extends MemoryDisk {
+  /** The sizes of the writes, excluding segment headers. */
   readonly written: number[] = [];
 
   override async open(path: string, mode: OpenMode): Promise<DiskFile> {
@@ -49,10 +49,10 @@ function told(disk: Disk): Told {
   return { log: new Log(settings, listener, 0), events, until };
 }
 
-/** Where the second entry makes something throw at once. */
+/** The places where the second entry causes a synchronous throw. */
 const culprits: Readonly<Record<string, () => Disk>> = {
-  'the disk': () => new HastyDisk(),
-  'the making of the batch': () => {
+  'the disk': () => new ThrowingDisk(),
+  'batch encoding': () => {
     const { seal } = Batch.prototype;
     jest.spyOn(Batch.prototype, 'seal').mockImplementation(function (this: Batch, ...rest) {
       if (this.firstZxid === 2) throw new RangeError('as told');
@@ -62,37 +62,31 @@ const culprits: Readonly<Record<string, () => Disk>> = {
   },
 };
 
-describe('what a log tells', () => {
+describe('log callbacks', () => {
   afterEach(() => void jest.restoreAllMocks());
 
-  test.each(Object.keys(culprits))(
-    'of a failure comes after what is on disk, when it is %s that throws',
-    async (culprit) => {
-      const { log, events, until } = told((culprits[culprit] as () => Disk)());
-      log.append([entry(1)]);
-      log.append([entry(2, 'refused')]);
-      await until('failed: disk_failed');
-      expect(events).toEqual(['persisted 1', 'failed: disk_failed']);
-      await log.close();
-    },
-  );
+  test.each(Object.keys(culprits))('report a failure after the earlier persisted, when %s throws', async (culprit) => {
+    const { log, events, until } = told((culprits[culprit] as () => Disk)());
+    log.append([entry(1)]);
+    log.append([entry(2, 'refused')]);
+    await until('failed: disk_failed');
+    expect(events).toEqual(['persisted 1', 'failed: disk_failed']);
+    await log.close();
+  });
 
-  test.each(Object.keys(culprits))(
-    'of a failure is not told inside append, when it is %s that throws',
-    async (culprit) => {
-      const { log, events, until } = told((culprits[culprit] as () => Disk)());
-      log.append([entry(1)]);
-      await until('persisted 1');
-      log.append([entry(2, 'refused')]);
-      expect(events).toEqual(['persisted 1']);
-      await until('failed: disk_failed');
-      expect(log.backlogBytes).toBe(0);
-      await log.close();
-    },
-  );
+  test.each(Object.keys(culprits))('never report a failure from inside append, when %s throws', async (culprit) => {
+    const { log, events, until } = told((culprits[culprit] as () => Disk)());
+    log.append([entry(1)]);
+    await until('persisted 1');
+    log.append([entry(2, 'refused')]);
+    expect(events).toEqual(['persisted 1']);
+    await until('failed: disk_failed');
+    expect(log.backlogBytes).toBe(0);
+    await log.close();
+  });
 
-  test('the next write has begun when replies to the one before are made', async () => {
-    const disk = new HastyDisk();
+  test('report persisted after the next write has started', async () => {
+    const disk = new ThrowingDisk();
     const { log, events, until } = told(disk);
     log.append([entry(1)]);
     log.append([entry(2)]);
@@ -110,8 +104,8 @@ function large(from: number, to: number): Entry[] {
 }
 
 describe('a backlog', () => {
-  test('larger than one write may be is written in batches that are not, in order', async () => {
-    const disk = new HastyDisk();
+  test('larger than the batch limit is written in several batches, in order', async () => {
+    const disk = new ThrowingDisk();
     const { log, events, until } = told(disk);
     log.append([entry(1)]);
     log.append(large(2, 41));
@@ -125,8 +119,8 @@ describe('a backlog', () => {
     await log.close();
   });
 
-  test('is dropped whole when a write fails', async () => {
-    const { log, events, until } = told(new HastyDisk());
+  test('is discarded when a write fails', async () => {
+    const { log, events, until } = told(new ThrowingDisk());
     log.append([entry(1, 'refused')]);
     log.append(large(2, 35));
     await until('failed: disk_failed');

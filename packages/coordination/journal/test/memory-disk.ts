@@ -3,31 +3,31 @@ import { CodedError } from '@reeve/base';
 import type { Disk, DiskFile, OpenMode } from '../src/disk.ts';
 
 interface StoredFile {
-  /** What a process reads. */
+  /** The contents as a process sees them. */
   bytes: Buffer;
-  /** What a power cut leaves. */
+  /** The contents that survive a power cut. */
   durable: Buffer;
 }
 
-/** A change of names that is not on disk before its directory is synced. */
+/** A directory change that is not durable until the directory is synced. */
 interface NameChange {
   readonly directory: string;
   apply(names: Map<string, StoredFile>): void;
 }
 
-/** A disk in memory that can be full, fail, lose power at any moment, and rot. */
+/** An in-memory disk that can fill up, fail, lose power and corrupt data. */
 export class MemoryDisk implements Disk {
   readonly files = new Map<string, StoredFile>();
-  /** The names that a power cut leaves, and what may be left of the changes since. */
+  /** The directory entries that survive a power cut. */
   readonly #durableNames = new Map<string, StoredFile>();
   #nameChanges: NameChange[] = [];
-  /** Bytes that may still be written; beyond them the disk is full. */
+  /** The free space. */
   freeBytes = Number.POSITIVE_INFINITY;
-  /** Bytes until the power is cut: the write that crosses it gets that far, and nothing works afterwards. */
+  /** Bytes until a power cut. The write that crosses the limit is torn there, and all later operations fail. */
   bytesUntilPowerCut = Number.POSITIVE_INFINITY;
-  /** Changes of the disk until the power is cut: so many are made, the next is not, and nothing works afterwards. */
+  /** The number of disk changes that succeed before a power cut. */
   changesUntilPowerCut = Number.POSITIVE_INFINITY;
-  /** Changes made so far. */
+  /** The number of changes so far. */
   changes = 0;
   failing: 'ENOSPC' | 'EIO' | undefined;
 
@@ -73,8 +73,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * The same disk after the power came back: what was never synced is gone, and of the names that changed since their
-   * directory was synced those changes that `keeps` says no to.
+   * Returns the disk after a power cut. Unsynced data is lost, and so are the unsynced directory changes that `keeps`
+   * rejects.
    */
   afterPowerCut(keeps: (index: number) => boolean = () => true): MemoryDisk {
     const names = new Map(this.#durableNames);
@@ -82,19 +82,19 @@ export class MemoryDisk implements Disk {
     return copyOf(names, ({ durable }) => durable);
   }
 
-  /** The same disk after the process was killed: the page cache survives. */
+  /** Returns the disk after the process is killed. The page cache survives. */
   afterKill(): MemoryDisk {
     return copyOf(this.files, ({ bytes }) => bytes);
   }
 
-  /** Puts a file there that is on disk whole. */
+  /** Adds a durable file. */
   put(path: string, bytes: Buffer): void {
     const file = { bytes: Buffer.from(bytes), durable: Buffer.from(bytes) };
     this.files.set(path, file);
     this.#durableNames.set(path, file);
   }
 
-  /** How much of `bytes` gets through; throws what the disk says when it is not all. */
+  /** Writes as many bytes as the disk accepts, and throws its error if that is not all of them. */
   admit(bytes: number, write: (admitted: number) => void): void {
     if (this.failing !== undefined) fail(this.failing, 'write');
     this.#change();

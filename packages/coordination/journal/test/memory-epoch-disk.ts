@@ -1,7 +1,7 @@
 import { CodedError } from '@reeve/base';
 import type { EpochDisk } from '../src/epochs.ts';
 
-/** A disk for epochs that loses power before a step, and what no sync had made last with it. */
+/** An in-memory `EpochDisk` that can lose power, and its unsynced data, before any step. */
 export class MemoryEpochDisk implements EpochDisk {
   readonly files = new Map<string, string>();
   readonly #lasting = new Map<string, string>();
@@ -28,7 +28,7 @@ export class MemoryEpochDisk implements EpochDisk {
     for (const [path, text] of this.files) this.#lasting.set(path, text);
   }
 
-  /** The same disk after the power came back. */
+  /** Returns the disk after a power cut. */
   afterPowerCut(): MemoryEpochDisk {
     const copy = new MemoryEpochDisk();
     for (const [path, text] of this.#lasting) copy.files.set(path, text);

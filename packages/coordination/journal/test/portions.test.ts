@@ -1,9 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
-import { portionsOf, type SnapshotSource } from '../src/portions.ts';
+import { type SnapshotSource, snapshotChunks } from '../src/portions.ts';
 
 const SLICE_BYTES = 64 * 1024;
 
-/** Slices that share one buffer, as those of a tree do, and how many were made. */
+/** A source whose slices share one buffer, as a tree's do. Counts the slices produced. */
 function source(count: number): SnapshotSource & { made: number } {
   const shared = Buffer.alloc(SLICE_BYTES);
   const made = {
@@ -22,10 +22,10 @@ function source(count: number): SnapshotSource & { made: number } {
 
 const never = new AbortController().signal;
 
-describe('portions of a snapshot', () => {
-  test.each(['alone', 'beside_others'] as const)('made %s hold every slice once, in order', async (pace) => {
+describe('snapshot chunks', () => {
+  test.each(['foreground', 'background'] as const)('at pace %s contain every slice once, in order', async (pace) => {
     const firsts: number[] = [];
-    for await (const { slices } of portionsOf(source(200), { pace, signal: never })) {
+    for await (const { slices } of snapshotChunks(source(200), { pace, signal: never })) {
       for (const slice of slices) {
         expect(slice.length).toBe(SLICE_BYTES);
         firsts.push(slice[0] as number);
@@ -34,16 +34,16 @@ describe('portions of a snapshot', () => {
     expect(firsts).toEqual(Array.from({ length: 200 }, (_, i) => i));
   });
 
-  test('hold their slices as a snapshot file has them', async () => {
-    for await (const { bytes, slices } of portionsOf(source(20), { pace: 'alone', signal: never })) {
+  test('contain their slices in file format', async () => {
+    for await (const { bytes, slices } of snapshotChunks(source(20), { pace: 'foreground', signal: never })) {
       expect(bytes.length).toBe(slices.length * (8 + SLICE_BYTES));
       expect(bytes.readUInt32BE(0)).toBe(SLICE_BYTES);
     }
   });
 
-  test('are made when they are asked for, and let others have their turn in between', async () => {
+  test('are produced lazily, and yield to the event loop in between', async () => {
     const made = source(100_000);
-    const portions = portionsOf(made, { pace: 'beside_others', signal: never });
+    const portions = snapshotChunks(made, { pace: 'background', signal: never });
     await portions.next();
     const before = made.made;
     let turns = 0;
@@ -55,9 +55,9 @@ describe('portions of a snapshot', () => {
     expect(turns).toBeGreaterThanOrEqual(3);
   });
 
-  test.each(['alone', 'beside_others'] as const)('made %s end when they are called off', async (pace) => {
+  test.each(['foreground', 'background'] as const)('at pace %s stop when aborted', async (pace) => {
     const calledOff = new AbortController();
-    const portions = portionsOf(source(100_000), { pace, signal: calledOff.signal });
+    const portions = snapshotChunks(source(100_000), { pace, signal: calledOff.signal });
     await portions.next();
     calledOff.abort();
     await expect(portions.next()).rejects.toMatchObject({ name: 'AbortError' });

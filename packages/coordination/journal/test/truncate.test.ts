@@ -16,8 +16,8 @@ async function append(open: Opened, ...entries: ReturnType<typeof entry>[]): Pro
   await open.log.settled(entries.at(-1)?.zxid ?? 0);
 }
 
-describe('a log that is truncated', () => {
-  test.each([0, 1, 7, 50, 99, 100, 1000])('at zxid %d ends there, at once and after a power cut', async (zxid) => {
+describe('truncate()', () => {
+  test.each([0, 1, 7, 50, 99, 100, 1000])('to zxid %d is durable', async (zxid) => {
     const disk = new MemoryDisk();
     const { journal } = await written(disk, 100, { segmentBytesMax: 1024 });
     await journal.truncate(zxid);
@@ -26,7 +26,7 @@ describe('a log that is truncated', () => {
     expect(await entriesOn(disk.afterPowerCut(() => false))).toEqual(left);
   });
 
-  test('in the middle of what was written at once keeps the first part of it', async () => {
+  test('keeps the first part of a batch that it splits', async () => {
     const disk = new MemoryDisk();
     const open = await opened(settingsOf(disk));
     await append(open, ...upTo(10).map((zxid) => entry(zxid)));
@@ -34,7 +34,7 @@ describe('a log that is truncated', () => {
     expect(await entriesOn(disk.afterPowerCut())).toEqual(upTo(7));
   });
 
-  test('between two entries ends with the one before', async () => {
+  test('between two zxids ends at the earlier one', async () => {
     const disk = new MemoryDisk();
     const open = await opened(settingsOf(disk));
     await append(open, entry(2), entry(4), entry(9));
@@ -43,7 +43,7 @@ describe('a log that is truncated', () => {
     expect(await entriesOn(disk)).toEqual([2, 4]);
   });
 
-  test('goes on with other entries of the same zxids', async () => {
+  test('allows appending other entries with the same zxids', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 10);
     await open.journal.truncate(6);
@@ -52,7 +52,7 @@ describe('a log that is truncated', () => {
     expect(entries.slice(5)).toEqual([entry(6), entry(7, 'another seventh'), entry(9, 'another ninth')]);
   });
 
-  test('waits for what is under way, and none of it is written afterwards', async () => {
+  test('waits for pending writes, and drops them too', async () => {
     const disk = new MemoryDisk();
     const { journal, log } = await opened(settingsOf(disk));
     for (const zxid of upTo(20)) journal.append([entry(zxid)]);
@@ -62,17 +62,17 @@ describe('a log that is truncated', () => {
     expect(await entriesOn(disk)).toEqual(upTo(5));
   });
 
-  test('takes nothing before it is done', async () => {
+  test('rejects appends until it completes', async () => {
     const { journal } = await written(new MemoryDisk(), 3);
     const truncated = journal.truncate(2);
-    expect(() => journal.append([entry(4)])).toThrow('nothing is appended to a log whose files are being changed');
+    expect(() => journal.append([entry(4)])).toThrow('cannot append while the log is being rewritten');
     expect(journal.snapshotDue).toBe(false);
     await truncated;
     journal.append([entry(4)]);
     await journal.close();
   });
 
-  test('is done before the journal closes', async () => {
+  test('completes before the journal closes', async () => {
     const disk = new MemoryDisk();
     const { journal } = await written(disk, 9);
     const truncated = journal.truncate(4);
@@ -82,8 +82,8 @@ describe('a log that is truncated', () => {
   });
 });
 
-describe('snapshots and a log that is truncated', () => {
-  test('those before the cut stay', async () => {
+describe('truncate() with snapshots', () => {
+  test('keeps snapshots before the target zxid', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 10);
     await snapshotAt(open, 5);
@@ -93,9 +93,9 @@ describe('snapshots and a log that is truncated', () => {
   });
 
   test.each([
-    ['is beyond the cut', 8, 8],
-    ['holds traces from beyond the cut', 6, 9],
-  ])('one that %s goes when an older one makes up for it', async (_, zxid, lastZxidSeen) => {
+    ['is after the target zxid', 8, 8],
+    ['reflects changes after the target zxid', 6, 9],
+  ])('deletes a snapshot that %s if an older one exists', async (_, zxid, lastZxidSeen) => {
     const disk = new MemoryDisk();
     const open = await written(disk, 5);
     await snapshotAt(open, 5);
@@ -108,7 +108,7 @@ describe('snapshots and a log that is truncated', () => {
     expect([snapshot?.zxid, zxids(entries)]).toEqual([5, [6, 7]]);
   });
 
-  test('one beyond the cut that nothing makes up for is not given up', async () => {
+  test('fails rather than delete the only usable snapshot', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 10);
     await snapshotAt(open, 8);
@@ -117,14 +117,14 @@ describe('snapshots and a log that is truncated', () => {
     const before = names(disk);
     await expect(open.journal.truncate(7)).rejects.toMatchObject({
       code: 'beyond_snapshot',
-      message: expect.stringMatching(/^\/data cannot be taken back to zxid 0x7: its snapshots go beyond that.*leader$/),
+      message: expect.stringMatching(/^Cannot truncate \/data to zxid 0x7: its snapshots are newer.*leader/),
     });
     expect(names(disk)).toEqual(before);
     await append(open, entry(12));
     expect([open.journal.lastZxid, open.log.faults]).toEqual([12, []]);
   });
 
-  test('one that is being made is given up', async () => {
+  test('cancels a snapshot in progress', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 5);
     function* endless() {
@@ -139,8 +139,8 @@ describe('snapshots and a log that is truncated', () => {
   });
 });
 
-describe('a disk that fails while the log is truncated', () => {
-  test('before anything counts changes nothing, and the log goes on', async () => {
+describe('a disk failure during truncate()', () => {
+  test('while preparing changes nothing, and the log keeps working', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 10);
     disk.freeBytes = 50;
@@ -151,7 +151,7 @@ describe('a disk that fails while the log is truncated', () => {
     expect(await entriesOn(disk)).toEqual(upTo(11));
   });
 
-  test('in the middle of it leaves the rest to a restart', async () => {
+  test('midway fails the log until a restart', async () => {
     const disk = new MemoryDisk();
     const open = await written(disk, 100, { segmentBytesMax: 1024 });
     disk.changesUntilPowerCut = disk.changes + 8;
@@ -161,10 +161,10 @@ describe('a disk that fails while the log is truncated', () => {
   });
 });
 
-describe('a crash while the log is truncated', () => {
+describe('a crash during truncate()', () => {
   const settings = { segmentBytesMax: 256, logDirectory: '/log' };
 
-  /** A log of several files with a snapshot that has to go, made once. */
+  /** A log with several segments and a snapshot that must be deleted, built once. */
   const base = (async () => {
     const disk = new MemoryDisk();
     const open = await opened(settingsOf(disk, settings));

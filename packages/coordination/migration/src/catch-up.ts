@@ -1,65 +1,64 @@
 import type { Stat } from '@reeve/client';
 import { childPath } from '@reeve/wire';
-import type { Known } from './copied-znodes.ts';
-import type { Copying, CopyingParts } from './copying.ts';
+import type { SeenZnode } from './copied-znodes.ts';
+import type { Copier, CopyContext } from './copying.ts';
 import { forEach } from './pool.ts';
-import { childrenOf, createsOf, readZnode } from './side.ts';
+import { listChildren, nextSequenceNumber, readZnode } from './side.ts';
 import { batches, StatReader } from './stats.ts';
 
-/** Requests of a hundred stats under way. */
+/** Maximum concurrent stat batches. */
 const BATCHES_MAX = 16;
 
-/** What a pass found to have changed at the source. */
+/** The structural changes that a pass found at the source. */
 interface Changes {
   readonly gone: Set<string>;
-  /** Deleted and made again. */
+  /** Deleted and recreated. */
   readonly remade: Set<string>;
   readonly fresh: Set<string>;
 }
 
 /**
- * Looks at every znode that was copied, and brings over what has changed since: data, access lists, deletions, and what
- * is new.
+ * Checks every copied znode and applies what changed at the source: data, ACLs, deletions and new children.
  *
- * @returns how many znodes differed; 0 when nothing had changed since the pass before
+ * @returns the number of znodes that changed since the previous pass
  */
-export async function catchUp(parts: CopyingParts, copying: Copying): Promise<number> {
-  const { copied, target } = parts;
-  await copying.begin();
-  const pass = new Pass(parts, copying);
-  const stats = new StatReader(parts.source);
+export async function catchUp(context: CopyContext, copier: Copier): Promise<number> {
+  const { copied, target } = context;
+  await copier.begin();
+  const pass = new Pass(context, copier);
+  const stats = new StatReader(context.source);
   await forEach(batches([...copied.entries()]), BATCHES_MAX, async (batch) => {
     const found = await stats.read(batch);
-    for (const [index, [path, known]] of batch.entries()) await pass.look(path, known, found[index]);
+    for (const [index, [path, known]] of batch.entries()) await pass.check(path, known, found[index]);
   });
   const { gone, remade, fresh } = pass.changes;
   for (const path of copied.branches(new Set([...gone, ...remade]))) {
     if (copied.get(path)?.kind === 'copied') await target.delete(path);
     copied.remove(path);
   }
-  const lost = parts.scope.roots.filter((root) => copied.get(root) === undefined);
-  const found = [...remade, ...fresh].filter((path) => copied.get(above(path)) !== undefined);
-  await copying.copy([...new Set([...lost, ...found])]);
-  return pass.changed + gone.size + remade.size + fresh.size + (await copying.end());
+  const lost = context.scope.roots.filter((root) => copied.get(root) === undefined);
+  const found = [...remade, ...fresh].filter((path) => copied.get(parentOf(path)) !== undefined);
+  await copier.copy([...new Set([...lost, ...found])]);
+  return pass.changed + gone.size + remade.size + fresh.size + (await copier.end());
 }
 
-function above(path: string): string {
+function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/';
 }
 
 class Pass {
   readonly changes: Changes = { gone: new Set(), remade: new Set(), fresh: new Set() };
   changed = 0;
-  readonly #parts: CopyingParts;
-  readonly #copying: Copying;
+  readonly #context: CopyContext;
+  readonly #copier: Copier;
 
-  constructor(parts: CopyingParts, copying: Copying) {
-    this.#parts = parts;
-    this.#copying = copying;
+  constructor(context: CopyContext, copier: Copier) {
+    this.#context = context;
+    this.#copier = copier;
   }
 
-  async look(path: string, known: Known, stat: Stat | undefined): Promise<void> {
-    this.#parts.onProgress(1);
+  async check(path: string, known: SeenZnode, stat: Stat | undefined): Promise<void> {
+    this.#context.onProgress(1);
     if (stat === undefined) {
       this.changes.gone.add(path);
       return;
@@ -72,18 +71,18 @@ class Pass {
     if (stat.mzxid !== known.mzxid || stat.aversion !== known.aversion) await this.#rewrite(path, known);
     if (stat.pzxid !== known.pzxid) {
       known.pzxid = stat.pzxid;
-      known.creates = createsOf(stat);
+      known.creates = nextSequenceNumber(stat);
       await this.#list(path);
     }
   }
 
-  async #rewrite(path: string, known: Known): Promise<void> {
-    const { source, target, scope } = this.#parts;
+  async #rewrite(path: string, known: SeenZnode): Promise<void> {
+    const { source, target, scope } = this.#context;
     const record = await readZnode(source, path);
     if (record === undefined) return;
     const { mzxid, aversion } = record.stat;
-    const missing = () => this.#copying.forget(path);
-    if (mzxid !== known.mzxid && !scope.isServersOwn(path)) {
+    const missing = () => this.#copier.forget(path);
+    if (mzxid !== known.mzxid && !scope.isServerManaged(path)) {
       await target.setData(path, record.data, missing);
       this.changed += 1;
     }
@@ -97,8 +96,8 @@ class Pass {
   }
 
   async #list(path: string): Promise<void> {
-    const { source, scope, copied } = this.#parts;
-    for (const name of await childrenOf(source, path)) {
+    const { source, scope, copied } = this.#context;
+    for (const name of await listChildren(source, path)) {
       const child = childPath(path, name);
       if (scope.includes(child) && copied.get(child) === undefined) this.changes.fresh.add(child);
     }

@@ -1,23 +1,22 @@
 import type { Coordination } from '@reeve/client';
 import { type Fingerprint, fingerprint } from './fingerprint.ts';
 import { Scope, type ScopeOptions } from './scope.ts';
-import { createsOf, isEphemeral, type Side, walk } from './side.ts';
+import { isEphemeral, nextSequenceNumber, type Side, walk } from './side.ts';
 
-/** One way in which the target differs from the source. */
+/** A difference between the source and the target. */
 export interface Difference {
   readonly path: string;
-  /** The target lacks it, or has it in excess; or its data, access list or sequence counter is another one. */
+  /** The znode is missing from or extra in the target, or its data, ACL or sequence counter differs. */
   readonly kind: 'missing' | 'extra' | 'data' | 'acl' | 'counter';
 }
 
-/** What a comparison found. */
 export interface Comparison {
-  /** How many znodes of the source were compared; ephemerals are not. */
+  /** The number of source znodes compared, excluding ephemeral ones. */
   readonly znodes: number;
   readonly differences: readonly Difference[];
 }
 
-/** The sides of a comparison, and what of them is compared. */
+/** Options of `compareTrees`. */
 export interface CompareOptions extends ScopeOptions {
   readonly source: Coordination;
   readonly target: Coordination;
@@ -27,36 +26,36 @@ interface Compared extends Fingerprint {
   readonly creates: number;
 }
 
-/** Compares the trees of two services, ephemerals left out. @throws MigrationError, ClientError */
+/** Compares the trees of two servers, ignoring ephemeral znodes. @throws MigrationError or ClientError */
 export async function compareTrees(options: CompareOptions): Promise<Comparison> {
   const scope = new Scope(options);
-  const target = await comparedOf({ name: 'target', tree: options.target }, scope);
-  const source = await comparedOf({ name: 'source', tree: options.source }, scope);
+  const target = await readTree({ name: 'target', tree: options.target }, scope);
+  const source = await readTree({ name: 'source', tree: options.source }, scope);
   const differences: Difference[] = [];
   for (const [path, compared] of source) {
-    for (const kind of kindsOf(compared, target.get(path))) differences.push({ path, kind });
+    for (const kind of findDifferences(compared, target.get(path))) differences.push({ path, kind });
     target.delete(path);
   }
   for (const path of target.keys()) differences.push({ path, kind: 'extra' });
   return { znodes: source.size, differences };
 }
 
-async function comparedOf(of: Side, scope: Scope): Promise<Map<string, Compared>> {
+async function readTree(side: Side, scope: Scope): Promise<Map<string, Compared>> {
   const znodes = new Map<string, Compared>();
-  await walk(of, scope.roots, scope, async (record) => {
+  await walk(side, scope.roots, scope, async (record) => {
     const { path, stat } = record;
-    if (isEphemeral(stat)) return 'pass_by';
+    if (isEphemeral(stat)) return 'skip';
     const print = fingerprint(record);
-    // What is used of a quota, the server counts itself.
-    const data = scope.isServersOwn(path) ? '' : print.data;
-    const creates = scope.isQuota(path) ? 0 : createsOf(stat);
+    // Each server maintains its own quota usage.
+    const data = scope.isServerManaged(path) ? '' : print.data;
+    const creates = scope.isQuota(path) ? 0 : nextSequenceNumber(stat);
     znodes.set(path, { data, acl: print.acl, creates });
     return 'descend';
   });
   return znodes;
 }
 
-function kindsOf(source: Compared, target: Compared | undefined): readonly Difference['kind'][] {
+function findDifferences(source: Compared, target: Compared | undefined): readonly Difference['kind'][] {
   if (target === undefined) return ['missing'];
   const kinds = ['data', 'acl', 'creates'] as const;
   return kinds.filter((kind) => source[kind] !== target[kind]).map((kind) => (kind === 'creates' ? 'counter' : kind));

@@ -1,54 +1,52 @@
 import type { Stat } from '@reeve/client';
-import { createsOf, isEphemeral } from './side.ts';
+import { isEphemeral, nextSequenceNumber } from './side.ts';
 
-/** What is known of a znode of the source since it was last looked at. */
-export interface Known {
+/** The last seen state of a source znode. */
+export interface SeenZnode {
   readonly kind: 'copied' | 'ephemeral';
   readonly czxid: number;
   mzxid: number;
   aversion: number;
-  /** Of the data, when it was last read. */
   dataLength: number;
-  /** -1 when its children are to be listed again, whatever its stat says. */
+  /** -1 forces the children to be listed again. */
   pzxid: number;
-  /** The number of its next sequential child. */
+  /** The next sequence number. */
   creates: number;
 }
 
-/** The znodes of the source that were copied, or are ephemeral, each parent before its children. */
+/** The source znodes that were copied or skipped as ephemeral. Parents come before their children. */
 export class CopiedZnodes {
-  readonly #known = new Map<string, Known>();
+  readonly #known = new Map<string, SeenZnode>();
 
   get size(): number {
     return this.#known.size;
   }
 
-  get(path: string): Known | undefined {
+  get(path: string): SeenZnode | undefined {
     return this.#known.get(path);
   }
 
-  entries(): IterableIterator<[string, Known]> {
+  entries(): IterableIterator<[string, SeenZnode]> {
     return this.#known.entries();
   }
 
   add(path: string, stat: Stat): void {
     const { czxid, mzxid, aversion, dataLength, pzxid } = stat;
     const kind = isEphemeral(stat) ? 'ephemeral' : 'copied';
-    this.#known.set(path, { kind, czxid, mzxid, aversion, dataLength, pzxid, creates: createsOf(stat) });
+    this.#known.set(path, { kind, czxid, mzxid, aversion, dataLength, pzxid, creates: nextSequenceNumber(stat) });
   }
 
   remove(path: string): void {
     this.#known.delete(path);
   }
 
-  /** How many znodes are of a kind. */
-  count(kind: Known['kind']): number {
+  count(kind: SeenZnode['kind']): number {
     let count = 0;
     for (const known of this.#known.values()) if (known.kind === kind) count += 1;
     return count;
   }
 
-  /** Those of `tops` and everything below them, children before parents. */
+  /** Returns `tops` and their descendants, children first. */
   branches(tops: ReadonlySet<string>): string[] {
     if (tops.size === 0) return [];
     const found = [...this.#known.keys()].filter((path) => hasAncestorIn(path, tops));
@@ -61,7 +59,7 @@ function hasAncestorIn(path: string, tops: ReadonlySet<string>): boolean {
   return false;
 }
 
-/** How many names a path has. */
+/** The depth of a path, for sorting. */
 export function depth(path: string): number {
   return path.split('/').length;
 }

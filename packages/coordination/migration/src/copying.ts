@@ -7,125 +7,125 @@ import type { Scope } from './scope.ts';
 import { isEphemeral, type Side, walk, type ZnodeRecord } from './side.ts';
 import type { Target } from './target.ts';
 
-/** What a copy is made with. */
-export interface CopyingParts {
+/** The shared state of a migration. */
+export interface CopyContext {
   readonly source: Side;
   readonly target: Target;
   readonly scope: Scope;
   readonly copied: CopiedZnodes;
-  /** What is at the target already; entries are taken out as their znodes are seen at the source. */
-  readonly there: Map<string, Fingerprint>;
-  /** Reads what the protocol does not tell; without it every znode is taken for persistent. */
+  /** The znodes already in the target. An entry is removed once its znode is found at the source. */
+  readonly existingZnodes: Map<string, Fingerprint>;
+  /** Reads the znode types from the source's files. Without it, every znode is copied as persistent. */
   readonly readOrigins: (() => Promise<ZnodeOrigins>) | undefined;
-  /** Is told of so many more znodes that were read. */
+  /** Called with the number of znodes just read. */
   readonly onProgress: (count: number) => void;
 }
 
 const PERSISTENT = { lifetime: 'persistent', ttlMs: 0 } as const;
-/** Passes in which a znode may be missing from the source's files before those are taken for another server's. */
-const STRANGE_PASSES_MAX = 3;
+/** After this many passes with znodes missing from the source's files, the files are assumed to be another server's. */
+const MISMATCH_PASSES_MAX = 3;
 
-/** Brings znodes of the source to the target, as far as they differ. */
-export class Copying {
-  readonly #parts: CopyingParts;
-  /** What the source shows and its files do not show yet: for the next pass. */
+/** Copies znodes from the source to the target, writing only what differs. */
+export class Copier {
+  readonly #context: CopyContext;
+  /** Znodes that exist at the source but not yet in its files. They are retried in the next pass. */
   readonly #deferred = new Set<string>();
   readonly lifetimes = { container: 0, ttl: 0, unknown: 0 };
   #origins: ZnodeOrigins | undefined;
-  #strangePasses = 0;
+  #mismatchPasses = 0;
 
-  constructor(parts: CopyingParts) {
-    this.#parts = parts;
+  constructor(context: CopyContext) {
+    this.#context = context;
   }
 
-  /** Begins a pass: the source's files are read anew, so that they know what was there before. */
+  /** Starts a pass by reading the source's files again. */
   async begin(): Promise<void> {
     this.#deferred.clear();
-    this.#origins = await this.#parts.readOrigins?.();
+    this.#origins = await this.#context.readOrigins?.();
   }
 
-  /** Copies znodes with all below them. Says how many are left for the next pass. */
+  /** Copies the given subtrees. */
   async copy(roots: readonly string[]): Promise<void> {
-    const { source, scope } = this.#parts;
+    const { source, scope } = this.#context;
     await walk(source, roots, scope, (record) => this.#visit(record));
   }
 
   /**
-   * Ends a pass.
+   * Finishes a pass.
    *
-   * @returns how many znodes wait for the next one
+   * @returns the number of znodes deferred to the next pass
    * @throws MigrationError `origins_differ`
    */
   async end(): Promise<number> {
-    await this.#parts.target.settled();
+    await this.#context.target.settled();
     const [path] = this.#deferred;
-    this.#strangePasses = path === undefined ? 0 : this.#strangePasses + 1;
+    this.#mismatchPasses = path === undefined ? 0 : this.#mismatchPasses + 1;
     const count = this.#deferred.size;
-    if (path !== undefined && this.#strangePasses >= STRANGE_PASSES_MAX) {
+    if (path !== undefined && this.#mismatchPasses >= MISMATCH_PASSES_MAX) {
       throw new MigrationError({ code: 'origins_differ', path, count });
     }
     return count;
   }
 
-  /** Whether a znode, or one above it, waits for the next pass. */
+  /** Whether the znode or one of its ancestors is deferred. */
   isDeferred(path: string): boolean {
     for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) if (this.#deferred.has(at)) return true;
     return false;
   }
 
-  async #visit(record: ZnodeRecord): Promise<'descend' | 'pass_by'> {
+  async #visit(record: ZnodeRecord): Promise<'descend' | 'skip'> {
     const { path, stat } = record;
-    const { copied, there } = this.#parts;
-    this.#parts.onProgress(1);
+    const { copied, existingZnodes } = this.#context;
+    this.#context.onProgress(1);
     if (isEphemeral(stat)) {
       copied.add(path, stat);
-      return 'pass_by';
+      return 'skip';
     }
-    const origin = this.#originOf(record);
+    const origin = this.#findOrigin(record);
     if (origin === undefined) return this.#defer(path);
-    const before = there.get(path);
+    const before = existingZnodes.get(path);
     if (before === undefined) await this.#create(record, origin);
     else await this.#adjust(record, before);
-    there.delete(path);
+    existingZnodes.delete(path);
     copied.add(path, stat);
     return 'descend';
   }
 
   async #create(record: ZnodeRecord, origin: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): Promise<void> {
-    if (this.#parts.readOrigins === undefined) this.lifetimes.unknown += 1;
+    if (this.#context.readOrigins === undefined) this.lifetimes.unknown += 1;
     else if (origin.lifetime === 'container' || origin.lifetime === 'ttl') this.lifetimes[origin.lifetime] += 1;
-    await this.#parts.target.create(record, origin);
+    await this.#context.target.create(record, origin);
   }
 
   async #adjust(record: ZnodeRecord, before: Fingerprint): Promise<void> {
-    const { target, scope } = this.#parts;
+    const { target, scope } = this.#context;
     const { path } = record;
     const { data, acl } = fingerprint(record);
     const missing = () => this.forget(path);
-    if (data !== before.data && !scope.isServersOwn(path)) await target.setData(path, record.data, missing);
+    if (data !== before.data && !scope.isServerManaged(path)) await target.setData(path, record.data, missing);
     if (acl !== before.acl) await target.setAcl(path, record.acl, missing);
   }
 
-  /** Lets the next pass find a znode anew, by its parent. */
+  /** Makes the next pass rediscover a znode through its parent. */
   forget(path: string): void {
-    const { copied } = this.#parts;
+    const { copied } = this.#context;
     copied.remove(path);
     this.#relist(path);
   }
 
-  #defer(path: string): 'pass_by' {
+  #defer(path: string): 'skip' {
     this.#deferred.add(path);
     this.#relist(path);
-    return 'pass_by';
+    return 'skip';
   }
 
   #relist(path: string): void {
-    const parent = path === '/' ? undefined : this.#parts.copied.get(parentPath(path));
+    const parent = path === '/' ? undefined : this.#context.copied.get(parentPath(path));
     if (parent !== undefined) parent.pzxid = -1;
   }
 
-  /** `undefined` when the source's files do not show the znode as the source does. */
-  #originOf({ path, stat }: ZnodeRecord): Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'> | undefined {
+  /** Returns the znode's type, or `undefined` if the source's files do not contain this znode. */
+  #findOrigin({ path, stat }: ZnodeRecord): Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'> | undefined {
     if (this.#origins === undefined) return PERSISTENT;
     const origin = this.#origins.get(path);
     return origin?.czxid === stat.czxid ? origin : undefined;

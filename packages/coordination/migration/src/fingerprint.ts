@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Acl } from '@reeve/client';
 import type { ZnodeRecord } from './side.ts';
 
-/** What stands for the data and the access list of a znode: equal where those are. */
+/** Digests of a znode's data and ACL, for comparison. */
 export interface Fingerprint {
   readonly data: string;
   readonly acl: string;

@@ -1,4 +1,4 @@
-/** Copies a tree of znodes from one ZooKeeper-protocol service to another, and compares both. */
+/** Copies a znode tree between ZooKeeper-protocol servers, and compares the two. */
 export { type CompareOptions, type Comparison, compareTrees, type Difference } from './compare.ts';
 export type { CounterGap } from './counters.ts';
 export { type MigrateOptions, type MigrationReport, migrate } from './migrate.ts';

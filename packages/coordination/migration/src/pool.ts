@@ -1,6 +1,6 @@
 /**
- * Works on items, so many at a time, the last added first: a tree is walked into its depth, and few of its znodes wait.
- * The work may add further items. After the first failure no other is begun.
+ * Processes items with bounded concurrency in LIFO order, which walks a tree depth-first and keeps the queue short.
+ * `work` may add more items. No new item is started after a failure.
  */
 export class Pool<T> {
   readonly #limit: number;
@@ -20,7 +20,7 @@ export class Pool<T> {
     this.#begin();
   }
 
-  /** Waits until nothing runs and nothing waits. @throws what the work first failed with */
+  /** Waits until all items are processed. @throws the first error of `work` */
   async done(): Promise<void> {
     if (this.#running > 0) {
       await new Promise<void>((resolve) => {
@@ -51,7 +51,7 @@ export class Pool<T> {
   }
 }
 
-/** Runs `work` for each item, so many at a time. @throws what the first failed with */
+/** Runs `work` for each item with bounded concurrency. @throws the first error of `work` */
 export async function forEach<T>(items: Iterable<T>, limit: number, work: (item: T) => Promise<void>): Promise<void> {
   const iterator = items[Symbol.iterator]();
   let failed = false;

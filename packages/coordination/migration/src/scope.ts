@@ -1,23 +1,23 @@
 import { baseName } from '@reeve/wire';
 
-/** What a migration is about. */
+/** Selects the znodes to migrate. */
 export interface ScopeOptions {
-  /** The znode that is copied with all below it; `/` for everything. */
+  /** The root of the subtree, or `/` for everything. */
   readonly path: string;
-  /** Znodes that are left out with all below them. */
+  /** Subtrees to skip. */
   readonly exclude: readonly string[];
-  /** Whether the quotas of what is copied come along. */
+  /** Whether to copy the subtree's quotas. */
   readonly quotas: 'copied' | 'left_out';
-  /** Whether `/` is the root of a server on either side, with its own `/zookeeper`, or on both a znode taken for the root. */
+  /** `server` if either side has no chroot, so that `/zookeeper` is reserved. `chroot` if both have one. */
   readonly root: 'server' | 'chroot';
 }
 
 const RESERVED = '/zookeeper';
 const QUOTA_ROOT = '/zookeeper/quota';
 
-/** Which znodes belong to a migration. Never what the server keeps of its own under /zookeeper, quotas on demand apart. */
+/** The set of znodes to migrate. It excludes `/zookeeper`, except for the quotas if requested. */
 export class Scope {
-  /** What is walked, in this order: quotas last, so that they do not refuse what is being copied. */
+  /** The subtrees to walk, in order. Quotas come last, so that they cannot reject the copy. */
   readonly roots: readonly string[];
   readonly #exclude: readonly string[];
 
@@ -28,19 +28,18 @@ export class Scope {
     this.roots = withQuotas ? [path, path === '/' ? QUOTA_ROOT : QUOTA_ROOT + path] : [path];
   }
 
-  /** Whether a znode that was found below one of the roots belongs to it. */
+  /** Whether a znode under one of the roots is included. */
   includes(path: string): boolean {
     if (this.isQuota(path)) return true;
     return !this.#exclude.some((root) => isWithin(path, root));
   }
 
-  /** Whether a znode is one of a quota. */
   isQuota(path: string): boolean {
     return this.roots.length > 1 && isWithin(path, this.roots[1] as string);
   }
 
-  /** Whether the server itself keeps the data of a znode: what is used of a quota. */
-  isServersOwn(path: string): boolean {
+  /** Whether the server maintains the znode's data, as it does for quota usage. */
+  isServerManaged(path: string): boolean {
     return this.isQuota(path) && baseName(path) === 'zookeeper_stats';
   }
 }

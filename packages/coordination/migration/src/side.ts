@@ -5,38 +5,37 @@ import { MigrationError } from './migration-error.ts';
 import { Pool } from './pool.ts';
 import type { Scope } from './scope.ts';
 
-/** Reads that one walk has under way: with data of a megabyte each, this many megabytes at the most. */
+/** Maximum concurrent reads of a walk. Each can return up to 1 MB. */
 export const READS_MAX = 256;
 
-/** A znode as it was read. */
 export interface ZnodeRecord {
   readonly path: string;
   readonly data: Buffer | null;
   readonly acl: readonly Acl[];
-  /** As of the read of the data, the first. */
+  /** The stat returned with the data, which is read first. */
   readonly stat: Stat;
 }
 
-/** Whether to go on with the children of a znode. */
-export type Visit = (record: ZnodeRecord) => Promise<'descend' | 'pass_by'>;
+/** Visits a znode and decides whether to descend into its children. */
+export type Visit = (record: ZnodeRecord) => Promise<'descend' | 'skip'>;
 
-/** One side of a migration, to be read. */
+/** A read-only view of the source or the target. */
 export interface Side {
   readonly name: 'source' | 'target';
   readonly tree: Pick<Coordination, 'exists' | 'getData' | 'getAcl' | 'getChildren' | 'multiRead'>;
 }
 
 /**
- * Reads znodes with all below them that the scope includes, many at a time. A parent is visited, to the end, before its
- * children. What goes while it is read is passed over.
+ * Walks the subtrees concurrently, within the scope. A parent's visit completes before its children are visited. Znodes
+ * deleted during the walk are skipped.
  *
- * @throws MigrationError `unreadable`, `acl_masked`
+ * @throws MigrationError `unreadable` or `acl_masked`
  */
 export async function walk(side: Side, roots: readonly string[], scope: Scope, visit: Visit): Promise<void> {
   const pool = new Pool<string>(READS_MAX, async (path) => {
     const record = await readZnode(side, path);
-    if (record === undefined || (await visit(record)) === 'pass_by' || record.stat.numChildren === 0) return;
-    for (const name of await childrenOf(side, path)) {
+    if (record === undefined || (await visit(record)) === 'skip' || record.stat.numChildren === 0) return;
+    for (const name of await listChildren(side, path)) {
       const child = childPath(path, name);
       if (scope.includes(child)) pool.add(child);
     }
@@ -45,7 +44,7 @@ export async function walk(side: Side, roots: readonly string[], scope: Scope, v
   await pool.done();
 }
 
-/** A znode with its data and access list; `undefined` when it is not there. */
+/** Reads a znode's data and ACL. Returns `undefined` if it does not exist. */
 export async function readZnode(side: Side, path: string): Promise<ZnodeRecord | undefined> {
   const [data, acl] = await Promise.all([
     unlessGone(side.tree.getData(path), { side, path }),
@@ -56,12 +55,12 @@ export async function readZnode(side: Side, path: string): Promise<ZnodeRecord |
   return { path, data: data.data, acl: acl.acl, stat: data.stat };
 }
 
-/** The names of the children; none when the znode has gone. */
-export async function childrenOf(side: Side, path: string): Promise<readonly string[]> {
+/** Lists a znode's children. A missing znode has none. */
+export async function listChildren(side: Side, path: string): Promise<readonly string[]> {
   return (await unlessGone(side.tree.getChildren(path), { side, path })) ?? [];
 }
 
-/** What a read answers; `undefined` when its znode has gone. @throws MigrationError `unreadable` */
+/** Awaits a read, mapping `no_node` to `undefined`. @throws MigrationError `unreadable` */
 async function unlessGone<T>(
   answer: Promise<T>,
   asked: { readonly side: Side; readonly path: string },
@@ -76,17 +75,16 @@ async function unlessGone<T>(
   }
 }
 
-/** A digest is 28 characters of base64; who may not administer a znode is shown an `x`. */
+/** Without admin permission, the server replaces the hash of a digest ACL with `x`. */
 function isMasked({ id }: Acl): boolean {
   return id.scheme === 'digest' && id.id.endsWith(':x');
 }
 
-/** Whether a znode belongs to a session. */
 export function isEphemeral(stat: Stat): boolean {
   return stat.ephemeralOwner !== NO_SESSION;
 }
 
-/** How many children a znode has ever had: the number of the next sequential one. */
-export function createsOf(stat: Stat): number {
+/** Derives the next sequence number: how many children the znode has ever had. */
+export function nextSequenceNumber(stat: Stat): number {
   return Math.max(0, (stat.cversion + stat.numChildren) / 2);
 }

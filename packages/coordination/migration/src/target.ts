@@ -4,17 +4,16 @@ import type { Acl, Coordination, CreateMode, TransactionPart } from '@reeve/clie
 import { MigrationError } from './migration-error.ts';
 import type { ZnodeRecord } from './side.ts';
 
-/** How the writes of a migration are bundled: so many in one transaction, so many bytes, so many requests under way. */
+/** Limits on the operations and bytes per transaction, and on the requests in flight. */
 const BATCH_PARTS_MAX = 100;
 const BATCH_BYTES_MAX = 256 * 1024;
 const REQUESTS_MAX = 32;
-/** Data above this goes alone: the transaction around it must not make it longer than the source took it. */
-const ALONE_BYTES = 64 * 1024;
-/** The name of the child that comes and goes to bring a sequence counter forward. */
+/** Larger znodes are created outside a multi, whose overhead could push them over the request size limit. */
+const BATCHED_DATA_BYTES_MAX = 64 * 1024;
+/** The temporary child that advances a sequence counter. */
 const COUNTER_CHILD = 'reeve-migration';
 const PAIRS_PER_BATCH = 500;
 
-/** The writes of a migration, counted. */
 export interface WriteCounts {
   created: number;
   dataSet: number;
@@ -23,21 +22,21 @@ export interface WriteCounts {
   counterPairs: number;
 }
 
-/** What takes the writes of a migration; a rehearsal counts them. */
+/** Receives the writes of a migration. A dry run only counts them. */
 export interface Target {
   readonly counts: Readonly<WriteCounts>;
   create(record: ZnodeRecord, origin: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): Promise<void>;
-  /** @param missing called when the znode has gone at the target */
+  /** @param missing called if the znode no longer exists at the target */
   setData(path: string, data: Buffer | null, missing: () => void): Promise<void>;
   setAcl(path: string, acl: readonly Acl[], missing: () => void): Promise<void>;
   delete(path: string): Promise<void>;
-  /** Makes and deletes a child of a znode so many times. */
+  /** Advances a znode's sequence counter by creating and deleting a child `pairs` times. */
   advance(path: string, pairs: number): Promise<void>;
-  /** Waits until all of it is done. @throws MigrationError */
+  /** Waits for all pending writes. @throws MigrationError */
   settled(): Promise<void>;
 }
 
-/** Writes to a service, in order, many at a time. */
+/** Writes to a server in order, with batching and pipelining. */
 export class LiveTarget implements Target {
   readonly counts: WriteCounts = { created: 0, dataSet: 0, aclSet: 0, deleted: 0, counterPairs: 0 };
   readonly #client: Coordination;
@@ -52,15 +51,15 @@ export class LiveTarget implements Target {
 
   async create({ path, data, acl }: ZnodeRecord, origin: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): Promise<void> {
     const bytes = data?.length ?? 0;
-    const options = { acl, ...modeOf(origin) };
-    if (bytes > ALONE_BYTES) {
+    const options = { acl, ...toCreateMode(origin) };
+    if (bytes > BATCHED_DATA_BYTES_MAX) {
       this.#flush();
       await this.#send('create', path, () => this.#client.create(path, data, options));
     } else {
       this.#batch.push({ op: 'create', path, data, ...options });
       this.#batchBytes += bytes + path.length;
       if (this.#batch.length >= BATCH_PARTS_MAX || this.#batchBytes >= BATCH_BYTES_MAX) this.#flush();
-      await this.#room();
+      await this.#awaitCapacity();
     }
     this.counts.created += 1;
   }
@@ -79,7 +78,7 @@ export class LiveTarget implements Target {
 
   async delete(path: string): Promise<void> {
     this.#flush();
-    // Gone already: a container or a TTL znode, whose time had come there too.
+    // A container or TTL znode may already have expired at the target too.
     await this.#send('delete', path, () => orMissing(this.#client.delete(path), () => undefined));
     this.counts.deleted += 1;
   }
@@ -88,7 +87,7 @@ export class LiveTarget implements Target {
     this.#flush();
     const child = path === '/' ? `/${COUNTER_CHILD}` : `${path}/${COUNTER_CHILD}`;
     for (let left = pairs; left > 0; left -= PAIRS_PER_BATCH) {
-      const parts = pairsOf(child, Math.min(left, PAIRS_PER_BATCH));
+      const parts = createDeletePairs(child, Math.min(left, PAIRS_PER_BATCH));
       await this.#send('sequence counter', path, () => this.#client.multi(parts));
     }
     this.counts.counterPairs += pairs;
@@ -110,10 +109,10 @@ export class LiveTarget implements Target {
 
   async #send(op: string, path: string, write: () => Promise<unknown>): Promise<void> {
     this.#start(op, path, write);
-    await this.#room();
+    await this.#awaitCapacity();
   }
 
-  /** Requests of one session are served in the order in which they are made, so nothing waits for an answer. */
+  /** The server processes a session's requests in order, so writes can be pipelined. */
   #start(op: string, path: string, write: () => Promise<unknown>): void {
     if (this.#failure !== undefined) return;
     const running = this.#perform(op, path, write).finally(() => this.#running.delete(running));
@@ -124,18 +123,18 @@ export class LiveTarget implements Target {
     try {
       await write();
     } catch (error) {
-      this.#failure ??= MigrationError.ofWrite(error, { op, path: pathOf(error) ?? path });
+      this.#failure ??= MigrationError.ofWrite(error, { op, path: failedPath(error) ?? path });
     }
   }
 
-  async #room(): Promise<void> {
+  async #awaitCapacity(): Promise<void> {
     while (this.#running.size >= REQUESTS_MAX) await Promise.race(this.#running);
     if (this.#failure !== undefined) throw this.#failure;
   }
 }
 
-/** Counts what would be written. */
-export class RehearsedTarget implements Target {
+/** Counts the writes without performing them. */
+export class DryRunTarget implements Target {
   readonly counts: WriteCounts = { created: 0, dataSet: 0, aclSet: 0, deleted: 0, counterPairs: 0 };
 
   async create(): Promise<void> {
@@ -161,12 +160,15 @@ export class RehearsedTarget implements Target {
   async settled(): Promise<void> {}
 }
 
-function modeOf({ lifetime, ttlMs }: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): { mode: CreateMode; ttlMs?: number } {
+function toCreateMode({ lifetime, ttlMs }: Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'>): {
+  mode: CreateMode;
+  ttlMs?: number;
+} {
   if (lifetime === 'container') return { mode: 'container' };
   return lifetime === 'ttl' ? { mode: 'persistent_with_ttl', ttlMs } : { mode: 'persistent' };
 }
 
-function pairsOf(path: string, count: number): TransactionPart[] {
+function createDeletePairs(path: string, count: number): TransactionPart[] {
   return Array.from({ length: count }, (): TransactionPart[] => [
     { op: 'create', path, data: null },
     { op: 'delete', path },
@@ -182,8 +184,8 @@ async function orMissing(write: Promise<unknown>, missing: () => void): Promise<
   }
 }
 
-/** The path of the part at which a transaction failed. */
-function pathOf(error: unknown): string | undefined {
+/** Returns the path of the failed operation. */
+function failedPath(error: unknown): string | undefined {
   const facts = error instanceof Error && 'facts' in error ? (error.facts as { readonly path?: string }) : undefined;
   return facts?.path === undefined || facts.path === '' ? undefined : facts.path;
 }

@@ -3,7 +3,7 @@ import { OPEN_ACL, type Stat } from '@reeve/wire';
 import { CopiedZnodes } from '../src/copied-znodes.ts';
 import { fingerprint } from '../src/fingerprint.ts';
 import { Scope, type ScopeOptions } from '../src/scope.ts';
-import { createsOf } from '../src/side.ts';
+import { nextSequenceNumber } from '../src/side.ts';
 
 const whole: ScopeOptions = { path: '/', exclude: [], quotas: 'left_out', root: 'server' };
 const stat: Stat = {
@@ -13,10 +13,10 @@ const stat: Stat = {
 
 describe('the scope of a migration', () => {
   test.each([
-    ['everything but what the server keeps', whole, ['/a', '/zookeeper-x'], ['/zookeeper', '/zookeeper/quota/a']],
-    ['what is excluded not, nor what is below it', { ...whole, exclude: ['/a'] }, ['/ab'], ['/a', '/a/b']],
-    ['quotas on demand', { ...whole, quotas: 'copied' }, ['/zookeeper/quota/a'], ['/zookeeper', '/zookeeper/config']],
-    ['a znode that is called zookeeper, below another', { ...whole, root: 'chroot' }, ['/zookeeper/quota'], []],
+    ['everything except /zookeeper', whole, ['/a', '/zookeeper-x'], ['/zookeeper', '/zookeeper/quota/a']],
+    ['everything except excluded subtrees', { ...whole, exclude: ['/a'] }, ['/ab'], ['/a', '/a/b']],
+    ['quotas on request', { ...whole, quotas: 'copied' }, ['/zookeeper/quota/a'], ['/zookeeper', '/zookeeper/config']],
+    ['a znode named zookeeper under a chroot', { ...whole, root: 'chroot' }, ['/zookeeper/quota'], []],
   ] as const)('is %s', (_, options, included, excluded) => {
     const scope = new Scope(options as ScopeOptions);
     expect(included.filter((path) => !scope.includes(path))).toEqual([]);
@@ -27,8 +27,8 @@ describe('the scope of a migration', () => {
     const scope = new Scope({ ...whole, path: '/a', quotas: 'copied' });
     expect(scope.roots).toEqual(['/a', '/zookeeper/quota/a']);
     expect(scope.includes('/zookeeper/quota/b')).toBe(false);
-    expect(scope.isServersOwn('/zookeeper/quota/a/zookeeper_stats')).toBe(true);
-    expect(scope.isServersOwn('/a/zookeeper_stats')).toBe(false);
+    expect(scope.isServerManaged('/zookeeper/quota/a/zookeeper_stats')).toBe(true);
+    expect(scope.isServerManaged('/a/zookeeper_stats')).toBe(false);
   });
 });
 
@@ -44,7 +44,7 @@ test.each([
   [{ cversion: 12, numChildren: 0 }, 6],
   [{ cversion: 15, numChildren: 9 }, 12],
 ])('the next sequence number of %j is %d', (counts, next) => {
-  expect(createsOf({ ...stat, ...counts })).toBe(next);
+  expect(nextSequenceNumber({ ...stat, ...counts })).toBe(next);
 });
 
 test('null data is not empty data, and the order of an access list means nothing', () => {

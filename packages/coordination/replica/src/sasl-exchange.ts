@@ -1,5 +1,5 @@
 import {
-  isUsualExchange,
+  isSupportedExchange,
   type Md5,
   SASL_REALM,
   type SaslProof,
@@ -57,7 +57,7 @@ export class SaslExchange {
 
   #judge(message: Buffer): SaslStep {
     const directives = saslDirectives(message);
-    if (directives === undefined || !isUsualExchange(directives)) return FAILED;
+    if (directives === undefined || !isSupportedExchange(directives)) return FAILED;
     const proof = this.#proof(directives);
     if (proof === undefined || directives.get('nonce') !== this.#nonce) return FAILED;
     const { md5 } = this.#options;

@@ -1,7 +1,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { arch, homedir, hostname, release, type as systemName, tmpdir, totalmem, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { snapshotsIn } from '@reeve/journal';
+import { listSnapshots } from '@reeve/journal';
 import { VERSION } from './version.ts';
 
 const MEBIBYTE = 1024 * 1024;
@@ -20,7 +20,7 @@ export async function directoryBytes(directory: string): Promise<number> {
 
 /** The zxid of the newest snapshot in a directory, and its modification time in milliseconds since the epoch. */
 export async function newestSnapshot(directory: string): Promise<{ zxid: number; writtenMs: number } | undefined> {
-  const newest = snapshotsIn(await readdir(directory).catch((): string[] => []))[0];
+  const newest = listSnapshots(await readdir(directory).catch((): string[] => []))[0];
   if (newest === undefined) return undefined;
   const written = await stat(join(directory, newest.name)).catch(() => undefined);
   return written === undefined ? undefined : { zxid: newest.zxid, writtenMs: written.mtimeMs };

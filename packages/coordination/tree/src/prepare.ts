@@ -4,14 +4,14 @@ import {
   createMode,
   type ErrorName,
   type Identity,
-  lastNameFault,
   type MultiPart,
   NO_SESSION,
   PERMISSIONS,
-  pathFault,
   type RequestOf,
   type SessionId,
   Span,
+  validateLastSegment,
+  validatePath,
 } from '@reeve/wire';
 import { type AccessRules, permits, resolveAcl } from './access.ts';
 import type { Pending } from './pending.ts';
@@ -187,7 +187,7 @@ function prepareCreate(preparation: Preparation, request: CreateRequest, mode: M
   if (parent === undefined) return refuse('no_node');
   if (!permits(parent.acl, PERMISSIONS.create, asker.identities)) return refuse('no_auth');
   const path = mode.naming === 'sequential' ? request.path + sequence(parent.creates) : request.path;
-  if (lastNameFault(path) !== undefined) return refuse('bad_arguments');
+  if (validateLastSegment(path) !== undefined) return refuse('bad_arguments');
   if (pending.child(parent, path) !== undefined) return refuse('node_exists');
   if (parent.lifetime === 'ephemeral') return refuse('no_children_for_ephemerals');
   if (pending.isFull) return refuse('system_error');
@@ -253,7 +253,7 @@ function prepareSetData({ pending, asker, zxid, quotas }: Preparation, request: 
 
 function prepareSetAcl({ pending, asker, rules, zxid }: Preparation, request: RequestOf<'setACL'>): Txn {
   const { path } = request;
-  if (pathFault(path) !== undefined) return refuse('bad_arguments');
+  if (validatePath(path) !== undefined) return refuse('bad_arguments');
   const acl = resolveAcl(request.acl, asker.identities, rules);
   if (typeof acl === 'string') return refuse(acl);
   const znode = pending.get(path);
@@ -312,7 +312,7 @@ function spanOf(data: Buffer | Span | null): Span | null {
 
 /** What is there has a legal path: only of what is not there must that be asked. */
 function refuseMissing(path: string): Txn {
-  return refuse(pathFault(path) === undefined ? 'no_node' : 'bad_arguments');
+  return refuse(validatePath(path) === undefined ? 'no_node' : 'bad_arguments');
 }
 
 function isVersion(expected: number, version: number): boolean {

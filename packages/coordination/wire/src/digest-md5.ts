@@ -1,19 +1,19 @@
 /**
- * SASL's DIGEST-MD5 (RFC 2831) as data: the messages, and what proves a password. Both sides of the ZooKeeper protocol
- * use it in one form: quality of protection `auth`, algorithm `md5-sess`, one exchange per connection.
+ * Messages and proofs of SASL DIGEST-MD5 (RFC 2831). ZooKeeper uses one variant: quality of protection `auth`,
+ * algorithm `md5-sess`, and one exchange per connection.
  */
 
-/** MD5 of some bytes: 16 raw bytes. Handed in, because core packages hold no cryptography. */
+/** Computes a 16-byte MD5 digest. It is injected, because pure packages do not import `node:crypto`. */
 export type Md5 = (bytes: Buffer) => Buffer;
 
-/** The realm, which is the name of the server too, that every ZooKeeper gives itself (SecurityUtils). */
+/** The realm and server name that every ZooKeeper server uses (see `SecurityUtils`). */
 export const SASL_REALM = 'zk-sasl-md5';
-/** What a client says that it wants to use. */
+/** The `digest-uri` that clients send. */
 export const SASL_URI = `zookeeper/${SASL_REALM}`;
-/** Messages longer than this are not looked into, bytes; RFC 2831 allows 2048 and 4096. */
+/** Longer messages are rejected. RFC 2831 allows 2048 bytes for a challenge and 4096 for a response. */
 const SASL_MESSAGE_BYTES_MAX = 4096;
 
-/** What both sides hash. */
+/** The inputs of a proof. */
 export interface SaslProof {
   readonly user: string;
   readonly password: string;
@@ -21,29 +21,31 @@ export interface SaslProof {
   readonly nonce: string;
   readonly cnonce: string;
   readonly uri: string;
-  /** On whose behalf, where the client said so. */
+  /** The authorization id, if the client sent one. */
   readonly authzid: string | undefined;
 }
 
-/** The count of uses of a nonce: each is used once. */
+/** The nonce count. Each nonce is used once. */
 const FIRST_USE = '00000001';
 
-/** The proof of one side, 32 hexadecimal digits. */
+/** Computes the client's `response` or the server's `rspauth`, as 32 hexadecimal digits. */
 export function saslProof(side: 'client' | 'server', proof: SaslProof, md5: Md5): string {
   const { user, password, realm, nonce, cnonce, uri, authzid } = proof;
-  const secret = md5(Buffer.concat([bytesOf(user), COLON, bytesOf(realm), COLON, bytesOf(password)]));
+  const secret = md5(
+    Buffer.concat([encodeCredential(user), COLON, encodeCredential(realm), COLON, encodeCredential(password)]),
+  );
   const context = `:${nonce}:${cnonce}${authzid === undefined ? '' : `:${authzid}`}`;
   const ha1 = md5(Buffer.concat([secret, Buffer.from(context)])).toString('hex');
   const ha2 = md5(Buffer.from(`${side === 'client' ? 'AUTHENTICATE' : ''}:${uri}`)).toString('hex');
   return md5(Buffer.from(`${ha1}:${nonce}:${FIRST_USE}:${cnonce}:auth:${ha2}`)).toString('hex');
 }
 
-/** The server's first message. */
+/** Builds the server's challenge. */
 export function saslChallenge(nonce: string): Buffer {
   return Buffer.from(`realm="${SASL_REALM}",nonce="${nonce}",charset=utf-8,algorithm=md5-sess`);
 }
 
-/** The client's answer to a challenge. */
+/** Builds the client's response. */
 export function saslAnswer(proof: SaslProof, md5: Md5): Buffer {
   const { user, realm, nonce, cnonce, uri } = proof;
   const quoted = `username=${quote(user)},realm=${quote(realm)},nonce=${quote(nonce)},cnonce=${quote(cnonce)}`;
@@ -53,7 +55,7 @@ export function saslAnswer(proof: SaslProof, md5: Md5): Buffer {
   );
 }
 
-/** The directives of a message by name, or `undefined` when it is not legal: one that may come once came twice. */
+/** Parses a message into its directives. Returns `undefined` if it is malformed or repeats a directive. */
 export function saslDirectives(message: Buffer): ReadonlyMap<string, string> | undefined {
   if (message.length > SASL_MESSAGE_BYTES_MAX) return undefined;
   const text = message.toString('latin1');
@@ -70,8 +72,8 @@ export function saslDirectives(message: Buffer): ReadonlyMap<string, string> | u
   return inCharset(directives);
 }
 
-/** Whether the count of uses, quality and algorithm, where a client names them, are the ones there are. */
-export function isUsualExchange(directives: ReadonlyMap<string, string>): boolean {
+/** Whether a client's response uses the supported nonce count and quality of protection. */
+export function isSupportedExchange(directives: ReadonlyMap<string, string>): boolean {
   const nc = directives.get('nc');
   return nc === FIRST_USE && (directives.get('qop') ?? 'auth').toLowerCase() === 'auth';
 }
@@ -79,7 +81,7 @@ export function isUsualExchange(directives: ReadonlyMap<string, string>): boolea
 const DIRECTIVE = /[\s,]*([^\s,="]+)\s*=\s*(?:"((?:[^"\\]|\\[\s\S])*)"|([^\s,"]*))[\s,]*/y;
 const COLON = Buffer.from(':');
 
-/** Values are ISO 8859-1, unless the message says that they are UTF-8. */
+/** Values are ISO 8859-1 unless the message declares UTF-8. */
 function inCharset(directives: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   if (directives.get('charset')?.toLowerCase() !== 'utf-8') return directives;
   const decoded = [...directives].map(([name, value]) => [name, Buffer.from(value, 'latin1').toString()] as const);
@@ -90,7 +92,7 @@ function quote(text: string): string {
   return `"${text.replace(/["\\]/g, '\\$&')}"`;
 }
 
-/** What is hashed of a name or password: ISO 8859-1 where that can say it, UTF-8 otherwise (RFC 2831, 2.1.2.1). */
-function bytesOf(text: string): Buffer {
+/** Encodes a name or password for hashing: as ISO 8859-1 if possible, otherwise UTF-8 (RFC 2831, 2.1.2.1). */
+function encodeCredential(text: string): Buffer {
   return /^[\0-\xff]*$/.test(text) ? Buffer.from(text, 'latin1') : Buffer.from(text);
 }

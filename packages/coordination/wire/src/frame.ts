@@ -2,20 +2,20 @@ import { WireError } from './wire-error.ts';
 
 const HEADER_BYTES = 4;
 const NO_BYTES = Buffer.alloc(0);
-/** Frames of which more has arrived than this are worth a buffer for nearly all of it. */
+/** Once this much of a frame has arrived, its buffer grows aggressively towards the announced length. */
 const LONG_BYTES = 64 * 1024;
 
-/** ZooKeeper's own default of `jute.maxbuffer`: frames longer than this are refused. */
+/** ZooKeeper's default `jute.maxbuffer`. */
 export const FRAME_BYTES_MAX = 0xfffff;
 
-/** Receives one frame: `bytes[start, end)`, which nobody writes to again. */
+/** Receives one frame, `bytes[start, end)`. The bytes are never modified afterwards. */
 export type FrameSink = (bytes: Buffer, start: number, end: number) => void;
 
 /**
- * Cuts a stream of chunks into length-prefixed frames.
+ * Splits a byte stream into length-prefixed frames.
  *
- * Whole frames are handed on in place; only a frame that spans chunks is copied, into a buffer of its own that grows with
- * the bytes that really arrive, so that an announced length allocates nothing.
+ * Complete frames are passed without copying. A frame that spans chunks is copied into a buffer that grows as data
+ * arrives, so announcing a large length allocates nothing.
  */
 export class FrameSplitter {
   readonly #bytesMax: number;
@@ -27,9 +27,9 @@ export class FrameSplitter {
   }
 
   /**
-   * Takes the next chunk and hands every frame that is now whole to `sink`.
+   * Processes a chunk, and passes each completed frame to `sink`.
    *
-   * @throws WireError `frame_too_large` when a length above the limit, or a negative one, is announced
+   * @throws WireError `frame_too_large` if a length is negative or exceeds the limit
    */
   push(chunk: Buffer, sink: FrameSink): void {
     let offset = 0;
@@ -42,12 +42,12 @@ export class FrameSplitter {
     }
   }
 
-  /** Bytes held back because their frame is not whole yet. */
+  /** The buffered bytes of an incomplete frame. */
   get pending(): number {
     return this.#carried;
   }
 
-  /** The memory that is taken by what is held back, bytes. */
+  /** The memory allocated for the incomplete frame. */
   get pendingCapacity(): number {
     return this.#carry.length;
   }
@@ -67,7 +67,7 @@ export class FrameSplitter {
     return offset + taken;
   }
 
-  /** Where the frame that starts at `offset` ends; beyond `available` while not even its length is there. */
+  /** Returns the end of the frame at `offset`, or infinity if its length prefix is incomplete. */
   #frameEnd(bytes: Buffer, offset: number, available: number): number {
     if (available - offset < HEADER_BYTES) return Number.POSITIVE_INFINITY;
     const length = bytes.readInt32BE(offset);
@@ -77,7 +77,7 @@ export class FrameSplitter {
     return offset + HEADER_BYTES + length;
   }
 
-  /** The length of the frame whose next bytes are `chunk[start, end)`; 0 while it is not known. */
+  /** Returns the length of the frame that `chunk[start, end)` continues, or 0 if it is not known yet. */
   #announced(chunk: Buffer, start: number, end: number): number {
     if (this.#carried >= HEADER_BYTES) return this.#carry.readInt32BE(0);
     return this.#carried === 0 && end - start >= HEADER_BYTES ? chunk.readInt32BE(start) : 0;
@@ -86,7 +86,7 @@ export class FrameSplitter {
   #keep(chunk: Buffer, start: number, end: number): void {
     const needed = this.#carried + end - start;
     if (needed > this.#carry.length) {
-      // The buffers that were outgrown are garbage: of a long frame there should be few.
+      // Grow large buffers in big steps, to limit copying and garbage.
       const roomy = needed > LONG_BYTES ? needed * 16 : this.#carry.length * 2;
       const whole = HEADER_BYTES + this.#announced(chunk, start, end);
       const larger = Buffer.allocUnsafe(Math.max(needed, Math.min(roomy, whole)));

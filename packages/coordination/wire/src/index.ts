@@ -1,7 +1,7 @@
-/** The ZooKeeper client protocol as data: one row per operation, codecs, frames, error numbers, legal paths. */
+/** The ZooKeeper client protocol: operations, codecs, framing, error codes and path validation. */
 export * from './connect.ts';
 export {
-  isUsualExchange,
+  isSupportedExchange,
   type Md5,
   SASL_REALM,
   SASL_URI,

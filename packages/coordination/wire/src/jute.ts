@@ -1,15 +1,15 @@
 import type { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
-/** How a value of type `T` stands in a frame. */
+/** Encodes and decodes a value in the jute format. */
 export interface Codec<T> {
-  /** The fewest bytes an encoded value takes: what bounds the count of a vector. */
+  /** The minimum encoded size, used to validate vector lengths. */
   readonly bytesMin: number;
   encode(writer: Writer, value: T): void;
   decode(reader: Reader): T;
 }
 
-/** The type of value that a codec reads and writes. */
+/** The value type of a codec. */
 export type ValueOf<C> = C extends Codec<infer T> ? T : never;
 
 /** jute `int`: 32 bits, signed. */
@@ -19,7 +19,7 @@ export const int: Codec<number> = {
   decode: (reader) => reader.int(),
 };
 
-/** jute `long` as a plain number: zxids, times, time-to-live. */
+/** jute `long` as a number, for zxids, timestamps and TTLs. */
 export const long: Codec<number> = {
   bytesMin: 8,
   encode: (writer, value) => writer.long(value),
@@ -33,21 +33,21 @@ export const bool: Codec<boolean> = {
   decode: (reader) => reader.bool(),
 };
 
-/** jute `ustring`: UTF-8 behind its length in bytes. */
+/** jute `ustring`: length-prefixed UTF-8. */
 export const ustring: Codec<string> = {
   bytesMin: 4,
   encode: (writer, value) => writer.string(value),
   decode: (reader) => reader.string(),
 };
 
-/** A `ustring` that comes again and again: the path of a znode that is looked at or changed, not of one that is made. */
+/** A `ustring` that is cached on decoding. Use it for paths that repeat, such as those of reads and updates. */
 export const recurring: Codec<string> = {
   bytesMin: 4,
   encode: (writer, value) => writer.string(value),
   decode: (reader) => reader.recurringString(),
 };
 
-/** jute `buffer`: bytes behind their length; null is not empty. Decoding returns a view into the frame. */
+/** jute `buffer`: length-prefixed bytes, or null. Decoding returns a view into the frame. */
 export const buffer: Codec<Buffer | null> = {
   bytesMin: 4,
   encode: (writer, value) => writer.buffer(value),
@@ -73,7 +73,7 @@ export function vector<T>(element: Codec<T>): Codec<readonly T[]> {
 
 /** The codecs of a record's fields, in wire order. */
 export type Fields = Readonly<Record<string, Codec<unknown>>>;
-/** A record's codec, and what it was compiled from. */
+/** A record's codec and its fields. */
 export interface RecordCodec<F extends Fields> extends Codec<RecordOf<F>> {
   readonly fields: F;
 }
@@ -93,15 +93,12 @@ export function record<F extends Fields>(fields: F): RecordCodec<F> {
   return compile(fields, '');
 }
 
-/** A record that reads with one field more, which says what it is: it is not written. */
+/** Like the given record, but decoding adds a constant discriminator field that is not on the wire. */
 export function tagged<F extends Fields>({ fields }: RecordCodec<F>, tag: string, value: string): Codec<RecordOf<F>> {
   return compile(fields, `${tag}: ${JSON.stringify(value)}, `);
 }
 
-/**
- * A record with one field more at its end, which older peers leave out: then it reads as `undefined`. Peers that do not
- * know it read no further than they know.
- */
+/** Appends an optional trailing field. Older peers omit it when sending and ignore it when receiving. */
 export function withLast<T extends object, K extends string, V>(
   fields: Codec<T>,
   name: K,
@@ -131,11 +128,11 @@ function compile<F extends Fields>(fields: F, constants: string): RecordCodec<F>
   return { fields, bytesMin: codecs.reduce((sum, codec) => sum + codec.bytesMin, 0), encode, decode };
 }
 
-/** The record without fields, such as the body of a ping. */
+/** A record without fields, such as the body of a ping. */
 export const empty: Codec<Empty> = { bytesMin: 0, encode: () => undefined, decode: () => NOTHING };
 
 /** The value of a record without fields. */
 export type Empty = Readonly<Record<never, never>>;
 
-/** The one value of `empty`. */
+/** The only value of `empty`. */
 export const NOTHING: Empty = Object.freeze({});

@@ -18,11 +18,11 @@ import { data } from './span-codec.ts';
 export const createRequest = record({ path: ustring, data, acl: aclList, flags: int });
 /** createTTL; `ttl` in milliseconds. */
 export const createTtlRequest = record({ path: ustring, data, acl: aclList, flags: int, ttl: long });
-/** delete, check: the version -1 stands for any. */
+/** delete, check. Version -1 matches any version. */
 export const pathAndVersion = record({ path: ustring, version: int });
-/** exists: as getData, and `content` as in addWatch. */
+/** exists: like getData, plus `content` as in addWatch. */
 export const existsRequest = withLast(record({ path: recurring, watch: bool }), 'content', bool);
-/** getData, getChildren, getChildren2: `watch` arms a one-shot watch. */
+/** getData, getChildren, getChildren2. `watch` sets a one-shot watch. */
 export const pathAndWatch = record({ path: recurring, watch: bool });
 /** getACL, sync, deleteContainer, getAllChildrenNumber. */
 export const pathOnly = record({ path: ustring });
@@ -33,8 +33,8 @@ export const setAclRequest = record({ path: ustring, acl: aclList, version: int 
 /** checkWatches, removeWatches; `type` is a `WatcherType`. */
 export const pathAndType = record({ path: ustring, type: int });
 /**
- * addWatch; `mode` is an `AddWatchMode`. `content` is Reeve's own: events may bring what their znodes hold, as getData
- * answers it. Servers that do not know the field do not read it.
+ * addWatch. `mode` is an `AddWatchMode`. `content` is a Reeve extension that lets events include the znode's data and
+ * stat. ZooKeeper ignores it.
  */
 export const addWatchRequest = withLast(record({ path: ustring, mode: int }), 'content', bool);
 /** auth. */
@@ -53,7 +53,7 @@ export const reconfigRequest = record({
 
 const paths: Codec<readonly string[]> = vector(ustring);
 
-/** setWatches: re-arms one-shot watches after a reconnect. */
+/** setWatches: restores one-shot watches after a reconnect. */
 export const setWatchesRequest = record({
   relativeZxid: long,
   dataWatches: paths,
@@ -68,12 +68,12 @@ const persistentWatches = record({
   persistentWatches: paths,
   persistentRecursiveWatches: paths,
 });
-/** setWatches2: as setWatches, with the persistent ones; `content` as in addWatch. */
+/** setWatches2: like setWatches, plus persistent watches and `content` as in addWatch. */
 export const setWatches2Request = withLast(persistentWatches, 'content', bool);
 
-/** The path that was really created (a sequential one has its suffix), or synchronised. */
+/** create, sync. A created path includes its sequence suffix. */
 export const pathReply = record({ path: ustring });
-/** create2 and its kin. */
+/** create2, createContainer, createTTL. */
 export const pathAndStatReply = record({ path: ustring, stat });
 /** exists, setData, setACL. */
 export const statReply = record({ stat });
@@ -89,17 +89,15 @@ export const childrenAndStatReply = record({ children: paths, stat });
 export const ephemeralsReply = record({ ephemerals: paths });
 /** getAllChildrenNumber. */
 export const totalReply = record({ totalNumber: int });
-/** addWatch, and the failed parts of a multi: an error number. */
+/** addWatch, and the failed operations of a multi. */
 export const errorReply = record({ err: int });
 /** whoAmI. */
 export const whoAmIReply = record({ clientInfo: vector(clientInfo) });
 
-/** The head of every request. */
 export const requestHeader = record({ xid: int, type: int });
-/** The head of every reply and notification; `err` is a number of `errors`. */
+/** The header of every response and watch event. `err` is a code from `ERRORS`. */
 export const replyHeader = record({ xid: int, zxid: long, err: int });
-/** The head of a reply, decoded. */
 export type ReplyHeader = ValueOf<typeof replyHeader>;
 
-/** The xids that do not count requests but name a kind of message. */
+/** Reserved xids that identify a message type instead of a request. */
 export const SPECIAL_XIDS = { notification: -1, ping: -2, auth: -4, setWatches: -8 } as const;

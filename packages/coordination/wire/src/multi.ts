@@ -3,12 +3,13 @@ import * as m from './messages.ts';
 import type { Reader } from './reader.ts';
 import type { Writer } from './writer.ts';
 
-// A multi is a list of (header, record) that a header with type -1 and done=1 closes (MultiTransactionRecord).
+// A multi is a list of (header, record) pairs, terminated by a header with type -1 and done=1
+// (`MultiTransactionRecord`).
 const CLOSED = -1;
-/** The fewest bytes one part takes: its header of 4 + 1 + 4. */
+/** The minimum size of an operation: its header of 4 + 1 + 4 bytes. */
 const PART_BYTES_MIN = 9;
 
-/** The operations that a multi can hold, by number: what each sends and what each answers. */
+/** The operations allowed in a multi, with their opcodes and codecs. */
 const writes = {
   create: { code: 1, request: m.createRequest, reply: m.pathReply },
   delete: { code: 2, request: m.pathAndVersion, reply: undefined },
@@ -28,12 +29,12 @@ type Row = { code: number; request: RecordCodec<Fields>; reply: Codec<unknown> |
 type Table = Readonly<Record<string, Row>>;
 type PartOf<T extends Table> = { [K in keyof T]: { readonly op: K } & ValueOf<T[K]['request']> }[keyof T];
 
-/** One write inside a multi. */
+/** One operation of a multi. */
 export type MultiPart = PartOf<typeof writes>;
-/** One read inside a multiRead; its `watch` is not looked at. */
+/** One operation of a multiRead. Its `watch` flag is ignored. */
 export type MultiReadPart = PartOf<typeof reads>;
 
-/** What one part of a multi or multiRead answered. `err` is a number of `errors`; a failed multi has only these. */
+/** The result of one operation of a multi or multiRead. All results of a failed multi are errors. */
 export type MultiResult =
   | { readonly op: 'error'; readonly err: number }
   | { readonly op: 'delete' | 'check' }
@@ -43,12 +44,10 @@ export type MultiResult =
   | ({ readonly op: 'getData' } & ValueOf<typeof m.dataReply>)
   | ({ readonly op: 'getChildren' } & ValueOf<typeof m.childrenReply>);
 
-/** A multi's parts, in order. */
 export const multiRequest: Codec<readonly MultiPart[]> = partsCodec<MultiPart>(writes);
-/** A multiRead's parts, in order. */
 export const multiReadRequest: Codec<readonly MultiReadPart[]> = partsCodec<MultiReadPart>(reads);
 
-/** The results of a multi or multiRead, one for each part, in order. */
+/** The results of a multi or multiRead, in operation order. */
 export const multiReply: Codec<readonly MultiResult[]> = {
   bytesMin: PART_BYTES_MIN,
   encode(writer, results) {
@@ -80,7 +79,7 @@ function partsCodec<P extends { readonly op: string }>(table: Table): Codec<read
       const parts: P[] = [];
       for (let type = readPartHeader(reader); type !== undefined; type = readPartHeader(reader)) {
         const part = byCode.get(type);
-        if (part === undefined) throw reader.malformed(`operation ${type} cannot be part of a multi`);
+        if (part === undefined) throw reader.malformed(`operation ${type} is not allowed in a multi`);
         parts.push(part.decode(reader) as unknown as P);
       }
       return parts;
@@ -111,7 +110,7 @@ function encodeResult(writer: Writer, result: MultiResult): void {
 function decodeResult(reader: Reader, type: number): MultiResult {
   if (type === CLOSED) return { op: 'error', err: reader.int() };
   const row = resultRows.get(type);
-  if (row === undefined) throw reader.malformed(`operation ${type} cannot be the result of a multi`);
+  if (row === undefined) throw reader.malformed(`unexpected operation ${type} in a multi result`);
   return { op: row.op, ...(row.reply?.decode(reader) as object | undefined) } as MultiResult;
 }
 
@@ -121,7 +120,7 @@ function writeHeader(writer: Writer, type: number, err: number, end: 'open' | 'b
   writer.int(err);
 }
 
-/** The type of the next part; `undefined` at the closing header. */
+/** Returns the type of the next operation, or `undefined` at the terminator. */
 function readHeader(reader: Reader): number | undefined {
   const type = reader.int();
   const done = reader.bool();
@@ -131,6 +130,6 @@ function readHeader(reader: Reader): number | undefined {
 
 function readPartHeader(reader: Reader): number | undefined {
   const type = readHeader(reader);
-  if (type === CLOSED) throw reader.malformed('a part of a multi without an operation');
+  if (type === CLOSED) throw reader.malformed('a multi operation has no type');
   return type;
 }

@@ -3,8 +3,8 @@ import * as m from './messages.ts';
 import { multiReadRequest, multiReply, multiRequest } from './multi.ts';
 
 /**
- * What an operation touches: `read` the tree at the asked member; `write` goes through agreement; `session` concerns
- * only the connection and its watches.
+ * `read` is served from the local tree. `write` is replicated through Zab. `session` affects only the connection and
+ * its watches.
  */
 export type OpKind = 'read' | 'write' | 'session';
 
@@ -20,7 +20,7 @@ function op<Req, Rep>(code: number, kind: OpKind, request: Codec<Req>, reply: Co
   return { code, kind, request, reply };
 }
 
-/** Every operation of the protocol, one row each: the only thing that client and server share. */
+/** All operations of the protocol, shared by client and server. */
 export const ops = {
   create: op(1, 'write', m.createRequest, m.pathReply),
   delete: op(2, 'write', m.pathAndVersion, empty),
@@ -55,19 +55,18 @@ export const ops = {
   closeSession: op(-11, 'write', empty, empty),
 } as const;
 
-/** The name of an operation. */
 export type OpName = keyof typeof ops;
-/** What operation `N` sends. */
+/** The request body of operation `N`. */
 export type RequestOf<N extends OpName> = ValueOf<(typeof ops)[N]['request']>;
-/** What operation `N` answers. */
+/** The response body of operation `N`. */
 export type ReplyOf<N extends OpName> = ValueOf<(typeof ops)[N]['reply']>;
 
 const byCode = new Map<number, OpName>(Object.entries(ops).map(([name, row]) => [row.code, name as OpName] as const));
 
-/** The operation of this number; `undefined` when the protocol has none. */
+/** Returns the name of an opcode, or `undefined` if it is unknown. */
 export function opName(code: number): OpName | undefined {
   return byCode.get(code);
 }
 
-/** The body of an operation that sends or answers nothing. */
+/** An empty request or response body. */
 export type { Empty };

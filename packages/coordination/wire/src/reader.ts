@@ -6,7 +6,7 @@ const TWO_32 = 4294967296;
 const NO_BYTES = Buffer.alloc(0);
 /** Above this many bytes a native copy is faster than a loop. */
 const LOOP_BYTES_MAX = 32;
-/** One for all readers: it remembers nothing that changes what is read. */
+/** Shared by all readers. The cache never affects results. */
 const recentStrings = new RecentStrings();
 
 /**
@@ -18,7 +18,7 @@ const recentStrings = new RecentStrings();
 export class Reader {
   offset = 0;
   #bytes: Buffer = NO_BYTES;
-  /** What the bytes lie in, and where: to ask for it each time is dear. */
+  /** The buffer's backing store and offset, cached because the getters are slow. */
   #store: ArrayBufferLike = NO_BYTES.buffer;
   #base = 0;
   #end = 0;
@@ -35,7 +35,6 @@ export class Reader {
     return this;
   }
 
-  /** Bytes not read yet. */
   get remaining(): number {
     return this.#end - this.offset;
   }
@@ -48,7 +47,7 @@ export class Reader {
     );
   }
 
-  /** A 64-bit integer as a double: exact below 2^53, which every zxid of an epoch below 2^21 is. */
+  /** Reads a 64-bit integer as a double. It is exact below 2^53, which covers every zxid with an epoch below 2^21. */
   long(): number {
     const high = this.int();
     return high * TWO_32 + (this.int() >>> 0);
@@ -64,7 +63,7 @@ export class Reader {
     return this.#bytes[at] !== 0;
   }
 
-  /** A view into the frame, or null. Copy it before the frame's chunk is let go. */
+  /** Returns a view into the frame, or null. Copy it to avoid retaining the whole chunk. */
   buffer(): Buffer | null {
     const length = this.int();
     if (length === -1) return null;
@@ -72,7 +71,7 @@ export class Reader {
     return this.#bytes.subarray(at, at + length);
   }
 
-  /** The same as a span, for what is copied before the frame's chunk is let go. */
+  /** Like `buffer`, but returns a cheaper `Span`. */
   span(): Span | null {
     const length = this.int();
     if (length === -1) return null;
@@ -80,7 +79,7 @@ export class Reader {
     return new Span(this.#store, this.#base + at, length);
   }
 
-  /** The bytes of a buffer copied out of the frame, or null. */
+  /** Like `buffer`, but returns a copy as a Latin-1 string. */
   octets(): Octets | null {
     const length = this.int();
     if (length === -1) return null;
@@ -88,18 +87,18 @@ export class Reader {
     return this.#bytes.latin1Slice(at, at + length);
   }
 
-  /** A string; jute's null string (length -1) reads as the empty one. */
+  /** Reads a string. jute's null string (length -1) becomes an empty one. */
   string(): string {
     const length = this.int();
     if (length <= 0) {
-      if (length < -1) throw this.malformed(`a length of ${length}`);
+      if (length < -1) throw this.malformed(`invalid length ${length}`);
       return '';
     }
     const at = this.#advance(length);
     return this.#bytes.utf8Slice(at, at + length);
   }
 
-  /** As `string`, for one that has likely come before: it is not made anew then. */
+  /** Like `string`, but reuses a cached string if the same one was read recently. */
   recurringString(): string {
     const { offset } = this;
     const length = this.int();
@@ -108,7 +107,7 @@ export class Reader {
     return this.string();
   }
 
-  /** The count of a vector whose elements take at least `elementBytesMin` bytes each; jute's null vector counts 0. */
+  /** Reads a vector's length and checks it against the remaining bytes. A null vector has length 0. */
   count(elementBytesMin: number): number {
     const count = this.int();
     if (count === -1) return 0;
@@ -118,13 +117,13 @@ export class Reader {
     return count;
   }
 
-  /** The next `length` bytes as they are: a view. */
+  /** Returns a view of the next `length` bytes. */
   raw(length: number): Buffer {
     const at = this.#advanceLength(length);
     return this.#bytes.subarray(at, at + length);
   }
 
-  /** Copies all that is left to `target`, from `start` on, where there is room for it. */
+  /** Copies the remaining bytes to `target` at `start`. The caller ensures that they fit. */
   copyTo(target: Buffer, start: number): void {
     const at = this.offset;
     const end = this.#end;
@@ -133,7 +132,7 @@ export class Reader {
     for (let i = at; i < end; i += 1) target[start + i - at] = this.#bytes[i] as number;
   }
 
-  /** Steps over `expected` when it comes next, and says whether it did. */
+  /** Consumes `expected` if it comes next, and returns whether it did. */
   skip(expected: Uint8Array): boolean {
     const at = this.offset;
     if (at + expected.length > this.#end) return false;
@@ -147,7 +146,7 @@ export class Reader {
   }
 
   #advanceLength(length: number): number {
-    if (length < 0) throw this.malformed(`a length of ${length}`);
+    if (length < 0) throw this.malformed(`invalid length ${length}`);
     return this.#advance(length);
   }
 

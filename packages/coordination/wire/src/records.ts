@@ -2,7 +2,7 @@ import { buffer, type Codec, int, long, record, ustring, vector } from './jute.t
 import { type SessionId, sessionId } from './session-id.ts';
 import { Writer } from './writer.ts';
 
-/** What a znode says of itself beside its data (jute `Stat`). Times are milliseconds since the epoch. */
+/** A znode's metadata (jute `Stat`). Times are in milliseconds since the epoch. */
 export interface Stat {
   /** The zxid of the transaction that created the znode. */
   readonly czxid: number;
@@ -10,13 +10,13 @@ export interface Stat {
   readonly mzxid: number;
   readonly ctime: number;
   readonly mtime: number;
-  /** How often its data was set. */
+  /** The number of data changes. */
   readonly version: number;
-  /** How often a child was created or deleted. */
+  /** The number of child creations and deletions. */
   readonly cversion: number;
-  /** How often its ACL was set. */
+  /** The number of ACL changes. */
   readonly aversion: number;
-  /** The session that owns an ephemeral; none for every other znode, TTL and container included. */
+  /** The owning session of an ephemeral znode. Zero for all others, including TTL and container znodes. */
   readonly ephemeralOwner: SessionId;
   readonly dataLength: number;
   readonly numChildren: number;
@@ -39,13 +39,13 @@ export const stat: Codec<Stat> = record({
   pzxid: long,
 });
 
-/** Who: an authentication scheme and an identity in it. */
+/** An authentication scheme and an id within it. */
 export interface Identity {
   readonly scheme: string;
   readonly id: string;
 }
 
-/** One entry of an access control list: what (`perms`, a sum of `permissions`) who may do. */
+/** An ACL entry: the permissions (a bit mask of `PERMISSIONS`) granted to an identity. */
 export interface Acl {
   readonly perms: number;
   readonly id: Identity;
@@ -57,13 +57,13 @@ export const acl: Codec<Acl> = record({ perms: int, id: record({ scheme: ustring
 /** The bits of `Acl.perms` (ZooDefs.Perms). */
 export const PERMISSIONS = { read: 1, write: 2, create: 4, delete: 8, admin: 16, all: 31 } as const;
 
-/** Everybody may do everything: `world:anyone`, the usual list of a znode that is not protected. */
+/** `world:anyone` with all permissions: ZooKeeper's `OPEN_ACL_UNSAFE`. */
 export const OPEN_ACL: readonly Acl[] = [{ perms: PERMISSIONS.all, id: { scheme: 'world', id: 'anyone' } }];
 
 const anyAclList = vector(acl);
 const openAclBytes = encodedOpenAcl();
 
-/** jute `vector<ACL>`. The usual list is known by its bytes, and reads as `openAcl` itself. */
+/** jute `vector<ACL>`. As a fast path, the open ACL is recognized by its bytes and decoded as `OPEN_ACL` itself. */
 export const aclList: Codec<readonly Acl[]> = {
   bytesMin: anyAclList.bytesMin,
   encode: anyAclList.encode,
@@ -76,7 +76,7 @@ function encodedOpenAcl(): Buffer {
   return writer.take();
 }
 
-/** The kinds of znode that a create can ask for. */
+/** The type of znode to create. */
 export type CreateMode =
   | 'persistent'
   | 'ephemeral'
@@ -86,7 +86,7 @@ export type CreateMode =
   | 'persistent_with_ttl'
   | 'persistent_sequential_with_ttl';
 
-/** The number of each kind in a create's `flags` (CreateMode). */
+/** The wire value of each mode in a create's `flags` (`CreateMode`). */
 export const CREATE_FLAGS: Readonly<Record<CreateMode, number>> = {
   persistent: 0,
   ephemeral: 1,
@@ -99,13 +99,13 @@ export const CREATE_FLAGS: Readonly<Record<CreateMode, number>> = {
 
 const modes = Object.keys(CREATE_FLAGS) as CreateMode[];
 
-/** The kind of znode that `flags` asks for; `undefined` when there is none of that number. */
+/** Returns the mode for `flags`, or `undefined` if it is unknown. */
 export function createMode(flags: number): CreateMode | undefined {
   return modes[flags];
 }
 
-/** jute `ClientInfo`: one identity of the asking connection. */
+/** jute `ClientInfo`: one identity of a connection. */
 export const clientInfo = record({ authScheme: ustring, user: ustring });
 
-/** Data with the stat of its znode: the answer to getData and to reconfig. */
+/** The response of getData and reconfig. */
 export const dataAndStat = record({ data: buffer, stat });

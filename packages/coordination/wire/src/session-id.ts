@@ -1,23 +1,19 @@
 import type { Codec } from './jute.ts';
 
-/**
- * A session's identity: 64 bits that nobody counts with, so an opaque key of 16 hexadecimal digits (no BigInt on the
- * hot path). `'0000000000000000'` means *none*.
- */
+/** A 64-bit session id as 16 hexadecimal digits, which keeps BigInt off the hot path. All zeros means no session. */
 export type SessionId = string & { readonly brand: 'SessionId' };
 
-/** The identity that stands for *no session*. */
 export const NO_SESSION = '0000000000000000' as SessionId;
 
-/** The session id made of two unsigned 32-bit halves. */
+/** Builds a session id from two unsigned 32-bit halves. */
 export function sessionIdOf(high: number, low: number): SessionId {
   return (hex32(high) + hex32(low)) as SessionId;
 }
 
-/** Ids that were written or read lately, each at a place that follows from its last byte: sessions are numbered. */
+/** A cache of recent ids, indexed by their last byte. Session ids are sequential, so they rarely collide. */
 const recent = Array.from({ length: 256 }, () => ({ id: NO_SESSION, high: 0, low: 0 }));
 
-/** A session id in the wire: a jute `long`. */
+/** Encodes a session id as a jute `long`. */
 export const sessionId: Codec<SessionId> = {
   bytesMin: 8,
   encode(writer, value) {
@@ -43,7 +39,7 @@ export const sessionId: Codec<SessionId> = {
   },
 };
 
-/** The value of a hexadecimal digit, lower case. */
+/** Parses a lowercase hexadecimal digit. */
 function digit(text: string, at: number): number {
   const character = text.charCodeAt(at);
   return character < 0x40 ? character - 0x30 : character - 0x57;

@@ -1,15 +1,14 @@
-/** Bytes, one per character (latin1): names, which are compared and hashed as paths are. */
+/** Bytes as a Latin-1 string, one character per byte, so that they can be compared and hashed natively. */
 export type Octets = string;
 
 /**
- * Bytes in the midst of others, which nobody writes to as long as they are looked at: to be copied to where they stay. An
- * object of three fields, where a string or a view of the bytes would cost a call into the engine as well.
+ * A read-only range of a larger buffer, to be copied to its destination. It is cheaper to create than a `Buffer` view
+ * or a string, which both need a native call.
  */
 export class Span {
   readonly store: ArrayBufferLike;
-  /** Where in the store it begins, bytes. */
+  /** The byte offset in `store`. */
   readonly start: number;
-  /** Bytes. */
   readonly length: number;
 
   constructor(store: ArrayBufferLike, start: number, length: number) {
@@ -18,22 +17,22 @@ export class Span {
     this.length = length;
   }
 
-  /** All of a buffer. */
+  /** A span of a whole buffer. */
   static of({ buffer, byteOffset, length }: Uint8Array): Span {
     return new Span(buffer, byteOffset, length);
   }
 
-  /** Copies it to `target`, from `at` on, where there is room for it. */
+  /** Copies the bytes to `target` at `at`. The caller ensures that they fit. */
   copyTo(target: Uint8Array, at: number): void {
     target.set(new Uint8Array(this.store, this.start, this.length), at);
   }
 
-  /** A view of it. */
+  /** Returns a `Buffer` view. */
   view(): Buffer {
     return Buffer.from(this.store, this.start, this.length);
   }
 
-  /** A copy of it. */
+  /** Returns a copy as a Latin-1 string. */
   octets(): Octets {
     return this.view().latin1Slice();
   }

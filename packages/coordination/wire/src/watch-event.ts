@@ -1,6 +1,6 @@
 import { type Codec, int, record, ustring } from './jute.ts';
 
-/** What happened to a znode, or `none` for a change of the connection (Watcher.Event.EventType). */
+/** The type of a watch event (`Watcher.Event.EventType`). `none` is a connection state change. */
 export type WatchEventType =
   | 'none'
   | 'created'
@@ -11,7 +11,7 @@ export type WatchEventType =
   | 'child_watch_removed'
   | 'persistent_watch_removed';
 
-/** The number of each event type in the wire. */
+/** The wire value of each event type. */
 export const EVENT_TYPES: Readonly<Record<WatchEventType, number>> = {
   none: -1,
   created: 1,
@@ -25,13 +25,13 @@ export const EVENT_TYPES: Readonly<Record<WatchEventType, number>> = {
 
 const names = new Map(Object.entries(EVENT_TYPES).map(([name, code]) => [code, name as WatchEventType] as const));
 
-/** The number that a notification carries while the connection is in order (KeeperState.SyncConnected). */
+/** `KeeperState.SyncConnected`. */
 export const SYNC_CONNECTED = 3;
 
-/** A notification: what happened, and to which znode. */
+/** A watch event on the wire. */
 export interface WatchEvent {
   readonly type: WatchEventType;
-  /** Watcher.Event.KeeperState; `SYNC_CONNECTED` in every notification of a server that is in order. */
+  /** A `Watcher.Event.KeeperState`. Normally `SYNC_CONNECTED`. */
   readonly state: number;
   readonly path: string;
 }
@@ -42,7 +42,7 @@ const eventType: Codec<WatchEventType> = {
   decode(reader) {
     const code = reader.int();
     const name = names.get(code);
-    if (name === undefined) throw reader.malformed(`there is no event type ${code}`);
+    if (name === undefined) throw reader.malformed(`unknown event type ${code}`);
     return name;
   },
 };
@@ -55,7 +55,7 @@ export const ADD_WATCH_MODES = { persistent: 0, persistent_recursive: 1 } as con
 /** A mode of addWatch. */
 export type AddWatchMode = keyof typeof ADD_WATCH_MODES;
 
-/** Which watches checkWatches and removeWatches mean (Watcher.WatcherType). */
+/** The kinds of watch that checkWatches and removeWatches select (`Watcher.WatcherType`). */
 export const WATCHER_TYPES = { children: 1, data: 2, any: 3 } as const;
 /** A kind of watch to check or remove. */
 export type WatcherType = keyof typeof WATCHER_TYPES;

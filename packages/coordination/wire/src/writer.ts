@@ -3,18 +3,18 @@ import type { Span } from './span.ts';
 const TWO_32 = 4294967296;
 /** Above this many characters the native encoder is faster than a loop. */
 const LOOP_CHARACTERS_MAX = 48;
-/** The same for bytes that are only moved, one by one and four by four. */
+/** The same thresholds for copying byte by byte and word by word. */
 const LOOP_BYTES_MAX = 32;
 const LOOP_WORDS_BYTES_MAX = 512;
 
 /**
- * Writes jute's big-endian primitives into one growing buffer, frame after frame.
+ * Writes jute's big-endian primitives and frames into a growing buffer.
  *
- * `take()` hands the bytes written so far to the socket and starts anew: one buffer, and so one write, per turn.
+ * `take()` hands over the contents and starts a new buffer, so that all frames of a turn go out in one socket write.
  */
 export class Writer {
   #bytes: Buffer;
-  /** The same bytes, for integers. */
+  /** A view of the same bytes, for writing integers. */
   #words: DataView;
   #position = 0;
   readonly #capacity: number;
@@ -22,10 +22,10 @@ export class Writer {
   constructor(capacity = 1024) {
     this.#capacity = capacity;
     this.#bytes = Buffer.allocUnsafe(capacity);
-    this.#words = wordsOf(this.#bytes);
+    this.#words = toDataView(this.#bytes);
   }
 
-  /** Bytes written and not taken yet. */
+  /** The number of bytes written since the last `take` or `clear`. */
   get length(): number {
     return this.#position;
   }
@@ -35,7 +35,7 @@ export class Writer {
     this.#words.setInt32(at, value);
   }
 
-  /** A 64-bit integer from a double; exact for safe integers, negative ones included. */
+  /** Writes a safe integer, which may be negative, as 64 bits. */
   long(value: number): void {
     const at = this.#reserve(8);
     const high = Math.floor(value / TWO_32);
@@ -60,7 +60,7 @@ export class Writer {
     this.#bytes.set(value, at + 4);
   }
 
-  /** As `buffer`. */
+  /** Like `buffer`, for a span. */
   span(value: Span): void {
     const { length } = value;
     const at = this.#reserve(4 + length);
@@ -85,13 +85,13 @@ export class Writer {
     this.#position = at + 4 + length;
   }
 
-  /** Bytes as they are, without a length. */
+  /** Writes bytes without a length prefix. */
   raw(value: Uint8Array): void {
     const at = this.#reserve(value.length);
     this.#bytes.set(value, at);
   }
 
-  /** `source[start, end)` as it is, without a length. */
+  /** Writes `source[start, end)` without a length prefix. */
   copy(source: Buffer, start: number, end: number): void {
     const at = this.#reserve(end - start);
     if (end - start > LOOP_BYTES_MAX) return void source.copy(this.#bytes, at, start, end);
@@ -99,7 +99,7 @@ export class Writer {
     for (let i = start; i < end; i += 1) bytes[at + i - start] = source[i] as number;
   }
 
-  /** The same from a view: most of what is copied is short, and a call into the engine costs more than the copy. */
+  /** Like `copy`, from a `DataView`. Short ranges use a loop, which is cheaper than a native call. */
   copyWords(source: DataView, start: number, end: number): void {
     const length = end - start;
     const at = this.#reserve(length);
@@ -112,46 +112,46 @@ export class Writer {
     for (; done < length; done += 1) words.setUint8(at + done, source.getUint8(start + done));
   }
 
-  /** Opens a frame: leaves room for its length. Pass what it returns to `endFrame`. */
+  /** Reserves a frame's length prefix. Pass the result to `endFrame`. */
   beginFrame(): number {
     return this.#reserve(4);
   }
 
-  /** Closes the frame that `beginFrame` opened at `start`. */
+  /** Fills in the length prefix of the frame at `start`. */
   endFrame(start: number): void {
     this.#words.setInt32(start, this.#position - start - 4);
   }
 
-  /** Forgets everything written after `position`: undoes a record that failed half-way. */
+  /** Discards everything after `position`, to undo a partly written record. */
   rewind(position: number): void {
     this.#position = position;
   }
 
-  /** The bytes written so far, which now belong to the caller; the writer starts a new buffer. */
+  /** Hands the written bytes to the caller and starts a new buffer. */
   take(): Buffer {
     const taken = this.#bytes.subarray(0, this.#position);
     this.#bytes = Buffer.allocUnsafe(this.#capacity);
-    this.#words = wordsOf(this.#bytes);
+    this.#words = toDataView(this.#bytes);
     this.#position = 0;
     return taken;
   }
 
-  /** The bytes written so far, valid until the next write; for a caller that copies or writes them out at once. */
+  /** Returns a view of the written bytes that is valid until the next write. */
   view(): Buffer {
     return this.#bytes.subarray(0, this.#position);
   }
 
-  /** The bytes written since `position`, under the same terms. */
+  /** Like `view`, starting at `position`. */
   viewFrom(position: number): Buffer {
     return this.#bytes.subarray(position, this.#position);
   }
 
-  /** Bytes that fit without another buffer. */
+  /** The size of the current buffer. */
   get capacity(): number {
     return this.#bytes.length;
   }
 
-  /** Starts anew in the same buffer: whatever `view` returned is void. */
+  /** Resets the writer and reuses its buffer, which invalidates earlier views. */
   clear(): void {
     this.#position = 0;
   }
@@ -174,11 +174,11 @@ export class Writer {
   #grow(needed: number): void {
     const larger = Buffer.allocUnsafe(Math.max(needed, this.#bytes.length * 2));
     this.#bytes.copy(larger, 0, 0, this.#position);
-    this.#words = wordsOf(larger);
+    this.#words = toDataView(larger);
     this.#bytes = larger;
   }
 }
 
-function wordsOf({ buffer, byteOffset, length }: Buffer): DataView {
+function toDataView({ buffer, byteOffset, length }: Buffer): DataView {
   return new DataView(buffer, byteOffset, length);
 }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import { isUsualExchange, type SaslProof, saslAnswer, saslChallenge, saslDirectives, saslProof } from '@reeve/wire';
+import { isSupportedExchange, type SaslProof, saslAnswer, saslChallenge, saslDirectives, saslProof } from '@reeve/wire';
 
 const md5 = (bytes: Buffer): Buffer => createHash('md5').update(bytes).digest();
 const parsed = (text: string) => saslDirectives(Buffer.from(text, 'latin1'));
@@ -16,18 +16,18 @@ const example: SaslProof = {
   authzid: undefined,
 };
 
-describe('a proof', () => {
-  test('is that of RFC 2831', () => {
+describe('saslProof()', () => {
+  test('matches the example of RFC 2831', () => {
     expect(saslProof('client', example, md5)).toBe('d388dad90d4bbd760a152321f2143af7');
     expect(saslProof('server', example, md5)).toBe('ea40f60335c427b5527b84dbabcdfffd');
   });
 
-  test('depends on whoever the client acts for', () => {
+  test('depends on the authorization id', () => {
     const other = saslProof('client', { ...example, authzid: 'chris' }, md5);
     expect(other).not.toBe(saslProof('client', example, md5));
   });
 
-  test('is that of Java for names in ISO 8859-1 and beyond', () => {
+  test('encodes names as Java does, within and beyond ISO 8859-1', () => {
     const latin1 = md5(Buffer.from('M\u00fcller:r:p', 'latin1'));
     const utf8 = md5(Buffer.from('\u65e5\u672c:r:p'));
     expect(latin1.equals(utf8)).toBe(false);
@@ -44,16 +44,16 @@ describe('a proof', () => {
 });
 
 describe('messages', () => {
-  test('a challenge is that of Apache ZooKeeper, byte for byte', () => {
+  test("the challenge matches ZooKeeper's byte for byte", () => {
     expect(saslChallenge('WZv3').toString()).toBe('realm="zk-sasl-md5",nonce="WZv3",charset=utf-8,algorithm=md5-sess');
   });
 
-  test('what a client answers can be read again, quotes and other alphabets included', () => {
+  test('a response survives a round trip, including quotes and non-Latin text', () => {
     const user = 'a"b\\c \u65e5';
     const directives = saslDirectives(saslAnswer({ ...example, user }, md5));
     expect(directives?.get('username')).toBe(user);
     expect(directives?.get('cnonce')).toBe(example.cnonce);
-    expect(isUsualExchange(directives ?? new Map())).toBe(true);
+    expect(isSupportedExchange(directives ?? new Map())).toBe(true);
   });
 
   test.each([
@@ -63,21 +63,21 @@ describe('messages', () => {
     ['a="\\""', { a: '"' }],
     ['a=', { a: '' }],
     ['', {}],
-  ])('%j says %j', (text, said) => {
+  ])('%j parses to %j', (text, said) => {
     expect(Object.fromEntries(parsed(text) ?? [])).toEqual(said);
   });
 
-  test.each(['a', '=a', 'a="x', 'a=1,a=2', '"a"=1', `a="${'x'.repeat(5_000)}"`])('%.20s is refused', (text) => {
+  test.each(['a', '=a', 'a="x', 'a=1,a=2', '"a"=1', `a="${'x'.repeat(5_000)}"`])('%.20s is rejected', (text) => {
     expect(parsed(text)).toBeUndefined();
   });
 
-  test('a name in ISO 8859-1 is read as such unless it is said to be UTF-8', () => {
+  test('values are decoded as ISO 8859-1 unless the message declares UTF-8', () => {
     expect(parsed('username="M\u00fcller"')?.get('username')).toBe('M\u00fcller');
     const utf8 = saslDirectives(Buffer.from('charset=utf-8,username="M\u00fcller"'));
     expect(utf8?.get('username')).toBe('M\u00fcller');
   });
 
-  test.each(['nc=00000002', 'nc=00000001,qop=auth-conf', 'qop=auth'])('%s is not what is offered', (text) => {
-    expect(isUsualExchange(parsed(text) ?? new Map())).toBe(false);
+  test.each(['nc=00000002', 'nc=00000001,qop=auth-conf', 'qop=auth'])('%s is not supported', (text) => {
+    expect(isSupportedExchange(parsed(text) ?? new Map())).toBe(false);
   });
 });

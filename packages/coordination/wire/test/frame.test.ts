@@ -22,7 +22,7 @@ function split(chunks: readonly Uint8Array[], bytesMax?: number): string[] {
 }
 
 describe('FrameSplitter', () => {
-  test('finds the same frames however the stream is cut into chunks', () => {
+  test('yields the same frames for any chunking', () => {
     fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 12 }),
@@ -41,7 +41,7 @@ describe('FrameSplitter', () => {
     );
   });
 
-  test('hands on the frames of one chunk in place, without a copy', () => {
+  test('passes the frames of one chunk without copying', () => {
     const stream = framed([Buffer.from('ab'), Buffer.from('cd')]);
     const seen: boolean[] = [];
     new FrameSplitter().push(stream, (bytes) => seen.push(bytes === stream));
@@ -51,19 +51,19 @@ describe('FrameSplitter', () => {
   test.each([
     ['above the limit', [0, 0, 0, 101], 101],
     ['below zero', [255, 255, 255, 255], -1],
-  ])('refuses a length %s', (_, header, length) => {
+  ])('rejects a length %s', (_, header, length) => {
     expect(() => split([Buffer.from(header)], 100)).toThrow(
       expect.objectContaining({ code: 'frame_too_large', facts: { code: 'frame_too_large', length, limit: 100 } }),
     );
   });
 
-  test('refuses such a length also where the header itself is split', () => {
+  test('rejects such a length even if its prefix is split across chunks', () => {
     expect(() => split([Buffer.from([0, 0]), Buffer.from([0, 101])], 100)).toThrow(
       expect.objectContaining({ code: 'frame_too_large' }),
     );
   });
 
-  test('an announced frame costs no memory before its bytes arrive', () => {
+  test('allocates nothing for an announced length until the bytes arrive', () => {
     const splitter = new FrameSplitter(1 << 30);
     splitter.push(Buffer.from([0x3f, 0, 0, 0, 1]), () => undefined);
     expect(splitter.pending).toBe(5);

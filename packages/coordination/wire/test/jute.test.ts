@@ -41,12 +41,12 @@ describe('jute primitives', () => {
     ['null data', buffer as Codec<never>, null, 'ffffffff'],
     ['empty data', buffer as Codec<never>, Buffer.alloc(0), '00000000'],
     ['a session id above 2^53', sessionId as Codec<never>, '1000aabbccddeeff', '1000aabbccddeeff'],
-  ])('%s stands in the wire as ZooKeeper writes it', (_, codec, value, hex) => {
+  ])('%s is encoded as in ZooKeeper', (_, codec, value, hex) => {
     expect(encode(codec, value as never).toString('hex')).toBe(hex);
     expect(roundTrip(codec, value as never)).toEqual(value);
   });
 
-  test('every value comes back as it was', () => {
+  test('every value survives a round trip', () => {
     const everything = record({ i: int, l: long, b: bool, s: ustring, d: buffer, v: vector(ustring) });
     const value = fc.record({
       i: fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 }),
@@ -59,7 +59,7 @@ describe('jute primitives', () => {
     fc.assert(fc.property(value, (it) => expect(roundTrip(everything, it)).toEqual(it)));
   });
 
-  test('the data of a request is read as a span, whatever it was written from', () => {
+  test('request data is decoded as a span, whether it was encoded from a buffer or a span', () => {
     const { request } = ops.setData;
     const bytes = fc.option(fc.uint8Array({ maxLength: 300 }).map((it) => Buffer.from(it)));
     fc.assert(
@@ -71,7 +71,7 @@ describe('jute primitives', () => {
     );
   });
 
-  test('every session id comes back as it was', () => {
+  test('every session id survives a round trip', () => {
     const id = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }).map((n) => n.toString(16).padStart(16, '0') as SessionId);
     fc.assert(fc.property(id, (it) => expect(roundTrip(sessionId, it)).toBe(it)));
   });
@@ -87,7 +87,7 @@ describe('Reader', () => {
     ['a vector with more elements than bytes', vector(int) as Codec<never>, '7fffffff00000001', 'frame_malformed'],
     ['a vector of negative length', vector(int) as Codec<never>, 'fffffffe', 'frame_malformed'],
     ['half an int', int as Codec<never>, '0000', 'frame_truncated'],
-  ])('refuses %s with a code', (_, codec, hex, code) => {
+  ])('rejects %s with a coded error', (_, codec, hex, code) => {
     expect(() => codec.decode(new Reader().reset(Buffer.from(hex, 'hex')))).toThrow(expect.objectContaining({ code }));
   });
 
@@ -98,7 +98,7 @@ describe('Reader', () => {
 });
 
 describe('Writer', () => {
-  test('take hands the bytes over and starts anew', () => {
+  test('take() returns the bytes and starts a new buffer', () => {
     const writer = new Writer(2);
     writer.int(1);
     const first = writer.take();
@@ -106,7 +106,7 @@ describe('Writer', () => {
     expect([first.toString('hex'), writer.take().toString('hex')]).toEqual(['00000001', '00000002']);
   });
 
-  test('rewind takes back what was written after a position', () => {
+  test('rewind() discards the bytes after a position', () => {
     const writer = new Writer();
     writer.int(1);
     const mark = writer.length;

@@ -1,46 +1,53 @@
 import { describe, expect, test } from '@jest/globals';
-import { baseName, childPath, lastNameFault, parentPath, pathFault, sequentialPathFault } from '@reeve/wire';
+import {
+  baseName,
+  childPath,
+  parentPath,
+  validateLastSegment,
+  validatePath,
+  validateSequentialPath,
+} from '@reeve/wire';
 import fc from 'fast-check';
 
-describe('pathFault', () => {
-  test.each(['/', '/a', '/a/b.c', '/...', '/.a', '/a..', '/ä/日本', '/a b'])('%s is legal', (path) => {
-    expect(pathFault(path)).toBeUndefined();
+describe('validatePath()', () => {
+  test.each(['/', '/a', '/a/b.c', '/...', '/.a', '/a..', '/ä/日本', '/a b'])('%s is valid', (path) => {
+    expect(validatePath(path)).toBeUndefined();
   });
 
   test.each([
     ['', 'must not be empty'],
     ['a', 'must start with /'],
     ['/a/', 'must not end with /'],
-    ['//a', 'must not hold an empty name (//)'],
-    ['/a//b', 'must not hold an empty name (//)'],
-    ['/.', 'must not hold a relative name (. or ..)'],
-    ['/a/../b', 'must not hold a relative name (. or ..)'],
-    ['/a\u0000', 'holds a character that is not allowed (U+0000 at 2)'],
-    ['/a\u007f', 'holds a character that is not allowed (U+007f at 2)'],
-    ['/\ud800', 'holds a character that is not allowed (U+d800 at 1)'],
-    ['/\uffff', 'holds a character that is not allowed (U+ffff at 1)'],
+    ['//a', 'must not contain an empty segment (//)'],
+    ['/a//b', 'must not contain an empty segment (//)'],
+    ['/.', 'must not contain a relative segment (. or ..)'],
+    ['/a/../b', 'must not contain a relative segment (. or ..)'],
+    ['/a\u0000', 'contains an invalid character (U+0000 at index 2)'],
+    ['/a\u007f', 'contains an invalid character (U+007f at index 2)'],
+    ['/\ud800', 'contains an invalid character (U+d800 at index 1)'],
+    ['/\uffff', 'contains an invalid character (U+ffff at index 1)'],
   ])('%j %s', (path, fault) => {
-    expect(pathFault(path)).toBe(fault);
+    expect(validatePath(path)).toBe(fault);
   });
 
-  test('of a path whose parent is legal is told by its last name', () => {
+  test('agrees with validateLastSegment() if the parent is valid', () => {
     const name = fc.string({ unit: fc.constantFrom('a', '.', '\u0000', '\ud800', 'ä'), maxLength: 3 });
     const parent = fc.constantFrom('', '/', '/a', '/a/..b');
     fc.assert(
       fc.property(parent, name, (above, below) => {
         const path = `${above}/${below}`;
-        expect(lastNameFault(path) === undefined).toBe(pathFault(path) === undefined);
+        expect(validateLastSegment(path) === undefined).toBe(validatePath(path) === undefined);
       }),
     );
   });
 
   test('a sequential create may end with /', () => {
-    expect(sequentialPathFault('/p/')).toBeUndefined();
-    expect(sequentialPathFault('/p//')).toBe('must not hold an empty name (//)');
+    expect(validateSequentialPath('/p/')).toBeUndefined();
+    expect(validateSequentialPath('/p//')).toBe('must not contain an empty segment (//)');
   });
 });
 
-test('parent, base name and child of a path fit together', () => {
+test('parentPath(), baseName() and childPath() are consistent', () => {
   for (const path of ['/a', '/a/b', '/a/b/c']) expect(childPath(parentPath(path), baseName(path))).toBe(path);
   expect(parentPath('/a')).toBe('/');
 });

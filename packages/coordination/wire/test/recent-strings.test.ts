@@ -15,8 +15,8 @@ const octets = fc.oneof(
   fc.uint8Array({ maxLength: 140 }).map((bytes) => Buffer.from(bytes)),
 );
 
-describe('recent strings', () => {
-  test('are what the engine would make of the octets, whatever was asked for before', () => {
+describe('RecentStrings', () => {
+  test('matches native UTF-8 decoding, whatever is cached', () => {
     fc.assert(
       fc.property(fc.array(octets, { maxLength: 40 }), (asked) => {
         const strings = new RecentStrings();
@@ -27,14 +27,14 @@ describe('recent strings', () => {
     );
   });
 
-  test('are found in the middle of a frame', () => {
+  test('finds strings in the middle of a frame', () => {
     const strings = new RecentStrings();
     const frame = Buffer.from('....../tasks/0000000001......');
     const found = Array.from({ length: 4 }, () => strings.text(frame, 6, 23));
     expect(found).toEqual(Array.from({ length: 4 }, () => '/tasks/0000000001'));
   });
 
-  test('that share a slot do not stand for each other', () => {
+  test('does not confuse strings that share a slot', () => {
     const strings = new RecentStrings();
     const all = Array.from({ length: 20_000 }, (_, at) => `/many/${at}/of/them`);
     for (const path of [...all, ...all, ...all]) {

@@ -31,9 +31,10 @@ const recorded = files.flatMap((file) => {
   return frames.map((frame) => ({ ...frame, name: `${file} ${frame.name}` }));
 });
 
-// What the recording peers broke on purpose; see testdata/README.md.
+// Frames that the recording peers malformed on purpose. See testdata/README.md.
 const BROKEN = /unknown type|read inside|write inside|without its end|truncated body|bytes after the body|unknown op/;
-// Written otherwise on purpose: jute's null strings and vectors read as empty ones, a true of 2 as 1, longs above 2^53 rounded.
+// Frames that re-encode differently by design: null strings and vectors become empty, a boolean 2 becomes 1, and longs
+// above 2^53 are rounded.
 const CANONICAL = /reconfig|null |ACL of the creator|live too long|boolean of two/i;
 
 const whole = recorded.filter((frame) => !BROKEN.test(frame.name));
@@ -48,7 +49,7 @@ function withHeader(header: Codec<unknown>, body: Codec<unknown>): Codec<unknown
     },
     decode(reader) {
       const head = header.decode(reader);
-      // A refusal is a header alone.
+      // An error response has only a header.
       return [head, reader.remaining > 0 ? body.decode(reader) : undefined];
     },
   };
@@ -76,13 +77,13 @@ function decodeRequest(bytes: Buffer): void {
 }
 
 describe('frames recorded from real peers', () => {
-  test('hold every operation of the protocol that a client can send', () => {
+  test('cover every operation that a client can send', () => {
     const asked = new Set(recorded.filter((frame) => frame.kind === 'request').map((frame) => frame.op));
     const missing = Object.keys(ops).filter((op) => !asked.has(op));
     expect(missing).toEqual(['createSession']);
   });
 
-  test.each(files)('%s: every frame decodes to its last byte, and encodes to the same bytes', (file) => {
+  test.each(files)('%s: every frame decodes completely and re-encodes to the same bytes', (file) => {
     const frames = whole.filter((frame) => frame.name.startsWith(file));
     expect(frames.length).toBeGreaterThan(100);
     const rewritten: string[] = [];
@@ -99,7 +100,7 @@ describe('frames recorded from real peers', () => {
     expect(rewritten.filter((name) => !CANONICAL.test(name))).toEqual([]);
   });
 
-  test('each comes whole out of a stream that is split at any of its bytes', () => {
+  test('are reassembled from a stream split at any byte', () => {
     for (const frame of recorded) {
       const writer = new Writer();
       const start = writer.beginFrame();
@@ -117,7 +118,7 @@ describe('frames recorded from real peers', () => {
     }
   });
 
-  test('each gives a coded error, or a legal value, when it is cut short at any of its bytes', () => {
+  test('yield a coded error or a valid value when truncated at any byte', () => {
     for (const frame of whole) {
       const bytes = Buffer.from(frame.hex, 'hex');
       const codec = codecOf(frame);
@@ -126,7 +127,7 @@ describe('frames recorded from real peers', () => {
     }
   });
 
-  test('each gives a coded error, or a legal value, with any of its bytes changed', () => {
+  test('yield a coded error or a valid value when any byte is changed', () => {
     const frame = fc.constantFrom(...whole);
     fc.assert(
       fc.property(frame, fc.nat(), fc.integer({ min: 1, max: 255 }), (it, at, change) => {
@@ -140,7 +141,7 @@ describe('frames recorded from real peers', () => {
   });
 });
 
-test('what the peers broke on purpose is refused with a code', () => {
+test('are rejected with a coded error if they were malformed on purpose', () => {
   const refused = recorded.filter(
     (frame) =>
       frame.kind === 'request' &&
@@ -150,7 +151,7 @@ test('what the peers broke on purpose is refused with a code', () => {
   for (const frame of refused) expect(() => decodeRequest(Buffer.from(frame.hex, 'hex'))).toThrow(WireError);
 });
 
-test('random bytes are refused with a code, or read as a request; nothing else happens', () => {
+test('random bytes yield a coded error or a valid value', () => {
   fc.assert(
     fc.property(fc.constantFrom(...Object.values(ops)), fc.uint8Array({ maxLength: 200 }), (row, bytes) => {
       expectCoded(() => row.request.decode(new Reader().reset(Buffer.from(bytes))));

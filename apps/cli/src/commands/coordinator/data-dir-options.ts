@@ -1,4 +1,4 @@
-import type { DataPlace } from '@reeve/archive';
+import type { DataDirectories } from '@reeve/archive';
 import type { Command } from 'commander';
 import { usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
@@ -25,7 +25,10 @@ export function allOptions<Raw extends RawDataDirs>(command: Command): Raw {
 }
 
 /** Resolves the data and log directories from the options. */
-export async function resolveDataDirs(context: Context, { config, dataDir, logDir }: RawDataDirs): Promise<DataPlace> {
+export async function resolveDataDirs(
+  context: Context,
+  { config, dataDir, logDir }: RawDataDirs,
+): Promise<DataDirectories> {
   const logger = await createLogger({ name: 'coordinator', level: context.settings.logLevel });
   if (config !== undefined && (dataDir !== undefined || logDir !== undefined)) {
     throw usageError('--config cannot be combined with --data-dir or --log-dir', 'Set the directories in the file.');

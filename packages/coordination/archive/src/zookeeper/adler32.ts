@@ -1,8 +1,8 @@
 const MODULUS = 65_521;
-/** So many bytes can be added up before the sums outgrow 32 bits. */
+/** The number of bytes that can be summed without overflowing 32 bits. */
 const RUN_BYTES = 3_800;
 
-/** The checksum of ZooKeeper's files (RFC 1950), continued from `before`; 1 is where it begins. */
+/** Adler-32 (RFC 1950), the checksum of ZooKeeper's files. Pass `before` to continue a checksum. */
 export function adler32(bytes: Uint8Array, before = 1): number {
   let low = before & 0xffff;
   let high = before >>> 16;

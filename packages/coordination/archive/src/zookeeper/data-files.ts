@@ -2,47 +2,47 @@ import { join } from 'node:path';
 import { backoffMs, codeOf } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { ArchiveError } from '../archive-error.ts';
-import { namesIn } from '../data-directory.ts';
+import { listDirectory } from '../data-directory.ts';
 import type { ZnodeOrigin } from './lifetimes.ts';
 import { readLogFile } from './log-file.ts';
 import { readSnapshotFile } from './snapshot-file.ts';
 
-/** Which znodes there are, and of which kind, as of `lastZxid`. */
+/** The type of each znode as of `lastZxid`. */
 export interface ZnodeOrigins {
   readonly lastZxid: number;
   get(path: string): ZnodeOrigin | undefined;
 }
 
-/** Where an Apache ZooKeeper keeps its data: `dataDir` and `dataLogDir`, with `version-2` in each. */
-export interface ZooKeeperPlace {
+/** ZooKeeper's `dataDir` and `dataLogDir`. Each contains a `version-2` directory. */
+export interface ZooKeeperDirectories {
   readonly dataDirectory: string;
   readonly logDirectory: string;
 }
 
 const ATTEMPTS_MAX = 5;
-const pause = { baseMs: 100, factor: 2, ceilingMs: 2_000, jitter: 0.2 };
+const RETRY_BACKOFF = { baseMs: 100, factor: 2, ceilingMs: 2_000, jitter: 0.2 };
 
 /**
- * Reads ZooKeeper's own files: the newest whole snapshot and the log after it. A server may be at work there.
+ * Reads ZooKeeper's newest complete snapshot and the log after it. Safe while the server is running.
  *
  * @throws ArchiveError
  */
-export async function readZooKeeperFiles(place: ZooKeeperPlace): Promise<ZnodeOrigins> {
+export async function readZooKeeperFiles(directories: ZooKeeperDirectories): Promise<ZnodeOrigins> {
   for (let attempt = 1; ; attempt += 1) {
     try {
-      return await readOnce(place);
+      return await readOnce(directories);
     } catch (error) {
-      // Old files are purged now and then.
+      // The server may have purged a file during the read.
       if (codeOf(error) !== 'ENOENT' || attempt === ATTEMPTS_MAX) throw error;
     }
-    await sleep(backoffMs(pause, attempt, Math.random));
+    await sleep(backoffMs(RETRY_BACKOFF, attempt, Math.random));
   }
 }
 
-async function readOnce(place: ZooKeeperPlace): Promise<ZnodeOrigins> {
-  const data = await versionDirectory(place.dataDirectory);
-  const logs = await versionDirectory(place.logDirectory);
-  const { zxid: from, znodes } = await newestWhole(data);
+async function readOnce(directories: ZooKeeperDirectories): Promise<ZnodeOrigins> {
+  const data = await versionDirectory(directories.dataDirectory);
+  const logs = await versionDirectory(directories.logDirectory);
+  const { zxid: from, znodes } = await readNewestSnapshot(data);
   let lastZxid = from;
   for (const name of await logsAfter(logs, from)) {
     for await (const { zxid, changes } of readLogFile(join(logs, name))) {
@@ -58,13 +58,13 @@ async function readOnce(place: ZooKeeperPlace): Promise<ZnodeOrigins> {
 }
 
 async function versionDirectory(directory: string): Promise<string> {
-  return (await namesIn(directory)).includes('version-2') ? join(directory, 'version-2') : directory;
+  return (await listDirectory(directory)).includes('version-2') ? join(directory, 'version-2') : directory;
 }
 
-/** One that a server is writing, or was when it died, is not whole: the one before it is. */
-async function newestWhole(directory: string): Promise<{ zxid: number; znodes: Map<string, ZnodeOrigin> }> {
+/** Skips snapshots that are incomplete because the server is writing them or crashed while doing so. */
+async function readNewestSnapshot(directory: string): Promise<{ zxid: number; znodes: Map<string, ZnodeOrigin> }> {
   let damage: unknown;
-  for (const { name, zxid } of numbered(await namesIn(directory), SNAPSHOT_PATTERN).reverse()) {
+  for (const { name, zxid } of numbered(await listDirectory(directory), SNAPSHOT_PATTERN).reverse()) {
     try {
       return { zxid, znodes: await readSnapshotFile(join(directory, name)) };
     } catch (error) {
@@ -73,13 +73,13 @@ async function newestWhole(directory: string): Promise<{ zxid: number; znodes: M
     }
   }
   if (damage !== undefined) throw damage;
-  const what = 'it holds no snapshot of Apache ZooKeeper';
+  const what = 'it contains no ZooKeeper snapshot';
   throw new ArchiveError({ code: 'directory_foreign', directory, what });
 }
 
-/** The log files that may hold something after a zxid, oldest first. */
+/** Lists the log files that may contain entries after a zxid, oldest first. */
 async function logsAfter(directory: string, zxid: number): Promise<readonly string[]> {
-  const all = numbered(await namesIn(directory), LOG_PATTERN);
+  const all = numbered(await listDirectory(directory), LOG_PATTERN);
   return all.filter((_, index) => (all[index + 1]?.zxid ?? Number.POSITIVE_INFINITY) > zxid).map(({ name }) => name);
 }
 

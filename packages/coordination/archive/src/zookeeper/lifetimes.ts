@@ -1,11 +1,11 @@
 import type { Lifetime } from '@reeve/tree';
 import type { Reader } from '@reeve/wire';
 
-/** What the protocol does not tell of a znode, and what identifies it. */
+/** A znode's type, and the creation zxid that identifies it. */
 export interface ZnodeOrigin {
   readonly czxid: number;
   readonly lifetime: Lifetime;
-  /** Milliseconds without change after which a `ttl` znode goes; 0 for the others. */
+  /** The TTL of a `ttl` znode, otherwise 0. */
   readonly ttlMs: number;
 }
 
@@ -15,8 +15,8 @@ const RESERVED_BITS = 0x00ffff00;
 const TWO_32 = 4294967296;
 
 /**
- * Reads an `ephemeralOwner` as ZooKeeper stores it (EphemeralType): no owner, a session, the one number that stands for
- * containers, or a time to live in the lower 40 bits below a mark.
+ * Decodes a stored `ephemeralOwner` (see ZooKeeper's `EphemeralType`). It is 0, a session id, the container constant,
+ * or a marker byte with a TTL in the low 40 bits.
  */
 export function readOwner(reader: Reader): Pick<ZnodeOrigin, 'lifetime' | 'ttlMs'> {
   const high = reader.int() >>> 0;

@@ -9,26 +9,25 @@ import type { ZnodeOrigin } from './lifetimes.ts';
 const MAGIC = 0x5a4b4c47;
 const HEAD_BYTES = 16;
 const CHUNK_BYTES = 1024 * 1024;
-/** What stands before the bytes of a record (checksum and length), and behind them. */
+/** A record starts with a checksum and a length, and ends with one marker byte. */
 const RECORD_HEAD_BYTES = 12;
 const RECORD_END_BYTES = 1;
 
-/** What a transaction of ZooKeeper's log does to which znodes are there. */
+/** A znode creation or deletion in ZooKeeper's log. */
 type ZnodeChange =
   | { readonly kind: 'created'; readonly path: string; readonly origin: ZnodeOrigin }
   | { readonly kind: 'deleted'; readonly path: string };
 
-/** One transaction of ZooKeeper's log. */
 export interface LoggedChanges {
   readonly zxid: number;
   readonly changes: readonly ZnodeChange[];
 }
 
 /**
- * Reads one of ZooKeeper's log files (FileTxnLog) up to its last whole record; behind that, a file that is being written
- * holds zeros, or half a record.
+ * Reads a ZooKeeper log file (`FileTxnLog`) up to its last complete record. An active log continues with zeros or a
+ * partial record.
  *
- * @throws ArchiveError `zookeeper_data_damaged` when it is no log
+ * @throws ArchiveError `zookeeper_data_damaged` if the header is invalid
  */
 export async function* readLogFile(file: string): AsyncGenerator<LoggedChanges> {
   const stream = new ByteStream(createReadStream(file, { highWaterMark: CHUNK_BYTES }) as AsyncIterable<Buffer>);
@@ -36,7 +35,7 @@ export async function* readLogFile(file: string): AsyncGenerator<LoggedChanges> 
     const head = await stream.take(HEAD_BYTES);
     if (head === undefined) return;
     if (head.readInt32BE(0) !== MAGIC) {
-      throw new ArchiveError({ code: 'zookeeper_data_damaged', file, offset: 0, what: 'it does not begin as a log' });
+      throw new ArchiveError({ code: 'zookeeper_data_damaged', file, offset: 0, what: 'invalid log header' });
     }
     for (let record = await nextRecord(stream); record !== undefined; record = await nextRecord(stream)) {
       yield readTxn(record);
@@ -58,7 +57,7 @@ async function nextRecord(stream: ByteStream): Promise<Buffer | undefined> {
   return adler32(bytes) === checksum ? bytes : undefined;
 }
 
-/** ZooDefs.OpCode, where it makes or ends znodes, or says that nothing was done. */
+/** The `ZooDefs.OpCode` values that create or delete znodes, plus `error`. */
 const TYPES = {
   create: 1,
   delete: 2,
@@ -73,7 +72,7 @@ const TYPES = {
 
 function readTxn(bytes: Buffer): LoggedChanges {
   const reader = new Reader().reset(bytes);
-  // The session and its own number of the request.
+  // Skip the session id and the cxid.
   reader.raw(12);
   const zxid = reader.long();
   reader.long();
@@ -81,7 +80,7 @@ function readTxn(bytes: Buffer): LoggedChanges {
   return { zxid, changes: type === TYPES.multi ? readMulti(reader, zxid) : readChanges(reader, type, zxid) };
 }
 
-/** One that failed stands there with all its parts; that of them which failed is an error, and then none was done (DataTree). */
+/** A failed multi is logged with all its operations. If any of them is an error, none was applied (see `DataTree`). */
 function readMulti(reader: Reader, zxid: number): readonly ZnodeChange[] {
   const count = reader.count(8);
   const changes: ZnodeChange[] = [];
@@ -105,7 +104,7 @@ function readChanges(reader: Reader, type: number, zxid: number): readonly Znode
       return [{ kind: 'created', path: readCreated(reader), origin: { czxid: zxid, ...CONTAINER } }];
     case TYPES.createTtl: {
       const path = readCreated(reader);
-      // The parent's count of creates.
+      // Skip the parent's cversion.
       reader.int();
       return [{ kind: 'created', path, origin: { czxid: zxid, lifetime: 'ttl', ttlMs: reader.long() } }];
     }
@@ -124,7 +123,7 @@ const EPHEMERAL = { lifetime: 'ephemeral', ttlMs: 0 } as const;
 const CONTAINER = { lifetime: 'container', ttlMs: 0 } as const;
 const paths = vector(ustring);
 
-/** What the transactions that create have in common: path, data, access list. */
+/** Reads the fields common to all create transactions: path, data and ACL. */
 function readCreated(reader: Reader): string {
   const path = reader.string();
   reader.buffer();
@@ -132,7 +131,7 @@ function readCreated(reader: Reader): string {
   return path;
 }
 
-/** Before 3.6 the ephemerals of a session that ended were not named. */
+/** Before ZooKeeper 3.6, a session close did not list its ephemeral znodes. */
 function readClose(reader: Reader): readonly ZnodeChange[] {
   if (reader.remaining < paths.bytesMin) return [];
   return paths.decode(reader).map((path) => ({ kind: 'deleted', path }));

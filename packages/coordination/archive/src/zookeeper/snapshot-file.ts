@@ -13,10 +13,10 @@ const VERSION = 2;
 const CHUNK_BYTES = 1024 * 1024;
 
 /**
- * Reads the znodes of one of ZooKeeper's snapshots (FileSnap): head, sessions, access lists, znodes up to the path `/`,
- * checksum.
+ * Reads the znodes of a ZooKeeper snapshot (`FileSnap`). The layout is: header, sessions, ACLs, znodes terminated by
+ * the path `/`, checksum.
  *
- * @throws ArchiveError `zookeeper_data_damaged`, also for one that is still being written; `format_unknown`
+ * @throws ArchiveError `zookeeper_data_damaged` if it is corrupt or incomplete, or `format_unknown`
  */
 export async function readSnapshotFile(file: string): Promise<Map<string, ZnodeOrigin>> {
   if (file.endsWith('.snappy')) {
@@ -30,7 +30,7 @@ export async function readSnapshotFile(file: string): Promise<Map<string, ZnodeO
     return await new SnapshotFile(file, stream).read();
   } catch (error) {
     if (error instanceof ArchiveError) throw error;
-    const what = codeOf(error) === undefined ? messageOf(error) : `it cannot be read: ${messageOf(error)}`;
+    const what = codeOf(error) === undefined ? messageOf(error) : `read failed: ${messageOf(error)}`;
     throw new ArchiveError({ code: 'zookeeper_data_damaged', file, offset: stream.offset, what }, { cause: error });
   } finally {
     raw.destroy();
@@ -50,7 +50,7 @@ class SnapshotFile {
 
   async read(): Promise<Map<string, ZnodeOrigin>> {
     const head = await this.#next((reader) => ({ magic: reader.int(), version: reader.int(), id: reader.long() }));
-    if (head.magic !== MAGIC) this.#damaged('it does not begin as a snapshot');
+    if (head.magic !== MAGIC) this.#damaged('invalid snapshot header');
     if (head.version !== VERSION) {
       throw new ArchiveError({ code: 'format_unknown', file: this.#file, what: `version ${head.version}` });
     }
@@ -59,7 +59,7 @@ class SnapshotFile {
     const znodes = await this.#znodes();
     const expected = this.#checksum;
     const checksum = await this.#next((reader) => reader.long());
-    if (checksum !== expected) this.#damaged('its checksum does not match');
+    if (checksum !== expected) this.#damaged('checksum mismatch');
     return znodes;
   }
 
@@ -79,7 +79,7 @@ class SnapshotFile {
 
   async #next<T>(decode: (reader: Reader) => T): Promise<T> {
     const found = await this.#stream.decode(decode);
-    if (found === undefined) return this.#damaged('it ends there, before its end');
+    if (found === undefined) return this.#damaged('unexpected end of file');
     this.#checksum = adler32(found.bytes, this.#checksum);
     return found.value;
   }
@@ -89,12 +89,12 @@ class SnapshotFile {
   }
 }
 
-/** A session's id and time-out. */
+/** A session's id and timeout. */
 const SESSION_BYTES = 12;
-/** The modified zxid, both times and the three versions, which a client learns from the znode itself. */
+/** The mzxid, both timestamps and the three versions, which clients can read over the protocol. */
 const STAT_MIDDLE_BYTES = 36;
 
-/** The root stands there as the empty path. */
+/** The root is stored with an empty path. */
 function readZnode(reader: Reader): 'end' | { readonly path: string; readonly origin: ZnodeOrigin } {
   const path = reader.string();
   if (path === '/') return 'end';

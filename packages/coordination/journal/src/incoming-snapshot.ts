@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { invariant, messageOf } from '@reeve/base';
 import { finishInstall, installName, TEMPORARY_INSTALL_NAME } from './install-files.ts';
-import type { JournalLocation } from './journal-place.ts';
+import type { JournalLocation } from './journal-location.ts';
 import { SLICE_HEAD_BYTES, writeSliceHead } from './snapshot-format.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
 

@@ -8,10 +8,9 @@ export type { IncomingSnapshot } from './incoming-snapshot.ts';
 export { type Contents, findInstall, selectContents } from './install-files.ts';
 export { JOURNAL_DEFAULTS, type Journal, type JournalSettings, type OpenedJournal, openJournal } from './journal.ts';
 export { hexZxid, JournalError, type JournalFacts } from './journal-error.ts';
+export type { JournalLocation } from './journal-location.ts';
 export type { JournalObserver } from './journal-observer.ts';
-export type { JournalLocation } from './journal-place.ts';
 export type { LogFault, LogListener } from './log.ts';
-export { type SnapshotChunk, type SnapshotPace, type SnapshotSource, snapshotChunks } from './portions.ts';
 export {
   type JournalContents,
   type Recovered,
@@ -19,5 +18,6 @@ export {
   readJournal,
 } from './read-journal.ts';
 export { type LocatedBatch, listSegments, type SegmentEnd, type SegmentName, SegmentReader } from './segment.ts';
+export { type SnapshotChunk, type SnapshotPace, type SnapshotSource, snapshotChunks } from './snapshot-chunks.ts';
 export { type SnapshotFacts, SnapshotReader } from './snapshot-reader.ts';
 export { listSnapshots, type SnapshotLocation, type SnapshotName, writeSnapshot } from './snapshots.ts';

@@ -5,11 +5,11 @@ import { type IncomingSnapshot, InstallWriter } from './incoming-snapshot.ts';
 import { hexZxid, JournalError } from './journal-error.ts';
 import type { JournalObserver } from './journal-observer.ts';
 import { Log, type LogListener } from './log.ts';
-import { prepareTruncation } from './log-cut.ts';
-import type { SnapshotSource } from './portions.ts';
+import { prepareTruncation } from './log-truncation.ts';
 import type { Recovered, RecoverySink } from './read-journal.ts';
 import { recover } from './recover.ts';
 import { purge } from './retention.ts';
+import type { SnapshotSource } from './snapshot-chunks.ts';
 import { writeSnapshot } from './snapshots.ts';
 
 export interface JournalSettings {

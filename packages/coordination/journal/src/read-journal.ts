@@ -3,7 +3,7 @@ import type { Entry } from './batch.ts';
 import { UNFINISHED_RESTORE_FILE } from './file-names.ts';
 import { type Contents, selectContents } from './install-files.ts';
 import { hexZxid, JournalError } from './journal-error.ts';
-import type { JournalLocation } from './journal-place.ts';
+import type { JournalLocation } from './journal-location.ts';
 import { type LocatedBatch, type SegmentEnd, type SegmentName, SegmentReader } from './segment.ts';
 import { type SnapshotFacts, SnapshotReader } from './snapshot-reader.ts';
 import type { SnapshotName } from './snapshots.ts';

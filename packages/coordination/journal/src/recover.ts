@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { finishInstall, TEMPORARY_INSTALL_NAME } from './install-files.ts';
 import { hexZxid } from './journal-error.ts';
-import type { JournalLocation } from './journal-place.ts';
-import { CUT_LOG_NAME } from './log-cut.ts';
+import type { JournalLocation } from './journal-location.ts';
+import { CUT_LOG_NAME } from './log-truncation.ts';
 import { type JournalContents, type Recovered, type RecoverySink, readJournal } from './read-journal.ts';
 import { SPARE_NAME, segmentHeaderBytes } from './segment.ts';
 import { TEMPORARY_SNAPSHOT_NAME } from './snapshots.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { JournalLocation } from './journal-place.ts';
+import type { JournalLocation } from './journal-location.ts';
 import { listSegments } from './segment.ts';
 import { listSnapshots } from './snapshots.ts';
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Disk } from './disk.ts';
-import { type SnapshotPace, type SnapshotSource, snapshotChunks } from './portions.ts';
+import { type SnapshotPace, type SnapshotSource, snapshotChunks } from './snapshot-chunks.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
 
 const NAME_PATTERN = /^snapshot\.([0-9a-f]{1,16})$/;

@@ -1,7 +1,7 @@
 import type { Stat } from '@reeve/client';
 import { childPath } from '@reeve/wire';
 import type { SeenZnode } from './copied-znodes.ts';
-import type { Copier, CopyContext } from './copying.ts';
+import type { Copier, CopyContext } from './copier.ts';
 import { forEach } from './pool.ts';
 import { listChildren, nextSequenceNumber, readZnode } from './side.ts';
 import { batches, StatReader } from './stats.ts';

@@ -3,7 +3,7 @@ import type { Coordination } from '@reeve/client';
 import { childPath, parentPath } from '@reeve/wire';
 import { catchUp } from './catch-up.ts';
 import { CopiedZnodes, depth } from './copied-znodes.ts';
-import { Copier, type CopyContext } from './copying.ts';
+import { Copier, type CopyContext } from './copier.ts';
 import { advanceCounters, type CounterGap } from './counters.ts';
 import { type Fingerprint, fingerprint } from './fingerprint.ts';
 import { MigrationError } from './migration-error.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { type SnapshotSource, snapshotChunks } from '../src/portions.ts';
+import { type SnapshotSource, snapshotChunks } from '../src/snapshot-chunks.ts';
 
 const SLICE_BYTES = 64 * 1024;
 

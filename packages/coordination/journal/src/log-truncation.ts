@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { messageOf } from '@reeve/base';
 import { JournalError } from './journal-error.ts';
-import type { JournalLocation } from './journal-place.ts';
+import type { JournalLocation } from './journal-location.ts';
 import { type Recovered, type RecoverySink, readJournal } from './read-journal.ts';
 import { listSegments, SegmentReader } from './segment.ts';
 import { listSnapshots } from './snapshots.ts';

@@ -13,7 +13,7 @@ import {
   SESSION_SECRET_FILE,
   selectContents,
 } from '@reeve/journal';
-import { apply, decodeTxn, nobody, SnapshotLoader, Tree } from '@reeve/tree';
+import { apply, decodeTxn, replayObserver, SnapshotLoader, Tree } from '@reeve/tree';
 import { Reader } from '@reeve/wire';
 import { ArchiveError } from './archive-error.ts';
 
@@ -140,7 +140,7 @@ function treeSink(tree: Tree): RecoverySink {
     entries(entries) {
       for (const { zxid, payload } of entries) {
         const { txn, ...origin } = decodeTxn(reader.reset(payload));
-        apply(tree, { ...origin, zxid }, txn, nobody);
+        apply(tree, { ...origin, zxid }, txn, replayObserver);
       }
     },
   };

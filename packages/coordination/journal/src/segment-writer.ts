@@ -126,7 +126,7 @@ export class SegmentWriter {
     return segment;
   }
 
-  async #newFile(path: string): Promise<Pick<OpenSegment, 'file' | 'isFilled'>> {
+  async #newFile(path: string): Promise<Pick<OpenSegment, 'file' | 'isPreallocated'>> {
     const { directory, disk } = this.#settings;
     const spare = this.#spare;
     if (spare.kind !== 'ready') return { file: await disk.open(path, 'durable'), isPreallocated: false };

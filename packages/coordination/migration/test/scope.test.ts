@@ -23,7 +23,7 @@ describe('the scope of a migration', () => {
     expect(excluded.filter((path) => scope.includes(path))).toEqual([]);
   });
 
-  test('holds the quotas of its own path alone, and leaves what is used to the server', () => {
+  test('includes only its own quotas, and leaves their usage to the server', () => {
     const scope = new Scope({ ...whole, path: '/a', quotas: 'copied' });
     expect(scope.roots).toEqual(['/a', '/zookeeper/quota/a']);
     expect(scope.includes('/zookeeper/quota/b')).toBe(false);
@@ -32,7 +32,7 @@ describe('the scope of a migration', () => {
   });
 });
 
-test('what goes with a znode is everything below it, children first', () => {
+test('branches() returns whole subtrees, children first', () => {
   const copied = new CopiedZnodes();
   for (const path of ['/', '/a', '/ab', '/a/b', '/a/b/c', '/d']) copied.add(path, stat);
   expect(copied.branches(new Set(['/a', '/d']))).toEqual(['/a/b/c', '/a/b', '/a', '/d']);
@@ -47,7 +47,7 @@ test.each([
   expect(nextSequenceNumber({ ...stat, ...counts })).toBe(next);
 });
 
-test('null data is not empty data, and the order of an access list means nothing', () => {
+test('fingerprint() distinguishes null from empty data, and ignores ACL order', () => {
   const reader = { perms: 1, id: { scheme: 'ip', id: '10.0.0.1' } };
   const print = (data: Buffer | null, acl = [...OPEN_ACL, reader]) => fingerprint({ data, acl });
   expect(print(null).data).not.toBe(print(Buffer.alloc(0)).data);

@@ -4,20 +4,20 @@ import type { Membership, Origin, Zab } from '@reeve/zab';
 import type { Barrier, Proposal } from './connection.ts';
 import type { Outbox } from './outbox.ts';
 
-/** What was put to the vote here, in order, until it is agreed on. */
-export class Agreement {
+/** Queues the proposals and barriers of this member in zxid order until they commit. */
+export class ProposalQueue {
   readonly #zab: Zab;
   readonly #outbox: Outbox;
   readonly #outstanding: BoundedQueue<Proposal | Barrier>;
 
-  /** @param outstandingMax proposals and barriers for which there is room, far above what congests connections */
+  /** @param outstandingMax capacity for proposals and barriers, far above the congestion threshold of connections */
   constructor(parts: { readonly zab: Zab; readonly outbox: Outbox; readonly outstandingMax: number }) {
     this.#zab = parts.zab;
     this.#outbox = parts.outbox;
     this.#outstanding = new BoundedQueue(parts.outstandingMax);
   }
 
-  /** The last zxid given away; everything new comes after it. */
+  /** The last zxid assigned. */
   get lastProposed(): number {
     return this.#zab.lastProposed;
   }
@@ -27,37 +27,37 @@ export class Agreement {
     return this.#zab.nextZxid;
   }
 
-  /** Proposals and barriers that are not committed yet. */
+  /** Number of uncommitted proposals and barriers. */
   get outstanding(): number {
     return this.#outstanding.length;
   }
 
-  /** Whether there is room for a proposal. */
+  /** Whether another proposal fits. */
   get hasRoom(): boolean {
     return this.#outstanding.length < this.#outstanding.limit;
   }
 
-  /** Puts a proposal with `nextZxid` to the vote, and with it who belongs to the ensemble from then on, if it says so. */
+  /** Proposes a transaction with `nextZxid`. `membership` is set for a reconfiguration. */
   propose(proposal: Proposal, origin: Origin | undefined, membership: Membership | undefined): void {
     const { log } = this.#outbox;
     const start = log.length;
     encodeTxn(log, proposal, proposal.txn);
     this.#zab.propose({ zxid: proposal.zxid, payload: log.viewFrom(start) }, origin, membership);
-    invariant(this.#outstanding.offer(proposal), 'there is room for a proposal');
+    invariant(this.#outstanding.offer(proposal), 'a proposal fits into the outstanding queue');
   }
 
   /** Queues a barrier behind everything proposed so far. */
   wait(barrier: Barrier): void {
-    invariant(this.#outstanding.offer(barrier), 'there is room for a barrier');
+    invariant(this.#outstanding.offer(barrier), 'a barrier fits into the outstanding queue');
   }
 
-  /** The next proposal or barrier that is committed once everything up to `zxid` is agreed on. */
+  /** Removes and returns the next proposal or barrier at or below the committed `zxid`. */
   takeCommitted(zxid: number): Proposal | Barrier | undefined {
     const next = this.#outstanding.peek();
     return next !== undefined && next.zxid <= zxid ? this.#outstanding.take() : undefined;
   }
 
-  /** Gives up everything outstanding, and says what it was: it will not be committed. Its zxids are not used again. */
+  /** Drops and returns everything outstanding. The zxids are not reused. */
   abandon(): (Proposal | Barrier)[] {
     const abandoned: (Proposal | Barrier)[] = [];
     for (let next = this.#outstanding.take(); next !== undefined; next = this.#outstanding.take()) abandoned.push(next);

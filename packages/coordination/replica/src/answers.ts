@@ -25,16 +25,16 @@ import type { Proposal } from './connection.ts';
 
 const NO_PASSWORD = Buffer.alloc(16);
 
-/** What a notification tells. */
-export interface Told {
+/** The contents of a watch notification. */
+export interface WatchNotification {
   readonly type: WatchEventType;
   readonly path: string;
   readonly zxid: number;
   readonly content?: Znode | undefined;
 }
 
-/** Opens an answer's frame and writes its head; pass what it returns to `writer.endFrame`. */
-export function beginAnswer(writer: Writer, xid: number, zxid: number): number {
+/** Starts a reply frame and writes its header. Pass the result to `writer.endFrame`. */
+export function beginReply(writer: Writer, xid: number, zxid: number): number {
   const frame = writer.beginFrame();
   writer.int(xid);
   writer.long(zxid);
@@ -42,8 +42,8 @@ export function beginAnswer(writer: Writer, xid: number, zxid: number): number {
   return frame;
 }
 
-/** Writes an answer that is a refusal: a head, and no body. */
-export function writeRefusal(writer: Writer, { xid, zxid }: { xid: number; zxid: number }, error: ErrorName): void {
+/** Writes an error reply, which has a header and no body. */
+export function writeErrorReply(writer: Writer, { xid, zxid }: { xid: number; zxid: number }, error: ErrorName): void {
   const frame = writer.beginFrame();
   writer.int(xid);
   writer.long(zxid);
@@ -52,11 +52,10 @@ export function writeRefusal(writer: Writer, { xid, zxid }: { xid: number; zxid:
 }
 
 /**
- * Writes a notification: what happened, to which znode, and by which transaction; behind it, where `content` is given,
- * what getData would answer.
+ * Writes a watch notification. If `content` is given, appends the znode's data and stat as getData would return them.
  */
-export function writeNotification(writer: Writer, { type, path, zxid, content }: Told): void {
-  const frame = beginAnswer(writer, SPECIAL_XIDS.notification, zxid);
+export function writeNotification(writer: Writer, { type, path, zxid, content }: WatchNotification): void {
+  const frame = beginReply(writer, SPECIAL_XIDS.notification, zxid);
   writer.int(EVENT_TYPES[type]);
   writer.int(SYNC_CONNECTED);
   writer.string(path);
@@ -67,38 +66,47 @@ export function writeNotification(writer: Writer, { type, path, zxid, content }:
   writer.endFrame(frame);
 }
 
-/** What the end of a handshake tells the client. */
-export interface Welcome {
+/** The fields of a connect response. */
+export interface ConnectResponse {
   readonly timeoutMs: number;
   readonly sessionId: SessionId;
   readonly password: Buffer;
-  /** Whether the session can only read. */
+  /** Whether the session is read-only. */
   readonly readOnly: boolean;
 }
 
-/** What a client hears whose session is not known, has ended, or is not its own. */
-export const noWelcome: Welcome = { timeoutMs: 0, sessionId: NO_SESSION, password: NO_PASSWORD, readOnly: false };
+/** The connect response for an unknown or expired session, or a wrong password. */
+export const rejectedConnect: ConnectResponse = {
+  timeoutMs: 0,
+  sessionId: NO_SESSION,
+  password: NO_PASSWORD,
+  readOnly: false,
+};
 
-/** Writes the end of a handshake. Clients before 3.4 know no byte that says whether the server is read-only. */
-export function writeWelcome(writer: Writer, welcome: Welcome, client: 'current' | 'before 3.4'): void {
+/** Writes the connect response. Clients before 3.4 do not expect the read-only byte. */
+export function writeConnectResponse(
+  writer: Writer,
+  acceptSession: ConnectResponse,
+  client: 'current' | 'before 3.4',
+): void {
   const frame = writer.beginFrame();
-  const readOnly = client === 'current' ? welcome.readOnly : undefined;
-  connectReply.encode(writer, { protocolVersion: 0, ...welcome, readOnly });
+  const readOnly = client === 'current' ? acceptSession.readOnly : undefined;
+  connectReply.encode(writer, { protocolVersion: 0, ...acceptSession, readOnly });
   writer.endFrame(frame);
 }
 
-/** Writes the answer to a write that has been applied just now. `results` are those of a multi. */
+/** Writes the reply to a write that was just applied. `results` holds the results of a multi. */
 export function writeOutcome(writer: Writer, tree: Tree, proposal: Proposal, results: Writer): void {
   const { txn, zxid, xid } = proposal;
-  if (txn.kind === 'refused' && txn.failedPart < 0) return writeRefusal(writer, { xid, zxid }, txn.error);
-  const frame = beginAnswer(writer, xid, zxid);
+  if (txn.kind === 'refused' && txn.failedPart < 0) return writeErrorReply(writer, { xid, zxid }, txn.error);
+  const frame = beginReply(writer, xid, zxid);
   if (txn.kind === 'refused') writeFailedResults(writer, proposal.parts.length, txn);
   else if (txn.kind === 'multi') writeResults(writer, results);
   else writeBody(writer, tree, proposal);
   writer.endFrame(frame);
 }
 
-/** Writes what one part of a multi answers, at the moment it has been applied. */
+/** Writes the result of one operation of a multi. Call it right after applying that operation. */
 export function writePartResult(results: Writer, tree: Tree, op: MultiPart['op'], part: TxnPart): void {
   switch (op) {
     case 'create':
@@ -126,7 +134,7 @@ function writeBody(writer: Writer, tree: Tree, { op, txn }: Proposal): void {
       if (op !== 'create') writeStatAt(writer, tree, txn.path);
       return;
     case 'set_data':
-      // A change of the ensemble is answered with the description of the new one.
+      // The reply to a reconfig carries the new configuration.
       if (op === 'reconfig') span.encode(writer, txn.data);
       return writeStatAt(writer, tree, txn.path);
     case 'set_acl':
@@ -142,7 +150,7 @@ function writeResults(writer: Writer, results: Writer): void {
   writeResultsEnd(writer);
 }
 
-// What was good before the part that failed says `ok`, what came after was not tried.
+// Operations before the failed one report `ok`; later ones were not attempted.
 function writeFailedResults(writer: Writer, count: number, failed: { failedPart: number; error: ErrorName }): void {
   for (let position = 0; position < count; position += 1) {
     if (position < failed.failedPart) writeFailedResult(writer, 'ok');

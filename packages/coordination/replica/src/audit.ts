@@ -11,7 +11,7 @@ import {
 } from '@reeve/wire';
 import type { Forwarded, Proposal } from './connection.ts';
 
-/** What an audit log tells of, in ZooKeeper's words (AuditConstants). */
+/** Audited operations, named as in ZooKeeper's AuditConstants. */
 export type AuditedOperation =
   | 'create'
   | 'delete'
@@ -20,100 +20,100 @@ export type AuditedOperation =
   | 'multiOperation'
   | 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
 
-/** A change, or one that was refused, and who wanted it. */
+/** An audit record of a successful or rejected change. */
 export interface AuditNote {
   readonly operation: AuditedOperation;
   readonly result: 'success' | 'failure';
-  /** The session that asked, or that ended; none where the member itself deletes what has outlived its time. */
+  /** The requesting or closed session. `NO_SESSION` when the server deletes a container or TTL znode. */
   readonly session: SessionId;
-  /** Who asked, by what it had proved by then; nobody asks for what the member does by itself. */
-  readonly asker: { readonly identities: readonly Identity[]; readonly address: string } | undefined;
-  /** As it was made, with the number of a sequential one; as it was asked for where nothing was made. */
+  /** The client's identities at the time of the request. Undefined for changes that the server makes itself. */
+  readonly requester: { readonly identities: readonly Identity[]; readonly address: string } | undefined;
+  /** The created path, including any sequence number, or the requested path if the create failed. */
   readonly path: string | undefined;
-  /** The kind of znode that was to be created. */
+  /** The mode of a create. */
   readonly mode: CreateMode | undefined;
-  /** The access list that was to be set. */
+  /** The ACL of a setACL. */
   readonly acl: readonly Acl[] | undefined;
 }
 
-type Fate = Pick<AuditNote, 'result' | 'session' | 'asker'>;
+type Outcome = Pick<AuditNote, 'result' | 'session' | 'requester'>;
 type Change = Pick<AuditNote, 'operation' | 'path'> & Partial<Pick<AuditNote, 'mode' | 'acl'>>;
 
-interface Asked {
+interface AuditedRequest {
   readonly request: unknown;
-  readonly asker: AuditNote['asker'];
+  readonly requester: AuditNote['requester'];
 }
 
-/** Keeps what was asked until its fate is known, and then notes both. There is none unless somebody wants to read it. */
+/** Holds each request until its outcome is known, then records both. Exists only when auditing is enabled. */
 export class AuditTrail {
   readonly #notes: AuditNote[];
-  /** By what waits for an answer; no more than are outstanding. */
-  readonly #asked = new Map<Proposal | Forwarded, Asked>();
+  /** Keyed by the outstanding item, which bounds its size. */
+  readonly #requests = new Map<Proposal | Forwarded, AuditedRequest>();
 
-  /** @param notes where it writes */
+  /** @param notes receives the records */
   constructor(notes: AuditNote[]) {
     this.#notes = notes;
   }
 
-  /** A client's write was proposed, here or by way of the leader. */
+  /** Records that a client's write was proposed or forwarded to the leader. */
   proposed(item: Proposal | Forwarded, request: unknown): void {
     if (item.connection === undefined) return;
     const { identities, address } = item.connection;
-    this.#asked.set(item, { request, asker: { identities, address } });
+    this.#requests.set(item, { request, requester: { identities, address } });
   }
 
-  /** What has waited here, as `item`, was applied. */
+  /** Records that the outstanding `item` was applied as `proposal`. */
   committed(proposal: Proposal, item: Proposal | Forwarded): void {
-    const asked = this.#asked.get(item);
-    this.#asked.delete(item);
-    if (asked !== undefined) return this.#answered(proposal, asked);
+    const asked = this.#requests.get(item);
+    this.#requests.delete(item);
+    if (asked !== undefined) return this.#recordRequest(proposal, asked);
     const { op, session, txn } = proposal;
-    if (txn.kind === 'close_session') this.#ended(session, txn.ephemerals);
+    if (txn.kind === 'close_session') this.#recordSessionEnd(session, txn.ephemerals);
     else if (op === 'closeSession' && txn.kind === 'multi')
-      for (const { path } of txn.parts) this.#ended(session, [path]);
-    else if (op === 'deleteContainer' && txn.kind === 'delete') this.#reaped(txn.path);
+      for (const { path } of txn.parts) this.#recordSessionEnd(session, [path]);
+    else if (op === 'deleteContainer' && txn.kind === 'delete') this.#recordReap(txn.path);
   }
 
-  /** What is outstanding was given up: nobody knows its fate. */
+  /** Drops the outstanding requests, whose outcome is unknown. */
   abandoned(): void {
-    this.#asked.clear();
+    this.#requests.clear();
   }
 
-  #ended(session: SessionId, paths: readonly string[]): void {
+  #recordSessionEnd(session: SessionId, paths: readonly string[]): void {
     const operation = 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
-    for (const path of paths) this.#note({ result: 'success', session, asker: undefined }, { operation, path });
+    for (const path of paths) this.#record({ result: 'success', session, requester: undefined }, { operation, path });
   }
 
-  #reaped(path: string): void {
-    this.#note({ result: 'success', session: NO_SESSION, asker: undefined }, { operation: 'delete', path });
+  #recordReap(path: string): void {
+    this.#record({ result: 'success', session: NO_SESSION, requester: undefined }, { operation: 'delete', path });
   }
 
-  #answered({ op, session, txn }: Proposal, { request, asker }: Asked): void {
-    const fate: Fate = { result: txn.kind === 'refused' ? 'failure' : 'success', session, asker };
+  #recordRequest({ op, session, txn }: Proposal, { request, requester }: AuditedRequest): void {
+    const outcome: Outcome = { result: txn.kind === 'refused' ? 'failure' : 'success', session, requester };
     if (op === 'multi') {
-      if (txn.kind === 'refused') return this.#note(fate, { operation: 'multiOperation', path: undefined });
+      if (txn.kind === 'refused') return this.#record(outcome, { operation: 'multiOperation', path: undefined });
       if (txn.kind !== 'multi') return;
       const parts = request as RequestOf<'multi'>;
-      for (const [position, part] of txn.parts.entries()) this.#part(fate, parts[position] as MultiPart, part);
+      for (const [position, part] of txn.parts.entries()) this.#recordPart(outcome, parts[position] as MultiPart, part);
       return;
     }
-    const change = changeOf(op, request);
+    const change = describeChange(op, request);
     if (change === undefined) return;
-    this.#note(fate, txn.kind === 'create' ? { ...change, path: txn.path } : change);
+    this.#record(outcome, txn.kind === 'create' ? { ...change, path: txn.path } : change);
   }
 
-  #part(fate: Fate, asked: MultiPart, { path }: TxnPart): void {
-    const change = changeOf(asked.op, asked);
-    if (change !== undefined) this.#note(fate, { ...change, path });
+  #recordPart(outcome: Outcome, asked: MultiPart, { path }: TxnPart): void {
+    const change = describeChange(asked.op, asked);
+    if (change !== undefined) this.#record(outcome, { ...change, path });
   }
 
-  #note(fate: Fate, { operation, path, mode, acl }: Change): void {
-    this.#notes.push({ ...fate, operation, path, mode, acl });
+  #record(outcome: Outcome, { operation, path, mode, acl }: Change): void {
+    this.#notes.push({ ...outcome, operation, path, mode, acl });
   }
 }
 
-/** What a request wants changed; nothing where it is none of the operations that are told of. */
-function changeOf(op: Proposal['op'], request: unknown): Change | undefined {
+/** Returns the change that a request asks for, or undefined if the operation is not audited. */
+function describeChange(op: Proposal['op'], request: unknown): Change | undefined {
   const { path, flags, acl } = request as { path: string; flags: number; acl: readonly Acl[] };
   switch (op) {
     case 'create':

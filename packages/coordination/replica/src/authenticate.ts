@@ -5,8 +5,8 @@ import type { ReplicaOptions } from './options.ts';
 type DigestOptions = Pick<ReplicaOptions, 'digest' | 'superDigest' | 'saslServer'>;
 
 /**
- * Adds to a connection the identities that a client proves with an auth request, or says that it has proved none. What
- * the transport proves (`x509`) is there from the start and needs no proof again.
+ * Handles an auth request: adds the identities it proves to the connection, or reports failure. The `x509` identity
+ * comes from the TLS handshake and needs no further proof.
  */
 export function authenticate(
   connection: Connection,
@@ -15,7 +15,7 @@ export function authenticate(
 ): 'proved' | 'failed' {
   switch (scheme) {
     case 'digest':
-      // Every check of an access list looks through all of them.
+      // Every ACL check scans all identities.
       if (connection.identities.length >= IDENTITIES_MAX) return 'failed';
       return proveDigest(connection, auth ?? NO_BYTES, options);
     case 'ip':
@@ -28,9 +28,9 @@ export function authenticate(
 }
 
 const NO_BYTES = Buffer.alloc(0);
-/** Identities that one connection may prove. */
+/** Maximum number of identities per connection. */
 const IDENTITIES_MAX = 256;
-/** Characters of a user's name: a connection keeps it, and access lists repeat it. */
+/** Maximum user name length. The connection stores the name, and ACLs repeat it. */
 const USER_LENGTH_MAX = 1024;
 
 function proveDigest(
@@ -43,7 +43,7 @@ function proveDigest(
   const id = `${user}:${digest(credentials)}`;
   const isSuper = id === superDigest;
   if (isSuper) connection.prove({ scheme: 'super', id: '' });
-  // Any name and password make a digest: only those that this server has been told of prove something.
+  // Any name and password produce a digest, so only configured users count as authenticated.
   const password = saslServer?.passwordOf(user);
   const isKnown = isSuper || (password !== undefined && id === `${user}:${digest(Buffer.from(`${user}:${password}`))}`);
   if (isKnown) connection.prove({ scheme: 'digest', id });

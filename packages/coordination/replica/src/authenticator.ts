@@ -6,32 +6,31 @@ import type { ReplicaOptions } from './options.ts';
 import type { Denial, ReplyWriter } from './reply-writer.ts';
 import { SaslExchange } from './sasl-exchange.ts';
 
-/** What an `Authenticator` works with. */
-export interface AuthenticatorParts {
+export interface AuthenticatorOptions {
   readonly replyWriter: ReplyWriter;
   readonly connections: Connections;
   readonly options: ReplicaOptions;
 }
 
-/** Takes what clients prove of who they are, and turns away those that should have and did not. */
+/** Authenticates clients, and disconnects those that fail or skip required authentication. */
 export class Authenticator {
   readonly #replyWriter: ReplyWriter;
   readonly #connections: Connections;
   readonly #options: ReplicaOptions;
 
-  constructor({ replyWriter, connections, options }: AuthenticatorParts) {
+  constructor({ replyWriter, connections, options }: AuthenticatorOptions) {
     this.#replyWriter = replyWriter;
     this.#connections = connections;
     this.#options = options;
   }
 
-  /** A connection is known by its certificate from the start. */
+  /** Adds the identity from a connection's TLS certificate. */
   certified(connection: Connection, subject: string): void {
     if (subject === this.#options.x509SuperUser) connection.prove({ scheme: 'super', id: subject });
     connection.prove({ scheme: 'x509', id: subject });
   }
 
-  /** Takes an auth request. */
+  /** Handles an auth request. */
   auth(connection: Connection, xid: number, request: RequestOf<'auth'>): void {
     if (authenticate(connection, request, this.#options) === 'failed') {
       return this.#deny(connection, { xid, op: 'other', error: 'auth_failed' });
@@ -40,10 +39,10 @@ export class Authenticator {
     this.#admit(connection);
   }
 
-  /** Takes one message of a SASL exchange. */
+  /** Handles one message of a SASL exchange. */
   sasl(connection: Connection, xid: number, { token }: RequestOf<'sasl'>): void {
     const { saslServer } = this.#options;
-    // A server without SASL answers with no token.
+    // A server without SASL replies with a null token.
     if (saslServer === undefined) return this.#replyWriter.saslToken(connection, xid, null);
     connection.sasl ??= new SaslExchange(saslServer);
     const step = connection.sasl.take(token ?? NO_BYTES);
@@ -51,20 +50,20 @@ export class Authenticator {
       case 'challenge':
         return this.#replyWriter.saslToken(connection, xid, step.token);
       case 'proved':
-        this.#named(connection, step.user);
+        this.#addSaslIdentity(connection, step.user);
         return this.#replyWriter.saslToken(connection, xid, step.token);
       case 'failed':
         return this.#saslFailed(connection, xid, saslServer.failed);
     }
   }
 
-  /** Turns away who asks for something else before having proved who it is. */
+  /** Disconnects a client that sends another request before required authentication. */
   demand(connection: Connection, xid: number): void {
     this.#deny(connection, { xid, op: 'other', error: 'session_closed_require_sasl_auth' });
   }
 
-  #named(connection: Connection, user: string): void {
-    // Without the scheme in access lists the name proves nothing to anybody, as without the provider in ZooKeeper.
+  #addSaslIdentity(connection: Connection, user: string): void {
+    // Unless the scheme is enabled for ACLs the name grants nothing, as in ZooKeeper without the SASL provider.
     if (this.#options.sasl === 'accepted') connection.prove({ scheme: 'sasl', id: user });
     if (this.#options.saslServer?.superUsers.has(user)) connection.prove({ scheme: 'super', id: '' });
     this.#admit(connection);

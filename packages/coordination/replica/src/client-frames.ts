@@ -8,13 +8,12 @@ import type { Connections } from './connections.ts';
 import type { ReplicaEvent } from './event.ts';
 import type { ReplicaOptions } from './options.ts';
 import type { ReplyOrder } from './reply-order.ts';
-import { isThrottled, type Operation, operationOf } from './routes.ts';
+import { findOperation, isThrottled, type Operation } from './routes.ts';
 import type { Sessions } from './sessions.ts';
 
 type FrameEvent = Extract<ReplicaEvent, { kind: 'frame' | 'late_frame' }>;
 
-/** What frames are served with. */
-export interface ClientFrameParts {
+export interface ClientFramesOptions {
   readonly options: ReplicaOptions;
   readonly tree: Tree;
   readonly sessions: Sessions;
@@ -23,31 +22,30 @@ export interface ClientFrameParts {
   readonly authenticator: Authenticator;
 }
 
-/** Takes what clients send, decodes it, and has it served as its operation asks for. */
+/** Decodes client frames and dispatches each request by its operation. */
 export class ClientFrames {
-  /** How clients are served; none is without it. */
+  /** The current service. Undefined while this member serves no clients. */
   service: ClientService | undefined;
-  /** `closed` on a leader that serves its learners alone. */
+  /** `closed` on a leader that serves only its learners. */
   admission: 'open' | 'closed' = 'open';
-  /** Bytes that came since the disk was last heard of, with requests among them that wait for it. */
+  /** Bytes received since the last journal acknowledgement in buffers that hold waiting requests. */
   waitingBytes = 0;
-  /** The bytes that were counted last: what waits keeps all that came with it. */
+  /** The buffer counted last. A waiting request retains the whole buffer it arrived in. */
   #counted: Buffer | undefined;
-  readonly #parts: ClientFrameParts;
+  readonly #parts: ClientFramesOptions;
   readonly #reader = new Reader();
 
-  constructor(parts: ClientFrameParts) {
+  constructor(parts: ClientFramesOptions) {
     this.#parts = parts;
   }
 
-  /** Takes a frame. */
   take(event: FrameEvent): void {
     const connection = this.#parts.connections.get(event.connection);
     if (connection === undefined) return;
     connection.received += 1;
     if (connection.phase === 'open') this.#request(connection, event);
     else if (connection.phase === 'greeting') this.#handshake(connection, event);
-    else if (connection.phase === 'proving') this.#unproven(connection, event);
+    else if (connection.phase === 'proving') this.#unauthenticated(connection, event);
     if (connection.waiting.length > 0 && event.bytes !== this.#counted) this.#count(event.bytes);
   }
 
@@ -56,21 +54,21 @@ export class ClientFrames {
     this.waitingBytes += bytes.length;
   }
 
-  /** Who must prove who it is can ask for nothing else. */
-  #unproven(connection: Connection, event: FrameEvent): void {
+  /** A connection that must authenticate may only send auth and SASL requests. */
+  #unauthenticated(connection: Connection, event: FrameEvent): void {
     const { bytes, start, end } = event;
     if (end - start < REQUEST_HEAD_BYTES) return this.#parts.connections.close(connection);
-    const by = operationOf(bytes.readInt32BE(start + 4))?.route.by;
+    const by = findOperation(bytes.readInt32BE(start + 4))?.route.by;
     if (by === 'auth' || by === 'sasl') this.#request(connection, event);
     else this.#parts.authenticator.demand(connection, bytes.readInt32BE(start));
   }
 
-  /** What waited too long is not done, but refused in its turn; what ends or proves something is done all the same. */
+  /** Rejects a request that waited too long, in reply order. Operations that are never throttled run anyway. */
   takeLate(event: FrameEvent): void {
     const { bytes, start, end } = event;
     const connection = this.#parts.connections.get(event.connection);
     const isRequest = connection?.phase === 'open' && end - start >= REQUEST_HEAD_BYTES;
-    const operation = isRequest ? operationOf(bytes.readInt32BE(start + 4)) : undefined;
+    const operation = isRequest ? findOperation(bytes.readInt32BE(start + 4)) : undefined;
     if (connection === undefined || operation === undefined) return this.take(event);
     if (!isThrottled(operation.route)) return this.take(event);
     connection.received += 1;
@@ -85,10 +83,11 @@ export class ClientFrames {
 
   #handshake(connection: Connection, { bytes, start, end }: FrameEvent): void {
     const service = this.admission === 'open' ? this.service : undefined;
-    const request = decoded(connectRequest, this.#reader.reset(bytes, start, end));
-    // One that has seen what this member has not is to go where it saw it; so is one that finds no service here.
-    const isHere = service !== undefined && request !== undefined && request.lastZxidSeen <= this.#parts.tree.lastZxid;
-    if (!isHere) return this.#parts.connections.close(connection);
+    const request = tryDecode(connectRequest, this.#reader.reset(bytes, start, end));
+    // Disconnect a client that has seen a later zxid, or finds no service, so that it tries another server.
+    const canServe =
+      service !== undefined && request !== undefined && request.lastZxidSeen <= this.#parts.tree.lastZxid;
+    if (!canServe) return this.#parts.connections.close(connection);
     connection.client = request.readOnly === undefined ? 'before 3.4' : 'current';
     const { sessionTimeoutMinMs, sessionTimeoutMaxMs } = this.#parts.options;
     const timeoutMs = Math.min(Math.max(request.timeoutMs, sessionTimeoutMinMs), sessionTimeoutMaxMs);
@@ -102,9 +101,9 @@ export class ClientFrames {
     const reader = this.#reader.reset(bytes, start, end);
     if (reader.remaining < REQUEST_HEAD_BYTES) return this.#parts.connections.close(connection);
     const xid = reader.int();
-    const operation = operationOf(reader.int());
+    const operation = findOperation(reader.int());
     if (operation === undefined) return this.#parts.order.refuseAndLeave(connection, xid);
-    const request = decoded(operation.request, reader);
+    const request = tryDecode(operation.request, reader);
     if (request !== undefined) {
       return this.#dispatch(connection, { xid, op: operation.op, request }, { frame, route: operation.route });
     }
@@ -121,7 +120,13 @@ export class ClientFrames {
       case 'read':
       case 'watch':
       case 'ping':
-        return this.#parts.order.serve(connection, { kind: 'question', xid, op, request, asker: connection.asNow() });
+        return this.#parts.order.serve(connection, {
+          kind: 'question',
+          xid,
+          op,
+          request,
+          requester: connection.snapshotIdentity(),
+        });
       case 'write':
         return this.service?.write(connection, asked, frame);
       case 'sync':
@@ -140,10 +145,10 @@ export class ClientFrames {
   }
 }
 
-/** A request's xid and operation. */
+/** The request header: xid and opcode. */
 const REQUEST_HEAD_BYTES = 8;
 
-function decoded<T>(codec: Codec<T>, reader: Reader): T | undefined {
+function tryDecode<T>(codec: Codec<T>, reader: Reader): T | undefined {
   try {
     return codec.decode(reader);
   } catch (error) {

@@ -1,11 +1,11 @@
 import { BoundedQueue } from '@reeve/base';
-import type { Reading, Txn } from '@reeve/tree';
+import type { ReadContext, Txn } from '@reeve/tree';
 import { type ErrorName, type Identity, type MultiPart, NO_SESSION, type OpName, type SessionId } from '@reeve/wire';
 import type { ConnectionId } from './event.ts';
 import type { SaslExchange } from './sasl-exchange.ts';
 import type { Session } from './sessions.ts';
 
-/** What the write of a request waits for, and what its answer needs to know. */
+/** A proposed write, with the fields needed to build its reply. */
 export interface Proposal {
   readonly kind: 'proposal';
   readonly zxid: number;
@@ -13,15 +13,15 @@ export interface Proposal {
   readonly xid: number;
   readonly timeMs: number;
   readonly txn: Txn;
-  /** What was asked: decides the form of the answer. `connect` is answered by the end of the handshake. */
+  /** Determines the reply format. `connect` is answered with the connect response. */
   readonly op: OpName | 'connect';
   /** The operations of a multi. */
   readonly parts: readonly MultiPart['op'][];
-  /** Who waits for the answer, here; nobody where no client asked, or one of a learner. */
+  /** The local connection waiting for the reply. Undefined for server-initiated writes and for clients of learners. */
   readonly connection: Connection | undefined;
 }
 
-/** A write that was sent to the leader: it is known what it becomes when that is committed. */
+/** A write forwarded to the leader. Its transaction is known only once it commits. */
 export interface Forwarded {
   readonly kind: 'forwarded';
   readonly op: Proposal['op'];
@@ -29,29 +29,29 @@ export interface Forwarded {
   readonly connection: Connection;
 }
 
-/** A sync: no transaction, but answered when everything has been applied that was proposed before it. */
+/** A sync request. It creates no transaction, and is answered once all earlier proposals are applied. */
 export interface Barrier {
   readonly kind: 'barrier';
-  /** What is to be applied before; infinite until that is known. */
+  /** The zxid that must be applied first. Infinite until known. */
   zxid: number;
   readonly xid: number;
   readonly path: string;
   readonly connection: Connection;
-  /** `passed` when it was answered: a later write of the same connection was committed, which proves no less. */
+  /** `passed` once answered. The commit of a later write from the same connection also answers it. */
   phase: 'waiting' | 'passed';
 }
 
-/** A request that is answered from what is there, once its turn has come. */
+/** A request that is answered from local state when its turn comes. */
 export interface Question {
   readonly kind: 'question';
   readonly xid: number;
   readonly op: OpName;
   readonly request: unknown;
-  /** Who asks, as it was known when it asked. */
-  readonly asker: Reading['asker'];
+  /** The client's identity at the time of the request. */
+  readonly requester: ReadContext['requester'];
 }
 
-/** A request that is refused without being looked into. */
+/** A request that is rejected without being processed. */
 export interface Refusal {
   readonly kind: 'refusal';
   readonly xid: number;
@@ -59,46 +59,48 @@ export interface Refusal {
   readonly next: 'stay' | 'close';
 }
 
-/** What a connection waits for, in the order of its requests. */
+/** An entry in a connection's reply queue, which is in request order. */
 export type Waiting = Proposal | Forwarded | Barrier | Question | Refusal;
 
-/** Beyond what a congested connection may still send, because its frames had been read by then. */
+/** Extra queue capacity for frames that were already read when the connection became congested. */
 const OVERRUN_MAX = 65_536;
 
 /**
- * One client connection. It answers in the order of requests: whatever comes while a write of its own is outstanding
- * waits behind it.
+ * One client connection. Replies go out in request order, so any request that arrives while a write of this connection
+ * is outstanding waits behind it.
  */
 export class Connection {
   readonly id: ConnectionId;
   readonly address: string;
   readonly waiting: BoundedQueue<Waiting>;
-  /** Who it is to access lists; its address from the start. */
+  /** The identities checked against ACLs. Always includes the IP address. */
   identities: readonly Identity[];
-  /** The schemes of those identities that somebody vouches for. */
+  /** The schemes of the verified identities. */
   provedSchemes: readonly string[] = ['ip'];
   sessionId: SessionId = NO_SESSION;
-  /** What its leader was told that it has proved. */
+  /** The identities last sent to the leader. */
   told: readonly Identity[] | undefined = undefined;
-  /** The session of `sessionId`, once the handshake has named it. */
+  /** Set once the handshake has identified the session. */
   session: Session | undefined = undefined;
-  /** How old the client is, as far as the form of answers depends on it. */
+  /** The client's protocol generation, which affects the reply format. */
   client: 'current' | 'before 3.4' = 'current';
-  /** Whether events may bring what their znodes hold, which Reeve's own clients ask for. */
+  /** Whether watch events carry the znode's content, an extension that Reeve's client requests. */
   events: 'bare' | 'with_content' = 'bare';
-  /** Its SASL exchange, once it has begun one. */
+  /** The SASL exchange, once started. */
   sasl: SaslExchange | undefined = undefined;
   /**
-   * `greeting` until the handshake's request has come; `returning` while the leader is asked about its session; `proving` while it must prove who it is; `ending` when its session
-   * is to end, and `leaving` when it is to be closed: it gets its answers and nothing more is taken from it; `closed`
-   * when it is to be forgotten.
+   * - `greeting`: waiting for the connect request.
+   * - `returning`: waiting for the leader to revalidate the session.
+   * - `proving`: must authenticate first.
+   * - `ending` (session closing) and `leaving` (connection closing): gets pending replies; new requests are ignored.
+   * - `closed`: about to be dropped.
    */
   phase: 'greeting' | 'returning' | 'proving' | 'open' | 'ending' | 'leaving' | 'closed' = 'greeting';
-  /** `stalled` when answers that could be given wait until the client has read those before. */
+  /** `stalled` while ready replies wait for the client to read earlier ones. */
   answers: 'flowing' | 'stalled' = 'flowing';
-  /** Frames taken from it. */
+  /** Number of frames received. */
   received = 0;
-  /** Answers and notifications written to it. */
+  /** Number of replies and notifications sent. */
   sent = 0;
 
   constructor(id: ConnectionId, address: string, requestsMax: number) {
@@ -108,18 +110,18 @@ export class Connection {
     this.waiting = new BoundedQueue(requestsMax + OVERRUN_MAX);
   }
 
-  /** Who it is now: what it proves later is for later requests. */
-  asNow(): Reading['asker'] {
+  /** Snapshots the client's identity. Later authentication applies only to later requests. */
+  snapshotIdentity(): ReadContext['requester'] {
     return { id: this.id, session: this.sessionId, identities: this.identities };
   }
 
-  /** Adds an identity that was checked against what this server knows. */
+  /** Adds an identity that the server has verified. */
   prove(identity: Identity): void {
     this.claim(identity);
     if (!this.provedSchemes.includes(identity.scheme)) this.provedSchemes = [...this.provedSchemes, identity.scheme];
   }
 
-  /** Adds an identity, once. It counts in access lists, and may be one that the client has made up. */
+  /** Adds an identity unless present. It counts for ACLs, but may be unverified. */
   claim(identity: Identity): void {
     const known = this.identities.some((other) => other.scheme === identity.scheme && other.id === identity.id);
     if (!known) this.identities = [...this.identities, identity];

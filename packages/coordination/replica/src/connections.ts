@@ -11,7 +11,7 @@ export class Connections {
   readonly #outbox: Outbox;
   readonly #watches: Watches;
 
-  /** Schemes one of which a connection must have proved. */
+  /** A connection must authenticate with one of these schemes. */
   readonly #requiredSchemes: ReadonlySet<string>;
 
   constructor(parts: {
@@ -32,7 +32,7 @@ export class Connections {
     return this.#byId.get(id);
   }
 
-  /** The connection through which a session speaks. */
+  /** Returns the connection attached to a session. */
   of(session: Session | undefined): Connection | undefined {
     return session?.connection === undefined ? undefined : this.#byId.get(session.connection);
   }
@@ -42,11 +42,11 @@ export class Connections {
   }
 
   add(connection: Connection): void {
-    invariant(!this.#byId.has(connection.id), 'connection numbers are not used again');
+    invariant(!this.#byId.has(connection.id), 'connection ids are not reused');
     this.#byId.set(connection.id, connection);
   }
 
-  /** Makes a connection the one through which its session speaks. */
+  /** Attaches a connection to its session. */
   attach(connection: Connection, session: Session): void {
     session.connection = connection.id;
     connection.sessionId = session.id;
@@ -54,20 +54,20 @@ export class Connections {
     connection.phase = this.phaseOf(connection);
   }
 
-  /** Whether a connection with a session has proved enough to ask for anything. */
+  /** Returns `open` if the connection meets the authentication requirement. */
   phaseOf({ provedSchemes }: Connection): 'open' | 'proving' {
     const required = this.#requiredSchemes;
     return required.size === 0 || provedSchemes.some((scheme) => required.has(scheme)) ? 'open' : 'proving';
   }
 
-  /** Has a connection closed once its last answers are written. */
+  /** Closes a connection after its pending replies are written. */
   close(connection: Connection): void {
     if (connection.phase === 'closed') return;
     this.#outbox.closing.push(connection.id);
     this.forget(connection);
   }
 
-  /** Lets go of a connection that is gone: its watches go with it, its session stays. */
+  /** Removes a closed connection and its watches. The session stays. */
   forget(connection: Connection): void {
     connection.phase = 'closed';
     this.#byId.delete(connection.id);

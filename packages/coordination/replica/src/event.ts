@@ -1,18 +1,18 @@
 import type { ZabEvent } from '@reeve/zab';
 
-/** A client connection's number: given by the server, never reused while the process lives. */
+/** Assigned by the server, and never reused within a process. */
 export type ConnectionId = number;
 
-/** Why the journal can take no more entries. */
+/** Why the journal cannot accept more entries. */
 export interface JournalFault {
   readonly code: 'disk_full' | 'disk_failed';
-  /** What the disk said, for the log. */
+  /** The underlying I/O error, for the log. */
   readonly reason: string;
 }
 
 /**
- * What may happen to a replica. Everything it ever learns comes through `step`, time included, so that the same
- * events give the same answers in production and in the simulator.
+ * The inputs of a replica. All input, including time, arrives through `step`, so the same events produce the same
+ * output in production and in the simulator.
  */
 export type ReplicaEvent =
   /** A client connected; `address` is its IP address, for ACLs of scheme `ip`. */
@@ -20,10 +20,10 @@ export type ReplicaEvent =
       readonly kind: 'opened';
       readonly connection: ConnectionId;
       readonly address: string;
-      /** Subject of the certificate that the client proved to own; left out without TLS. */
+      /** Subject of the verified client certificate. Absent without TLS. */
       readonly x509?: string;
     }
-  /** A client sent one whole frame, `bytes[start, end)`, which nobody writes to again. */
+  /** A client sent one complete frame, `bytes[start, end)`. The buffer must not be modified afterwards. */
   | {
       readonly kind: 'frame';
       readonly connection: ConnectionId;
@@ -31,7 +31,7 @@ export type ReplicaEvent =
       readonly start: number;
       readonly end: number;
     }
-  /** The same, of a frame that waited longer than requests may: it is refused where ZooKeeper refuses it. */
+  /** Like `frame`, but it waited longer than the throttle limit. It is rejected where ZooKeeper would reject it. */
   | {
       readonly kind: 'late_frame';
       readonly connection: ConnectionId;
@@ -39,11 +39,11 @@ export type ReplicaEvent =
       readonly start: number;
       readonly end: number;
     }
-  /** A connection among the outbox's `stalled` can be given more of its answers. */
+  /** A connection in the outbox's `stalled` list can take more replies. */
   | { readonly kind: 'resumed'; readonly connection: ConnectionId }
-  /** A connection is gone, whoever closed it. The session lives on until it expires or is closed. */
+  /** A connection was closed by either side. The session lives on until it expires or is closed. */
   | { readonly kind: 'closed'; readonly connection: ConnectionId }
-  /** Something happened between members; what concerns the journal has its own events here. */
+  /** A replication event. Journal events have their own kinds below. */
   | {
       readonly kind: 'zab';
       readonly event: Exclude<ZabEvent, { kind: 'persisted' | 'journal_failed' | 'journal_recovered' }>;
@@ -51,14 +51,14 @@ export type ReplicaEvent =
   /** Every entry up to and including `zxid` is on disk. */
   | { readonly kind: 'persisted'; readonly zxid: number }
   /**
-   * The journal refused. Whether the entries after the last `persisted` are on disk is not known: the connections that
-   * wait for them are closed, and writes are refused until the journal has recovered (docs/internals/adr/0014).
+   * A journal write failed. Entries after the last `persisted` may or may not be on disk, so the connections waiting
+   * for them are closed, and writes are rejected until the journal recovers (docs/internals/adr/0014).
    */
   | { readonly kind: 'journal_failed'; readonly fault: JournalFault }
-  /** The journal takes entries again, and holds nothing any more beyond the last `persisted`. */
+  /** The journal accepts entries again, and holds nothing beyond the last `persisted`. */
   | { readonly kind: 'journal_recovered' }
   /**
-   * Time passed; sent at least twice a tick, even when nothing else happens, and after the frames of the same turn.
-   * Expires sessions. The clock by which they expire moves by at most one tick from one step to the next.
+   * Time passed; expires sessions. Sent at least twice per tick, even when idle, and after the frames of the same turn.
+   * The session clock advances by at most one tick per step.
    */
   | { readonly kind: 'tick' };

@@ -1,7 +1,7 @@
 import type { Tree, WriteOp } from '@reeve/tree';
 import type { ConnectRequest, RequestOf, SessionId } from '@reeve/wire';
 import type { MemberId } from '@reeve/zab';
-import type { Agreement } from './agreement.ts';
+import type { ProposalQueue } from './agreement.ts';
 import type { AuditTrail } from './audit.ts';
 import type { ClientService } from './client-service.ts';
 import type { Connection, Question } from './connection.ts';
@@ -13,54 +13,53 @@ import type { Proposer } from './proposer.ts';
 import { Reaper } from './reaper.ts';
 import type { ReplyOrder } from './reply-order.ts';
 import type { ReplyWriter } from './reply-writer.ts';
-import { nobody, type SessionEnds } from './session-ends.ts';
+import { expiry, type SessionCloser } from './session-ends.ts';
 import type { Sessions } from './sessions.ts';
 import type { Syncs } from './syncs.ts';
 
-/** The moment of the step, and what is known of the journal: shared by the parts of a replica. */
+/** The current time and journal state, shared by the components of a replica. */
 export interface StepContext {
   /** Milliseconds since the epoch. */
   nowMs: number;
   fault: JournalFault | undefined;
-  /** What the passwords of sessions are made of: the same for all members. */
+  /** The secret from which session passwords are derived. The same on all members. */
   secret: Buffer;
 }
 
-/** What a `LeaderService` works with. */
-export interface LeaderServiceParts {
+export interface LeaderServiceOptions {
   readonly id: MemberId;
   readonly options: ReplicaOptions;
   readonly context: StepContext;
   readonly tree: Tree;
   readonly sessions: Sessions;
   readonly connections: Connections;
-  readonly agreement: Agreement;
+  readonly proposals: ProposalQueue;
   readonly proposer: Proposer;
   readonly replyWriter: ReplyWriter;
   readonly order: ReplyOrder;
-  readonly ends: SessionEnds;
+  readonly closer: SessionCloser;
   readonly syncs: Syncs;
   readonly audit: AuditTrail | undefined;
   readonly outbox: Outbox;
   readonly sessionPassword: (session: SessionId) => Buffer;
-  /** Tells the learner through which a session spoke until now that it does so no more. */
+  /** Tells the learner that served a session until now that the session has moved. */
   readonly moved: (learner: MemberId, session: SessionId) => void;
 }
 
-/** Serves the clients of a member that leads: it proposes, decides about sessions, and ends what has outlived its time. */
+/** Serves clients on the leader: proposes writes, manages sessions, and expires sessions, containers and TTL znodes. */
 export class LeaderService implements ClientService {
-  readonly #parts: LeaderServiceParts;
+  readonly #parts: LeaderServiceOptions;
   readonly #reaper: Reaper;
 
-  constructor(parts: LeaderServiceParts) {
+  constructor(parts: LeaderServiceOptions) {
     this.#parts = parts;
     this.#reaper = new Reaper(parts.options);
   }
 
   open(connection: Connection, _request: ConnectRequest, timeoutMs: number): void {
-    const { agreement, context, connections, id, proposer, order, sessions } = this.#parts;
-    // Without a journal a session could be promised, but not kept.
-    if (context.fault !== undefined || !agreement.hasRoom) return connections.close(connection);
+    const { proposals, context, connections, id, proposer, order, sessions } = this.#parts;
+    // A session cannot be made durable without the journal.
+    if (context.fault !== undefined || !proposals.hasRoom) return connections.close(connection);
     const session = sessions.open(sessions.newId(), timeoutMs);
     session.owner = id;
     connections.attach(connection, session);
@@ -70,14 +69,15 @@ export class LeaderService implements ClientService {
   reopen(connection: Connection, request: ConnectRequest, timeoutMs: number): void {
     const { replyWriter, connections, id, moved, sessionPassword, sessions } = this.#parts;
     const session = sessions.get(request.sessionId);
-    const isItsOwn = isSame(sessionPassword(request.sessionId), request.password);
-    // A client may be back before its old connection is seen dead. Who only knows its id is not that client.
-    const earlier = isItsOwn ? connections.of(session) : undefined;
+    const hasPassword = timingSafeEqual(sessionPassword(request.sessionId), request.password);
+    // A client may reconnect before its old connection is detected as dead. Require the password before closing that
+    // one.
+    const earlier = hasPassword ? connections.of(session) : undefined;
     if (earlier !== undefined) connections.close(earlier);
-    // Its end is proposed, and may come to nothing: who asks again is told when that is known.
+    // The close is proposed but may never commit. The client retries and learns the outcome then.
     if (session?.phase === 'closing') return connections.close(connection);
-    if (session?.phase !== 'open' || !isItsOwn) {
-      replyWriter.turnAway(connection);
+    if (session?.phase !== 'open' || !hasPassword) {
+      replyWriter.rejectSession(connection);
       return connections.close(connection);
     }
     session.timeoutMs = timeoutMs;
@@ -85,22 +85,29 @@ export class LeaderService implements ClientService {
     connections.attach(connection, session);
     if (session.owner !== undefined && session.owner !== id) moved(session.owner, session.id);
     session.owner = id;
-    replyWriter.welcome(connection, 'reopened');
+    replyWriter.acceptSession(connection, 'reopened');
   }
 
   write(connection: Connection, { xid, op, request }: Pick<Question, 'xid' | 'op' | 'request'>): void {
-    const { agreement, audit, context, connections, proposer, order } = this.#parts;
+    const { proposals, audit, context, connections, proposer, order } = this.#parts;
     if (context.fault !== undefined) return order.refuseReadOnly(connection, xid);
-    if (!agreement.hasRoom) return connections.close(connection);
-    const asked = { client: connection.asNow(), connection, origin: undefined, xid, op: op as WriteOp, request };
+    if (!proposals.hasRoom) return connections.close(connection);
+    const asked = {
+      client: connection.snapshotIdentity(),
+      connection,
+      origin: undefined,
+      xid,
+      op: op as WriteOp,
+      request,
+    };
     const proposal = proposer.write(asked, context.nowMs);
     audit?.proposed(proposal, request);
     order.wait(connection, proposal);
   }
 
   sync(connection: Connection, xid: number, { path }: RequestOf<'sync'>): void {
-    const { agreement, connections, order, syncs } = this.#parts;
-    if (!agreement.hasRoom) return connections.close(connection);
+    const { proposals, connections, order, syncs } = this.#parts;
+    if (!proposals.hasRoom) return connections.close(connection);
     const zxid = Number.POSITIVE_INFINITY;
     const barrier = { kind: 'barrier', zxid, xid, path, connection, phase: 'waiting' } as const;
     order.wait(connection, barrier);
@@ -108,34 +115,34 @@ export class LeaderService implements ClientService {
   }
 
   close(connection: Connection, xid: number): void {
-    const { agreement, context, connections, ends, order, outbox } = this.#parts;
+    const { proposals, context, connections, closer, order, outbox } = this.#parts;
     if (context.fault !== undefined) return order.refuseReadOnly(connection, xid);
-    if (connection.session === undefined || !agreement.hasRoom) return connections.close(connection);
+    if (connection.session === undefined || !proposals.hasRoom) return connections.close(connection);
     outbox.notes.push({ kind: 'closed', session: connection.sessionId, connection: connection.id });
-    ends.propose(connection.session, { xid, connection, origin: undefined }, context.nowMs);
+    closer.propose(connection.session, { xid, connection, origin: undefined }, context.nowMs);
   }
 
   tick(): void {
-    const { agreement, context, ends, proposer, outbox, sessions, tree } = this.#parts;
+    const { proposals, context, closer, proposer, outbox, sessions, tree } = this.#parts;
     if (context.fault !== undefined) return;
     for (const session of sessions.expired(EXPIRED_PER_STEP_MAX)) {
-      if (!agreement.hasRoom || !ends.hasRoom) return;
+      if (!proposals.hasRoom || !closer.hasRoom) return;
       const { id, phase, connection } = session;
       if (phase === 'open') outbox.notes.push({ kind: 'expired', session: id, connection });
-      ends.propose(session, nobody, context.nowMs);
+      closer.propose(session, expiry, context.nowMs);
     }
     for (const path of this.#reaper.due(tree, context.nowMs)) {
-      if (!agreement.hasRoom) return;
+      if (!proposals.hasRoom) return;
       proposer.reap(path, context.nowMs);
     }
   }
 }
 
-/** Sessions that are ended in one step. */
+/** Maximum number of sessions expired per step. */
 const EXPIRED_PER_STEP_MAX = 5_000;
 
-/** Compares secrets in a time that does not tell how much of them is right. */
-export function isSame(secret: Buffer, given: Buffer | null): boolean {
+/** Compares secrets in constant time. */
+export function timingSafeEqual(secret: Buffer, given: Buffer | null): boolean {
   if (given === null || given.length !== secret.length) return false;
   let difference = 0;
   for (let i = 0; i < secret.length; i += 1) difference |= (secret[i] as number) ^ (given[i] as number);

@@ -1,48 +1,47 @@
 import type { Preparation } from '@reeve/tree';
 import type { Identity, Reader, SessionId } from '@reeve/wire';
 import type { MemberId, Zab } from '@reeve/zab';
-import type { Agreement } from './agreement.ts';
+import type { ProposalQueue } from './agreement.ts';
 import type { Connections } from './connections.ts';
-import { isSame, type StepContext } from './leader-service.ts';
+import { type StepContext, timingSafeEqual } from './leader-service.ts';
 import { type MemberMessage, readMemberMessage, writeMemberMessage } from './member-messages.ts';
 import type { Proposer } from './proposer.ts';
-import { operationOf } from './routes.ts';
-import type { SessionEnds } from './session-ends.ts';
+import { findOperation } from './routes.ts';
+import type { SessionCloser } from './session-ends.ts';
 import type { Session, Sessions } from './sessions.ts';
 import type { Syncs } from './syncs.ts';
 
-/** No member: they are numbered from 1. */
-const NOBODY: MemberId = 0;
+/** Member ids start at 1. */
+const NO_MEMBER: MemberId = 0;
 
 type Message<K extends MemberMessage['kind']> = Extract<MemberMessage, { kind: K }>;
 
-/** What a leader serves learners with. */
-export interface LearnerRequestParts {
+export interface LearnerRequestsOptions {
   readonly zab: Zab;
   readonly context: StepContext;
   readonly sessionPassword: (session: SessionId) => Buffer;
   readonly sessions: Sessions;
   readonly connections: Connections;
-  readonly agreement: Agreement;
+  readonly proposals: ProposalQueue;
   readonly proposer: Proposer;
-  readonly ends: SessionEnds;
+  readonly closer: SessionCloser;
   readonly syncs: Syncs;
 }
 
-/** Does, on the leader, what the clients of learners ask for. */
+/** Handles, on the leader, the requests that learners forward for their clients. */
 export class LearnerRequests {
-  readonly #parts: LearnerRequestParts;
-  /** Who the sessions of learners have proved to be. */
+  readonly #parts: LearnerRequestsOptions;
+  /** The identities of sessions served by learners. */
   readonly #identities = new Map<SessionId, readonly Identity[]>();
 
-  constructor(parts: LearnerRequestParts) {
+  constructor(parts: LearnerRequestsOptions) {
     this.#parts = parts;
   }
 
   /**
-   * Takes what a learner says.
+   * Handles a message from a learner.
    *
-   * @throws WireError when it is not understood
+   * @throws WireError if the message is malformed
    */
   told(learner: MemberId, reader: Reader): void {
     const message = readMemberMessage(reader);
@@ -62,11 +61,11 @@ export class LearnerRequests {
       case 'sync':
         return this.#parts.syncs.ask({ learner, request: message.request });
       default:
-        throw reader.malformed(`a learner does not say ${message.kind}`);
+        throw reader.malformed(`unexpected ${message.kind} message from a learner`);
     }
   }
 
-  /** Tells a learner something, if it is still there. */
+  /** Sends a message to a learner, if it is still connected. */
   tell(learner: MemberId, message: MemberMessage): void {
     const { zab } = this.#parts;
     const writer = zab.carry(learner);
@@ -75,29 +74,29 @@ export class LearnerRequests {
     zab.endCarry();
   }
 
-  /** Tells a learner that a session speaks through another member now. */
+  /** Tells a learner that a session has moved to another member. */
   moved(learner: MemberId, session: SessionId): void {
     this.#identities.delete(session);
     this.tell(learner, { kind: 'moved', session });
   }
 
-  /** A session is no more. */
+  /** Drops the identities of a closed session. */
   ended(session: SessionId): void {
     this.#identities.delete(session);
   }
 
-  /** This member leads no more. */
+  /** Drops all state when this member stops leading. */
   forget(): void {
     this.#identities.clear();
   }
 
   #write(learner: MemberId, { request: number, session: id, xid, op: code }: Message<'write'>, reader: Reader): void {
-    const { agreement, context, proposer, sessions } = this.#parts;
-    const operation = operationOf(code);
-    if (operation?.route.by !== 'write') throw reader.malformed(`operation ${code} is no write`);
-    if (!agreement.hasRoom) return this.#declineWrite(learner, { request: number, session: id });
+    const { proposals, context, proposer, sessions } = this.#parts;
+    const operation = findOperation(code);
+    if (operation?.route.by !== 'write') throw reader.malformed(`operation ${code} is not a write`);
+    if (!proposals.hasRoom) return this.#declineWrite(learner, { request: number, session: id });
     const origin = { member: learner, request: number };
-    const client: Preparation['asker'] = { session: id, identities: this.#identities.get(id) ?? [] };
+    const client: Preparation['requester'] = { session: id, identities: this.#identities.get(id) ?? [] };
     const request = operation.request.decode(reader);
     const asked = { client, connection: undefined, origin, xid, op: operation.route.op, request };
     const session = sessions.get(id);
@@ -108,10 +107,10 @@ export class LearnerRequests {
     proposer.write(asked, context.nowMs);
   }
 
-  /** What the client sent after it must not be done either: its session has no owner until it has come back. */
+  /** The client's later writes must not run either, so the session has no owner until the client reconnects. */
   #declineWrite(learner: MemberId, { request, session: id }: { request: number; session: SessionId }): void {
     const session = this.#parts.sessions.get(id);
-    if (session !== undefined && (session.owner ?? learner) === learner) session.owner = NOBODY;
+    if (session !== undefined && (session.owner ?? learner) === learner) session.owner = NO_MEMBER;
     this.tell(learner, { kind: 'declined', request });
   }
 
@@ -131,8 +130,8 @@ export class LearnerRequests {
   }
 
   #open(learner: MemberId, { request, session: id, timeoutMs }: Message<'open'>): void {
-    const { agreement, context, proposer, sessions } = this.#parts;
-    if (!agreement.hasRoom || sessions.get(id) !== undefined) return this.tell(learner, { kind: 'declined', request });
+    const { proposals, context, proposer, sessions } = this.#parts;
+    if (!proposals.hasRoom || sessions.get(id) !== undefined) return this.tell(learner, { kind: 'declined', request });
     const session = sessions.open(id, timeoutMs);
     session.owner = learner;
     proposer.openSession(session, { connection: undefined, origin: { member: learner, request } }, context.nowMs);
@@ -143,17 +142,17 @@ export class LearnerRequests {
     const session = sessions.get(id);
     // Its end is proposed, and may come to nothing: who asks again is told when that is known.
     if (session?.phase === 'closing') return this.tell(learner, { kind: 'declined', request });
-    if (session?.phase !== 'open' || !isSame(sessionPassword(id), password)) {
+    if (session?.phase !== 'open' || !timingSafeEqual(sessionPassword(id), password)) {
       return this.tell(learner, { kind: 'reopened', request, timeoutMs: 0 });
     }
     session.timeoutMs = timeoutMs;
     sessions.touch(session);
-    this.#take(learner, session);
+    this.#moveSession(learner, session);
     this.tell(learner, { kind: 'reopened', request, timeoutMs });
   }
 
-  /** Who spoke for a session until now does so no more. */
-  #take(learner: MemberId, session: Session): void {
+  /** Moves a session to `learner`, disconnecting it from its previous owner. */
+  #moveSession(learner: MemberId, session: Session): void {
     const { connections } = this.#parts;
     const here = connections.of(session);
     if (here !== undefined) connections.close(here);
@@ -163,12 +162,12 @@ export class LearnerRequests {
   }
 
   #close(learner: MemberId, { request, session: id, xid }: Message<'close'>): void {
-    const { agreement, context, ends, sessions } = this.#parts;
+    const { proposals, context, closer, sessions } = this.#parts;
     const session = sessions.get(id);
-    const isItsOwn = session?.owner === undefined || session.owner === learner;
-    if (session === undefined || !isItsOwn || !agreement.hasRoom) {
+    const isOwner = session?.owner === undefined || session.owner === learner;
+    if (session === undefined || !isOwner || !proposals.hasRoom) {
       return this.tell(learner, { kind: 'declined', request });
     }
-    ends.propose(session, { xid, connection: undefined, origin: { member: learner, request } }, context.nowMs);
+    closer.propose(session, { xid, connection: undefined, origin: { member: learner, request } }, context.nowMs);
   }
 }

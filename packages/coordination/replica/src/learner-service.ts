@@ -1,69 +1,68 @@
 import type { Txn } from '@reeve/tree';
 import { type ConnectRequest, ops, type Reader, type RequestOf, type SessionId } from '@reeve/wire';
 import type { MemberId, Zab } from '@reeve/zab';
-import type { Agreement } from './agreement.ts';
+import type { ProposalQueue } from './agreement.ts';
 import type { AuditTrail } from './audit.ts';
 import type { ClientService, Frame } from './client-service.ts';
 import type { Barrier, Connection, Forwarded, Proposal, Question } from './connection.ts';
 import type { Connections } from './connections.ts';
 import { type MemberMessage, readMemberMessage, writeMemberMessage } from './member-messages.ts';
 import type { Outbox } from './outbox.ts';
-import { partsOf } from './proposer.ts';
+import { multiOps } from './proposer.ts';
 import type { ReplyOrder } from './reply-order.ts';
 import type { ReplyWriter } from './reply-writer.ts';
 import type { Session, Sessions } from './sessions.ts';
 
-/** A client's request, behind its xid and operation. */
+/** The request header: xid and opcode. */
 const REQUEST_HEAD_BYTES = 8;
 
-/** A client that asked for the session it had before, and waits for the leader's word. */
+/** A reconnecting client that waits for the leader to revalidate its session. */
 interface Returning {
   readonly kind: 'returning';
   readonly connection: Connection;
   readonly session: SessionId;
 }
 
-/** What a `LearnerService` works with. */
-export interface LearnerServiceParts {
+export interface LearnerServiceOptions {
   readonly leader: MemberId;
   readonly zab: Zab;
   readonly sessions: Sessions;
   readonly connections: Connections;
-  readonly agreement: Agreement;
+  readonly proposals: ProposalQueue;
   readonly replyWriter: ReplyWriter;
   readonly order: ReplyOrder;
   readonly audit: AuditTrail | undefined;
   readonly outbox: Outbox;
-  /** The first number for a request: none that an earlier process of this member may have used. */
+  /** The first request number. Must not collide with numbers used by an earlier process of this member. */
   readonly firstRequest: number;
-  /** How many requests may wait. */
+  /** Maximum number of waiting requests. */
   readonly outstandingMax: number;
-  /** The last transaction applied. */
+  /** Returns the zxid of the last applied transaction. */
   readonly lastApplied: () => number;
 }
 
-/** Serves the clients of a learner: what changes anything goes to the leader and comes back as an entry. */
+/** Serves clients on a learner. Writes are forwarded to the leader and come back as entries. */
 export class LearnerService implements ClientService {
-  readonly #parts: LearnerServiceParts;
-  /** By their numbers, counted from the first: small numbers are found sooner. */
+  readonly #parts: LearnerServiceOptions;
+  /** Keyed by request number minus `firstRequest`, because small integer keys are faster. */
   readonly #sent = new Map<number, Forwarded | Barrier | Returning>();
   #request: number;
-  /** When the leader was last told which sessions were heard of, on their clock. */
-  #toldMs = Number.NEGATIVE_INFINITY;
+  /** When active sessions were last reported to the leader, on the session clock. */
+  #reportedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: LearnerServiceParts) {
+  constructor(parts: LearnerServiceOptions) {
     this.#parts = parts;
     this.#request = parts.firstRequest;
   }
 
-  /** The first number that was not used. */
+  /** The next unused request number. */
   get nextRequest(): number {
     return this.#request;
   }
 
-  /** How many requests wait: for the leader's word, or for what is to be applied before a sync is answered. */
+  /** Number of requests waiting for the leader, plus syncs waiting for entries to be applied. */
   get outstanding(): number {
-    return this.#sent.size + this.#parts.agreement.outstanding;
+    return this.#sent.size + this.#parts.proposals.outstanding;
   }
 
   open(connection: Connection, _request: ConnectRequest, timeoutMs: number): void {
@@ -71,31 +70,31 @@ export class LearnerService implements ClientService {
     const session = sessions.open(sessions.newId(), timeoutMs);
     connections.attach(connection, session);
     const request = this.#forward({ kind: 'forwarded', op: 'connect', parts: [], connection });
-    if (request !== undefined) this.#tell({ kind: 'open', request, session: session.id, timeoutMs });
+    if (request !== undefined) this.#send({ kind: 'open', request, session: session.id, timeoutMs });
   }
 
   reopen(connection: Connection, { sessionId, password }: ConnectRequest, timeoutMs: number): void {
-    // The connection that it had before is closed when the leader has found the password right.
-    const request = this.#number({ kind: 'returning', connection, session: sessionId });
+    // The old connection is closed only after the leader has verified the password.
+    const request = this.#register({ kind: 'returning', connection, session: sessionId });
     if (request === undefined) return;
     connection.phase = 'returning';
-    this.#tell({ kind: 'reopen', request, session: sessionId, password, timeoutMs });
+    this.#send({ kind: 'reopen', request, session: sessionId, password, timeoutMs });
   }
 
   write(connection: Connection, { xid, op, request }: Pick<Question, 'xid' | 'op' | 'request'>, frame: Frame): void {
     this.#identify(connection);
-    const item: Forwarded = { kind: 'forwarded', op, parts: partsOf(op, request), connection };
+    const item: Forwarded = { kind: 'forwarded', op, parts: multiOps(op, request), connection };
     const number = this.#forward(item);
     if (number === undefined) return;
     this.#parts.audit?.proposed(item, request);
     const head = { kind: 'write', request: number, session: connection.sessionId, xid, op: ops[op].code } as const;
-    this.#tell(head, frame);
+    this.#send(head, frame);
   }
 
   sync(connection: Connection, xid: number, { path }: RequestOf<'sync'>): void {
     const zxid = Number.POSITIVE_INFINITY;
     const request = this.#forward({ kind: 'barrier', zxid, xid, path, connection, phase: 'waiting' });
-    if (request !== undefined) this.#tell({ kind: 'sync', request });
+    if (request !== undefined) this.#send({ kind: 'sync', request });
   }
 
   close(connection: Connection, xid: number): void {
@@ -103,30 +102,30 @@ export class LearnerService implements ClientService {
     this.#parts.outbox.notes.push({ kind: 'closed', session, connection: connection.id });
     connection.phase = 'ending';
     const request = this.#forward({ kind: 'forwarded', op: 'closeSession', parts: [], connection });
-    if (request !== undefined) this.#tell({ kind: 'close', request, session, xid });
+    if (request !== undefined) this.#send({ kind: 'close', request, session, xid });
   }
 
-  /** Tells the leader of the sessions that were heard of here: it expires the others. */
+  /** Reports the sessions active here to the leader, which expires the others. */
   tick(): void {
     const { connections, sessions } = this.#parts;
     const heard: SessionId[] = [];
     for (const { session } of connections.values()) {
-      if (session !== undefined && session.lastHeardMs >= this.#toldMs) heard.push(session.id);
+      if (session !== undefined && session.lastHeardMs >= this.#reportedMs) heard.push(session.id);
     }
-    this.#toldMs = sessions.elapsedMs;
-    if (heard.length > 0) this.#tell({ kind: 'heard', sessions: heard });
+    this.#reportedMs = sessions.elapsedMs;
+    if (heard.length > 0) this.#send({ kind: 'heard', sessions: heard });
   }
 
-  /** What waits for the entry that came of a request, unless its client is gone. */
+  /** Removes and returns the forwarded write with this request number, unless its client is gone. */
   take(request: number): Forwarded | undefined {
-    const item = this.#answered(request);
+    const item = this.#takePending(request);
     return item?.kind === 'forwarded' ? item : undefined;
   }
 
   /**
-   * Takes what the leader says beside entries.
+   * Handles a message from the leader other than an entry.
    *
-   * @throws WireError when it is not understood
+   * @throws WireError if the message is malformed
    */
   told(reader: Reader): void {
     const message = readMemberMessage(reader);
@@ -140,15 +139,15 @@ export class LearnerService implements ClientService {
       case 'moved':
         return this.#moved(this.#parts.sessions.get(message.session));
       default:
-        throw reader.malformed(`a leader does not say ${message.kind}`);
+        throw reader.malformed(`unexpected ${message.kind} message from the leader`);
     }
   }
 
-  /** An entry was applied: syncs that waited for it are answered. */
+  /** Answers the syncs that waited for `zxid`. */
   applied(zxid: number): void {
-    const { agreement, order } = this.#parts;
+    const { proposals, order } = this.#parts;
     for (;;) {
-      const next = agreement.takeCommitted(zxid);
+      const next = proposals.takeCommitted(zxid);
       if (next === undefined) return;
       if (next.kind === 'barrier') order.pass(next);
     }
@@ -157,17 +156,17 @@ export class LearnerService implements ClientService {
   #identify(connection: Connection): void {
     if (connection.told === connection.identities) return;
     connection.told = connection.identities;
-    this.#tell({ kind: 'identify', session: connection.sessionId, identities: connection.identities });
+    this.#send({ kind: 'identify', session: connection.sessionId, identities: connection.identities });
   }
 
-  /** Has an item wait for the leader, and numbers it. */
+  /** Numbers an item and queues it on its connection until the leader responds. */
   #forward(item: Forwarded | Barrier): number | undefined {
-    const request = this.#number(item);
+    const request = this.#register(item);
     if (request !== undefined) this.#parts.order.wait(item.connection, item);
     return request;
   }
 
-  #number(item: Forwarded | Barrier | Returning): number | undefined {
+  #register(item: Forwarded | Barrier | Returning): number | undefined {
     if (this.outstanding >= this.#parts.outstandingMax) {
       this.#parts.connections.close(item.connection);
       return undefined;
@@ -178,14 +177,14 @@ export class LearnerService implements ClientService {
     return request;
   }
 
-  #answered(request: number): Forwarded | Barrier | Returning | undefined {
+  #takePending(request: number): Forwarded | Barrier | Returning | undefined {
     const key = request - this.#parts.firstRequest;
     const item = this.#sent.get(key);
     this.#sent.delete(key);
     return item;
   }
 
-  #tell(message: MemberMessage, frame?: Frame): void {
+  #send(message: MemberMessage, frame?: Frame): void {
     const { leader, zab } = this.#parts;
     const writer = zab.carry(leader);
     if (writer === undefined) return;
@@ -195,36 +194,36 @@ export class LearnerService implements ClientService {
   }
 
   #declined(request: number): void {
-    const item = this.#answered(request);
+    const item = this.#takePending(request);
     if (item !== undefined) this.#parts.connections.close(item.connection);
   }
 
   #reopened(request: number, timeoutMs: number): void {
     const { replyWriter, connections, sessions } = this.#parts;
-    const item = this.#answered(request);
+    const item = this.#takePending(request);
     if (item?.kind !== 'returning' || item.connection.phase !== 'returning') return;
     const { connection } = item;
     if (timeoutMs === 0) {
-      replyWriter.turnAway(connection);
+      replyWriter.rejectSession(connection);
       return connections.close(connection);
     }
     const session = sessions.open(item.session, timeoutMs);
     session.timeoutMs = timeoutMs;
     sessions.touch(session);
-    // Two may have come back to it while the leader was asked: it is the later one's.
+    // Two connections may have claimed the session while the leader was consulted. The later one wins.
     const earlier = connections.of(session);
     if (earlier !== undefined) connections.close(earlier);
     connections.attach(connection, session);
-    replyWriter.welcome(connection, 'reopened');
+    replyWriter.acceptSession(connection, 'reopened');
   }
 
   #synced(request: number, zxid: number): void {
-    const { agreement, lastApplied, order } = this.#parts;
-    const item = this.#answered(request);
+    const { proposals, lastApplied, order } = this.#parts;
+    const item = this.#takePending(request);
     if (item?.kind !== 'barrier') return;
     item.zxid = zxid;
     if (zxid <= lastApplied()) order.pass(item);
-    else agreement.wait(item);
+    else proposals.wait(item);
   }
 
   #moved(session: Session | undefined): void {
@@ -233,7 +232,7 @@ export class LearnerService implements ClientService {
   }
 }
 
-/** What an entry is taken for that no client of this member has asked for. */
-export function unaskedOp({ kind }: Txn): Proposal['op'] {
+/** The operation to assume for an entry that no local client requested. */
+export function defaultOp({ kind }: Txn): Proposal['op'] {
   return kind === 'close_session' ? 'closeSession' : 'connect';
 }

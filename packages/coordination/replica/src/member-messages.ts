@@ -1,4 +1,4 @@
-import { unbound } from '@reeve/tree';
+import { aclBypass } from '@reeve/tree';
 import {
   buffer,
   type Codec,
@@ -18,51 +18,50 @@ import {
 } from '@reeve/wire';
 
 /*
- * What members tell each other beside the order of entries: a learner what its clients ask for, the leader what became
- * of it where no entry says so. `request` is the learner's number for what it asked; no two are the same while its
- * process lives.
+ * Messages between a learner and its leader outside the entry stream. The learner forwards client requests, and the
+ * leader reports outcomes that no entry carries. `request` is the learner's request number, unique within its process.
  */
 
 const proved = record({ scheme: ustring, id: ustring });
 
-/** One that no access list binds is known by its being the one it is. */
+/** The identity that bypasses ACLs is compared by reference, so decode to the singleton. */
 const identity: Codec<Identity> = {
   ...proved,
   decode(reader) {
     const decoded = proved.decode(reader);
-    return decoded.scheme === unbound.scheme ? unbound : decoded;
+    return decoded.scheme === aclBypass.scheme ? aclBypass : decoded;
   },
 };
 
-/** A write, but for its body, which follows as the client sent it. */
+/** The header of a write. The body follows as the client sent it. */
 const write = record({ request: long, session: sessionId, xid: int, op: int });
-/** Who a session has proved to be: told before the first write that depends on it. */
+/** A session's identities, sent before the first write that depends on them. */
 const identify = record({ session: sessionId, identities: vector(identity) });
 const open = record({ request: long, session: sessionId, timeoutMs: int });
 const reopen = record({ request: long, session: sessionId, password: buffer, timeoutMs: int });
 const close = record({ request: long, session: sessionId, xid: int });
 const sync = record({ request: long });
-/** The sessions that were heard of here since the last such message. */
+/** The sessions active on the learner since the last such message. */
 const heard = record({ sessions: vector(sessionId) });
-/** There is no room for a request: its client is to be disconnected. */
+/** The leader cannot accept the request. The learner must disconnect the client. */
 const declined = record({ request: long });
-/** `timeoutMs` is 0 for a session that is not known, has ended, or is not the client's own. */
+/** `timeoutMs` is 0 for an unknown or expired session, or a wrong password. */
 const reopened = record({ request: long, timeoutMs: int });
 /** A sync may be answered once everything up to `zxid` is applied. */
 const synced = record({ request: long, zxid: long });
-/** A session is served elsewhere now. */
+/** The session has moved to another member. */
 const moved = record({ session: sessionId });
 
 const records = { write, identify, open, reopen, close, sync, heard, declined, reopened, synced, moved } as const;
 type Kind = keyof typeof records;
 const kinds = Object.keys(records) as readonly Kind[];
-/** By their codes; each reads what it is along with its fields. */
+/** Indexed by message code. Each codec adds `kind` to the decoded fields. */
 const codecs = kinds.map((kind) => tagged(records[kind] as RecordCodec<Fields>, 'kind', kind)) as Codec<unknown>[];
 
 /** One message between a learner and its leader. */
 export type MemberMessage = { readonly [K in Kind]: { readonly kind: K } & ValueOf<(typeof records)[K]> }[Kind];
 
-/** Writes a message; the body of a write is to follow. */
+/** Writes a message. For a write, the caller appends the body. */
 export function writeMemberMessage(writer: Writer, message: MemberMessage): void {
   const code = kinds.indexOf(message.kind);
   writer.int(code);
@@ -70,13 +69,13 @@ export function writeMemberMessage(writer: Writer, message: MemberMessage): void
 }
 
 /**
- * Reads a message; the body of a write is what the reader has left.
+ * Reads a message. For a write, the body remains in the reader.
  *
- * @throws WireError when it is none
+ * @throws WireError if the message is malformed
  */
 export function readMemberMessage(reader: Reader): MemberMessage {
   const code = reader.int();
   const codec = codecs[code];
-  if (codec === undefined) throw reader.malformed(`there is no message ${code} between members`);
+  if (codec === undefined) throw reader.malformed(`unknown member message code ${code}`);
   return codec.decode(reader) as MemberMessage;
 }

@@ -11,11 +11,11 @@ import type {
   ZabOutbox,
 } from '@reeve/zab';
 
-/** A buffer that grew beyond this is not kept for the next turn, bytes. */
+/** Larger buffers are not reused in the next turn. */
 const KEPT_BYTES_MAX = 2 * 1024 * 1024;
 const KEPT_WRITERS_MAX = 64;
 
-/** What agreement wants done: the part of an outbox that is between members and the disk. */
+/** The replication part of an outbox: messages to other members and disk operations. */
 export class MemberOutbox implements ZabOutbox {
   epochs: Epochs | undefined;
   truncate: number | undefined;
@@ -38,14 +38,14 @@ export class MemberOutbox implements ZabOutbox {
     return writer;
   }
 
-  /** Forgets what was performed; who still looks at a writer's bytes has taken them. */
+  /** Resets the outbox after it was performed. Any bytes still in use must have been taken from the writers. */
   clear(): void {
     for (const writer of this.messages.values()) this.#keep(writer);
     this.epochs = undefined;
     this.truncate = undefined;
     this.install = undefined;
     this.entries.length = 0;
-    // Even an empty Map leaves garbage when it is cleared.
+    // Clearing a Map allocates even when it is empty.
     if (this.messages.size > 0) this.messages.clear();
     if (this.snapshots.size > 0) this.snapshots.clear();
     if (this.notifications.size > 0) this.notifications.clear();

@@ -1,21 +1,21 @@
 import type { EnsembleMember, Membership } from '@reeve/zab';
 
-/** Where clients read who belongs to the ensemble. */
+/** The znode from which clients read the ensemble configuration. */
 export const MEMBERSHIP_PATH = '/zookeeper/config';
 
-/** How a member's place is written: its text in one form, whatever was written, and the role that it gives. */
-export type ReadPlace = (text: string) => Pick<EnsembleMember, 'role' | 'place'> | undefined;
+/** Parses a server specification into its canonical text and role. */
+export type ParseServerSpec = (text: string) => Pick<EnsembleMember, 'role' | 'place'> | undefined;
 
 const LINE = /^server\.(\d{1,3})=(.+)$/;
 
-/** A membership as ZooKeeper writes it there: a line for each member, and the version. */
+/** Formats a membership as ZooKeeper does: one line per member, then the version. */
 export function membershipText({ members, version }: Membership): string {
   const lines = members.map(({ id, place }) => `server.${id}=${place}`);
   return [...lines, `version=${version.toString(16)}`].join('\n');
 }
 
-/** What `membershipText` wrote; undefined for what it did not write. */
-export function readMembership(text: string, readPlace: ReadPlace): Membership | undefined {
+/** Parses the output of `membershipText`. Returns undefined for any other text. */
+export function readMembership(text: string, readPlace: ParseServerSpec): Membership | undefined {
   const lines = text.split('\n');
   const version = /^version=([0-9a-f]{1,16})$/.exec(lines.pop() ?? '')?.[1];
   const members = readMembers(lines, readPlace);
@@ -24,8 +24,11 @@ export function readMembership(text: string, readPlace: ReadPlace): Membership |
     : { members, version: Number.parseInt(version, 16) };
 }
 
-/** Members as `server.N=place` lines; undefined when one is wrong, or there are two of one number. */
-export function readMembers(lines: readonly string[], readPlace: ReadPlace): readonly EnsembleMember[] | undefined {
+/** Parses `server.N=spec` lines. Returns undefined for an invalid line or a duplicate id. */
+export function readMembers(
+  lines: readonly string[],
+  readPlace: ParseServerSpec,
+): readonly EnsembleMember[] | undefined {
   const members = new Map<number, EnsembleMember>();
   for (const text of lines) {
     const [, number, written] = LINE.exec(text.trim()) ?? [];

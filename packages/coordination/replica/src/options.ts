@@ -1,65 +1,65 @@
 import type { WriteRules } from '@reeve/tree';
 import type { SessionId } from '@reeve/wire';
 import type { ZabOptions } from '@reeve/zab';
-import type { ReadPlace } from './membership-text.ts';
+import type { ParseServerSpec } from './membership-text.ts';
 import type { SaslOptions } from './sasl-exchange.ts';
 
-/** Everything a replica has to be told. It holds no clock, no chance and no cryptography of its own. */
+/** The options of a replica. A replica has no clock, randomness or cryptography of its own. */
 export interface ReplicaOptions extends WriteRules {
-  /** The unit of session time-outs, milliseconds. */
+  /** The unit of session timeouts. */
   readonly tickMs: number;
-  /** Time-outs that clients ask for are brought between these two, milliseconds. */
+  /** Requested session timeouts are clamped to this range. */
   readonly sessionTimeoutMinMs: number;
   readonly sessionTimeoutMaxMs: number;
-  /** The first session id to give away; the next ones follow it. No session may have had one of them before. */
+  /** The first session id to assign; later ids count up from it. None of them may have been used before. */
   readonly firstSessionId: SessionId;
-  /** Whether clients that ask for it may read while this member has no place in the ensemble. */
+  /** Whether read-only clients may connect while this member is not part of a quorum. */
   readonly readOnlyMode: 'enabled' | 'disabled';
-  /** Whether a member that leads several takes clients too (ZooKeeper's leaderServes). */
+  /** Whether the leader of a multi-member ensemble also accepts clients (ZooKeeper's leaderServes). */
   readonly leaderServes: 'clients' | 'members_only';
-  /** How this member finds its place in the ensemble. */
+  /** Election and replication options. */
   readonly zab: ZabOptions;
-  /** How the places of members are written. */
-  readonly readPlace: ReadPlace;
-  /** The password by which a session is opened again: 16 bytes, the same for the same id and secret. */
+  /** Parses the server specifications in a membership. */
+  readonly readPlace: ParseServerSpec;
+  /** Derives a session's 16-byte password. Deterministic for a given id and secret. */
   readonly sessionPassword: (session: SessionId, secret: Buffer) => Buffer;
-  /** What those passwords are made of, until a leader says otherwise. */
+  /** The password secret to use until a leader sends its own. */
   readonly sessionSecret: Buffer;
-  /** Base64 of the SHA-1 of `user:password`: what the `digest` scheme compares. */
+  /** Computes the base64 SHA-1 of `user:password` for the `digest` scheme. */
   readonly digest: (credentials: Buffer) => string;
-  /** `super:<digest>` of the client that may do everything; nobody may, without. */
+  /** `super:<digest>` of the superuser, if any. */
   readonly superDigest: string | undefined;
-  /** The subject of the certificate whose owner may do everything; nobody's, without. */
+  /** The certificate subject of the superuser, if any. */
   readonly x509SuperUser: string | undefined;
-  /** How clients prove names by SASL; without, they are told that there is no SASL here. */
+  /** SASL settings. Undefined disables SASL. */
   readonly saslServer: SaslOptions | undefined;
-  /** Schemes of which a client must have proved an identity before it may ask for anything; none: it may at once. */
+  /** A client must authenticate with one of these schemes before other requests. Empty means no requirement. */
   readonly requiredSchemes: ReadonlySet<string>;
-  /** Whether access lists bind anybody (ZooKeeper's skipACL). */
+  /** Whether ACLs are checked (ZooKeeper's skipACL). */
   readonly accessLists: 'checked' | 'skipped';
-  /** Whether hard quotas refuse what goes beyond them, and soft ones warn of it (ZooKeeper's enforceQuota). */
+  /** Whether hard quotas reject writes and soft quotas log warnings (ZooKeeper's enforceQuota). */
   readonly quotas: 'enforced' | 'counted';
-  /** Whether the outbox tells who changed what. */
+  /** Whether the outbox carries audit records. */
   readonly audit: 'on' | 'off';
-  /** How often containers and TTL znodes are looked through, milliseconds. */
+  /** Interval between scans of containers and TTL znodes. */
   readonly containerCheckIntervalMs: number;
-  /** How long a container may wait for its first child, milliseconds; 0 is for ever. */
+  /** How long a container may wait for its first child. 0 means forever. */
   readonly containerNeverUsedMs: number;
-  /** How many of them are looked at in one tick. */
+  /** Maximum number of containers and TTL znodes checked per tick. */
   readonly containersPerTickMax: number;
-  /** Paths that all connections together watch, each counted for itself, above which the one with most is closed. */
+  /** Limit on watched paths, summed over connections. Above it, the connection with the most is closed. */
   readonly watchesMax: number;
-  /** Unanswered requests of one connection above which it is congested: the server stops reading from it. */
+  /** Unanswered requests above which a connection is congested, and the server stops reading from it. */
   readonly requestsPerConnectionMax: number;
-  /** Unanswered writes of all clients above which every connection with one of them is congested. */
+  /** Total unanswered writes above which every connection with an unanswered write is congested. */
   readonly writesMax: number;
-  /** Unanswered writes of all clients at which every connection is congested, those without one too. */
+  /** Total unanswered writes at which all connections are congested. */
   readonly requestsMax: number;
-  /** Unanswered writes of all clients for which there is room: who asks for one more is disconnected. */
+  /** Hard limit on total unanswered writes. A client that exceeds it is disconnected. */
   readonly outstandingMax: number;
 }
 
-/** The options of a replica that nobody has tuned; ticks and time-outs are ZooKeeper's. */
+/** Default options. Ticks and timeouts match ZooKeeper's. */
 export const replicaDefaults = {
   tickMs: 2000,
   readOnlyMode: 'disabled',

@@ -5,72 +5,69 @@ import type { AuditNote } from './audit.ts';
 import type { ConnectionId } from './event.ts';
 import { MemberOutbox } from './member-outbox.ts';
 
-/** What became of a session, for the log of those who operate it. */
+/** A session event for the log. */
 export interface SessionNote {
   readonly kind: 'opened' | 'reopened' | 'closed' | 'expired' | 'denied' | 'over_watched';
   readonly session: SessionId;
-  /** Who asked for it, or was denied because it did not prove who it is; nobody asks a session to expire. */
+  /** The connection involved, if any. */
   readonly connection: ConnectionId | undefined;
 }
 
-/** A write went beyond a quota; at most one in a while is told of. */
+/** A write exceeded a quota. Rate-limited. */
 export interface QuotaNote {
   readonly kind: 'beyond_quota';
   readonly excess: QuotaExcess;
 }
 
-/** Buffers that grew beyond these are not kept for the next turn, bytes; the log of a full turn takes 2 MiB. */
+/** Larger buffers are not reused in the next turn. The log of a full turn takes 2 MiB. */
 const KEPT_BYTES_MAX = 4 * 1024 * 1024;
 const KEPT_REPLY_BYTES_MAX = 64 * 1024;
 const KEPT_WRITERS_MAX = 1024;
 
 /**
- * What must be done after the steps of one turn. The server performs it once per turn of the event loop, in the
- * order of the fields:
+ * The effects of one turn's steps. The server performs them once per event loop turn, in field order:
  *
- * 1. `secret` and `membership`, if there is one, are on disk before anything else is done.
- * 2. `zab` is performed, in its own order: `entries` go to the journal, all of them before one fsync; `persisted` is
- *    stepped when that is done.
- * 3. `replies` go to their sockets, one write each. Nothing in them promises what is not on disk: a write's reply is
- *    written here only by the step that showed that a quorum has it there.
- * 4. `closing` connections are closed, after their last bytes.
+ * 1. `secret` and `membership`, if set, are written to disk before anything else.
+ * 2. `zab` is performed in its own order. All `entries` go to the journal with one fsync, then `persisted` is stepped.
+ * 3. `replies` go to their sockets, one write each. A write is only acknowledged once a quorum has it on disk.
+ * 4. `closing` connections are closed after their last bytes.
  */
 export class Outbox {
-  /** What the passwords of sessions are made of from now on, in the whole ensemble. */
+  /** The new session password secret of the ensemble. */
   secret: Buffer | undefined;
-  /** Who belongs to the ensemble from now on: to be known before other members are spoken to. */
+  /** The new membership. It must take effect before messages go to other members. */
   membership: Membership | undefined;
   readonly zab = new MemberOutbox();
-  /** The connections with bytes to send, each with its one growing buffer of this turn. */
+  /** This turn's output buffer for each connection with bytes to send. */
   readonly replies = new Map<ConnectionId, Writer>();
   readonly closing: ConnectionId[] = [];
-  /** What is worth a line in the log. Nothing depends on it. */
+  /** Events to log. Nothing depends on them. */
   readonly notes: (SessionNote | QuotaNote)[] = [];
-  /** What was changed and by whom; empty unless `ReplicaOptions.audit` is on. */
+  /** Audit records. Empty unless `ReplicaOptions.audit` is on. */
   readonly audit: AuditNote[] = [];
 
-  /** Connections with more to be answered than fits into one turn: to be stepped `resumed` when these are sent. */
+  /** Connections with more replies than fit into one turn. Step `resumed` once this turn's bytes are sent. */
   readonly stalled: ConnectionId[] = [];
-  /** Replies that could not wait for a later turn, bytes. */
-  hurriedBytes = 0;
-  /** Notifications among the replies, bytes. */
+  /** Bytes of replies that could not be deferred to a later turn. */
+  forcedBytes = 0;
+  /** Bytes of notifications among the replies. */
   notificationBytes = 0;
 
-  // Buffers are used again: a turn that leaves nothing to collect does not bring a collection nearer.
+  // Buffers are reused to avoid garbage collection pressure.
   #log = new Writer(KEPT_REPLY_BYTES_MAX);
   readonly #writers: Writer[] = [];
 
-  /** What goes to the journal. */
+  /** The entries to append to the journal. */
   get entries(): Entry[] {
     return this.zab.entries;
   }
 
-  /** Where the payloads of this turn's entries are written. */
+  /** The buffer for the payloads of this turn's entries. */
   get log(): Writer {
     return this.#log;
   }
 
-  /** The buffer of a connection in this turn. */
+  /** Returns a connection's output buffer for this turn. */
   writer(connection: ConnectionId): Writer {
     const known = this.replies.get(connection);
     if (known !== undefined) return known;
@@ -79,14 +76,14 @@ export class Outbox {
     return writer;
   }
 
-  /** Takes a writer back whose bytes nobody looks at any more. */
+  /** Returns a writer to the pool. Its bytes must no longer be in use. */
   reuse(writer: Writer): void {
     if (writer.capacity > KEPT_REPLY_BYTES_MAX || this.#writers.length >= KEPT_WRITERS_MAX) return;
     writer.clear();
     this.#writers.push(writer);
   }
 
-  /** Forgets what was performed; the writers' bytes were taken. */
+  /** Resets the outbox after it was performed and the writers' bytes were taken. */
   clear(): void {
     this.secret = undefined;
     this.membership = undefined;
@@ -95,7 +92,7 @@ export class Outbox {
     else this.#log.clear();
     this.replies.clear();
     this.stalled.length = 0;
-    this.hurriedBytes = 0;
+    this.forcedBytes = 0;
     this.notificationBytes = 0;
     this.closing.length = 0;
     this.notes.length = 0;

@@ -11,169 +11,179 @@ import {
 } from '@reeve/tree';
 import { type ErrorName, type Identity, type MultiPart, NO_SESSION, type OpName, type RequestOf } from '@reeve/wire';
 import type { Membership, Origin } from '@reeve/zab';
-import type { Agreement } from './agreement.ts';
+import type { ProposalQueue } from './agreement.ts';
 import type { Barrier, Connection, Proposal } from './connection.ts';
 import { MEMBERSHIP_PATH, membershipText } from './membership-text.ts';
-import { canHave, planReconfiguration, type Standing } from './reconfiguration.ts';
+import { type EnsembleState, hasSupportedIds, planReconfiguration } from './reconfiguration.ts';
 import type { Session } from './sessions.ts';
 
-/** Of a write that is to be done whatever is there. */
+/** Skips the version check. */
 const ANY_VERSION = -1;
-/** The parts of what is no multi. */
+/** `parts` for any operation but a multi. */
 export const NO_PARTS: readonly MultiPart['op'][] = [];
-const nobodyAsks: Asker = { connection: undefined, origin: undefined };
-/** The member itself, when it ends what has outlived its time. */
-const ITSELF: readonly Identity[] = [{ scheme: 'super', id: '' }];
+const noRequester: ReplyTarget = { connection: undefined, origin: undefined };
+/** The identity for writes that the server makes itself. */
+const SERVER_IDENTITIES: readonly Identity[] = [{ scheme: 'super', id: '' }];
 
-type Asked = Pick<Proposal, 'session' | 'xid' | 'op' | 'timeMs'> & Partial<Pick<Proposal, 'parts'>> & Asker;
+type ProposalHeader = Pick<Proposal, 'session' | 'xid' | 'op' | 'timeMs'> &
+  Partial<Pick<Proposal, 'parts'>> &
+  ReplyTarget;
 
-/** Who waits for an answer: a connection here, or a learner that asked for one of its own. */
-export interface Asker {
+/** The recipient of the reply: a local connection, or the learner that forwarded the request. */
+export interface ReplyTarget {
   readonly connection: Connection | undefined;
   readonly origin: Origin | undefined;
 }
 
-/** What a client wants written. */
-export interface WriteRequest extends Asker {
-  /** Who it is. */
-  readonly client: Preparation['asker'];
+/** A client's write request. */
+export interface WriteRequest extends ReplyTarget {
+  readonly client: Preparation['requester'];
   readonly xid: number;
   readonly op: WriteOp;
   readonly request: unknown;
 }
 
-/** What a `Proposer` works with. */
-export interface ProposerParts {
+export interface ProposerOptions {
   readonly tree: Tree;
   readonly rules: WriteRules;
-  readonly agreement: Agreement;
-  /** None where quotas refuse nothing. */
+  readonly proposals: ProposalQueue;
+  /** Undefined when quotas are not enforced. */
   readonly quotas: QuotaGuard | undefined;
-  /** Where the ensemble stands; none where it cannot be changed by a request. */
-  readonly standing: (() => Standing) | undefined;
+  /** Returns the ensemble's current state. Undefined when reconfiguration is disabled. */
+  readonly ensembleState: (() => EnsembleState) | undefined;
 }
 
-/** What only a leader does: it turns requests into transactions and proposes them. `timeMs` is the time they bear. */
+/**
+ * Turns requests into transactions and proposes them. Used only by the leader. `timeMs` is the transaction timestamp.
+ */
 export class Proposer {
   readonly #tree: Tree;
   readonly #pending: Pending;
   readonly #rules: WriteRules;
-  readonly #agreement: Agreement;
+  readonly #proposals: ProposalQueue;
   readonly #quotas: QuotaGuard | undefined;
-  readonly #standing: ProposerParts['standing'];
+  readonly #ensembleState: ProposerOptions['standing'];
 
-  constructor(parts: ProposerParts) {
+  constructor(parts: ProposerOptions) {
     this.#tree = parts.tree;
     this.#pending = new Pending(parts.tree);
     this.#rules = parts.rules;
-    this.#agreement = parts.agreement;
+    this.#proposals = parts.proposals;
     this.#quotas = parts.quotas;
-    this.#standing = parts.standing;
+    this.#ensembleState = parts.ensembleState;
   }
 
-  /** How many znodes outstanding writes will change. */
+  /** Number of znodes with outstanding changes. */
   get pendingZnodes(): number {
     return this.#pending.size;
   }
 
-  /** Whether a new description of the ensemble is not agreed on yet. */
+  /** Whether a write to the configuration znode is outstanding. */
   get isDescribing(): boolean {
     return this.#pending.get(MEMBERSHIP_PATH)?.zxid !== 0;
   }
 
-  /** Proposes what a client asked for, or its refusal. */
+  /** Proposes a client's write, or an error transaction if it fails validation. */
   write(asked: WriteRequest, timeMs: number): Proposal {
     const { client, connection, origin, xid, op, request } = asked;
-    const standing = op === 'reconfig' ? this.#standing?.() : undefined;
-    if (standing !== undefined) return this.#reconfigure(asked, standing, timeMs);
+    const ensembleState = op === 'reconfig' ? this.#ensembleState?.() : undefined;
+    if (ensembleState !== undefined) return this.#reconfigure(asked, ensembleState, timeMs);
     const txn = prepare(this.#preparation(client), op, request as never);
-    const parts = connection === undefined ? NO_PARTS : partsOf(op, request);
+    const parts = connection === undefined ? NO_PARTS : multiOps(op, request);
     return this.#propose({ session: client.session, xid, op, connection, origin, parts, timeMs }, txn);
   }
 
-  /** Proposes to refuse what a learner forwarded. */
+  /** Proposes an error transaction for a request that a learner forwarded. */
   refuse(asked: WriteRequest, error: ErrorName, timeMs: number): void {
     const { client, xid, op, connection, origin } = asked;
     const txn = { kind: 'refused', error, failedPart: -1 } as const;
     this.#propose({ session: client.session, xid, op, connection, origin, timeMs }, txn);
   }
 
-  /** Proposes a session, which somebody waits for. */
-  openSession({ id, timeoutMs }: Session, asker: Asker, timeMs: number): Proposal {
+  /** Proposes the creation of a session. */
+  openSession({ id, timeoutMs }: Session, requester: ReplyTarget, timeMs: number): Proposal {
     const txn = { kind: 'create_session', timeoutMs } as const;
-    return this.#propose({ session: id, xid: 0, op: 'connect', ...asker, timeMs }, txn);
+    return this.#propose({ session: id, xid: 0, op: 'connect', ...requester, timeMs }, txn);
   }
 
-  /** Proposes the end of a session, with its ephemerals, or what comes before it: only the last is for who asked. */
-  closeSession({ id: session }: Session, asked: Asker & Pick<Proposal, 'xid' | 'timeMs'>): Proposal {
-    const txn = prepareClose(this.#pending, this.#tree, { session, zxid: this.#agreement.nextZxid });
+  /**
+   * Proposes the close of a session, or a preceding batch of ephemeral deletions. Only the close itself gets a reply.
+   */
+  closeSession({ id: session }: Session, asked: ReplyTarget & Pick<Proposal, 'xid' | 'timeMs'>): Proposal {
+    const txn = prepareClose(this.#pending, this.#tree, { session, zxid: this.#proposals.nextZxid });
     const { timeMs } = asked;
-    const asker = txn.kind === 'close_session' ? asked : { ...nobodyAsks, xid: 0, timeMs };
-    return this.#propose({ session, op: 'closeSession', ...asker }, txn);
+    const requester = txn.kind === 'close_session' ? asked : { ...noRequester, xid: 0, timeMs };
+    return this.#propose({ session, op: 'closeSession', ...requester }, txn);
   }
 
-  /** Proposes to delete a container or TTL znode that is due, unless it is in use again. */
+  /** Proposes deleting an expired container or TTL znode, unless it is in use again. */
   reap(path: string, timeMs: number): void {
-    // What is outstanding will change it: whoever asked for that is to find it.
+    // An outstanding write will change the znode, and its client expects the znode to exist.
     if (this.#pending.get(path)?.zxid !== 0) return;
-    const preparation = this.#preparation({ session: NO_SESSION, identities: ITSELF });
+    const preparation = this.#preparation({ session: NO_SESSION, identities: SERVER_IDENTITIES });
     const txn = prepare(preparation, 'deleteContainer', { path });
     if (txn.kind === 'refused') return;
-    this.#propose({ session: NO_SESSION, xid: 0, op: 'deleteContainer', ...nobodyAsks, timeMs }, txn);
+    this.#propose({ session: NO_SESSION, xid: 0, op: 'deleteContainer', ...noRequester, timeMs }, txn);
   }
 
-  /** Notes that the tree has everything up to a zxid. */
+  /** Records that the tree has applied everything up to `zxid`. */
   applied(zxid: number): void {
     this.#pending.applied(zxid);
   }
 
-  /** Gives up everything outstanding, and says what it was. */
+  /** Drops and returns everything outstanding. */
   abandon(): (Proposal | Barrier)[] {
     this.#pending.clear();
-    return this.#agreement.abandon();
+    return this.#proposals.abandon();
   }
 
-  /** Writes down who belongs to the ensemble, where clients look for it, unless it stands there. */
+  /** Writes the membership to the configuration znode, unless it is already there. */
   describe(membership: Membership, timeMs: number): void {
     const znode = this.#pending.get(MEMBERSHIP_PATH);
     const data = Buffer.from(membershipText(membership));
     if (znode === undefined || this.#tree.get(MEMBERSHIP_PATH)?.data === data.toString('latin1')) return;
-    const preparation = this.#preparation({ session: NO_SESSION, identities: ITSELF });
+    const preparation = this.#preparation({ session: NO_SESSION, identities: SERVER_IDENTITIES });
     const txn = prepare(preparation, 'setData', { path: MEMBERSHIP_PATH, data, version: ANY_VERSION });
-    this.#propose({ session: NO_SESSION, xid: 0, op: 'setData', ...nobodyAsks, timeMs }, txn);
+    this.#propose({ session: NO_SESSION, xid: 0, op: 'setData', ...noRequester, timeMs }, txn);
   }
 
-  /** The change of the membership is the write of the znode that tells of it: who may write there may change it. */
+  /** A reconfiguration is a write to the configuration znode, so that znode's ACL authorizes it. */
   #reconfigure(
     { client, connection, origin, xid, request }: WriteRequest,
-    standing: Standing,
+    ensembleState: EnsembleState,
     timeMs: number,
   ): Proposal {
-    const asked: Asked = { session: client.session, xid, op: 'reconfig', connection, origin, timeMs };
+    const asked: ProposalHeader = { session: client.session, xid, op: 'reconfig', connection, origin, timeMs };
     const refuse = (error: ErrorName) => this.#propose(asked, { kind: 'refused', error, failedPart: -1 });
-    const members = planReconfiguration(request as RequestOf<'reconfig'>, standing);
+    const members = planReconfiguration(request as RequestOf<'reconfig'>, ensembleState);
     if (typeof members === 'string') return refuse(members);
-    const membership = { members, version: this.#agreement.nextZxid };
+    const membership = { members, version: this.#proposals.nextZxid };
     const data = Buffer.from(membershipText(membership));
     const txn = prepare(this.#preparation(client), 'setData', { path: MEMBERSHIP_PATH, data, version: ANY_VERSION });
     if (txn.kind === 'refused') return refuse(txn.error);
-    return canHave(members) ? this.#propose(asked, txn, membership) : refuse('bad_arguments');
+    return hasSupportedIds(members) ? this.#propose(asked, txn, membership) : refuse('bad_arguments');
   }
 
-  #preparation(asker: Preparation['asker']): Preparation {
-    return { pending: this.#pending, asker, rules: this.#rules, zxid: this.#agreement.nextZxid, quotas: this.#quotas };
+  #preparation(requester: Preparation['requester']): Preparation {
+    return {
+      pending: this.#pending,
+      requester,
+      rules: this.#rules,
+      zxid: this.#proposals.nextZxid,
+      quotas: this.#quotas,
+    };
   }
 
-  #propose(asked: Asked, txn: Txn, membership?: Membership): Proposal {
-    const zxid = this.#agreement.nextZxid;
+  #propose(asked: ProposalHeader, txn: Txn, membership?: Membership): Proposal {
+    const zxid = this.#proposals.nextZxid;
     const { session, xid, op, connection, origin, parts = NO_PARTS, timeMs } = asked;
     const proposal: Proposal = { kind: 'proposal', zxid, session, xid, timeMs, txn, op, parts, connection };
-    this.#agreement.propose(proposal, origin, membership);
+    this.#proposals.propose(proposal, origin, membership);
     return proposal;
   }
 }
 
-/** The operations of a multi: what its answer depends on. */
-export function partsOf(op: OpName, request: unknown): Proposal['parts'] {
+/** Returns the operations of a multi, which determine its reply format. */
+export function multiOps(op: OpName, request: unknown): Proposal['parts'] {
   return op === 'multi' ? (request as RequestOf<'multi'>).map((part) => part.op) : NO_PARTS;
 }

@@ -6,8 +6,7 @@ import type { ReplyOrder } from './reply-order.ts';
 import type { ReplyWriter } from './reply-writer.ts';
 import type { Sessions } from './sessions.ts';
 
-/** What a member that can only be read works with. */
-export interface ReadOnlyParts {
+export interface ReadOnlyOptions {
   readonly sessions: Sessions;
   readonly connections: Connections;
   readonly replyWriter: ReplyWriter;
@@ -15,13 +14,13 @@ export interface ReadOnlyParts {
 }
 
 /**
- * Serves the clients of a member without a quorum: those that asked for it may read what it has, which may be old. Their
- * sessions are known here alone and end with it.
+ * Serves clients on a member without a quorum. Clients that accept read-only mode may read possibly stale data. Their
+ * sessions are local to this member and end with the mode.
  */
 export class ReadOnly implements ClientService {
-  readonly #parts: ReadOnlyParts;
+  readonly #parts: ReadOnlyOptions;
 
-  constructor(parts: ReadOnlyParts) {
+  constructor(parts: ReadOnlyOptions) {
     this.#parts = parts;
   }
 
@@ -29,13 +28,16 @@ export class ReadOnly implements ClientService {
     const { replyWriter, connections, sessions } = this.#parts;
     if (readOnly !== true) return connections.close(connection);
     connections.attach(connection, sessions.open(sessions.newId(), timeoutMs));
-    replyWriter.welcome(connection, 'opened', 'read');
+    replyWriter.acceptSession(connection, 'opened', 'read');
   }
 
-  /** A session of the ensemble cannot go on here, nor must it be told to have ended to one who can wait (ZOOKEEPER-3863). */
+  /**
+   * An ensemble session cannot continue here, but a read-write client must not be told that it expired
+   * (ZOOKEEPER-3863).
+   */
   reopen(connection: Connection, { readOnly }: ConnectRequest): void {
     const { replyWriter, connections } = this.#parts;
-    if (readOnly === true) replyWriter.turnAway(connection);
+    if (readOnly === true) replyWriter.rejectSession(connection);
     connections.close(connection);
   }
 
@@ -50,7 +52,13 @@ export class ReadOnly implements ClientService {
   close(connection: Connection, xid: number): void {
     const { connections, order, sessions } = this.#parts;
     const request = {};
-    order.serve(connection, { kind: 'question', op: 'closeSession', xid, request, asker: connection.asNow() });
+    order.serve(connection, {
+      kind: 'question',
+      op: 'closeSession',
+      xid,
+      request,
+      requester: connection.snapshotIdentity(),
+    });
     sessions.remove(connection.sessionId);
     connections.close(connection);
   }
@@ -59,8 +67,8 @@ export class ReadOnly implements ClientService {
     const { connections, sessions } = this.#parts;
     for (const connection of [...connections.values()]) {
       const { session } = connection;
-      const isLate = session !== undefined && sessions.elapsedMs - session.lastHeardMs > session.timeoutMs;
-      if (isLate) connections.close(connection);
+      const isExpired = session !== undefined && sessions.elapsedMs - session.lastHeardMs > session.timeoutMs;
+      if (isExpired) connections.close(connection);
     }
   }
 }

@@ -4,8 +4,8 @@ import type { ReplicaOptions } from './options.ts';
 type ReaperOptions = Pick<ReplicaOptions, 'containerCheckIntervalMs' | 'containersPerTickMax' | 'containerNeverUsedMs'>;
 
 /**
- * Finds the containers that have lost their last child and the TTL znodes that nobody has changed for long enough. One
- * look at all of them is spread over as many ticks as their number asks for.
+ * Finds containers that have lost their last child, and expired TTL znodes. A scan is spread over as many ticks as it
+ * needs.
  */
 export class Reaper {
   readonly #options: ReaperOptions;
@@ -16,13 +16,13 @@ export class Reaper {
     this.#options = options;
   }
 
-  /** The paths that may go now, at most `containersPerTickMax`. */
+  /** Returns the paths to delete now, checking at most `containersPerTickMax` znodes. */
   due(tree: Tree, now: number): string[] {
     this.#nextRoundMs ??= now + this.#options.containerCheckIntervalMs;
     if (this.#round === undefined && now < this.#nextRoundMs) return [];
-    this.#round ??= tree.mortals();
+    this.#round ??= tree.reapable();
     const due: string[] = [];
-    for (let looked = 0; looked < this.#options.containersPerTickMax; looked += 1) {
+    for (let checked = 0; checked < this.#options.containersPerTickMax; checked += 1) {
       const next = this.#round.next();
       if (next.done === true) {
         this.#round = undefined;
@@ -34,7 +34,7 @@ export class Reaper {
     return due;
   }
 
-  /** A container that never had a child is not empty but new, for as long as it may be. */
+  /** A container that never had a child is kept for `containerNeverUsedMs`. */
   #isDue(znode: Znode, now: number): boolean {
     if (znode.childCount > 0) return false;
     if (znode.lifetime === 'ttl') return now - znode.mtimeMs > znode.ttlMs;

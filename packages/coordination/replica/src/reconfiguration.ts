@@ -1,47 +1,47 @@
 import type { ErrorName, RequestOf } from '@reeve/wire';
 import type { EnsembleMember, Membership, ZabStatus } from '@reeve/zab';
-import { type ReadPlace, readMembers } from './membership-text.ts';
+import { type ParseServerSpec, readMembers } from './membership-text.ts';
 
-/** An ensemble of fewer could not lose anybody: it is made by configuration, not by a request. */
+/** A smaller ensemble can only be set up by configuration, not by a reconfig request. */
 const PARTICIPANTS_MIN = 2;
-/** The ids of sessions begin with one byte of the id of a member. */
+/** Session ids start with the member id in one byte. */
 const MEMBER_ID_MAX = 255;
 
-/** Where an ensemble that is asked to change stands. */
-export interface Standing {
+/** The state of the ensemble when a reconfig request arrives. */
+export interface EnsembleState {
   readonly status: ZabStatus;
-  /** Whether an earlier change is not agreed on yet. */
+  /** Whether an earlier reconfiguration is still uncommitted. */
   readonly change: 'under_way' | 'none';
-  readonly readPlace: ReadPlace;
+  readonly readPlace: ParseServerSpec;
 }
 
-/** Who belongs to the ensemble after a `reconfig` request, or why it is refused (ZooKeeper's PrepRequestProcessor). */
+/** Returns the members after a `reconfig` request, or the error to reply with (ZooKeeper's PrepRequestProcessor). */
 export function planReconfiguration(
   { joiningServers, leavingServers, newMembers, curConfigId }: RequestOf<'reconfig'>,
-  { status, change, readPlace }: Standing,
+  { status, change, readPlace }: EnsembleState,
 ): readonly EnsembleMember[] | ErrorName {
   const { membership } = status;
   if (change === 'under_way') return 'reconfig_in_progress';
   if (curConfigId !== -1 && curConfigId !== membership.version) return 'bad_version';
   const members = newMembers
-    ? readMembers(linesOf(newMembers), readPlace)
-    : changed(membership, { joining: joiningServers, leaving: leavingServers }, readPlace);
-  if (members === undefined || participantsOf(members).length < PARTICIPANTS_MIN) return 'bad_arguments';
+    ? readMembers(splitList(newMembers), readPlace)
+    : applyIncrementalChange(membership, { joining: joiningServers, leaving: leavingServers }, readPlace);
+  if (members === undefined || filterParticipants(members).length < PARTICIPANTS_MIN) return 'bad_arguments';
   return hasQuorum(members, status) ? members : 'new_config_no_quorum';
 }
 
-/** Whether we can have these members; ZooKeeper can, and asks who it is that wants them first. */
-export function canHave(members: readonly EnsembleMember[]): boolean {
+/** Whether Reeve supports these member ids. ZooKeeper has no such limit, so this is checked after authorization. */
+export function hasSupportedIds(members: readonly EnsembleMember[]): boolean {
   return members.every(({ id }) => id <= MEMBER_ID_MAX);
 }
 
-function changed(
+function applyIncrementalChange(
   { members }: Membership,
   { joining, leaving }: { readonly joining: string; readonly leaving: string },
-  readPlace: ReadPlace,
+  readPlace: ParseServerSpec,
 ): readonly EnsembleMember[] | undefined {
-  const joiners = readMembers(linesOf(joining), readPlace);
-  const leavers = new Set(linesOf(leaving).map((id) => Number(id.replace(/^server\./, ''))));
+  const joiners = readMembers(splitList(joining), readPlace);
+  const leavers = new Set(splitList(leaving).map((id) => Number(id.replace(/^server\./, ''))));
   if (joiners === undefined || [...leavers].some((id) => !Number.isInteger(id))) return undefined;
   const after = new Map(members.map((member) => [member.id, member]));
   for (const id of leavers) after.delete(id);
@@ -49,19 +49,19 @@ function changed(
   return [...after.values()].sort((a, b) => a.id - b.id);
 }
 
-/** Lists are written with commas or line ends between their members. */
-function linesOf(list: string): string[] {
+/** List items are separated by commas or newlines. */
+function splitList(list: string): string[] {
   return list.split(/[,\n]/).flatMap((one) => one.trim() || []);
 }
 
-function participantsOf(members: readonly EnsembleMember[]): readonly EnsembleMember[] {
+function filterParticipants(members: readonly EnsembleMember[]): readonly EnsembleMember[] {
   return members.filter(({ role }) => role === 'participant');
 }
 
-/** Whether most of those who would have to agree from then on follow this leader now, itself included. */
+/** Whether a majority of the new participants, counting the leader, is in sync with the leader. */
 function hasQuorum(members: readonly EnsembleMember[], { leader, learners }: ZabStatus): boolean {
   const present = new Set(learners.flatMap(({ member, phase }) => (phase === 'caught_up' ? member : [])));
-  const participants = participantsOf(members);
+  const participants = filterParticipants(members);
   const count = participants.filter(({ id }) => id === leader || present.has(id)).length;
   return count > participants.length / 2;
 }

@@ -1,17 +1,17 @@
 import { invariant, unreachable } from '@reeve/base';
 import {
+  aclBypass,
   decodeTxn,
   QuotaGuard,
   type Snapshot,
   type SnapshotLoader,
   Tree,
   takeSnapshot,
-  unbound,
   Watches,
 } from '@reeve/tree';
 import type { Reader, SessionId } from '@reeve/wire';
 import { type Entry, type MemberId, type Membership, Zab, type ZabHost } from '@reeve/zab';
-import { Agreement } from './agreement.ts';
+import { ProposalQueue } from './agreement.ts';
 import { AuditTrail } from './audit.ts';
 import { Authenticator } from './authenticator.ts';
 import { ClientFrames } from './client-frames.ts';
@@ -21,24 +21,24 @@ import { Connections } from './connections.ts';
 import type { ConnectionId, JournalFault, ReplicaEvent } from './event.ts';
 import { LeaderService, type StepContext } from './leader-service.ts';
 import { LearnerRequests } from './learner-requests.ts';
-import { LearnerService, unaskedOp } from './learner-service.ts';
+import { defaultOp, LearnerService } from './learner-service.ts';
 import type { ReplicaOptions } from './options.ts';
 import { Outbox } from './outbox.ts';
 import { NO_PARTS, Proposer } from './proposer.ts';
 import { ReadOnly } from './read-only.ts';
-import type { Standing } from './reconfiguration.ts';
+import type { EnsembleState } from './reconfiguration.ts';
 import { ReplyOrder } from './reply-order.ts';
 import { ReplyWriter } from './reply-writer.ts';
-import { Restoring } from './restoring.ts';
-import { SessionEnds } from './session-ends.ts';
+import { Recovery } from './restoring.ts';
+import { SessionCloser } from './session-ends.ts';
 import { Sessions } from './sessions.ts';
-import { type ReplicaStatus, statusOf } from './status.ts';
+import { buildStatus, type ReplicaStatus } from './status.ts';
 import { Syncs } from './syncs.ts';
 
 /**
- * One ensemble member, whole: sessions, order of answers, tree and agreement. Everything it learns comes through `step`
- * and everything it wants done is in `outbox` afterwards, which is to be performed, and cleared, before much time goes
- * by; several steps may share one outbox.
+ * One ensemble member as a state machine: sessions, reply ordering, the tree and replication. All input arrives through
+ * `step`, and all effects are left in `outbox`, which the caller must perform and clear promptly. Several steps may
+ * share one outbox.
  *
  * @example
  * replica.step({ kind: 'frame', connection, bytes, start, end }, now);
@@ -53,23 +53,23 @@ export class Replica {
   readonly #connections: Connections;
   readonly #sessions: Sessions;
   readonly #zab: Zab;
-  readonly #agreement: Agreement;
+  readonly #proposals: ProposalQueue;
   readonly #proposer: Proposer;
   readonly #replyWriter: ReplyWriter;
   readonly #order: ReplyOrder;
-  readonly #ends: SessionEnds;
+  readonly #closer: SessionCloser;
   readonly #authenticator: Authenticator;
   readonly #frames: ClientFrames;
   readonly #syncs: Syncs;
   readonly #learners: LearnerRequests;
   readonly #leaderService: LeaderService;
   readonly #audit: AuditTrail | undefined;
-  readonly #restoring: Restoring;
+  readonly #recovery: Recovery;
   #phase: 'loading' | 'running' = 'loading';
   #learnerService: LearnerService | undefined;
-  /** Since when it has had no place in the ensemble, on the clock of sessions. */
+  /** When the member last entered the looking state, on the session clock. */
   #lookingSinceMs = 0;
-  /** The first number for what is asked of a leader. */
+  /** The first number for requests forwarded to a leader. */
   #firstRequest = 0;
 
   constructor(options: ReplicaOptions) {
@@ -82,10 +82,10 @@ export class Replica {
     const connections = new Connections({ outbox, watches: this.#watches, requiredSchemes });
     const sessions = new Sessions(options.firstSessionId, options.tickMs);
     const zab = new Zab(options.zab, this.#host(), outbox.zab);
-    const agreement = new Agreement({ zab, outbox, outstandingMax: options.outstandingMax });
-    const isChangeable = options.reconfiguration === 'offered' && !isAlone(options);
-    const standing = isChangeable ? () => this.#standing() : undefined;
-    const proposer = new Proposer({ tree, rules: options, agreement, quotas: this.#quotaGuard(), standing });
+    const proposals = new ProposalQueue({ zab, outbox, outstandingMax: options.outstandingMax });
+    const isChangeable = options.reconfiguration === 'offered' && !isStandalone(options);
+    const ensembleState = isChangeable ? () => this.#ensembleState() : undefined;
+    const proposer = new Proposer({ tree, rules: options, proposals, quotas: this.#quotaGuard(), ensembleState });
     const replyWriter = new ReplyWriter({
       tree,
       watches: this.#watches,
@@ -94,16 +94,16 @@ export class Replica {
       sessionPassword,
     });
     const order = new ReplyOrder({ replyWriter, connections, outbox });
-    const ends = new SessionEnds({ tree, sessions, connections, proposer, order, outbox });
+    const closer = new SessionCloser({ tree, sessions, connections, proposer, order, outbox });
     const audit = options.audit === 'on' ? new AuditTrail(outbox.audit) : undefined;
     const syncs = new Syncs({
       zab,
-      agreement,
+      proposals,
       connections,
       pass: (barrier) => order.pass(barrier),
       answer: (learner, { request, zxid }) => this.#learners.tell(learner, { kind: 'synced', request, zxid }),
     });
-    const shared = { options, context, sessionPassword, sessions, connections, agreement, proposer, ends, syncs };
+    const shared = { options, context, sessionPassword, sessions, connections, proposals, proposer, closer, syncs };
     this.#learners = new LearnerRequests({ ...shared, zab });
     this.#leaderService = new LeaderService({
       ...shared,
@@ -119,43 +119,43 @@ export class Replica {
     this.#connections = connections;
     this.#sessions = sessions;
     this.#zab = zab;
-    this.#agreement = agreement;
+    this.#proposals = proposals;
     this.#proposer = proposer;
     this.#replyWriter = replyWriter;
     this.#order = order;
-    this.#ends = ends;
+    this.#closer = closer;
     this.#syncs = syncs;
     const authenticator = new Authenticator({ replyWriter, connections, options });
     this.#authenticator = authenticator;
     this.#frames = new ClientFrames({ options, tree, sessions, connections, order, authenticator });
-    const holds = isAlone(options) ? 'nothing' : 'back';
-    this.#restoring = new Restoring(tree, { holds, readPlace: options.readPlace });
+    const holds = isStandalone(options) ? 'nothing' : 'back';
+    this.#recovery = new Recovery(tree, { holds, readPlace: options.readPlace });
     if (audit !== undefined) this.#audit = audit;
   }
 
   /**
-   * Says that everything on disk has been loaded: from `now` on there are steps.
+   * Starts the replica once everything on disk is loaded. `step` may be called from now on.
    *
-   * @returns the newest description there of who belongs to the ensemble, agreed on or not
+   * @returns the newest membership found on disk, committed or not
    */
   start(now: number): Membership | undefined {
-    invariant(this.#phase === 'loading', 'a replica starts once');
+    invariant(this.#phase === 'loading', 'a replica is started only once');
     this.#phase = 'running';
-    this.#pass(now);
+    this.#advanceClock(now);
     this.#firstRequest = now * REQUESTS_PER_MS;
-    const remembered = this.#restoring.end(this.#zab);
+    const remembered = this.#recovery.end(this.#zab);
     this.#zab.start(this.#sessions.elapsedMs);
     return remembered;
   }
 
   /**
-   * Takes what happened.
+   * Handles one event.
    *
-   * @param now milliseconds since the epoch; the time of every change that this step proposes
+   * @param now milliseconds since the epoch; the timestamp of every change that this step proposes
    */
   step(event: ReplicaEvent, now: number): void {
     invariant(this.#phase === 'running', 'a replica is started before its first step');
-    this.#pass(now);
+    this.#advanceClock(now);
     switch (event.kind) {
       case 'frame':
         return this.#frames.take(event);
@@ -183,14 +183,14 @@ export class Replica {
     }
   }
 
-  /** When it is to be stepped by the timer of its agreement, if nothing else happens: in so many milliseconds. */
+  /** The delay until the next replication timer event is due. */
   get wakeInMs(): number | undefined {
     return this.#zab.wakeInMs;
   }
 
   /**
-   * Whether so much of a connection is unanswered that the server should read no more from it for now. To be asked
-   * after each turn, of connections that are being read and of those that are not.
+   * Whether the server should stop reading from a connection because too many requests are unanswered. Call it after
+   * each turn, for both active and paused connections.
    */
   congested(id: ConnectionId): boolean {
     if (this.#outstanding() >= this.#options.requestsMax) return true;
@@ -202,20 +202,20 @@ export class Replica {
     return this.#outstanding() > this.#options.writesMax || this.#frames.waitingBytes > WAITING_BYTES_MAX;
   }
 
-  /** Whether it leads or follows: only then is what it has whole, so that a snapshot of it can be kept. */
+  /** Whether the member leads or follows. Only then is its state complete enough for a snapshot. */
   get isSettled(): boolean {
     const { service } = this.#frames;
     return service !== undefined && !(service instanceof ReadOnly);
   }
 
-  /** Whether a connection waits for answers until it is stepped `resumed`. */
+  /** Whether a connection's replies are held until it is stepped `resumed`. */
   stalled(id: ConnectionId): boolean {
     return this.#connections.get(id)?.answers === 'stalled';
   }
 
-  /** Facts for those who operate it. */
+  /** Returns the data behind the four-letter words and metrics. */
   status(): ReplicaStatus {
-    return statusOf({
+    return buildStatus({
       tree: this.#tree,
       watches: this.#watches,
       connections: this.#connections,
@@ -228,32 +228,30 @@ export class Replica {
     });
   }
 
-  /** Begins a snapshot, whose slices may be taken while steps go on. */
+  /** Starts a fuzzy snapshot. Its slices may be read between steps. */
   snapshot(): Snapshot {
     return takeSnapshot(this.#tree);
   }
 
   /**
-   * Prepares to load a snapshot: give it the slices, then `finish`, then `replay` the entries after it. Before `start`
-   * only.
+   * Returns a snapshot loader. Feed it the slices, call `finish`, then `replay` the later entries. Only before `start`.
    */
   restore(): SnapshotLoader {
-    return this.#restoring.begin();
+    return this.#recovery.begin();
   }
 
   /**
-   * Takes an entry of the journal back. Before `start` only, in order; entries that the snapshot is known to hold are
-   * passed over.
+   * Replays a journal entry. Call in zxid order, before `start`. Entries covered by the snapshot are skipped.
    *
-   * @throws WireError when its payload is not a transaction
+   * @throws WireError if the payload is not a transaction
    */
   replay(entry: Entry): void {
-    this.#restoring.replay(entry);
+    this.#recovery.replay(entry);
   }
 
   #opened({ connection: id, address, x509 }: Extract<ReplicaEvent, { kind: 'opened' }>): void {
     const connection = new Connection(id, address, this.#options.requestsPerConnectionMax);
-    if (this.#options.accessLists === 'skipped') connection.prove(unbound);
+    if (this.#options.accessLists === 'skipped') connection.prove(aclBypass);
     if (x509 !== undefined) this.#authenticator.certified(connection, x509);
     this.#connections.add(connection);
   }
@@ -268,7 +266,7 @@ export class Replica {
     if (connection !== undefined) this.#order.resume(connection);
   }
 
-  /** Tells of the first write beyond a quota, and then of one in a while: some clients try again at once. */
+  /** Rate-limits quota notes, because some clients retry immediately. */
   #quotaGuard(): QuotaGuard | undefined {
     if (this.#options.quotas === 'counted') return undefined;
     let quietUntil = 0;
@@ -280,7 +278,7 @@ export class Replica {
     });
   }
 
-  /** What agreement tells this member; all of it within a step. */
+  /** The callbacks for `Zab`. All are called within a step. */
   #host(): ZabHost {
     return {
       agreed: (zxid) => this.#agreed(zxid),
@@ -288,14 +286,14 @@ export class Replica {
       leads: () => this.#lead(),
       follows: (leader) => this.#follow(leader),
       looks: () => this.#look(),
-      carried: (from, reader) => this.#told(from, reader),
+      carried: (from, reader) => this.#onMemberMessage(from, reader),
       confirmed: (token) => this.#syncs.confirmed(token),
       writeShared: (writer) => writer.buffer(this.#context.secret),
-      readShared: (reader) => this.#adopt(reader.buffer()),
+      readShared: (reader) => this.#adoptSecret(reader.buffer()),
       snapshot: () => takeSnapshot(this.#tree),
-      restore: () => this.#forget(),
-      restoreSlice: (slice) => this.#restoring.slice(slice),
-      restored: () => this.#restoring.finish(),
+      restore: () => this.#beginRestore(),
+      restoreSlice: (slice) => this.#recovery.slice(slice),
+      restored: () => this.#recovery.finish(),
       reconfigured: (membership) => {
         this.outbox.membership = membership;
       },
@@ -304,7 +302,7 @@ export class Replica {
 
   #agreed(zxid: number): void {
     for (;;) {
-      const next = this.#agreement.takeCommitted(zxid);
+      const next = this.#proposals.takeCommitted(zxid);
       if (next === undefined) return;
       if (next.kind === 'proposal') this.#commit(next, next);
       else this.#order.pass(next);
@@ -314,7 +312,7 @@ export class Replica {
   #committed(zxid: number, payload: Reader, request: number | undefined): void {
     const { session, xid, timeMs, txn } = decodeTxn(payload);
     const item = request === undefined ? undefined : this.#learnerService?.take(request);
-    const op = item?.op ?? unaskedOp(txn);
+    const op = item?.op ?? defaultOp(txn);
     const parts = item?.parts ?? NO_PARTS;
     this.#commit({ kind: 'proposal', zxid, session, xid, timeMs, txn, op, parts, connection: item?.connection }, item);
     this.#learnerService?.applied(zxid);
@@ -322,40 +320,40 @@ export class Replica {
 
   #commit(proposal: Proposal, item: Proposal | Forwarded | undefined): void {
     const { connection } = proposal;
-    if (connection !== undefined && item !== undefined) this.#order.hurry(connection, item);
+    if (connection !== undefined && item !== undefined) this.#order.flushBefore(connection, item);
     this.#replyWriter.apply(proposal);
     this.#proposer.applied(proposal.zxid);
-    // What nobody here asked for is told of by the leader alone.
+    // Only the leader audits changes that no local client requested.
     if (item !== undefined) this.#audit?.committed(proposal, item);
     if (connection !== undefined && item !== undefined) this.#order.settle(connection, proposal, item);
-    if (this.#learnerService !== undefined) this.#note(proposal);
-    else if (proposal.op === 'closeSession') this.#ends.committed(proposal, this.#context.nowMs);
+    if (this.#learnerService !== undefined) this.#trackSession(proposal);
+    else if (proposal.op === 'closeSession') this.#closer.committed(proposal, this.#context.nowMs);
     if (proposal.txn.kind === 'close_session') this.#learners.ended(proposal.session);
   }
 
-  /** Keeps a learner's table of sessions, which the leader alone decides about. */
-  #note({ session: id, txn }: Proposal): void {
+  /** Updates a learner's session table from a committed transaction. */
+  #trackSession({ session: id, txn }: Proposal): void {
     if (txn.kind === 'create_session') this.#sessions.open(id, txn.timeoutMs);
     const session = txn.kind === 'close_session' ? this.#sessions.get(id) : undefined;
-    if (session !== undefined) this.#ends.ended(session);
+    if (session !== undefined) this.#closer.ended(session);
   }
 
   #serve(service: ClientService): void {
-    this.#dismiss();
+    this.#disconnectAll();
     this.#sessions.reset(this.#tree.sessions);
     this.#frames.service = service;
   }
 
-  /** The tree is emptied for another: until that is whole and this member follows there is nothing to be read here. */
-  #forget(): void {
-    this.#dismiss();
+  /** Empties the tree to receive a snapshot. No reads are served until it is complete and this member follows. */
+  #beginRestore(): void {
+    this.#disconnectAll();
     this.#frames.service = undefined;
     this.#lookingSinceMs = Number.POSITIVE_INFINITY;
-    this.#restoring.begin();
+    this.#recovery.begin();
   }
 
-  /** Clients of a time that is over: they come back, here or elsewhere. */
-  #dismiss(): void {
+  /** Disconnects all clients on a role change. They reconnect here or elsewhere. */
+  #disconnectAll(): void {
     for (const connection of [...this.#connections.values()]) this.#connections.close(connection);
   }
 
@@ -366,7 +364,7 @@ export class Replica {
     if (role !== 'alone') this.#proposer.describe(membership, this.#context.nowMs);
   }
 
-  #standing(): Standing {
+  #ensembleState(): EnsembleState {
     const status = this.#zab.status(this.#sessions.elapsedMs);
     const change = this.#proposer.isDescribing ? 'under_way' : 'none';
     return { status, change, readPlace: this.#options.readPlace };
@@ -378,7 +376,7 @@ export class Replica {
       zab: this.#zab,
       sessions: this.#sessions,
       connections: this.#connections,
-      agreement: this.#agreement,
+      proposals: this.#proposals,
       replyWriter: this.#replyWriter,
       order: this.#order,
       audit: this.#audit,
@@ -390,38 +388,38 @@ export class Replica {
     this.#serve(this.#learnerService);
   }
 
-  /** Neither leads nor follows any more: nothing that clients wait for has a certain fate. */
+  /** Enters the looking state. The outcome of all outstanding requests is unknown. */
   #look(): void {
     this.#firstRequest = this.#learnerService?.nextRequest ?? this.#firstRequest;
     this.#learnerService = undefined;
     this.#frames.service = undefined;
     this.#frames.admission = 'open';
     this.#lookingSinceMs = this.#sessions.elapsedMs;
-    this.#dismiss();
+    this.#disconnectAll();
     this.#proposer.abandon();
     this.#audit?.abandoned();
-    this.#ends.forget();
+    this.#closer.forget();
     this.#syncs.forget();
     this.#learners.forget();
   }
 
-  #told(from: MemberId, reader: Reader): void {
+  #onMemberMessage(from: MemberId, reader: Reader): void {
     if (this.#learnerService === undefined) this.#learners.told(from, reader);
     else this.#learnerService.told(reader);
   }
 
-  /** The leader's secret is everybody's: a session goes on at any member. */
-  #adopt(secret: Buffer | null): void {
+  /** Adopts the leader's session secret, so that a session can continue on any member. */
+  #adoptSecret(secret: Buffer | null): void {
     if (secret === null || secret.equals(this.#context.secret)) return;
     this.#context.secret = Buffer.from(secret);
     this.outbox.secret = this.#context.secret;
   }
 
   #outstanding(): number {
-    return this.#learnerService?.outstanding ?? this.#agreement.outstanding;
+    return this.#learnerService?.outstanding ?? this.#proposals.outstanding;
   }
 
-  #pass(now: number): void {
+  #advanceClock(now: number): void {
     this.#context.nowMs = now;
     const sleptMs = this.#sessions.advance(now);
     this.#zab.pass(this.#sessions.elapsedMs);
@@ -431,12 +429,12 @@ export class Replica {
   #tick(): void {
     this.#watches.sweep(SWEPT_PER_STEP_MAX);
     if (this.#watches.pairs > this.#options.watchesMax) this.#closeHeaviestWatcher();
-    if (this.#frames.service === undefined) this.#offerReading();
+    if (this.#frames.service === undefined) this.#enterReadOnlyMode();
     this.#frames.service?.tick();
   }
 
-  /** Who would rather read what may be old than wait for a quorum can do so after a while (ZooKeeper's read-only mode). */
-  #offerReading(): void {
+  /** Enters ZooKeeper's read-only mode after a delay without a quorum, if enabled. */
+  #enterReadOnlyMode(): void {
     const { readOnlyMode, tickMs } = this.#options;
     const hasWaited = this.#sessions.elapsedMs - this.#lookingSinceMs >= Math.max(READ_ONLY_AFTER_MS, tickMs);
     if (readOnlyMode === 'disabled' || !hasWaited) return;
@@ -455,39 +453,41 @@ export class Replica {
     this.#connections.close(connection);
   }
 
-  /** What is outstanding has no certain fate: whoever waits for it must not hear that it failed (docs/internals/adr/0014). */
+  /**
+   * Outstanding writes may or may not be durable, so their clients must not receive an error (docs/internals/adr/0014).
+   */
   #journalFailed(fault: JournalFault): void {
     this.#context.fault = fault;
     this.#frames.waitingBytes = 0;
-    if (!isAlone(this.#options)) return this.#zab.step({ kind: 'journal_failed' }, this.#sessions.elapsedMs);
+    if (!isStandalone(this.#options)) return this.#zab.step({ kind: 'journal_failed' }, this.#sessions.elapsedMs);
     this.#audit?.abandoned();
     for (const item of this.#proposer.abandon()) {
       if (item.connection !== undefined) this.#connections.close(item.connection);
       if (item.kind !== 'proposal') continue;
       if (item.op === 'connect') this.#sessions.remove(item.session);
-      else if (item.op === 'closeSession') this.#ends.abandoned(item);
+      else if (item.op === 'closeSession') this.#closer.abandoned(item);
     }
   }
 
   #journalRecovered(): void {
     this.#context.fault = undefined;
     this.#sessions.touchAll();
-    if (!isAlone(this.#options)) this.#zab.step({ kind: 'journal_recovered' }, this.#sessions.elapsedMs);
+    if (!isStandalone(this.#options)) this.#zab.step({ kind: 'journal_recovered' }, this.#sessions.elapsedMs);
   }
 }
 
-/** How long nothing is said of quotas after something was. */
+/** Minimum interval between quota notes. */
 const QUOTA_NOTE_INTERVAL_MS = 1000;
-/** How long a member looks for its place before it offers to be read, unless a tick is longer (ZooKeeper's). */
+/** How long a member looks for a quorum before entering read-only mode, or one tick if longer (as in ZooKeeper). */
 const READ_ONLY_AFTER_MS = 2000;
-/** Watches of those who are gone that are disarmed in one step. */
+/** Maximum number of closed connections' watches removed per step. */
 const SWEPT_PER_STEP_MAX = 20_000;
-/** Bytes of requests that wait for the disk above which every connection with one of them is congested. */
+/** Bytes of requests waiting for the disk above which every connection with such a request is congested. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
-/** More than a learner can ask for in a millisecond: so a new process begins above all numbers of the one before. */
+/** More than a learner can forward per millisecond, so a restarted process starts above all earlier numbers. */
 const REQUESTS_PER_MS = 1000;
 
-/** One participant alone: agreed is what is on its own disk. */
-function isAlone({ zab }: ReplicaOptions): boolean {
+/** Whether this is a standalone server, where an entry commits once it is on the local disk. */
+function isStandalone({ zab }: ReplicaOptions): boolean {
   return zab.membership.members.length === 1;
 }

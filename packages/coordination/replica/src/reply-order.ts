@@ -4,61 +4,60 @@ import type { Connections } from './connections.ts';
 import type { Outbox } from './outbox.ts';
 import type { ReplyWriter } from './reply-writer.ts';
 
-/** Bytes of answers in one turn after which the other requests that waited with them wait for a later one. */
+/** Reply bytes per connection and turn, after which the remaining queued requests wait for a later turn. */
 const ANSWER_BYTES_PER_TURN = 1024 * 1024;
-/** Bytes of answers that cannot wait, of one connection and of all, above which a connection is closed instead. */
-const HURRIED_BYTES_MAX = 16 * 1024 * 1024;
-const HURRIED_BYTES_OF_ALL_MAX = 256 * 1024 * 1024;
+/** Limits on reply bytes that cannot be deferred, per connection and in total. Above them the connection is closed. */
+const FORCED_BYTES_MAX = 16 * 1024 * 1024;
+const FORCED_BYTES_TOTAL_MAX = 256 * 1024 * 1024;
 
-/** What orders answers, and who they are for. */
-export interface ReplyOrderParts {
+export interface ReplyOrderOptions {
   readonly replyWriter: ReplyWriter;
   readonly connections: Connections;
   readonly outbox: Outbox;
 }
 
 /**
- * Answers in the order of requests: what can be answered at once is, unless a write of the same connection is still
- * outstanding; then it waits behind it, and sees what it did.
+ * Keeps replies in request order. A request is answered immediately unless a write of the same connection is
+ * outstanding; then it waits for that write and sees its effect.
  */
 export class ReplyOrder {
   readonly #replyWriter: ReplyWriter;
   readonly #connections: Connections;
   readonly #outbox: Outbox;
 
-  constructor({ replyWriter, connections, outbox }: ReplyOrderParts) {
+  constructor({ replyWriter, connections, outbox }: ReplyOrderOptions) {
     this.#replyWriter = replyWriter;
     this.#connections = connections;
     this.#outbox = outbox;
   }
 
-  /** Answers now, or in its turn. */
+  /** Answers a request now, or queues it behind earlier ones. */
   serve(connection: Connection, item: Question | Refusal): void {
     if (connection.waiting.length === 0) this.#answer(connection, item);
     else this.wait(connection, item);
   }
 
-  /** Refuses a write while the journal takes none. */
+  /** Rejects a write while the server is read-only. */
   refuseReadOnly(connection: Connection, xid: number): void {
     this.serve(connection, { kind: 'refusal', xid, error: 'not_read_only', next: 'stay' });
   }
 
-  /** Refuses an operation that does not exist, after which ZooKeeper closes the connection. */
+  /** Rejects an unknown operation and closes the connection, as ZooKeeper does. */
   refuseAndLeave(connection: Connection, xid: number): void {
     connection.phase = 'leaving';
     this.serve(connection, { kind: 'refusal', xid, error: 'unimplemented', next: 'close' });
   }
 
-  /** Puts an item behind what its connection waits for already. */
+  /** Appends an item to its connection's reply queue. */
   wait(connection: Connection, item: Waiting): void {
     if (!connection.waiting.offer(item)) this.#connections.close(connection);
   }
 
-  /** Answers a write that was applied just now, for which `item` has waited, and what has waited behind it. */
+  /** Answers the write `item`, which was just applied, and the requests queued behind it. */
   settle(connection: Connection, proposal: Proposal, item: Proposal | Forwarded): void {
     if (connection.phase === 'closed') return;
-    invariant(connection.waiting.take() === item, 'answers are in the order of requests');
-    if (proposal.op === 'connect') this.#replyWriter.welcome(connection, 'opened');
+    invariant(connection.waiting.take() === item, 'replies are in request order');
+    if (proposal.op === 'connect') this.#replyWriter.acceptSession(connection, 'opened');
     else this.#replyWriter.outcome(connection, proposal);
     this.#drain(connection);
   }
@@ -67,14 +66,14 @@ export class ReplyOrder {
   pass(barrier: Barrier): void {
     const { connection } = barrier;
     if (barrier.phase === 'passed') return;
-    this.hurry(connection, barrier);
+    this.flushBefore(connection, barrier);
     if (connection.phase === 'closed') return;
-    invariant(connection.waiting.take() === barrier, 'answers are in the order of requests');
+    invariant(connection.waiting.take() === barrier, 'replies are in request order');
     this.#pass(barrier);
     this.#drain(connection);
   }
 
-  /** Goes on answering a connection that was stalled. */
+  /** Resumes replies on a stalled connection. */
   resume(connection: Connection): void {
     if (connection.answers !== 'stalled') return;
     connection.answers = 'flowing';
@@ -82,22 +81,22 @@ export class ReplyOrder {
   }
 
   /**
-   * Answers at once what a connection has asked before `item`, of which it is its turn: before a write that is about to
-   * happen, so that it is not seen by what came before it.
+   * Immediately answers everything queued before `item`. Call it before applying a write, so that earlier reads do not
+   * see it.
    */
-  hurry(connection: Connection, item: Waiting): void {
+  flushBefore(connection: Connection, item: Waiting): void {
     if (connection.waiting.peek() === item) return;
     connection.answers = 'flowing';
     let bytes = 0;
     for (let next = connection.waiting.peek(); next !== item; next = connection.waiting.peek()) {
-      const isTooMuch = bytes > HURRIED_BYTES_MAX || this.#outbox.hurriedBytes > HURRIED_BYTES_OF_ALL_MAX;
+      const isTooMuch = bytes > FORCED_BYTES_MAX || this.#outbox.forcedBytes > FORCED_BYTES_TOTAL_MAX;
       if (isTooMuch || connection.phase === 'closed') return this.#connections.close(connection);
       connection.waiting.take();
       if (next?.kind === 'barrier') bytes = this.#pass(next);
       else if (isAnswerable(next)) bytes = this.#answer(connection, next);
-      else return invariant(false, 'writes are committed in the order of requests');
+      else return invariant(false, 'writes commit in request order');
     }
-    this.#outbox.hurriedBytes += bytes;
+    this.#outbox.forcedBytes += bytes;
   }
 
   #pass(barrier: Barrier): number {
@@ -118,7 +117,7 @@ export class ReplyOrder {
     }
   }
 
-  /** Says how much the connection gets in this turn by now, as far as it matters, bytes. */
+  /** Returns the size of the connection's output in this turn so far, or 0 for an error reply. */
   #answer(connection: Connection, item: Question | Refusal): number {
     if (item.kind === 'question') return this.#replyWriter.question(connection, item);
     this.#replyWriter.refusal(connection, item);

@@ -22,14 +22,14 @@ import {
   Writer,
 } from '@reeve/wire';
 import {
-  beginAnswer,
-  noWelcome,
-  type Welcome,
+  beginReply,
+  type ConnectResponse,
+  rejectedConnect,
+  writeConnectResponse,
+  writeErrorReply,
   writeNotification,
   writeOutcome,
   writePartResult,
-  writeRefusal,
-  writeWelcome,
 } from './answers.ts';
 import type { Barrier, Connection, Proposal, Question, Refusal } from './connection.ts';
 import type { Connections } from './connections.ts';
@@ -38,8 +38,7 @@ import type { Outbox } from './outbox.ts';
 import { routes } from './routes.ts';
 import { addWatch, lookUpWatch, setWatches, type WatchContext, type WatchOp } from './watch-requests.ts';
 
-/** What a `ReplyWriter` works with. */
-export interface ReplyWriterParts {
+export interface ReplyWriterOptions {
   readonly tree: Tree;
   readonly watches: Watches;
   readonly outbox: Outbox;
@@ -47,33 +46,33 @@ export interface ReplyWriterParts {
   readonly sessionPassword: (session: SessionId) => Buffer;
 }
 
-/** What a client hears that is to be gone because it did not prove who it is. */
+/** The error reply to a client that is about to be disconnected for failing authentication. */
 export interface Denial {
   readonly xid: number;
   readonly op: 'sasl' | 'other';
   readonly error: 'auth_failed' | 'session_closed_require_sasl_auth';
 }
 
-/** Bytes of notifications in one turn above which those who should get more are disconnected. */
+/** Notification bytes per turn above which further recipients are disconnected. */
 const NOTIFICATION_BYTES_MAX = 256 * 1024 * 1024;
 
-/** Events bring what their znodes hold as long as that, and all else that a connection gets in this turn, is no more. */
-const LITTLE_BYTES_MAX = 4096;
+/** An event carries the znode's content only if neither the data nor the connection's output this turn exceeds this. */
+const EVENT_CONTENT_BYTES_MAX = 4096;
 
-/** Writes answers and notifications, each into the buffer of its connection. */
+/** Writes replies and notifications into each connection's output buffer. */
 export class ReplyWriter {
-  readonly #parts: ReplyWriterParts;
+  readonly #parts: ReplyWriterOptions;
   /** The results of the multi that is being applied. */
   readonly #results = new Writer();
-  /** The notification of the change at hand, without content and with it: made once, however many watch. */
+  /** The current change's notification, without and with content. Encoded once for all watchers. */
   readonly #notification = new Writer(256);
   readonly #fullNotification = new Writer(256);
   readonly #observer: ApplyObserver;
   #applying: Proposal | undefined;
-  /** The access list of the znode whose change is being told. */
+  /** The ACL of the znode whose change is being delivered. */
   #changedAcl: AccessList = openList;
 
-  constructor(parts: ReplyWriterParts) {
+  constructor(parts: ReplyWriterOptions) {
     this.#parts = parts;
     const { watches } = parts;
     this.#observer = {
@@ -89,7 +88,7 @@ export class ReplyWriter {
     };
   }
 
-  /** Applies a committed transaction and writes its notifications: they precede every answer that shows the change. */
+  /** Applies a committed transaction and writes its notifications, which precede any reply that shows the change. */
   apply(proposal: Proposal): void {
     this.#applying = proposal;
     this.#results.clear();
@@ -101,75 +100,75 @@ export class ReplyWriter {
     writeOutcome(this.#writer(connection), this.#parts.tree, proposal, this.#results);
   }
 
-  /** Answers a request without looking into it. */
+  /** Writes an error reply for a request that was not processed. */
   refusal(connection: Connection, { xid, error }: Refusal): void {
-    // As ZooKeeper does: an operation that does not exist is answered with no zxid.
+    // As in ZooKeeper, the reply to an unknown operation has no zxid.
     const zxid = error === 'unimplemented' ? -1 : this.#parts.tree.lastZxid;
-    writeRefusal(this.#writer(connection), { xid, zxid }, error);
+    writeErrorReply(this.#writer(connection), { xid, zxid }, error);
   }
 
-  /** Answers a request from what is there. Says how much the connection gets in this turn by now, bytes. */
-  question(connection: Connection, { op, xid, request, asker }: Question): number {
+  /** Answers a request from local state. Returns the size of the connection's output in this turn so far. */
+  question(connection: Connection, { op, xid, request, requester }: Question): number {
     const writer = this.#writer(connection);
     const { tree, watches } = this.#parts;
-    if (mayBringContent(op, request)) connection.events = 'with_content';
-    const start = this.#missed(connection, op, request, writer);
-    const frame = beginAnswer(writer, xid, tree.lastZxid);
+    if (acceptsEventContent(op, request)) connection.events = 'with_content';
+    const start = this.#writeMissedEvents(connection, op, request, writer);
+    const frame = beginReply(writer, xid, tree.lastZxid);
     const route = routes[op];
     let refused: ErrorName | undefined;
-    if (route.by === 'read') refused = read({ tree, watches, asker, writer }, route.op, request as never);
+    if (route.by === 'read') refused = read({ tree, watches, requester, writer }, route.op, request as never);
     else if (route.by === 'watch') refused = watch({ tree, watches, connection, writer }, route.op, request);
     else if (route.by === 'sync') ops.sync.reply.encode(writer, request as RequestOf<'sync'>);
     if (refused === undefined) {
       writer.endFrame(frame);
     } else {
       writer.rewind(start);
-      writeRefusal(writer, { xid, zxid: tree.lastZxid }, refused);
+      writeErrorReply(writer, { xid, zxid: tree.lastZxid }, refused);
     }
     return writer.length;
   }
 
-  /** Answers what waited for the barrier of a sync; says as much as `question`. */
+  /** Answers a sync. Returns the same as `question`. */
   barrier({ connection, xid, path }: Barrier): number {
     return this.question(connection, {
       kind: 'question',
       op: 'sync',
       xid,
       request: { path },
-      asker: connection.asNow(),
+      requester: connection.snapshotIdentity(),
     });
   }
 
-  /** Ends the handshake of a connection that has a session. */
-  welcome(connection: Connection, kind: 'opened' | 'reopened', may: 'write' | 'read' = 'write'): void {
+  /** Completes the handshake of a connection that has a session. */
+  acceptSession(connection: Connection, kind: 'opened' | 'reopened', may: 'write' | 'read' = 'write'): void {
     const { session } = connection;
-    invariant(session !== undefined, 'only a connection with a session is welcome');
+    invariant(session !== undefined, 'an accepted connection has a session');
     const { id, timeoutMs } = session;
     this.#parts.outbox.notes.push({ kind, session: id, connection: connection.id });
     const password = this.#parts.sessionPassword(id);
-    this.#greet(connection, { timeoutMs, sessionId: id, password, readOnly: may === 'read' });
+    this.#writeConnectResponse(connection, { timeoutMs, sessionId: id, password, readOnly: may === 'read' });
   }
 
-  /** Ends the handshake of a connection whose session is not known, has ended, or is not its own. */
-  turnAway(connection: Connection): void {
-    this.#greet(connection, noWelcome);
+  /** Rejects a handshake for an unknown or expired session, or a wrong password. */
+  rejectSession(connection: Connection): void {
+    this.#writeConnectResponse(connection, rejectedConnect);
   }
 
-  /** Says that an identity is proved. As every answer about identities it is not part of any order, and has no zxid. */
+  /** Acknowledges an auth request. Like all authentication replies, it bypasses the reply queue and has no zxid. */
   proved(connection: Connection, xid: number): void {
     const writer = this.#writer(connection);
-    writer.endFrame(beginAnswer(writer, xid, 0));
+    writer.endFrame(beginReply(writer, xid, 0));
   }
 
-  /** Goes on with a SASL exchange; no token ends it. */
+  /** Sends the next SASL token. A null token ends the exchange. */
   saslToken(connection: Connection, xid: number, token: Buffer | null): void {
     const writer = this.#writer(connection);
-    const frame = beginAnswer(writer, xid, 0);
+    const frame = beginReply(writer, xid, 0);
     writer.buffer(token);
     writer.endFrame(frame);
   }
 
-  /** Tells a connection that it has not proved who it is. */
+  /** Writes an authentication error. */
   denial(connection: Connection, { xid, op, error }: Denial): void {
     const { outbox } = this.#parts;
     outbox.notes.push({ kind: 'denied', session: connection.sessionId, connection: connection.id });
@@ -178,13 +177,13 @@ export class ReplyWriter {
     writer.int(xid);
     writer.long(0);
     writer.int(ERRORS[error].code);
-    // As ZooKeeper does: the only refusal with a body.
+    // As in ZooKeeper, this is the only error reply with a body.
     if (op === 'sasl') writer.buffer(null);
     writer.endFrame(frame);
   }
 
-  /** The events that setWatches finds to have been missed come before its answer. Says where the answer begins. */
-  #missed(connection: Connection, op: OpName, request: unknown, writer: Writer): number {
+  /** Writes the events that setWatches missed, which precede its reply. Returns the offset where the reply starts. */
+  #writeMissedEvents(connection: Connection, op: OpName, request: unknown, writer: Writer): number {
     if (op === 'setWatches' || op === 'setWatches2') {
       const { tree, watches } = this.#parts;
       setWatches({ tree, watches, connection, writer }, request as RequestOf<'setWatches'>);
@@ -192,8 +191,8 @@ export class ReplyWriter {
     return writer.length;
   }
 
-  #greet(connection: Connection, welcome: Welcome): void {
-    writeWelcome(this.#writer(connection), welcome, connection.client);
+  #writeConnectResponse(connection: Connection, acceptSession: ConnectResponse): void {
+    writeConnectResponse(this.#writer(connection), acceptSession, connection.client);
   }
 
   #writer(connection: Connection): Writer {
@@ -217,26 +216,26 @@ export class ReplyWriter {
       writeNotification(notification, { type, path, zxid: this.#applying?.zxid ?? -1, content });
     }
     const { outbox, connections } = this.#parts;
-    // One change may be told to a great many: who hears of nothing more comes back and asks what it missed.
+    // One change can have very many watchers. A disconnected client reconnects and catches up through setWatches.
     if (outbox.notificationBytes > NOTIFICATION_BYTES_MAX) return connections.close(connection);
     outbox.notificationBytes += notification.length;
     this.#writer(connection).raw(notification.view());
   };
 
   /**
-   * What a znode holds, for an event that is one of few: whoever hears of it need not ask. Where much is told at once, one
-   * question for all of it costs less.
+   * Returns the znode to attach to an event, which saves the client a read. With many events in one turn, a batched
+   * read is cheaper.
    */
   #contentFor(connection: Connection, type: ChangeType, path: string): Znode | undefined {
     if (type !== 'created' && type !== 'data_changed') return undefined;
-    if (this.#parts.outbox.writer(connection.id).length > LITTLE_BYTES_MAX) return undefined;
+    if (this.#parts.outbox.writer(connection.id).length > EVENT_CONTENT_BYTES_MAX) return undefined;
     const znode = this.#parts.tree.get(path);
-    return znode !== undefined && znode.dataLength <= LITTLE_BYTES_MAX ? znode : undefined;
+    return znode !== undefined && znode.dataLength <= EVENT_CONTENT_BYTES_MAX ? znode : undefined;
   }
 }
 
-/** Whether the client understands events that bring what their znodes hold. */
-function mayBringContent(op: OpName, request: unknown): boolean {
+/** Whether the request says that the client accepts events with content. */
+function acceptsEventContent(op: OpName, request: unknown): boolean {
   switch (op) {
     case 'exists':
     case 'addWatch':

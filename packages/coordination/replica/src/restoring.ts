@@ -1,23 +1,22 @@
-import { apply, decodeTxn, nobody, SnapshotLoader, type Tree } from '@reeve/tree';
+import { apply, decodeTxn, replayObserver, SnapshotLoader, type Tree } from '@reeve/tree';
 import { type Octets, Reader } from '@reeve/wire';
 import type { Entry, Membership, Zab } from '@reeve/zab';
-import { MEMBERSHIP_PATH, type ReadPlace, readMembership } from './membership-text.ts';
+import { MEMBERSHIP_PATH, type ParseServerSpec, readMembership } from './membership-text.ts';
 
-/** How much of the end of the log may turn out not to be agreed on, and is not applied before that is known. */
+/** Limits on the log tail that is held back unapplied, because it may be uncommitted. */
 const HELD_ENTRIES_MAX = 10_000;
 const HELD_BYTES_MAX = 16 * 1024 * 1024;
 
-/** How a replica is restored. */
-export interface RestoringOptions {
+export interface RecoveryOptions {
   readonly holds: 'back' | 'nothing';
-  readonly readPlace: ReadPlace;
+  readonly readPlace: ParseServerSpec;
 }
 
 /**
- * What was on disk, on its way back. One of several members holds the last entries back: they are applied when they are
- * known to be agreed on, so that a leader can still take them away. Those before them may only be replaced whole.
+ * Restores the tree from a snapshot and the log. An ensemble member holds back the last entries until they are known to
+ * be committed, so that a leader can still truncate them. Earlier entries can only be replaced by a snapshot.
  */
-export class Restoring {
+export class Recovery {
   readonly #tree: Tree;
   readonly #holds: 'back' | 'nothing';
   readonly #reader = new Reader();
@@ -25,21 +24,21 @@ export class Restoring {
   #heldBytes = 0;
   #loader: SnapshotLoader | undefined;
 
-  readonly #readPlace: ReadPlace;
+  readonly #readPlace: ParseServerSpec;
 
-  constructor(tree: Tree, { holds, readPlace }: RestoringOptions) {
+  constructor(tree: Tree, { holds, readPlace }: RecoveryOptions) {
     this.#tree = tree;
     this.#holds = holds;
     this.#readPlace = readPlace;
   }
 
-  /** Empties the tree for a snapshot, whose slices are to be given to what is returned. */
+  /** Empties the tree and returns a loader for the snapshot's slices. */
   begin(): SnapshotLoader {
     this.#loader = new SnapshotLoader(this.#tree);
     return this.#loader;
   }
 
-  /** The next slice of a snapshot that was begun. */
+  /** Loads the next slice of the current snapshot. */
   slice(bytes: Buffer): void {
     this.#loader?.take(bytes);
   }
@@ -50,9 +49,9 @@ export class Restoring {
   }
 
   /**
-   * Takes an entry of the log; one that the snapshot is known to hold is passed over.
+   * Replays a log entry, unless the snapshot covers it.
    *
-   * @throws WireError when its payload is not a transaction
+   * @throws WireError if the payload is not a transaction
    */
   replay(entry: Entry): void {
     if (entry.zxid <= this.#tree.lastZxid) return;
@@ -62,7 +61,7 @@ export class Restoring {
     while (this.#held.length > HELD_ENTRIES_MAX || this.#heldBytes > HELD_BYTES_MAX) this.#release();
   }
 
-  /** Hands over what was held back. Returns the newest membership there is, agreed on or not. */
+  /** Passes the held-back entries to `zab`. Returns the newest membership, committed or not. */
   end(zab: Zab): Membership | undefined {
     let newest = this.#membership(this.#tree.get(MEMBERSHIP_PATH)?.data);
     zab.startAfter(this.#tree.lastZxid, newest);
@@ -75,7 +74,7 @@ export class Restoring {
     return newest;
   }
 
-  /** The membership that an entry brings, if it is a change of it. */
+  /** Returns the new membership if the entry is a reconfiguration. */
   #membershipIn({ zxid, payload }: Entry): Membership | undefined {
     const { txn } = decodeTxn(this.#reader.reset(payload));
     const isDescription = txn.kind === 'set_data' && txn.path === MEMBERSHIP_PATH;
@@ -96,6 +95,6 @@ export class Restoring {
 
   #apply({ zxid, payload }: Entry): void {
     const { session, xid, timeMs, txn } = decodeTxn(this.#reader.reset(payload));
-    apply(this.#tree, { session, xid, timeMs, zxid }, txn, nobody);
+    apply(this.#tree, { session, xid, timeMs, zxid }, txn, replayObserver);
   }
 }

@@ -3,8 +3,8 @@ import { type Codec, type OpName, ops } from '@reeve/wire';
 import type { WatchOp } from './watch-requests.ts';
 
 /**
- * How a request is served: `write` becomes a transaction; `read`, `watch` and `ping` are answered from what is there,
- * in their turn; `auth` and `sasl` at once, before whatever waits; the others each in their own way.
+ * How a request is served. `write` becomes a transaction. `read`, `watch` and `ping` are answered from local state, in
+ * request order. `auth` and `sasl` are answered immediately, ahead of the queue. The rest are special cases.
  */
 export type Route =
   | { readonly by: 'write'; readonly op: WriteOp }
@@ -56,11 +56,11 @@ export const routes: Readonly<Record<OpName, Route>> = {
   sasl: { by: 'sasl' },
   sync: { by: 'sync' },
   closeSession: { by: 'close' },
-  // Sessions are opened by the handshake alone.
+  // Only the handshake opens sessions.
   createSession: { by: 'nobody' },
 };
 
-/** What is known of an operation: found at once by its number, as each request needs all of it. */
+/** Everything needed to dispatch an operation, found with one lookup by opcode. */
 export interface Operation {
   readonly op: OpName;
   readonly route: Route;
@@ -74,12 +74,12 @@ const byCode = new Map<number, Operation>(
   }),
 );
 
-/** The operation of this number; `undefined` when the protocol has none. */
-export function operationOf(code: number): Operation | undefined {
+/** Returns the operation with this opcode, or `undefined` if there is none. */
+export function findOperation(code: number): Operation | undefined {
   return byCode.get(code);
 }
 
-/** Whether a request of this kind may be refused for having waited too long (ZooKeeper's throttledOpWaitTime). */
+/** Whether this kind of request may be rejected for waiting too long (ZooKeeper's throttledOpWaitTime). */
 export function isThrottled({ by }: Route): boolean {
   return by === 'write' || by === 'read' || by === 'watch' || by === 'sync';
 }

@@ -8,28 +8,28 @@ import {
   saslProof,
 } from '@reeve/wire';
 
-/** How clients prove a password by SASL. */
+/** Settings for SASL DIGEST-MD5 authentication. */
 export interface SaslOptions {
   readonly md5: Md5;
-  /** A text that was never given away before and that nobody can guess, of the characters of base64. */
+  /** Returns a fresh, unpredictable nonce of base64 characters. */
   readonly nonce: () => string;
-  /** The password of a user; `undefined` when there is no such user. */
+  /** Returns a user's password, or `undefined` for an unknown user. */
   readonly passwordOf: (user: string) => string | undefined;
-  /** The users that may do everything (`superUser`). */
+  /** The superusers (`superUser`). */
   readonly superUsers: ReadonlySet<string>;
-  /** What becomes of a connection that did not prove what it said: ZooKeeper's `allowSaslFailedClients`. */
+  /** What happens to a connection that fails authentication (ZooKeeper's `allowSaslFailedClients`). */
   readonly failed: 'close' | 'stay';
 }
 
-/** What a server answers to a message of a client. */
+/** The server's response to one client message. */
 export type SaslStep =
   | { readonly kind: 'challenge'; readonly token: Buffer }
   | { readonly kind: 'proved'; readonly token: Buffer; readonly user: string }
   | { readonly kind: 'failed' };
 
 /**
- * The server's side of one DIGEST-MD5 exchange, as Java's: a challenge to whatever comes first, one answer to it, and
- * nothing after that.
+ * The server side of one DIGEST-MD5 exchange, as in Java: any first message gets a challenge, one response is accepted,
+ * and later messages fail.
  */
 export class SaslExchange {
   readonly #options: SaslOptions;
@@ -40,7 +40,7 @@ export class SaslExchange {
     this.#options = options;
   }
 
-  /** Takes the next message of the client. */
+  /** Handles the client's next message. */
   take(message: Buffer): SaslStep {
     switch (this.#phase) {
       case 'new':
@@ -49,13 +49,13 @@ export class SaslExchange {
         return { kind: 'challenge', token: saslChallenge(this.#nonce) };
       case 'challenged':
         this.#phase = 'over';
-        return this.#judge(message);
+        return this.#verify(message);
       case 'over':
         return FAILED;
     }
   }
 
-  #judge(message: Buffer): SaslStep {
+  #verify(message: Buffer): SaslStep {
     const directives = saslDirectives(message);
     if (directives === undefined || !isSupportedExchange(directives)) return FAILED;
     const proof = this.#proof(directives);
@@ -79,7 +79,7 @@ export class SaslExchange {
 
 const FAILED = { kind: 'failed' } as const;
 
-/** `service/host[/name]`; the host is that of every ZooKeeper (SecurityUtils). */
+/** `service/host[/name]`, with the fixed host name that every ZooKeeper uses (SecurityUtils). */
 function isOurUri(uri: string | undefined): uri is string {
   const [service, host] = uri?.toLowerCase().split('/') ?? [];
   return service === 'zookeeper' && host === SASL_REALM;

@@ -8,11 +8,10 @@ import type { Proposer } from './proposer.ts';
 import type { ReplyOrder } from './reply-order.ts';
 import type { Session, Sessions } from './sessions.ts';
 
-/** Who asked for the end of a session, and waits for it. */
-type Asked = Pick<Proposal, 'xid' | 'connection'> & { readonly origin: Origin | undefined };
+/** The request that closes a session. */
+type CloseRequest = Pick<Proposal, 'xid' | 'connection'> & { readonly origin: Origin | undefined };
 
-/** What sessions are ended with. */
-export interface SessionEndsParts {
+export interface SessionCloserOptions {
   readonly tree: Tree;
   readonly sessions: Sessions;
   readonly connections: Connections;
@@ -21,64 +20,67 @@ export interface SessionEndsParts {
   readonly outbox: Outbox;
 }
 
-/** Who asks for the end of a session whose time is over. */
-export const nobody: Asked = { xid: 0, connection: undefined, origin: undefined };
+/** Stands in for the request when a session expires. */
+export const expiry: CloseRequest = { xid: 0, connection: undefined, origin: undefined };
 
-/** What one turn may have on its way to the disk for sessions to end in it, bytes; the others wait for a tick. */
+/** Log bytes per turn above which further session closes wait for the next tick. */
 const LOG_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Ends sessions: those with very many ephemerals in more than one transaction, the next when one has been applied. */
-export class SessionEnds {
-  readonly #parts: SessionEndsParts;
-  /** Of the sessions whose end takes more than one, or waits. */
-  readonly #asked = new Map<SessionId, Asked>();
+/**
+ * Closes sessions. One with very many ephemerals takes several transactions, each proposed after the previous is
+ * applied.
+ */
+export class SessionCloser {
+  readonly #parts: SessionCloserOptions;
+  /** The requests of sessions whose close is deferred or takes several transactions. */
+  readonly #requests = new Map<SessionId, CloseRequest>();
 
-  constructor(parts: SessionEndsParts) {
+  constructor(parts: SessionCloserOptions) {
     this.#parts = parts;
   }
 
-  /** Whether there is room in this turn for the end of a session. */
+  /** Whether another session close fits into this turn. */
   get hasRoom(): boolean {
     return this.#parts.outbox.log.length < LOG_BYTES_MAX;
   }
 
-  /** Proposes the end of a session, or goes on with it; from now on it can ask for nothing. */
-  propose(session: Session, asked: Asked, timeMs: number): void {
+  /** Proposes or continues the close of a session. From now on the session accepts no requests. */
+  propose(session: Session, asked: CloseRequest, timeMs: number): void {
     const { connections, proposer, order } = this.#parts;
     session.phase = 'closing';
     const current = connections.of(session);
     if (current !== undefined && current.phase !== 'leaving') current.phase = 'ending';
-    // A client may ask for what goes on already, because nobody has heard of it for long.
-    const asker = asked === nobody ? (this.#asked.get(session.id) ?? nobody) : asked;
+    // A client may request the close while expiry is already in progress.
+    const requester = asked === expiry ? (this.#requests.get(session.id) ?? expiry) : asked;
     if (!this.hasRoom) {
       session.phase = 'over';
-      this.#asked.set(session.id, asker);
+      this.#requests.set(session.id, requester);
       return;
     }
-    const proposal = proposer.closeSession(session, { ...asker, timeMs });
-    if (proposal.txn.kind !== 'close_session') this.#asked.set(session.id, asker);
-    else if (asker.connection !== undefined) order.wait(asker.connection, proposal);
+    const proposal = proposer.closeSession(session, { ...requester, timeMs });
+    if (proposal.txn.kind !== 'close_session') this.#requests.set(session.id, requester);
+    else if (requester.connection !== undefined) order.wait(requester.connection, proposal);
   }
 
-  /** Some of the end of a session was applied, or the last of it. */
+  /** Handles an applied transaction of a session close, final or not. */
   committed({ session: id, txn }: Proposal, timeMs: number): void {
     const session = this.#parts.sessions.get(id);
     if (session === undefined) return;
     if (txn.kind === 'close_session') this.ended(session);
-    else this.propose(session, nobody, timeMs);
+    else this.propose(session, expiry, timeMs);
   }
 
-  /** Everything outstanding was given up, by a member that does not lead any more. */
+  /** Drops all state when this member stops leading. */
   forget(): void {
-    this.#asked.clear();
+    this.#requests.clear();
   }
 
-  /** Some of the end of a session was given up: unless it has begun, the session is as it was. */
+  /** Handles an abandoned transaction of a session close. The session reopens unless an earlier one was applied. */
   abandoned({ session: id }: Proposal): void {
     const { tree, sessions, connections } = this.#parts;
-    const waiting = this.#asked.get(id)?.connection;
+    const waiting = this.#requests.get(id)?.connection;
     if (waiting !== undefined) connections.close(waiting);
-    this.#asked.delete(id);
+    this.#requests.delete(id);
     const session = sessions.get(id);
     if (session === undefined) return;
     session.phase = tree.sessions.get(id) === SESSION_OVER ? 'over' : 'open';
@@ -86,10 +88,10 @@ export class SessionEnds {
     if (connection?.phase === 'ending' && session.phase === 'open') connection.phase = connections.phaseOf(connection);
   }
 
-  /** A session has ended, whoever ended it. */
+  /** Removes a closed or expired session and disconnects its client. */
   ended(session: Session): void {
     const { sessions, connections } = this.#parts;
-    this.#asked.delete(session.id);
+    this.#requests.delete(session.id);
     sessions.remove(session.id);
     const connection = connections.of(session);
     if (connection !== undefined) connections.close(connection);

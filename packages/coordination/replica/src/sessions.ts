@@ -4,27 +4,26 @@ import { type SessionId, sessionIdOf } from '@reeve/wire';
 import type { MemberId } from '@reeve/zab';
 import type { ConnectionId } from './event.ts';
 
-/** An open session, as the member that serves or expires it sees it. */
+/** An open session, as tracked by the member that serves or expires it. */
 export interface Session {
   readonly id: SessionId;
   timeoutMs: number;
-  /** When it was last heard of, on the clock of `Sessions`. */
+  /** The time of its last activity, on the clock of `Sessions`. */
   lastHeardMs: number;
   /**
-   * `closing` from the moment its end is proposed: it can ask for nothing more. `over` while it waits to be ended, or
-   * to be ended in full.
+   * `closing` once its close is proposed; it accepts no more requests. `over` while it waits for its close to be
+   * proposed or continued.
    */
   phase: 'open' | 'over' | 'closing';
-  /** The connection through which it speaks, here. */
+  /** Its local connection. */
   connection: ConnectionId | undefined;
-  /** The member through which it speaks, as far as the leader knows. */
+  /** The member that serves it, as far as the leader knows. */
   owner: MemberId | undefined;
 }
 
 /**
- * The sessions, and the clock by which they expire. The clock follows the time of the steps, but never by more than
- * `stepMsMax` at once and never backwards: neither a jump of the machine's clock nor a pause of this process, during
- * which it could hear nobody, expires a session.
+ * The session table and its expiry clock. The clock follows step time, but never moves backwards or by more than
+ * `stepMsMax` at once. So neither a jump of the system clock nor a pause of this process expires a session.
  */
 export class Sessions {
   readonly #byId = new Map<SessionId, Session>();
@@ -55,7 +54,7 @@ export class Sessions {
     return this.#byId.values();
   }
 
-  /** Moves the clock; says how much of the time it did not count. */
+  /** Advances the clock. Returns the elapsed time that was not counted. */
   advance(now: number): number {
     const step = Math.max(now - (this.#lastNow ?? now), 0);
     const counted = Math.min(step, this.#stepMsMax);
@@ -64,7 +63,7 @@ export class Sessions {
     return step - counted;
   }
 
-  /** An id that no open session has. */
+  /** Returns an id that no open session has. */
   newId(): SessionId {
     let id = this.#nextId;
     while (this.#byId.has(id)) id = successor(id);
@@ -72,7 +71,7 @@ export class Sessions {
     return id;
   }
 
-  /** Opens a session, or finds it open. */
+  /** Opens a session, or returns it if it is already open. */
   open(id: SessionId, timeoutMs: number): Session {
     const known = this.#byId.get(id);
     if (known !== undefined) return known;
@@ -83,7 +82,7 @@ export class Sessions {
     return session;
   }
 
-  /** Forgets all sessions but those that are open, each with its whole time-out before it. Nobody is connected then. */
+  /** Replaces the table with the given open sessions, each disconnected and with a full timeout. */
   reset(open: ReadonlyMap<SessionId, number>): void {
     this.#byId.clear();
     for (const [id, timeoutMs] of open) this.open(id, timeoutMs);
@@ -93,24 +92,24 @@ export class Sessions {
     this.#byId.delete(id);
   }
 
-  /** Notes that a session was heard of just now. */
+  /** Records activity on a session. */
   touch(session: Session): void {
     session.lastHeardMs = this.#elapsedMs;
   }
 
-  /** Gives every session its whole time-out again. */
+  /** Restarts the timeout of every session. */
   touchAll(): void {
     for (const session of this.#byId.values()) this.touch(session);
   }
 
-  /** Sessions that are over, or were not heard of for longer than their time-out, so many of them at most. */
+  /** Returns up to `countMax` sessions that have timed out or are waiting to be closed. */
   expired(countMax: number): Session[] {
     const expired: Session[] = [];
     for (const session of this.#byId.values()) {
       if (expired.length === countMax) break;
       if (session.phase === 'closing') continue;
-      const isLate = this.#elapsedMs - session.lastHeardMs > session.timeoutMs;
-      if (isLate || session.phase === 'over') expired.push(session);
+      const isExpired = this.#elapsedMs - session.lastHeardMs > session.timeoutMs;
+      if (isExpired || session.phase === 'over') expired.push(session);
     }
     return expired;
   }

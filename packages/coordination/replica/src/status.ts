@@ -5,35 +5,35 @@ import type { Connections } from './connections.ts';
 import type { ConnectionId, JournalFault } from './event.ts';
 import type { Session, Sessions } from './sessions.ts';
 
-/** What a member says of one connection. */
+/** The status of one connection. */
 export interface ConnectionStatus {
   readonly id: ConnectionId;
   readonly address: string;
-  /** None before the end of the handshake. */
+  /** `NO_SESSION` until the handshake completes. */
   readonly session: SessionId;
   readonly sessionTimeoutMs: number;
-  /** Frames taken from it. */
+  /** Number of frames received. */
   readonly received: number;
-  /** Answers and notifications written to it. */
+  /** Number of replies and notifications sent. */
   readonly sent: number;
-  /** Requests not answered yet. */
+  /** Number of unanswered requests. */
   readonly waiting: number;
 }
 
-/** What a member says of itself: the facts behind the four-letter words and metrics. */
+/** The data behind the four-letter words and metrics. */
 export interface ReplicaStatus {
   /**
-   * `standalone`, or `read-only` while the journal takes nothing; of one member of several its place in the ensemble,
-   * `looking` while it has none, or `read-only` when it can be read even then.
+   * A standalone server is `standalone`, or `read-only` after a journal failure. An ensemble member reports its role,
+   * `looking` without a quorum, or `read-only` if it serves reads without one.
    */
   readonly mode: 'standalone' | 'read-only' | 'leader' | 'follower' | 'observer' | 'looking';
   readonly zab: ZabStatus;
   readonly fault: JournalFault | undefined;
   /** The last transaction applied. */
   readonly lastZxid: number;
-  /** Writes proposed and not committed. */
+  /** Number of uncommitted writes. */
   readonly outstanding: number;
-  /** Znodes that those writes will change. */
+  /** Number of znodes that those writes will change. */
   readonly pendingZnodes: number;
   readonly znodes: number;
   readonly ephemerals: number;
@@ -44,7 +44,7 @@ export interface ReplicaStatus {
   readonly clockMs: number;
   readonly connections: number;
   readonly watches: ReturnType<Watches['count']>;
-  /** One by one, made as they are asked for. */
+  /** Iterates lazily. */
   eachConnection(): Iterable<ConnectionStatus>;
   eachSession(): Iterable<Session>;
   /** The sessions that own ephemerals, with their paths. */
@@ -53,8 +53,8 @@ export interface ReplicaStatus {
   eachWatch(): Iterable<[path: string, sessions: readonly SessionId[]]>;
 }
 
-/** The parts of a replica that its status is about. */
-export interface StatusParts {
+/** The components of a replica that its status reads. */
+export interface StatusSources {
   readonly tree: Tree;
   readonly watches: Watches;
   readonly connections: Connections;
@@ -63,15 +63,15 @@ export interface StatusParts {
   readonly pendingZnodes: number;
   readonly fault: JournalFault | undefined;
   readonly zab: ZabStatus;
-  /** `reading` where clients may do nothing else. */
+  /** `reading` in read-only mode. */
   readonly service: 'reading' | 'any';
 }
 
-/** The status of a replica made of these parts. */
-export function statusOf(parts: StatusParts): ReplicaStatus {
+/** Builds the status of a replica. */
+export function buildStatus(parts: StatusSources): ReplicaStatus {
   const { tree, watches, connections, sessions, outstanding, pendingZnodes, fault, zab, service } = parts;
   return {
-    mode: service === 'reading' ? 'read-only' : modeOf(zab, fault),
+    mode: service === 'reading' ? 'read-only' : getMode(zab, fault),
     zab,
     fault,
     lastZxid: tree.lastZxid,
@@ -99,7 +99,7 @@ const MODES = {
   failed: 'looking',
 } as const;
 
-function modeOf({ role, phase }: ZabStatus, fault: JournalFault | undefined): ReplicaStatus['mode'] {
+function getMode({ role, phase }: ZabStatus, fault: JournalFault | undefined): ReplicaStatus['mode'] {
   if (role === 'alone') return fault === undefined ? 'standalone' : 'read-only';
   return phase === 'serving' ? MODES[role] : 'looking';
 }
@@ -116,7 +116,7 @@ function* eachOwner(tree: Tree): Generator<[SessionId, readonly string[]]> {
   for (const session of tree.owners()) yield [session, [...tree.ephemeralsOf(session)]];
 }
 
-function* eachWatch({ watches, connections }: StatusParts): Generator<[string, readonly SessionId[]]> {
+function* eachWatch({ watches, connections }: StatusSources): Generator<[string, readonly SessionId[]]> {
   for (const [path, watchers] of watches.entries()) {
     yield [path, [...watchers].flatMap((watcher) => connections.get(watcher)?.sessionId ?? [])];
   }

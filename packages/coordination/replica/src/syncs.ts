@@ -1,61 +1,60 @@
 import type { MemberId, Zab } from '@reeve/zab';
-import type { Agreement } from './agreement.ts';
+import type { ProposalQueue } from './agreement.ts';
 import type { Barrier } from './connection.ts';
 import type { Connections } from './connections.ts';
 
-/** Who waits for a sync: a connection of the leader, or a learner, for one of its own. */
-type Asker = { readonly barrier: Barrier } | { readonly learner: MemberId; readonly request: number };
+/** The source of a sync: a local connection, or a learner on behalf of its client. */
+type Requester = { readonly barrier: Barrier } | { readonly learner: MemberId; readonly request: number };
 
-type Asked = Asker & { readonly zxid: number };
+type PendingSync = Requester & { readonly zxid: number };
 
-/** What syncs are made of. */
-export interface SyncParts {
+export interface SyncsOptions {
   readonly zab: Zab;
-  readonly agreement: Agreement;
+  readonly proposals: ProposalQueue;
   readonly connections: Connections;
-  /** A barrier may pass at once. */
+  /** Answers a local sync immediately. */
   readonly pass: (barrier: Barrier) => void;
-  /** A learner may answer once it has applied everything up to `zxid`. */
+  /** Tells a learner to answer once it has applied everything up to `zxid`. */
   readonly answer: (learner: MemberId, synced: { readonly request: number; readonly zxid: number }) => void;
 }
 
 /**
- * Syncs on their way through the leader: each waits until a quorum has confirmed, since it came, that this member still
- * leads, and until everything proposed before it is agreed on. So what is read after it is no older than any write that
- * had been acknowledged before it, whoever acknowledged that.
+ * Processes syncs on the leader. Each waits until a quorum has confirmed, after the sync arrived, that this member
+ * still leads, and until all earlier proposals are committed. So a read after a sync reflects every write acknowledged
+ * before it, by any member.
  */
 export class Syncs {
-  readonly #parts: SyncParts;
-  readonly #asked = new Map<number, Asked>();
+  readonly #parts: SyncsOptions;
+  readonly #pending = new Map<number, PendingSync>();
   #token = 0;
 
-  constructor(parts: SyncParts) {
+  constructor(parts: SyncsOptions) {
     this.#parts = parts;
   }
 
-  ask(asker: Asker): void {
-    const { zab, agreement } = this.#parts;
+  ask(requester: Requester): void {
+    const { zab, proposals } = this.#parts;
     const token = this.#token + 1;
     this.#token = token;
-    this.#asked.set(token, { ...asker, zxid: agreement.lastProposed });
+    this.#pending.set(token, { ...requester, zxid: proposals.lastProposed });
     zab.confirm(token);
   }
 
   confirmed(token: number): void {
-    const asked = this.#asked.get(token);
-    this.#asked.delete(token);
-    if (asked === undefined) return;
-    const { agreement, answer, connections, pass } = this.#parts;
-    if ('learner' in asked) return answer(asked.learner, asked);
-    asked.barrier.zxid = asked.zxid;
-    if (agreement.outstanding === 0) pass(asked.barrier);
-    // There was room when it was asked for; writes may have taken it since.
-    else if (agreement.hasRoom) agreement.wait(asked.barrier);
-    else connections.close(asked.barrier.connection);
+    const pending = this.#pending.get(token);
+    this.#pending.delete(token);
+    if (pending === undefined) return;
+    const { proposals, answer, connections, pass } = this.#parts;
+    if ('learner' in pending) return answer(pending.learner, pending);
+    pending.barrier.zxid = pending.zxid;
+    if (proposals.outstanding === 0) pass(pending.barrier);
+    // There was room when the sync arrived, but writes may have used it since.
+    else if (proposals.hasRoom) proposals.wait(pending.barrier);
+    else connections.close(pending.barrier.connection);
   }
 
-  /** Gives up what waits, when this member leads no more. */
+  /** Drops the waiting syncs when this member stops leading. */
   forget(): void {
-    this.#asked.clear();
+    this.#pending.clear();
   }
 }

@@ -14,12 +14,11 @@ import type { Connection } from './connection.ts';
 /** The operations on a connection's own watches. */
 export type WatchOp = 'addWatch' | 'checkWatches' | 'removeWatches' | 'setWatches' | 'setWatches2';
 
-/** What they need. */
 export interface WatchContext {
   readonly tree: Tree;
   readonly watches: Watches;
   readonly connection: Connection;
-  /** Takes the body of the answer; a refusal writes nothing. */
+  /** Receives the reply body. Nothing is written on an error. */
   readonly writer: Writer;
 }
 
@@ -30,7 +29,7 @@ const kinds = new Map<number, WatchKind>([
 ]);
 const modes = new Map(Object.entries(ADD_WATCH_MODES).map(([mode, code]) => [code, mode as AddWatchMode] as const));
 
-/** addWatch. A mode that does not exist is answered as ZooKeeper does: the request could not be decoded. */
+/** Handles addWatch. An unknown mode is a marshalling error, as in ZooKeeper. */
 export function addWatch(
   { watches, connection, writer }: WatchContext,
   request: RequestOf<'addWatch'>,
@@ -42,7 +41,7 @@ export function addWatch(
   return undefined;
 }
 
-/** checkWatches and removeWatches. */
+/** Handles checkWatches and removeWatches. */
 export function lookUpWatch(
   { watches, connection }: WatchContext,
   op: 'checkWatches' | 'removeWatches',
@@ -57,7 +56,7 @@ export function lookUpWatch(
   return found ? undefined : 'no_watcher';
 }
 
-/** setWatches and setWatches2: writes the events that were missed, which come before the answer. */
+/** Handles setWatches and setWatches2: writes the missed events, which precede the reply. */
 export function setWatches(context: WatchContext, request: RequestOf<'setWatches'>): void {
   const { connection, writer } = context;
   rearm(context, connection.id, request, (type: ChangeType, path, zxid) => {

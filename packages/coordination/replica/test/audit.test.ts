@@ -34,7 +34,7 @@ describe('an audit trail', () => {
     const client = world.connect();
     world.ask(client, 'auth', { type: 0, scheme: 'digest', auth: Buffer.from('bob:pw') });
     world.send(client, 'create', znode('/a-', CREATE_FLAGS.ephemeral_sequential));
-    const asker = {
+    const requester = {
       address: '10.1.2.3',
       identities: [
         { scheme: 'ip', id: '10.1.2.3' },
@@ -42,7 +42,7 @@ describe('an audit trail', () => {
       ],
     };
     expect(noted(world)).toMatchObject([
-      { operation: 'create', path: '/a-0000000000', mode: 'ephemeral_sequential', result: 'success', asker },
+      { operation: 'create', path: '/a-0000000000', mode: 'ephemeral_sequential', result: 'success', requester },
     ]);
   });
 
@@ -95,9 +95,11 @@ describe('an audit trail', () => {
     const { session } = client;
     world.send(client, 'closeSession', {});
     const operation = 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
-    expect(noted(world)).toMatchObject([{ operation, path: '/e', session, asker: undefined }]);
+    expect(noted(world)).toMatchObject([{ operation, path: '/e', session, requester: undefined }]);
     world.pass(4000);
-    expect(noted(world)).toMatchObject([{ operation: 'delete', path: '/c', session: NO_SESSION, asker: undefined }]);
+    expect(noted(world)).toMatchObject([
+      { operation: 'delete', path: '/c', session: NO_SESSION, requester: undefined },
+    ]);
   });
 
   test('tells nothing of what a failing disk left without a fate', () => {

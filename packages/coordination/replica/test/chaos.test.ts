@@ -142,10 +142,10 @@ describe('whatever happens', () => {
     fc.assert(
       fc.property(fc.array(request, { maxLength: 40 }), (requests) => {
         const world = new World();
-        const asker = world.connect();
+        const requester = world.connect();
         const kept = requests.filter(({ op }) => op !== 'closeSession');
-        for (const { op, request: body } of kept) world.send(asker, op, body);
-        const answers = (world.turn().arrivals.get(asker.connection) ?? []).filter(({ kind }) => kind === 'answer');
+        for (const { op, request: body } of kept) world.send(requester, op, body);
+        const answers = (world.turn().arrivals.get(requester.connection) ?? []).filter(({ kind }) => kind === 'answer');
         expect(answers.map((answer) => ('op' in answer ? answer.op : ''))).toEqual(kept.map(({ op }) => op));
       }),
     );
@@ -206,11 +206,11 @@ describe('a frame', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const world = new World();
-        const asker = world.connect();
-        world.frame(asker, Buffer.from(bytes));
+        const requester = world.connect();
+        world.frame(requester, Buffer.from(bytes));
         const known = bytes.length >= 8 && opName(Buffer.from(bytes).readInt32BE(4)) !== undefined;
         const { closed } = world.turn();
-        if (!known) expect(closed).toEqual([asker.connection]);
+        if (!known) expect(closed).toEqual([requester.connection]);
       }),
       { numRuns: 125 },
     );
@@ -231,8 +231,8 @@ describe('a frame', () => {
     fc.assert(
       fc.property(fc.constantFrom(...ops), fc.uint8Array({ maxLength: 60 }), (op, body) => {
         const world = new World();
-        const asker = world.connect();
-        world.frame(asker, asker.malformed(op, Buffer.from(body)));
+        const requester = world.connect();
+        world.frame(requester, requester.malformed(op, Buffer.from(body)));
         world.turn();
         expect(world.ask(world.connect(), 'ping', {})).toHaveLength(1);
       }),

@@ -27,11 +27,11 @@ export class Party {
   readonly closed = new Set<TestClient>();
   #numbers = 0;
 
-  constructor(size: number, options: Partial<ReplicaOptions> = {}, agreement: Partial<ZabOptions> = {}) {
+  constructor(size: number, options: Partial<ReplicaOptions> = {}, proposals: Partial<ZabOptions> = {}) {
     const members = Array.from({ length: size }, (_, at) => ({ id: at + 1, role: 'participant', place: '' }) as const);
     this.seats = members.map(({ id }) => {
       const firstSessionId = `0${id}00000000000001` as SessionId;
-      const zab = { ...ZAB_DEFAULTS, ...agreement, id, membership: { version: 0, members }, epochs: undefined };
+      const zab = { ...ZAB_DEFAULTS, ...proposals, id, membership: { version: 0, members }, epochs: undefined };
       const own = { reconfiguration: 'offered', readPlace, firstSessionId, zab } as const;
       const replica = new Replica({ ...testOptions, ...own, ...options });
       return { id, replica, log: [], dialling: undefined, links: new Map(), phase: 'up' };
@@ -155,7 +155,7 @@ export class Party {
     if (last !== undefined) seat.replica.step({ kind: 'persisted', zxid: last.zxid }, this.now);
     if (truncate !== undefined) seat.replica.step({ kind: 'zab', event: { kind: 'truncated' } }, this.now);
     if (install !== undefined) seat.replica.step({ kind: 'zab', event: { kind: 'installed' } }, this.now);
-    const isBusy = entries.length + messages.length + notifications.length + closing.length > 0 || dialled === 'yes';
+    const isBusy = entries.length + messages.length + notifications.length + closing.length > 0 || dialled;
     return isBusy ? 'busy' : 'idle';
   }
 
@@ -190,9 +190,9 @@ export class Party {
     }
   }
 
-  #dial(seat: Seat): 'yes' | 'no' {
+  #dial(seat: Seat): boolean {
     const other = this.#up.find(({ id }) => id === seat.dialling);
-    if (other === undefined) return 'no';
+    if (other === undefined) return false;
     seat.dialling = undefined;
     this.#numbers += 2;
     const [here, there] = [this.#numbers - 1, this.#numbers];
@@ -201,7 +201,7 @@ export class Party {
     const opened = { kind: 'link_opened' } as const;
     other.replica.step({ kind: 'zab', event: { ...opened, link: there, peer: seat.id, origin: 'accepted' } }, this.now);
     seat.replica.step({ kind: 'zab', event: { ...opened, link: here, peer: other.id, origin: 'dialled' } }, this.now);
-    return 'yes';
+    return true;
   }
 
   #cut(seat: Seat, link: LinkId, other: { readonly seat: Seat; readonly link: LinkId }): void {

@@ -268,8 +268,8 @@ describe('a client from before 3.4', () => {
     const world = new World();
     const old = world.open();
     world.frame(old, old.hello().subarray(0, 44));
-    const [welcome] = world.turn().arrivals.get(old.connection) ?? [];
-    expect(welcome).toMatchObject({ kind: 'welcome', reply: { timeoutMs: 10_000 } });
-    expect(welcome).not.toHaveProperty('reply.readOnly');
+    const [acceptSession] = world.turn().arrivals.get(old.connection) ?? [];
+    expect(acceptSession).toMatchObject({ kind: 'welcome', reply: { timeoutMs: 10_000 } });
+    expect(acceptSession).not.toHaveProperty('reply.readOnly');
   });
 });

@@ -16,11 +16,11 @@ export interface AuditRecord {
 
 /** Converts a replica's audit note to a log record. */
 export function auditRecord(note: AuditNote, processUser: string): AuditRecord {
-  const { session, asker, operation, path, mode, acl, result } = note;
+  const { session, requester, operation, path, mode, acl, result } = note;
   return {
     ...(session === NO_SESSION ? {} : { session: `0x${session.replace(/^0+/, '')}` }),
-    user: asker === undefined ? processUser : asker.identities.map(toUserName).filter(Boolean).join(','),
-    ...(asker === undefined ? {} : { ip: asker.address }),
+    user: requester === undefined ? processUser : requester.identities.map(toUserName).filter(Boolean).join(','),
+    ...(requester === undefined ? {} : { ip: requester.address }),
     operation,
     ...(path === undefined ? {} : { znode: path }),
     ...(mode === undefined ? {} : { znode_type: mode }),

@@ -7,7 +7,7 @@ const note: AuditNote = {
   operation: 'create',
   result: 'success',
   session: '00010000aba88300' as SessionId,
-  asker: {
+  requester: {
     address: '10.0.0.1',
     identities: [
       { scheme: 'ip', id: '10.0.0.1' },
@@ -34,7 +34,7 @@ describe('auditRecord()', () => {
   });
 
   test('names the process owner for server actions', () => {
-    const alone = { ...note, session: NO_SESSION, asker: undefined, operation: 'delete', mode: undefined } as const;
+    const alone = { ...note, session: NO_SESSION, requester: undefined, operation: 'delete', mode: undefined } as const;
     expect(auditRecord(alone, 'reeve')).toEqual({
       user: 'reeve',
       operation: 'delete',

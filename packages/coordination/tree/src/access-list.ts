@@ -1,13 +1,13 @@
 import { type Acl, aclList, type Codec, OPEN_ACL, PERMISSIONS, Writer } from '@reeve/wire';
 import { Grants } from './grants.ts';
 
-/** Distinct lists remembered for sharing; beyond it, the table starts anew and later equals are merely not shared. */
+/** Size of the intern table. When it is full it is cleared, which only costs some sharing. */
 const SHARED_LISTS_MAX = 4096;
 
 /** An access control list, shared by all znodes that have an equal one. */
 export class AccessList {
   readonly entries: readonly Acl[];
-  /** What `world:anyone` may do: answers almost every check at once. */
+  /** The permissions of `world:anyone`, which decide almost every check. */
   readonly worldPerms: number;
   /** The list as jute `vector<ACL>`. */
   readonly encoded: Buffer;
@@ -19,7 +19,7 @@ export class AccessList {
     this.worldPerms = entries.reduce((perms, entry) => (isWorld(entry) ? perms | entry.perms : perms), 0);
   }
 
-  /** What it lets those do who have proved something; most lists are never asked. */
+  /** The permissions by identity. Built lazily, because most lists never need it. */
   get grants(): Grants {
     this.#grants ??= new Grants(this.entries);
     return this.#grants;
@@ -29,14 +29,14 @@ export class AccessList {
 const shared = new Map<string, AccessList>();
 const scratch = new Writer();
 
-/** The one shared list of these entries. */
+/** Returns the interned list with these entries. */
 export function sharedList(entries: readonly Acl[]): AccessList {
   return isOpen(entries) ? openList : interned(entries);
 }
 
-/** Everybody may do everything. */
+/** ZooDefs.Ids.OPEN_ACL_UNSAFE: all permissions for everyone. */
 export const openList: AccessList = interned(OPEN_ACL);
-/** Everybody may read (ZooDefs.Ids.READ_ACL_UNSAFE). */
+/** ZooDefs.Ids.READ_ACL_UNSAFE: read permission for everyone. */
 export const readOnlyList: AccessList = interned([{ perms: PERMISSIONS.read, id: { scheme: 'world', id: 'anyone' } }]);
 
 /** An access list as jute `vector<ACL>`. */
@@ -46,7 +46,7 @@ export const accessList: Codec<AccessList> = {
   decode: (reader) => sharedList(aclList.decode(reader)),
 };
 
-/** Whether an entry speaks of everybody. */
+/** Whether an entry is for `world:anyone`. */
 export function isWorld(entry: Acl): boolean {
   return entry.id.scheme === 'world' && entry.id.id === 'anyone';
 }

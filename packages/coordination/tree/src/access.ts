@@ -3,88 +3,87 @@ import { type AccessList, isWorld, openList, sharedList } from './access-list.ts
 import { parseNetwork } from './networks.ts';
 import { isDistinguishedName, isSaslName } from './principals.ts';
 
-/** The scheme of an identity that may do everything (superDigest). */
+/** The superuser scheme (superDigest). */
 const SUPER = 'super';
 
-/**
- * Stands among the identities of one whom no access list binds, because the operator said so (skipACL). It proves
- * nothing, and is told to nobody.
- */
-export const unbound: Identity = { scheme: '', id: '' };
+/** A marker identity that bypasses all ACLs (skipACL). It does not count as authentication and is never reported. */
+export const aclBypass: Identity = { scheme: '', id: '' };
 
-/** Which schemes an access list may name, beside `world`, `auth`, `digest` and `ip`, which are always there. */
+/** The optional ACL schemes. `world`, `auth`, `digest` and `ip` are always available. */
 export interface AccessRules {
-  /** Whether clients may be known by their certificates. */
+  /** Whether certificate subjects are valid identities. */
   readonly x509: 'accepted' | 'refused';
-  /** Whether clients may be known by the names that they prove by SASL. */
+  /** Whether SASL user names are valid identities. */
   readonly sasl: 'accepted' | 'refused';
 }
 
-/** Entries that a list may have, in a request and once `auth` is replaced. */
+/** Maximum entries per ACL, both in the request and after `auth` is expanded. */
 const ENTRIES_MAX = 1000;
-/** Bytes of the entries that stand for `auth` in one list: the log repeats them for each znode that is created so. */
-const PROVED_BYTES_MAX = 16 * 1024;
-/** Lists whose verdict on somebody is remembered. */
-const VERDICTS_MAX = 4096;
+/** Maximum size of the expansion of `auth` in one ACL. The log repeats it for every znode created with that ACL. */
+const AUTH_EXPANSION_BYTES_MAX = 16 * 1024;
+/** Size of the permission cache. */
+const CACHED_ACLS_MAX = 4096;
 
-/** What each of the lists that were looked into last lets one asker do, `judged`. */
-const verdicts = new Map<AccessList, number>();
-let judged: readonly Identity[] | undefined;
+/** Caches the permissions that recently checked ACLs grant to `cachedIdentities`. */
+const permissionCache = new Map<AccessList, number>();
+let cachedIdentities: readonly Identity[] | undefined;
 
 /**
- * Whether one who has proved `identities` may do any of `perms` (a sum of `permissions`) under `acl`. The array must not
- * change: who proves more gets another.
+ * Whether `acl` grants `identities` any of `perms`, a bit mask. Results are cached by array identity, so the array must
+ * not be mutated.
  */
 export function permits(acl: AccessList, perms: number, identities: readonly Identity[]): boolean {
   if ((acl.worldPerms & perms) !== 0 || acl.entries.length === 0) return true;
   return (granted(acl, identities) & perms) !== 0;
 }
 
-/** What a list lets somebody do. A multi may ask it of one list ten thousand times over. */
+/** Returns the permissions that an ACL grants. Cached, because a multi may check one ACL ten thousand times. */
 function granted(acl: AccessList, identities: readonly Identity[]): number {
-  if (judged !== identities || verdicts.size >= VERDICTS_MAX) {
-    verdicts.clear();
-    judged = identities;
+  if (cachedIdentities !== identities || permissionCache.size >= CACHED_ACLS_MAX) {
+    permissionCache.clear();
+    cachedIdentities = identities;
   }
-  const known = verdicts.get(acl);
+  const known = permissionCache.get(acl);
   if (known !== undefined) return known;
-  const isBound = !identities.some((identity) => identity.scheme === SUPER || identity === unbound);
-  const perms = isBound ? acl.grants.of(identities) : PERMISSIONS.all;
-  verdicts.set(acl, perms);
+  const isRestricted = !identities.some((identity) => identity.scheme === SUPER || identity === aclBypass);
+  const perms = isRestricted ? acl.grants.of(identities) : PERMISSIONS.all;
+  permissionCache.set(acl, perms);
   return perms;
 }
 
 /**
- * The list that is stored for one that a client asked for: `auth` replaced by the identities that the client has proved,
- * duplicates gone.
+ * Validates a requested ACL and returns the list to store, with `auth` expanded to the client's identities and
+ * duplicates removed.
  */
 export function resolveAcl(
-  asked: readonly Acl[],
+  requested: readonly Acl[],
   identities: readonly Identity[],
   rules: AccessRules,
 ): AccessList | ErrorName {
-  if (asked === OPEN_ACL) return openList;
-  if (asked.length === 0 || asked.length > ENTRIES_MAX) return 'invalid_acl';
-  if (!asked.every((entry) => isAuth(entry) || isLegal(entry, rules))) return 'invalid_acl';
-  if (!asked.some(isAuth)) return sharedList(distinct(asked));
-  const resolved = replaceAuth(asked, identities.filter(isProof));
+  if (requested === OPEN_ACL) return openList;
+  if (requested.length === 0 || requested.length > ENTRIES_MAX) return 'invalid_acl';
+  if (!requested.every((entry) => isAuth(entry) || isLegal(entry, rules))) return 'invalid_acl';
+  if (!requested.some(isAuth)) return sharedList(distinct(requested));
+  const resolved = replaceAuth(requested, identities.filter(isAuthenticated));
   return resolved === undefined ? 'invalid_acl' : sharedList(resolved);
 }
 
-/** The list with every identity in place of `auth`, if there are some and not too many. */
-function replaceAuth(asked: readonly Acl[], proved: readonly Identity[]): readonly Acl[] | undefined {
+/** Expands `auth` to every identity. Returns undefined if there are none, or the result is too large. */
+function replaceAuth(requested: readonly Acl[], proved: readonly Identity[]): readonly Acl[] | undefined {
   if (proved.length === 0) return undefined;
-  // However many entries say `auth`, those with the same permissions are one.
-  const once = distinct(asked.map((entry) => (isAuth(entry) ? { ...entry, id: { scheme: 'auth', id: '' } } : entry)));
+  // `auth` entries with the same permissions count once.
+  const once = distinct(
+    requested.map((entry) => (isAuth(entry) ? { ...entry, id: { scheme: 'auth', id: '' } } : entry)),
+  );
   const bytes = once.filter(isAuth).length * proved.reduce((sum, { scheme, id }) => sum + scheme.length + id.length, 0);
-  if (bytes > PROVED_BYTES_MAX) return undefined;
+  if (bytes > AUTH_EXPANSION_BYTES_MAX) return undefined;
   const resolved = distinct(
     once.flatMap((entry) => (isAuth(entry) ? proved.map((id) => ({ perms: entry.perms, id })) : [entry])),
   );
   return resolved.length > ENTRIES_MAX ? undefined : resolved;
 }
 
-/** The entries of a list as one without ADMIN may see them: whose digest it is, not what it is. */
+/** Masks digest hashes, as shown to a client without ADMIN permission. */
 export function maskedAcl(entries: readonly Acl[]): readonly Acl[] {
   return entries.map((entry) => {
     if (entry.id.scheme !== 'digest') return entry;
@@ -92,7 +91,7 @@ export function maskedAcl(entries: readonly Acl[]): readonly Acl[] {
   });
 }
 
-/** The name of an identity as whoAmI tells it. */
+/** The user name that whoAmI reports for an identity. */
 export function userName(identity: Identity): string {
   if (identity.scheme === SUPER) return '';
   return identity.scheme === 'digest' ? (identity.id.split(':')[0] ?? '') : identity.id;
@@ -108,8 +107,8 @@ function isAuth({ id }: Acl): boolean {
   return id.scheme === 'auth';
 }
 
-/** Whether an identity stands for a person or program, not for a place: `auth` does not make a list of places. */
-function isProof(identity: Identity): boolean {
+/** Whether an identity is an authenticated user. `auth` does not expand to IP addresses. */
+function isAuthenticated(identity: Identity): boolean {
   return identity.scheme === 'digest' || identity.scheme === 'x509' || identity.scheme === 'sasl';
 }
 
@@ -131,7 +130,7 @@ function isLegal(entry: Acl, rules: AccessRules): boolean {
   }
 }
 
-/** `user:digest`. As in DigestAuthenticationProvider, colons at the end do not count. */
+/** `user:digest`. As in DigestAuthenticationProvider, trailing colons are ignored. */
 function isDigestId(id: string): boolean {
   return id.replace(/:+$/, '').split(':').length === 2;
 }

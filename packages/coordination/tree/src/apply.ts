@@ -4,31 +4,31 @@ import type { AccessList } from './access-list.ts';
 import type { Tree } from './tree.ts';
 import type { Txn, TxnOrigin, TxnPart } from './txn.ts';
 
-/** The changes that a watch can tell of. */
+/** The event types that a change can trigger. */
 export type ChangeType = Extract<WatchEventType, 'created' | 'deleted' | 'data_changed' | 'children_changed'>;
 
-/** Is told what a transaction does, while it does it. */
+/** Observes a transaction while it is applied. */
 export interface ApplyObserver {
-  /** Whether the tree may hold more than what precedes a transaction: a log is replayed over a snapshot. */
+  /** Whether a log is being replayed over a fuzzy snapshot, so the tree may already contain later changes. */
   readonly replaying: boolean;
-  /** Whether anybody watches: `changed` need not be told otherwise. */
+  /** Whether any watch exists. If not, `changed` is skipped. */
   readonly watching: boolean;
   /**
-   * A znode changed; the events of a change come before those of the next. `acl` is the znode's own: who may not read
-   * it is not to be told (CVE-2024-23944).
+   * A znode changed. Events arrive in the order of the changes. `acl` is the znode's ACL: clients without read
+   * permission must not be notified (CVE-2024-23944).
    */
   changed(type: ChangeType, path: string, acl: AccessList): void;
-  /** A part of a multi is done, and the next is not begun. */
+  /** Called after each operation of a multi, before the next one. */
   partApplied(part: TxnPart, position: number): void;
 }
 
-/** Where a transaction stands in the agreed order, and where it came from. */
+/** A transaction's origin and zxid. */
 export interface NumberedOrigin extends TxnOrigin {
   readonly zxid: number;
 }
 
-/** For a log that is replayed: nobody watches. */
-export const nobody: ApplyObserver = {
+/** The observer for log replay, when there are no watches. */
+export const replayObserver: ApplyObserver = {
   replaying: true,
   watching: false,
   changed: () => undefined,
@@ -36,8 +36,8 @@ export const nobody: ApplyObserver = {
 };
 
 /**
- * Does what a transaction says. It never refuses, and may be repeated on a tree that has seen it and later ones, if those
- * are repeated too: that is how a log is replayed over a snapshot that was taken while the tree changed.
+ * Applies a transaction. It never fails, and is idempotent as long as all later transactions are replayed too. This is
+ * what allows replaying a log over a fuzzy snapshot.
  */
 export function apply(tree: Tree, origin: NumberedOrigin, txn: Txn, observer: ApplyObserver): void {
   switch (txn.kind) {
@@ -88,11 +88,11 @@ type PartOf<K extends TxnPart['kind']> = Extract<TxnPart, { kind: K }>;
 function createZnode(tree: Tree, origin: NumberedOrigin, part: PartOf<'create'>, observer: ApplyObserver): void {
   const { path, data, acl, lifetime, ttlMs, parentCreates } = part;
   const parent = tree.parent(path);
-  // Replayed: the parent is gone by a later transaction, which is replayed too.
+  // During replay, a later transaction has already deleted the parent.
   if (parent === undefined) return;
   parent.creates = parentCreates;
   parent.pzxid = origin.zxid;
-  // Replayed: the znode is there already, perhaps with what later transactions made of it.
+  // During replay, the znode may already exist, possibly with later changes.
   if (observer.replaying && tree.child(parent.id, path) !== undefined) return;
   const owner: SessionId = lifetime === 'ephemeral' ? origin.session : NO_SESSION;
   tree.create(parent, path, { data, acl, lifetime, owner, ttlMs, czxid: origin.zxid, ctimeMs: origin.timeMs });

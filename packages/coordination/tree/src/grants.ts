@@ -1,10 +1,10 @@
 import type { Acl, Identity } from '@reeve/wire';
 import { isWithin, type Network, parseAddress, parseNetwork } from './networks.ts';
 
-/** The SASL user who matches whatever a list says of SASL users (SASLAuthenticationProvider). */
+/** The SASL user that matches every `sasl` entry (SASLAuthenticationProvider). */
 const SASL_SUPER = 'super';
 
-/** What the entries of an access list let each identity do, looked up by identity and not entry by entry. */
+/** The permissions of an ACL, indexed by identity. */
 export class Grants {
   readonly #byScheme = new Map<string, Map<string, number>>();
   readonly #networks: (Network & { readonly perms: number })[] = [];
@@ -18,10 +18,11 @@ export class Grants {
     }
   }
 
-  /** What somebody with these identities may do, a sum of `permissions`. */
+  /** Returns the bit mask of permissions granted to these identities. */
   of(identities: readonly Identity[]): number {
     let perms = 0;
-    for (const identity of identities) perms |= identity.scheme === 'ip' ? this.#at(identity.id) : this.#to(identity);
+    for (const identity of identities)
+      perms |= identity.scheme === 'ip' ? this.#forAddress(identity.id) : this.#forIdentity(identity);
     return perms;
   }
 
@@ -31,12 +32,12 @@ export class Grants {
     if (scheme === 'sasl') this.#anySaslPerms |= perms;
   }
 
-  #to({ scheme, id }: Identity): number {
+  #forIdentity({ scheme, id }: Identity): number {
     if (scheme === 'sasl' && id === SASL_SUPER) return this.#anySaslPerms;
     return this.#byScheme.get(scheme)?.get(id) ?? 0;
   }
 
-  #at(text: string): number {
+  #forAddress(text: string): number {
     const address = this.#networks.length === 0 ? undefined : parseAddress(text);
     if (address === undefined) return 0;
     return this.#networks.reduce((perms, network) => (isWithin(address, network) ? perms | network.perms : perms), 0);

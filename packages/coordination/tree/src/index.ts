@@ -1,20 +1,20 @@
 /** The znode tree: prepare, apply, read, watch, snapshot. */
-export { type AccessRules, permits, unbound, userName } from './access.ts';
+export { type AccessRules, aclBypass, permits, userName } from './access.ts';
 export { type AccessList, openList } from './access-list.ts';
-export { type ApplyObserver, apply, type ChangeType, type NumberedOrigin, nobody } from './apply.ts';
+export { type ApplyObserver, apply, type ChangeType, type NumberedOrigin, replayObserver } from './apply.ts';
 export { Pending } from './pending.ts';
 export {
-  type Asker,
   type Preparation,
   prepare,
   prepareClose,
+  type Requester,
   type WriteOp,
   type WriteRules,
 } from './prepare.ts';
 export { QuotaGuard } from './quota-guard.ts';
 export type { QuotaExcess } from './quota-limits.ts';
 export {
-  type Reading,
+  type ReadContext,
   type ReadOp,
   read,
   writeFailedResult,

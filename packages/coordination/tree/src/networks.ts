@@ -1,4 +1,4 @@
-/** The IPv4 addresses that begin with the same bits. */
+/** An IPv4 network. */
 export interface Network {
   readonly address: number;
   readonly mask: number;
@@ -9,7 +9,7 @@ export function isWithin(address: number, network: Network): boolean {
   return ((address ^ network.address) & network.mask) === 0;
 }
 
-/** `a.b.c.d` or `a.b.c.d/bits`: as in ZooKeeper's IPAuthenticationProvider, IPv4 alone. */
+/** Parses `a.b.c.d` or `a.b.c.d/bits`. IPv4 only, as in ZooKeeper's IPAuthenticationProvider. */
 export function parseNetwork(text: string): Network | undefined {
   const slash = text.indexOf('/');
   const address = parseAddress(slash === -1 ? text : text.slice(0, slash));

@@ -2,8 +2,8 @@ import type { Octets } from '@reeve/wire';
 
 const ASCII_MAX = 127;
 
-/** A text as the octets of its UTF-8 form; most names are their own. */
-export function octetsOf(text: string): Octets {
+/** Returns the UTF-8 bytes of a string as octets. An ASCII string is returned unchanged. */
+export function toOctets(text: string): Octets {
   for (let i = 0; i < text.length; i += 1) {
     if (text.charCodeAt(i) > ASCII_MAX) {
       const bytes = Buffer.from(text, 'utf8');

@@ -2,15 +2,15 @@ import type { PendingZnode } from './pending-znode.ts';
 import { RecordTable } from './record-table.ts';
 import { feedHash, seedHash } from './store/znode-store.ts';
 
-/** Paths begin where no znode's names do. */
+/** Seeds path hashes with an id that no znode has. */
 const NO_PARENT = 0;
 
-/** Records of what is not in the tree yet, by path. */
+/** Pending records of znodes that are not in the tree yet, keyed by path. */
 export class PendingByPath {
   readonly #records = new RecordTable();
-  /** What was hashed last: who looks in vain for a path adds a record there next. */
+  /** Caches the last hash, because a failed lookup is usually followed by an add of the same path. */
   #hashedPath = '';
-  #hash = hashOf('');
+  #hash = hashPath('');
 
   get size(): number {
     return this.#records.size;
@@ -24,12 +24,12 @@ export class PendingByPath {
     return undefined;
   }
 
-  /** Adds a record, of whose path there must be none. */
+  /** Adds a record. There must be none for this path. */
   add(znode: PendingZnode, path: string): void {
     this.#records.add(znode, this.#hashed(path));
   }
 
-  /** Takes a record out, and says whether it was there. */
+  /** Removes a record and returns whether it was present. */
   remove(znode: PendingZnode): boolean {
     return this.#records.remove(znode);
   }
@@ -40,14 +40,14 @@ export class PendingByPath {
 
   #hashed(path: string): number {
     if (path !== this.#hashedPath) {
-      this.#hash = hashOf(path);
+      this.#hash = hashPath(path);
       this.#hashedPath = path;
     }
     return this.#hash;
   }
 }
 
-function hashOf(path: string): number {
+function hashPath(path: string): number {
   let hash = seedHash(NO_PARENT);
   for (let i = 0; i < path.length; i += 1) hash = feedHash(hash, path.charCodeAt(i));
   return hash;

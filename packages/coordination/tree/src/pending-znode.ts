@@ -3,13 +3,13 @@ import type { AccessList } from './access-list.ts';
 import type { Lifetime, ZnodeId } from './store/znode-store.ts';
 import type { ZnodeView } from './znode.ts';
 
-/** Where a pending record is kept: under its znode's number, or under its path while there is no znode. */
+/** The key of a pending record: the znode id, or the path if the znode is not in the tree yet. */
 type Key = ZnodeId | string;
 
 /** A znode as it will be when every outstanding transaction has been applied. */
 export class PendingZnode implements ZnodeView {
   key: Key;
-  /** The last outstanding transaction that changes it; 0 while it is only looked at. */
+  /** The last outstanding transaction that changes it, or 0 if it has only been read. */
   zxid = 0;
   presence: 'there' | 'gone' = 'there';
   acl: AccessList;
@@ -19,19 +19,19 @@ export class PendingZnode implements ZnodeView {
   aversion = 0;
   creates = 0;
   childCount = 0;
-  /** For `RecordTable`: the hash it is found by, and the next record of its bucket. */
+  /** Used by `RecordTable`: the record's hash and the next record in its bucket. */
   hash = 0;
   next: PendingZnode | undefined = undefined;
 
-  constructor(key: Key, born: Birth) {
+  constructor(key: Key, initial: InitialAttributes) {
     this.key = key;
-    this.acl = born.acl;
-    this.lifetime = born.lifetime;
-    this.owner = born.owner;
+    this.acl = initial.acl;
+    this.lifetime = initial.lifetime;
+    this.owner = initial.owner;
   }
 
-  /** Makes it say what is true of a znode that lives already. */
-  lookLike(view: ZnodeView): this {
+  /** Copies the counters of an existing znode. */
+  copyCounters(view: ZnodeView): this {
     this.version = view.version;
     this.aversion = view.aversion;
     this.creates = view.creates;
@@ -39,14 +39,14 @@ export class PendingZnode implements ZnodeView {
     return this;
   }
 
-  /** Makes it the record of another znode. */
-  reuse(key: Key, born: Birth): this {
+  /** Resets the record for another znode. */
+  reuse(key: Key, initial: InitialAttributes): this {
     this.key = key;
     this.zxid = 0;
     this.presence = 'there';
-    this.acl = born.acl;
-    this.lifetime = born.lifetime;
-    this.owner = born.owner;
+    this.acl = initial.acl;
+    this.lifetime = initial.lifetime;
+    this.owner = initial.owner;
     this.version = 0;
     this.aversion = 0;
     this.creates = 0;
@@ -54,14 +54,14 @@ export class PendingZnode implements ZnodeView {
     return this;
   }
 
-  /** Takes back what was changed since a copy was made of it. */
+  /** Restores the state saved in a copy. */
   restore(before: PendingZnode): this {
     this.zxid = before.zxid;
     this.presence = before.presence;
     this.acl = before.acl;
-    return this.lookLike(before);
+    return this.copyCounters(before);
   }
 }
 
-/** What a pending znode is born with. */
-export type Birth = Pick<ZnodeView, 'acl' | 'lifetime' | 'owner'>;
+/** The initial attributes of a pending znode. */
+export type InitialAttributes = Pick<ZnodeView, 'acl' | 'lifetime' | 'owner'>;

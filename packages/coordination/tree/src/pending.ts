@@ -1,46 +1,46 @@
 import { NO_SESSION, parentPath, type SessionId } from '@reeve/wire';
 import { openList } from './access-list.ts';
 import { PendingByPath } from './pending-by-path.ts';
-import { type Birth, PendingZnode } from './pending-znode.ts';
+import { type InitialAttributes, PendingZnode } from './pending-znode.ts';
 import { RecordTable } from './record-table.ts';
 import type { ZnodeId } from './store/znode-store.ts';
 import type { Tree } from './tree.ts';
 import type { Znode } from './znode.ts';
 
-/** How a multi, which may fail, undoes a touch that did more than add a record. */
+/** An undo record for a touch within a multi that did more than add a record. */
 interface Undo {
-  /** The place of the touch. */
+  /** The index of the touch. */
   readonly touch: number;
-  /** Whether the record said something else before, or another had been kept under its path. */
+  /** Whether the record was modified, or replaced another under the same path. */
   readonly kind: 'changed' | 'replaced';
   readonly was: PendingZnode;
 }
 
-/** Touches done with are cut off when there are this many of them, and they are the most. */
+/** Applied touches are trimmed once there are this many and they are the majority. */
 const DONE_MAX = 1024;
-/** Records kept for those to come. */
+/** Size of the record pool. */
 const SPARE_MAX = 32_768;
 
 /**
- * What outstanding transactions will change, laid over what is there. `prepare` must see both: the next sequence number,
- * for one, depends on creates that are not on disk yet.
+ * An overlay of outstanding changes on the tree, like ZooKeeper's outstandingChanges. `prepare` must see both: for
+ * example, the next sequence number depends on uncommitted creates.
  */
 export class Pending {
   readonly #tree: Tree;
-  /** By the numbers of their znodes. */
+  /** Keyed by znode id. */
   readonly #changed = new RecordTable();
-  /** What is not in the tree yet, or there again after it will have gone. */
+  /** Znodes that are not in the tree yet, or will be deleted and recreated. */
   readonly #created = new PendingByPath();
-  /** Whether some of it may be gone again: only then can another take its path. */
-  #someGone: 'no' | 'perhaps' = 'no';
+  /** Whether a record in `#created` may be deleted. Only then can another record replace it. */
+  #mayHaveDeleted = false;
   readonly #ephemerals = new Map<SessionId, Set<string>>();
-  /** In the order of transactions, which changed what: when one is applied, what nobody touched after it is forgotten. */
+  /** Parallel arrays of zxid and touched record, in zxid order. A record is dropped once its last touch is applied. */
   #touching: number[] = [];
   #touched: PendingZnode[] = [];
   #done = 0;
-  /** Records that were forgotten: one that is used again need not be moved about by the garbage collector. */
+  /** A pool of dropped records. Reusing them saves the garbage collector from moving new ones. */
   readonly #spare: PendingZnode[] = [];
-  /** Of the multi that is being prepared. */
+  /** The undo log of the multi being prepared. */
   readonly #undos: Undo[] = [];
   #mode: 'single' | 'multi' = 'single';
 
@@ -48,47 +48,47 @@ export class Pending {
     this.#tree = tree;
   }
 
-  /** Whether the tree should take nothing more. */
+  /** Whether the tree has reached its capacity. */
   get isFull(): boolean {
     return this.#tree.isFull;
   }
 
-  /** How many znodes differ from what is there. */
+  /** Number of znodes with outstanding changes. */
   get size(): number {
     return this.#changed.size + this.#created.size;
   }
 
-  /** Ephemerals of a session that outstanding transactions will create; some may be gone again. */
+  /** Returns the ephemerals that outstanding transactions create for a session. Some may be deleted again. */
   ephemeralsOf(session: SessionId): Iterable<string> {
     return this.#ephemerals.get(session) ?? [];
   }
 
-  /** The znode at a path. Its record may be changed after `change`. */
+  /** Returns the znode at a path. Call `change` before modifying the record. */
   get(path: string): PendingZnode | undefined {
     const znode = this.#tree.get(path);
-    if (znode === undefined) return this.#toCome(path);
+    if (znode === undefined) return this.#getCreated(path);
     const record = this.#record(znode);
-    return record.presence === 'there' ? record : this.#toCome(path);
+    return record.presence === 'there' ? record : this.#getCreated(path);
   }
 
-  /** The parent of the znode that is, or may be, at a path. */
+  /** Returns the parent of a path, which itself need not exist. */
   parent(path: string): PendingZnode | undefined {
     const znode = this.#tree.parent(path);
-    if (znode === undefined) return this.#toCome(parentPath(path));
+    if (znode === undefined) return this.#getCreated(parentPath(path));
     const record = this.#record(znode);
-    return record.presence === 'there' ? record : this.#toCome(parentPath(path));
+    return record.presence === 'there' ? record : this.#getCreated(parentPath(path));
   }
 
-  /** The znode at a path whose parent's record is at hand. */
+  /** Like `get`, but faster when the parent's record is known. */
   child(parent: PendingZnode, path: string): PendingZnode | undefined {
     const { key } = parent;
     const znode = typeof key === 'string' ? undefined : this.#tree.child(key, path);
-    if (znode === undefined) return this.#toCome(path);
+    if (znode === undefined) return this.#getCreated(path);
     const record = this.#record(znode);
-    return record.presence === 'there' ? record : this.#toCome(path);
+    return record.presence === 'there' ? record : this.#getCreated(path);
   }
 
-  /** Notes that `zxid` will change a znode, whose record is the caller's to change now. */
+  /** Records that `zxid` will change a znode. The caller may then modify the record. */
   change(znode: PendingZnode, zxid: number): PendingZnode {
     if (znode.zxid === zxid) return znode;
     const isKnown = znode.zxid !== 0;
@@ -100,24 +100,24 @@ export class Pending {
     return znode;
   }
 
-  /** Notes that `zxid` will create a znode. */
-  create(path: string, zxid: number, born: Birth): void {
-    const znode = this.#fresh(path, born);
+  /** Records that `zxid` will create a znode. */
+  create(path: string, zxid: number, initial: InitialAttributes): void {
+    const znode = this.#fresh(path, initial);
     znode.zxid = zxid;
-    const replaced = this.#keepCreated(path, znode);
+    const replaced = this.#storeCreated(path, znode);
     if (replaced !== undefined && this.#mode === 'multi') {
       this.#undos.push({ touch: this.#touched.length, kind: 'replaced', was: replaced });
     }
     this.#touch(znode);
   }
 
-  /** Notes that `zxid` will delete a znode. */
+  /** Records that `zxid` will delete a znode. */
   delete(znode: PendingZnode, zxid: number): void {
     this.change(znode, zxid).presence = 'gone';
-    if (typeof znode.key === 'string') this.#someGone = 'perhaps';
+    if (typeof znode.key === 'string') this.#mayHaveDeleted = true;
   }
 
-  /** Forgets what nobody touched after `zxid`, now that the tree has everything up to it. */
+  /** Drops the records with no changes after `zxid`, which the tree has applied. */
   applied(zxid: number): void {
     const touches = this.#touching.length;
     while (this.#done < touches && (this.#touching[this.#done] as number) <= zxid) {
@@ -125,7 +125,7 @@ export class Pending {
       this.#done += 1;
     }
     if (this.#done === touches) {
-      this.#someGone = 'no';
+      this.#mayHaveDeleted = false;
       this.#dropTouches();
     } else if (this.#done >= DONE_MAX && this.#done * 2 > touches) {
       this.#touching = this.#touching.slice(this.#done);
@@ -134,13 +134,13 @@ export class Pending {
     }
   }
 
-  /** Begins a multi, which may have to be undone: pass what it returns to `undoMulti`. */
+  /** Begins a multi. To roll it back, pass the result to `undoMulti`. */
   beginMulti(): number {
     this.#mode = 'multi';
     return this.#touched.length;
   }
 
-  /** Takes back everything noted since `beginMulti`. */
+  /** Rolls back everything since `beginMulti`. */
   undoMulti(start: number): void {
     while (this.#touched.length > start) {
       const znode = this.#touched.pop() as PendingZnode;
@@ -148,7 +148,7 @@ export class Pending {
       const undo = this.#undos.at(-1)?.touch === this.#touched.length ? this.#undos.pop() : undefined;
       if (undo === undefined) this.#forget(znode);
       else if (undo.kind === 'changed') znode.restore(undo.was);
-      else this.#keepCreated(znode.key as string, undo.was);
+      else this.#storeCreated(znode.key as string, undo.was);
     }
   }
 
@@ -157,7 +157,7 @@ export class Pending {
     this.#undos.length = 0;
   }
 
-  /** Forgets everything: no outstanding transaction will be applied. */
+  /** Drops all records, when outstanding transactions are abandoned. */
   clear(): void {
     this.#changed.clear();
     this.#created.clear();
@@ -165,13 +165,13 @@ export class Pending {
     this.#dropTouches();
   }
 
-  /** The record of a znode that is there: the one that is kept, or one to be looked at, and kept when it is changed. */
+  /** Returns the pending record of an existing znode, or a temporary one that is stored only if it is changed. */
   #record(znode: Znode): PendingZnode {
-    return this.#changed.first(znode.id) ?? this.#fresh(znode.id, znode).lookLike(znode);
+    return this.#changed.first(znode.id) ?? this.#fresh(znode.id, znode).copyCounters(znode);
   }
 
-  #fresh(key: ZnodeId | string, born: Birth): PendingZnode {
-    return this.#spare.pop()?.reuse(key, born) ?? new PendingZnode(key, born);
+  #fresh(key: ZnodeId | string, initial: InitialAttributes): PendingZnode {
+    return this.#spare.pop()?.reuse(key, initial) ?? new PendingZnode(key, initial);
   }
 
   #touch(znode: PendingZnode): void {
@@ -185,15 +185,15 @@ export class Pending {
     this.#done = 0;
   }
 
-  /** A transaction that touched a record has been applied. */
+  /** Handles an applied transaction that touched a record. */
   #settle(znode: PendingZnode, zxid: number): void {
     if (znode.zxid === zxid) {
       this.#forget(znode);
-      this.#spareOne(znode);
-    } else if (typeof znode.key === 'string') this.#born(znode, znode.key);
+      this.#release(znode);
+    } else if (typeof znode.key === 'string') this.#rekey(znode, znode.key);
   }
 
-  #toCome(path: string): PendingZnode | undefined {
+  #getCreated(path: string): PendingZnode | undefined {
     const created = this.#created.get(path);
     return created?.presence === 'there' ? created : undefined;
   }
@@ -204,17 +204,17 @@ export class Pending {
     else if (this.#created.remove(znode)) this.#disown(key, znode.owner);
   }
 
-  /** Keeps a record for another znode, and nothing that it refers to. */
-  #spareOne(znode: PendingZnode): void {
+  /** Returns a record to the pool, dropping its references. */
+  #release(znode: PendingZnode): void {
     if (this.#spare.length >= SPARE_MAX) return;
     znode.key = '';
     znode.acl = openList;
     this.#spare.push(znode);
   }
 
-  /** Keeps a record under its path, in the place of another, which is returned. */
-  #keepCreated(path: string, znode: PendingZnode): PendingZnode | undefined {
-    const replaced = this.#someGone === 'no' ? undefined : this.#created.get(path);
+  /** Stores a record under its path. Returns the record it replaced, if any. */
+  #storeCreated(path: string, znode: PendingZnode): PendingZnode | undefined {
+    const replaced = this.#mayHaveDeleted ? this.#created.get(path) : undefined;
     if (replaced !== undefined && this.#created.remove(replaced)) this.#disown(path, replaced.owner);
     this.#created.add(znode, path);
     const { owner } = znode;
@@ -232,8 +232,8 @@ export class Pending {
     if (paths?.size === 0) this.#ephemerals.delete(owner);
   }
 
-  /** A znode that will be changed again is in the tree now. */
-  #born(znode: PendingZnode, path: string): void {
+  /** Rekeys a record by id once its znode is in the tree and has further outstanding changes. */
+  #rekey(znode: PendingZnode, path: string): void {
     if (this.#created.remove(znode)) this.#disown(path, znode.owner);
     const applied = this.#tree.get(path);
     if (applied === undefined) return;

@@ -22,54 +22,54 @@ import { reservedPaths, type Tree } from './tree.ts';
 import { SESSION_OVER, type Txn, type TxnPart } from './txn.ts';
 import type { ZnodeView } from './znode.ts';
 
-/** Who asks: what `prepare` and the reads must know of a connection. */
-export interface Asker {
+/** The client behind a request, as `prepare` and the reads see it. */
+export interface Requester {
   readonly session: SessionId;
-  /** Everything the connection has proved, its address included. */
+  /** All identities of the connection, including its IP address. */
   readonly identities: readonly Identity[];
 }
 
-/** What an operator decides about writes. */
+/** Server settings that affect writes. */
 export interface WriteRules extends AccessRules {
-  /** Whether znodes may have a time to live (ZooKeeper's extendedTypesEnabled). */
+  /** Whether TTL znodes are allowed (ZooKeeper's extendedTypesEnabled). */
   readonly timeToLive: 'accepted' | 'refused';
   /**
-   * Whether the ensemble can be changed by a request; or how that is refused: as not known to one member alone, or as
-   * disabled (reconfigEnabled). An offered one never comes here.
+   * Whether reconfig is available, or the error to reject it with: `unimplemented` on a standalone server,
+   * `reconfig_disabled` without reconfigEnabled. When it is available, the request never reaches `prepare`.
    */
   readonly reconfiguration: 'offered' | 'unimplemented' | 'reconfig_disabled';
 }
 
-/** The writes that clients ask for, sessions aside. */
+/** The write operations, excluding those on sessions. */
 export type WriteOp = MultiPart['op'] | 'setACL' | 'deleteContainer' | 'reconfig' | 'multi';
 
-/** Everything a preparation depends on. */
+/** The context in which a request is prepared. */
 export interface Preparation {
   readonly pending: Pending;
-  readonly asker: Asker;
+  readonly requester: Requester;
   readonly rules: WriteRules;
   /** The zxid that the transaction will have. */
   readonly zxid: number;
-  /** Keeps writes within quotas; left out where quotas refuse nothing. */
+  /** Undefined when quotas are not enforced. */
   readonly quotas?: QuotaGuard | undefined;
 }
 
 type Refusal = Extract<Txn, { kind: 'refused' }>;
 type Preparer<Op extends WriteOp> = (preparation: Preparation, request: RequestOf<Op>) => Txn;
 
-/** ZooKeeper's largest time to live: 40 bits of milliseconds. */
+/** ZooKeeper's maximum TTL: 40 bits of milliseconds. */
 const TTL_MS_MAX = 2 ** 40 - 1;
 const SEQUENCE_DIGITS = 10;
-/** Ephemerals that one transaction of the end of a session takes, and the characters of their paths. */
+/** Limits on one transaction of a session close: the number of ephemerals, and the total length of their paths. */
 const CLOSE_PATHS_MAX = 1000;
 const CLOSE_LENGTH_MAX = 1024 * 1024;
-/** Bytes of all lists that one multi gives to znodes: a few bytes that say `auth` become many. */
+/** Limit on the total ACL size in one multi, because a short `auth` entry can expand to many bytes. */
 const MULTI_ACL_BYTES_MAX = 16 * 1024 * 1024;
 
 const preparers: { readonly [Op in WriteOp]: Preparer<Op> } = {
-  create: (preparation, request) => prepareCreate(preparation, request, modeOf(request.flags)),
-  create2: (preparation, request) => prepareCreate(preparation, request, modeOf(request.flags)),
-  createContainer: (preparation, request) => prepareCreate(preparation, request, containerModeOf(request.flags)),
+  create: (preparation, request) => prepareCreate(preparation, request, parseMode(request.flags)),
+  create2: (preparation, request) => prepareCreate(preparation, request, parseMode(request.flags)),
+  createContainer: (preparation, request) => prepareCreate(preparation, request, parseContainerMode(request.flags)),
   createTTL: prepareCreateTtl,
   delete: prepareDelete,
   deleteContainer: prepareDeleteContainer,
@@ -77,22 +77,22 @@ const preparers: { readonly [Op in WriteOp]: Preparer<Op> } = {
   setACL: prepareSetAcl,
   check: prepareCheck,
   multi: prepareMulti,
-  // One member alone has nothing to reconfigure.
+  // A standalone server cannot be reconfigured.
   reconfig: ({ rules }) => refuse(rules.reconfiguration === 'offered' ? 'unimplemented' : rules.reconfiguration),
 };
 
 /**
- * Turns a request into the transaction that answers it, against the tree and everything outstanding, and notes in
- * `pending` what it will change. A refusal is a transaction too.
+ * Validates a request against the tree and the outstanding changes, turns it into a transaction, and records its
+ * changes in `pending`. A failed request also becomes a transaction.
  */
 export function prepare<Op extends WriteOp>(preparation: Preparation, op: Op, request: RequestOf<Op>): Txn {
   return (preparers[op] as Preparer<Op>)(preparation, request);
 }
 
 /**
- * The next transaction that ends a session. One does, with the ephemerals it has by then, unless these are very many:
- * then a first one says that its time is over, some take ephemerals, and the last one ends it. To be asked for the next
- * when one has been applied, until it is a `close_session`.
+ * Returns the next transaction of a session close. Usually one `close_session` deletes all ephemerals. With very many,
+ * the first transaction marks the session as over, the next ones delete batches, and the last closes it. Call it again
+ * after each is applied, until it returns a `close_session`.
  */
 export function prepareClose(
   pending: Pending,
@@ -100,16 +100,16 @@ export function prepareClose(
   { session, zxid }: { session: SessionId; zxid: number },
 ): Extract<Txn, { kind: 'close_session' | 'create_session' | 'multi' }> {
   const { some, rest } = ephemeralsOf(session, pending, tree);
-  // Whoever starts anew from half of these must not find it open.
+  // A server that restarts midway must not find the session open.
   if (rest === 'more' && tree.sessions.get(session) !== SESSION_OVER) {
     return { kind: 'create_session', timeoutMs: SESSION_OVER };
   }
-  for (const [path, znode] of some) noteDelete(pending, znode, pending.parent(path), zxid);
+  for (const [path, znode] of some) recordDelete(pending, znode, pending.parent(path), zxid);
   if (rest === 'none') return { kind: 'close_session', ephemerals: [...some.keys()] };
   return { kind: 'multi', parts: Array.from(some.keys(), (path) => ({ kind: 'delete', path })) };
 }
 
-/** As many ephemerals of a session as one transaction may take, and whether that leaves any. */
+/** Returns as many of a session's ephemerals as fit into one transaction, and whether any remain. */
 function ephemeralsOf(
   session: SessionId,
   pending: Pending,
@@ -138,27 +138,27 @@ interface Mode {
   readonly naming: 'given' | 'sequential';
 }
 
-/** What each kind of create asks for. */
+/** The lifetime and naming for each create mode. */
 const MODES: Readonly<Record<CreateMode, Mode>> = {
   persistent: { lifetime: 'persistent', naming: 'given' },
   ephemeral: { lifetime: 'ephemeral', naming: 'given' },
   persistent_sequential: { lifetime: 'persistent', naming: 'sequential' },
   ephemeral_sequential: { lifetime: 'ephemeral', naming: 'sequential' },
-  // As in ZooKeeper, only createContainer makes a container, whatever the flags of the others.
+  // As in ZooKeeper, only createContainer creates a container, regardless of flags.
   container: { lifetime: 'persistent', naming: 'given' },
   persistent_with_ttl: { lifetime: 'ttl', naming: 'given' },
   persistent_sequential_with_ttl: { lifetime: 'ttl', naming: 'sequential' },
 };
 const containerMode: Mode = { lifetime: 'container', naming: 'given' };
 
-function modeOf(flags: number): Mode | ErrorName {
+function parseMode(flags: number): Mode | ErrorName {
   const mode = createMode(flags);
   return mode === undefined ? 'bad_arguments' : MODES[mode];
 }
 
-/** createContainer makes a container of what would be persistent under its own name. */
-function containerModeOf(flags: number): Mode | ErrorName {
-  const mode = modeOf(flags);
+/** createContainer creates a container if the flags say container or plain persistent. */
+function parseContainerMode(flags: number): Mode | ErrorName {
+  const mode = parseMode(flags);
   return mode === MODES.persistent || mode === MODES.container ? containerMode : mode;
 }
 
@@ -169,112 +169,112 @@ interface CreateRequest {
 }
 
 function prepareCreateTtl(preparation: Preparation, request: RequestOf<'createTTL'>): Txn {
-  const mode = modeOf(request.flags);
+  const mode = parseMode(request.flags);
   if (typeof mode !== 'string' && mode.lifetime !== 'ttl') return refuse('bad_arguments');
   return prepareCreate(preparation, request, mode, request.ttl);
 }
 
-// The order of the checks is ZooKeeper's (PrepRequestProcessor.pRequest2TxnCreate): clients see the first that fails.
+// Checks run in ZooKeeper's order (PrepRequestProcessor.pRequest2TxnCreate), because clients see the first that fails.
 function prepareCreate(preparation: Preparation, request: CreateRequest, mode: Mode | ErrorName, ttlMs = 0): Txn {
   if (typeof mode === 'string') return refuse(mode);
-  const { pending, asker, rules, quotas } = preparation;
+  const { pending, requester, rules, quotas } = preparation;
   if (mode.lifetime === 'ttl' && rules.timeToLive === 'refused') return refuse('unimplemented');
   if (mode.lifetime === 'ttl' && (ttlMs <= 0 || ttlMs > TTL_MS_MAX)) return refuse('bad_arguments');
   if (!hasParent(request.path)) return refuse('bad_arguments');
-  const acl = resolveAcl(request.acl, asker.identities, rules);
+  const acl = resolveAcl(request.acl, requester.identities, rules);
   if (typeof acl === 'string') return refuse(acl);
   const parent = pending.parent(request.path);
   if (parent === undefined) return refuse('no_node');
-  if (!permits(parent.acl, PERMISSIONS.create, asker.identities)) return refuse('no_auth');
+  if (!permits(parent.acl, PERMISSIONS.create, requester.identities)) return refuse('no_auth');
   const path = mode.naming === 'sequential' ? request.path + sequence(parent.creates) : request.path;
   if (validateLastSegment(path) !== undefined) return refuse('bad_arguments');
   if (pending.child(parent, path) !== undefined) return refuse('node_exists');
   if (parent.lifetime === 'ephemeral') return refuse('no_children_for_ephemerals');
   if (pending.isFull) return refuse('system_error');
   if (quotas?.forbidsCreate(path, request.data) === true) return refuse('quota_exceeded');
-  const owner = mode.lifetime === 'ephemeral' ? asker.session : NO_SESSION;
-  const parentCreates = noteCreate(preparation, path, parent, { acl, lifetime: mode.lifetime, owner });
-  return { kind: 'create', path, data: spanOf(request.data), acl, lifetime: mode.lifetime, ttlMs, parentCreates };
+  const owner = mode.lifetime === 'ephemeral' ? requester.session : NO_SESSION;
+  const parentCreates = recordCreate(preparation, path, parent, { acl, lifetime: mode.lifetime, owner });
+  return { kind: 'create', path, data: toSpan(request.data), acl, lifetime: mode.lifetime, ttlMs, parentCreates };
 }
 
-function noteCreate(
+function recordCreate(
   { pending, zxid }: Preparation,
   path: string,
   parent: PendingZnode,
-  born: Pick<ZnodeView, 'acl' | 'lifetime' | 'owner'>,
+  initial: Pick<ZnodeView, 'acl' | 'lifetime' | 'owner'>,
 ): number {
   const record = pending.change(parent, zxid);
   record.creates = (record.creates + 1) | 0;
   record.childCount += 1;
-  pending.create(path, zxid, born);
+  pending.create(path, zxid, initial);
   return record.creates;
 }
 
-function noteDelete(pending: Pending, znode: PendingZnode, parent: PendingZnode | undefined, zxid: number): void {
+function recordDelete(pending: Pending, znode: PendingZnode, parent: PendingZnode | undefined, zxid: number): void {
   pending.delete(znode, zxid);
   if (parent !== undefined) pending.change(parent, zxid).childCount -= 1;
 }
 
-function prepareDelete({ pending, asker, zxid }: Preparation, request: RequestOf<'delete'>): Txn {
+function prepareDelete({ pending, requester, zxid }: Preparation, request: RequestOf<'delete'>): Txn {
   const { path } = request;
   if (!hasParent(path) || reservedPaths.has(path)) return refuse('bad_arguments');
   const parent = pending.parent(path);
   if (parent === undefined) return refuse('no_node');
-  if (!permits(parent.acl, PERMISSIONS.delete, asker.identities)) return refuse('no_auth');
-  // As in ZooKeeper the root passes for the parent of `//x`, which is not there all the same.
+  if (!permits(parent.acl, PERMISSIONS.delete, requester.identities)) return refuse('no_auth');
+  // As in ZooKeeper, the root counts as the parent of `//x`, but the znode never exists.
   if (path.startsWith('//')) return refuse('no_node');
   const znode = pending.child(parent, path);
   if (znode === undefined) return refuse('no_node');
-  if (!isVersion(request.version, znode.version)) return refuse('bad_version');
+  if (!matchesVersion(request.version, znode.version)) return refuse('bad_version');
   if (znode.childCount > 0) return refuse('not_empty');
-  noteDelete(pending, znode, parent, zxid);
+  recordDelete(pending, znode, parent, zxid);
   return { kind: 'delete', path };
 }
 
-/** Deletes what its own rules let go: a container or a TTL znode without children, and nothing else. */
+/** Deletes only a childless container or TTL znode. */
 function prepareDeleteContainer(preparation: Preparation, request: RequestOf<'deleteContainer'>): Txn {
   const znode = preparation.pending.get(request.path);
   if (znode !== undefined && znode.lifetime !== 'container' && znode.lifetime !== 'ttl') return refuse('bad_version');
   return prepareDelete(preparation, { path: request.path, version: -1 });
 }
 
-function prepareSetData({ pending, asker, zxid, quotas }: Preparation, request: RequestOf<'setData'>): Txn {
+function prepareSetData({ pending, requester, zxid, quotas }: Preparation, request: RequestOf<'setData'>): Txn {
   const { path } = request;
   const znode = pending.get(path);
   if (znode === undefined) return refuseMissing(path);
-  if (!permits(znode.acl, PERMISSIONS.write, asker.identities)) return refuse('no_auth');
+  if (!permits(znode.acl, PERMISSIONS.write, requester.identities)) return refuse('no_auth');
   if (pending.isFull) return refuse('system_error');
   if (quotas?.forbidsData(path, request.data) === true) return refuse('quota_exceeded');
-  if (!isVersion(request.version, znode.version)) return refuse('bad_version');
+  if (!matchesVersion(request.version, znode.version)) return refuse('bad_version');
   const record = pending.change(znode, zxid);
   record.version = (record.version + 1) | 0;
-  return { kind: 'set_data', path, data: spanOf(request.data), version: record.version };
+  return { kind: 'set_data', path, data: toSpan(request.data), version: record.version };
 }
 
-function prepareSetAcl({ pending, asker, rules, zxid }: Preparation, request: RequestOf<'setACL'>): Txn {
+function prepareSetAcl({ pending, requester, rules, zxid }: Preparation, request: RequestOf<'setACL'>): Txn {
   const { path } = request;
   if (validatePath(path) !== undefined) return refuse('bad_arguments');
-  const acl = resolveAcl(request.acl, asker.identities, rules);
+  const acl = resolveAcl(request.acl, requester.identities, rules);
   if (typeof acl === 'string') return refuse(acl);
   const znode = pending.get(path);
   if (znode === undefined) return refuse('no_node');
-  if (!permits(znode.acl, PERMISSIONS.admin, asker.identities)) return refuse('no_auth');
-  if (!isVersion(request.version, znode.aversion)) return refuse('bad_version');
+  if (!permits(znode.acl, PERMISSIONS.admin, requester.identities)) return refuse('no_auth');
+  if (!matchesVersion(request.version, znode.aversion)) return refuse('bad_version');
   const record = pending.change(znode, zxid);
   record.aversion = (record.aversion + 1) | 0;
   record.acl = acl;
   return { kind: 'set_acl', path, acl, version: record.aversion };
 }
 
-function prepareCheck({ pending, asker }: Preparation, request: RequestOf<'check'>): Txn {
+function prepareCheck({ pending, requester }: Preparation, request: RequestOf<'check'>): Txn {
   const { path } = request;
   const znode = pending.get(path);
   if (znode === undefined) return refuseMissing(path);
-  if (!permits(znode.acl, PERMISSIONS.read, asker.identities)) return refuse('no_auth');
-  return isVersion(request.version, znode.version) ? { kind: 'check', path } : refuse('bad_version');
+  if (!permits(znode.acl, PERMISSIONS.read, requester.identities)) return refuse('no_auth');
+  return matchesVersion(request.version, znode.version) ? { kind: 'check', path } : refuse('bad_version');
 }
 
-/** Each part sees those before it; a failed one takes all of them, and what they noted, along. */
+/** Each operation sees the effects of earlier ones. If one fails, all are rolled back. */
 function prepareMulti(preparation: Preparation, requests: RequestOf<'multi'>): Txn {
   const { pending } = preparation;
   const start = pending.beginMulti();
@@ -300,26 +300,26 @@ function prepareParts(preparation: Preparation, requests: RequestOf<'multi'>): T
   return { kind: 'multi', parts };
 }
 
-/** Each quota that begins counts a whole subtree: one in a transaction is enough. */
+/** Creating a quota scans a whole subtree, so a multi may create only one. */
 function setsQuota({ op, path }: MultiPart): boolean {
   return path.startsWith('/zookeeper/quota/') && path.endsWith('/zookeeper_limits') && op.startsWith('create');
 }
 
-/** The data of a request, most likely as it was read. Null stays null, which is not the same as empty. */
-function spanOf(data: Buffer | Span | null): Span | null {
+/** Returns request data as a span, usually without copying. Null is distinct from empty. */
+function toSpan(data: Buffer | Span | null): Span | null {
   return data === null || data instanceof Span ? data : Span.of(data);
 }
 
-/** What is there has a legal path: only of what is not there must that be asked. */
+/** An existing znode has a valid path, so only a missing one needs validation. */
 function refuseMissing(path: string): Txn {
   return refuse(validatePath(path) === undefined ? 'no_node' : 'bad_arguments');
 }
 
-function isVersion(expected: number, version: number): boolean {
+function matchesVersion(expected: number, version: number): boolean {
   return expected === -1 || expected === version;
 }
 
-/** Whether a path has a parent to look for at all; whether it is legal is asked later, as ZooKeeper does. */
+/** Whether a path can have a parent at all. Full validation comes later, as in ZooKeeper. */
 function hasParent(path: string): boolean {
   return path.includes('/') && !path.includes('\0');
 }

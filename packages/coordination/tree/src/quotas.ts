@@ -1,6 +1,6 @@
 import { baseName, childPath, parentPath, Span } from '@reeve/wire';
 import {
-  excessOf,
+  findExcess,
   parseLimits,
   type QuotaExcess,
   type QuotaLimits,
@@ -9,13 +9,13 @@ import {
 } from './quota-limits.ts';
 import type { Znode } from './znode.ts';
 
-/** Below it, each path with a quota has its limits and statistics. */
+/** The subtree that holds the limits and statistics of each quota. */
 const QUOTAS = '/zookeeper/quota';
 const BELOW_QUOTAS = `${QUOTAS}/`;
 const LIMITS = 'zookeeper_limits';
 const STATS = 'zookeeper_stats';
 
-/** What quotas need of the tree. */
+/** The part of the tree that quotas use. */
 export interface QuotaTree {
   get(path: string): Znode | undefined;
   replaceData(znode: Znode, data: Span | null): void;
@@ -28,9 +28,9 @@ interface Quota {
 }
 
 /**
- * The quotas of a tree: set by znodes `/zookeeper/quota/<path>/zookeeper_limits`, shown in `zookeeper_stats` beside
- * them. What they count follows from the znodes alone, so that it is the same however a tree came to be: each quota counts
- * everything at and below its path. `apply` tells of every change.
+ * The quotas of a tree. Limits are set in `/zookeeper/quota/<path>/zookeeper_limits`, and usage is shown in the sibling
+ * `zookeeper_stats`. Each quota counts its whole subtree. Usage depends only on the current znodes, so it is the same
+ * after any replay or snapshot. `apply` reports every change.
  */
 export class Quotas {
   readonly #tree: QuotaTree;
@@ -40,79 +40,82 @@ export class Quotas {
     this.#tree = tree;
   }
 
-  /** How many there are; without any, nobody needs to be told the size of data. */
+  /** Number of quotas. With none, callers need not compute data sizes. */
   get size(): number {
     return this.#byRoot.size;
   }
 
-  /** A znode was created. */
+  /** Accounts for a created znode. */
   created(path: string, data: Span | null): void {
-    if (this.#byRoot.size > 0) this.#count(path, 1, lengthOf(data));
+    if (this.#byRoot.size > 0) this.#count(path, 1, dataLength(data));
     if (path.startsWith(BELOW_QUOTAS)) this.#set(path);
   }
 
-  /** A znode went; `bytes` was the length of its data. */
+  /** Accounts for a deleted znode that had `bytes` of data. */
   deleted(path: string, bytes: number): void {
-    if (path.startsWith(BELOW_QUOTAS) && baseName(path) === LIMITS) this.#end(path);
+    if (path.startsWith(BELOW_QUOTAS) && baseName(path) === LIMITS) this.#remove(path);
     if (this.#byRoot.size > 0) this.#count(path, -1, -bytes);
   }
 
-  /** A znode has other data; `bytes` was the length of what it had. */
+  /** Accounts for new data in a znode that had `bytes` of data. */
   changed(path: string, bytes: number, data: Span | null): void {
     if (this.#byRoot.size === 0) return;
-    this.#count(path, 0, lengthOf(data) - bytes);
+    this.#count(path, 0, dataLength(data) - bytes);
     if (path.startsWith(BELOW_QUOTAS)) this.#set(path);
   }
 
-  /** Finds the quotas of a tree that was loaded, and counts anew. */
+  /** Finds the quotas of a loaded tree and recounts their usage. */
   reload(): void {
     this.#byRoot.clear();
-    for (const path of this.#below(QUOTAS)) if (baseName(path) === LIMITS) this.#set(path);
+    for (const path of this.#walk(QUOTAS)) if (baseName(path) === LIMITS) this.#set(path);
   }
 
   /**
-   * The limit that a write would go beyond, a hard one first. Like ZooKeeper it takes the figures of what is applied:
-   * parts of a multi do not add up.
+   * Returns the limit that a write would exceed, preferring a hard one. As in ZooKeeper, it uses applied usage only, so
+   * the operations of a multi do not add up.
    */
   excess(path: string, growth: QuotaUsage): QuotaExcess | undefined {
     let found: QuotaExcess | undefined;
     for (let at = path; at.length > 1; at = parentPath(at)) {
       const quota = this.#byRoot.get(at);
-      const excess = quota === undefined ? undefined : excessOf(quota, growth);
+      const excess = quota === undefined ? undefined : findExcess(quota, growth);
       if (excess?.limit === 'hard') return excess;
       found ??= excess;
     }
     return found;
   }
 
-  /** How many bytes of data a znode has now. */
+  /** Returns the current data length of a znode. */
   bytesAt(path: string): number {
     return this.#tree.get(path)?.dataLength ?? 0;
   }
 
-  /** Takes notice of a znode that sets or shows a quota. */
+  /** Handles a write to a limits or stats znode. */
   #set(path: string): void {
     const name = baseName(path);
-    const root = name === LIMITS || name === STATS ? rootOf(path) : undefined;
+    const root = name === LIMITS || name === STATS ? quotaRoot(path) : undefined;
     if (root === undefined) return;
     let quota = this.#byRoot.get(root);
     if (name === LIMITS) {
       const limits = parseLimits(this.#tree.get(path)?.data ?? null);
       if (quota === undefined) {
-        quota = { root, limits, usage: this.#usageOf(root) };
+        quota = { root, limits, usage: this.#measure(root) };
         this.#byRoot.set(root, quota);
       }
       quota.limits = limits;
     }
-    if (quota !== undefined) this.#show(quota);
+    if (quota !== undefined) this.#writeStats(quota);
   }
 
-  /** What was counted last would depend on when the counting began, which a snapshot does not know: nothing is shown. */
-  #end(path: string): void {
-    const root = rootOf(path);
+  /**
+   * Resets the stats of a removed quota. Keeping the last count would make the result depend on when a snapshot was
+   * taken.
+   */
+  #remove(path: string): void {
+    const root = quotaRoot(path);
     if (root === undefined) return;
     this.#byRoot.delete(root);
-    this.#show({ root, usage: { znodes: 0, bytes: 0 } });
+    this.#writeStats({ root, usage: { znodes: 0, bytes: 0 } });
   }
 
   #count(path: string, znodes: number, bytes: number): void {
@@ -121,22 +124,22 @@ export class Quotas {
       if (quota === undefined) continue;
       quota.usage.znodes += znodes;
       quota.usage.bytes += bytes;
-      this.#show(quota);
+      this.#writeStats(quota);
     }
   }
 
-  /** As ZooKeeper does: its version and times stay, and nobody is notified. */
-  #show({ root, usage }: Pick<Quota, 'root' | 'usage'>): void {
+  /** Updates the stats znode. As in ZooKeeper, its version and times do not change and no watch fires. */
+  #writeStats({ root, usage }: Pick<Quota, 'root' | 'usage'>): void {
     const stats = this.#tree.get(`${QUOTAS}${root}/${STATS}`);
     if (stats !== undefined) this.#tree.replaceData(stats, Span.of(Buffer.from(statsText(usage))));
   }
 
-  #usageOf(root: string): QuotaUsage {
+  #measure(root: string): QuotaUsage {
     return this.#tree.get(root)?.usage ?? { znodes: 0, bytes: 0 };
   }
 
-  /** The path itself, and all below it. */
-  *#below(root: string): Generator<string> {
+  /** Yields a path and all its descendants. */
+  *#walk(root: string): Generator<string> {
     const waiting = [root];
     for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
       yield path;
@@ -146,14 +149,14 @@ export class Quotas {
 }
 
 /**
- * The path that a znode of quotas is about. The root can have no quota (ZooKeeper stops at one), and what is below
- * `/zookeeper` has none: statistics would count themselves.
+ * Returns the path that a limits or stats znode refers to. The root cannot have a quota (as in ZooKeeper), and
+ * neither can `/zookeeper`, where the stats would count themselves.
  */
-function rootOf(path: string): string | undefined {
+function quotaRoot(path: string): string | undefined {
   const root = parentPath(path).slice(QUOTAS.length);
   return root === '' || root === '/zookeeper' || root.startsWith('/zookeeper/') ? undefined : root;
 }
 
-function lengthOf(data: Span | null): number {
+function dataLength(data: Span | null): number {
   return data === null ? 0 : data.length;
 }

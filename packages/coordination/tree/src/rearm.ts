@@ -3,12 +3,12 @@ import type { ChangeType } from './apply.ts';
 import type { Tree } from './tree.ts';
 import type { WatcherId, Watches } from './watches.ts';
 
-/** Receives an event that its watcher missed while it was away; `zxid` is -1 where it is not known any more. */
+/** Receives an event that a client missed while disconnected. `zxid` is -1 if it is no longer known. */
 export type MissedSink = (type: ChangeType, path: string, zxid: number) => void;
 
 /**
- * setWatches and setWatches2: arms again what a client had armed on another connection. A one-shot watch whose znode
- * has changed since `relativeZxid` fires instead; persistent ones are armed and tell of nothing that was missed.
+ * Handles setWatches and setWatches2, which restore a client's watches on a new connection. A one-shot watch fires
+ * instead if its znode changed after `relativeZxid`. Persistent watches are restored without reporting missed events.
  */
 export function rearm(
   { tree, watches }: { readonly tree: Tree; readonly watches: Watches },

@@ -1,12 +1,12 @@
 import type { PendingZnode } from './pending-znode.ts';
 
 const FIRST_BUCKETS = 64;
-/** More buckets than this are not kept when nothing is left in them. */
+/** A larger table shrinks when it becomes empty. */
 const KEPT_BUCKETS_MAX = 65_536;
 
 /**
- * Pending records by a hash. Chained through the records themselves: a Map takes several times as long, and leaves a table
- * for every few that come and go; each such table keeps its successor, and what that held, alive in the garbage collector.
+ * An intrusive hash table of pending records. A Map is several times slower. It also reallocates its table under churn,
+ * and each old table keeps its successor and contents alive in the garbage collector.
  */
 export class RecordTable {
   #buckets: (PendingZnode | undefined)[] = emptyBuckets(FIRST_BUCKETS);
@@ -16,14 +16,14 @@ export class RecordTable {
     return this.#size;
   }
 
-  /** The first record with a hash; others with the same one come after it, among others. */
+  /** Returns the first record with a hash. Further matches follow in its chain, mixed with other hashes. */
   first(hash: number): PendingZnode | undefined {
     let at = this.#buckets[hash & (this.#buckets.length - 1)];
     while (at !== undefined && at.hash !== hash) at = at.next;
     return at;
   }
 
-  /** Adds a record, which must not be there. */
+  /** Adds a record that is not in the table. */
   add(znode: PendingZnode, hash: number): void {
     if (this.#size === this.#buckets.length) this.#grow();
     znode.hash = hash;
@@ -31,7 +31,7 @@ export class RecordTable {
     this.#size += 1;
   }
 
-  /** Takes a record out, and says whether it was there. */
+  /** Removes a record and returns whether it was present. */
   remove(znode: PendingZnode): boolean {
     const bucket = znode.hash & (this.#buckets.length - 1);
     let before: PendingZnode | undefined;

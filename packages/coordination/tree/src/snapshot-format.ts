@@ -8,32 +8,32 @@ export interface SnapshotFacts {
   readonly what: string;
 }
 
-/** A snapshot that is not one, is of another format, or lacks its end. */
+/** The data is not a snapshot, has an unsupported format, or is truncated. */
 export class SnapshotError extends CodedError<SnapshotFacts> {
   constructor(what: string) {
-    super({ code: 'snapshot_malformed', what }, `the snapshot cannot be loaded: ${what}`);
+    super({ code: 'snapshot_malformed', what }, `cannot load the snapshot: ${what}`);
   }
 }
 
-/** The tree was emptied while a snapshot of it was being taken. */
+/** The tree was cleared while a snapshot of it was in progress. */
 export class SnapshotOvertakenError extends CodedError<{ readonly code: 'snapshot_overtaken' }> {
   constructor() {
-    super({ code: 'snapshot_overtaken' }, 'the tree was replaced by another while a snapshot of it was being taken');
+    super({ code: 'snapshot_overtaken' }, 'the tree was replaced while a snapshot of it was in progress');
   }
 }
 
-/** The second word of a snapshot. Another number is another layout. */
+/** The format version, stored in the second word of a snapshot. */
 export const FORMAT = 2;
-/** What a record in a slice is about. */
+/** The record type tags. */
 export const RECORDS = { head: 0x52765301, session: 1, acl: 2, znode: 3, end: 4 } as const;
 
 export const sessionRecord = record({ id: sessionId, timeoutMs: int });
-/** What is said of each znode; its name and its data follow, as jute buffers. */
+/** The fixed fields of a znode. Its name and data follow as jute buffers. */
 export const znodeRecord = record({
   id: int,
-  /** The id of its parent, in this snapshot; 0 for the root. */
+  /** The parent's id within this snapshot; 0 for the root. */
   parentId: int,
-  /** The position of its access list among those of the snapshot. */
+  /** The index of its ACL within this snapshot. */
   acl: int,
   lifetime: lifetimeCodec,
   owner: sessionId,

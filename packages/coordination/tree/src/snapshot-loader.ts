@@ -4,46 +4,46 @@ import { endRecord, FORMAT, RECORDS, SnapshotError, sessionRecord, znodeRecord }
 import type { ZnodeId } from './store/znode-store.ts';
 import type { Tree } from './tree.ts';
 
-/** Loads the slices of a snapshot, one after the other, into a tree. */
+/** Loads a snapshot into a tree, one slice at a time. */
 export class SnapshotLoader {
   readonly #tree: Tree;
   readonly #reader = new Reader();
   readonly #acls: AccessList[] = [];
-  /** The ids that znodes have here, by those that they had in the tree that was written. */
-  readonly #ids = new Ids();
-  /** The ids that parents had, by the ids that their children have here. */
-  readonly #parents = new Ids();
+  /** Maps ids in the snapshot to ids in this tree. */
+  readonly #ids = new IdMap();
+  /** Maps ids in this tree to their parents' ids in the snapshot. */
+  readonly #parents = new IdMap();
   readonly #loaded: ZnodeId[] = [];
   #zxid: number | undefined;
   #state: 'loading' | 'ended' = 'loading';
 
-  /** The tree is emptied; it is whole again after `finish`. */
+  /** Clears the tree. It is complete again after `finish`. */
   constructor(tree: Tree) {
     this.#tree = tree;
     tree.clear();
   }
 
   /**
-   * Takes the next slice.
+   * Loads the next slice.
    *
-   * @throws SnapshotError, WireError when it is not one
+   * @throws SnapshotError, WireError if the slice is malformed
    */
   take(slice: Buffer): void {
     const reader = this.#reader.reset(slice);
     if (this.#zxid === undefined) this.#zxid = readHead(reader);
     while (reader.remaining > 0) {
-      if (this.#state === 'ended') throw new SnapshotError('something follows its end');
+      if (this.#state === 'ended') throw new SnapshotError('unexpected data after the end record');
       this.#take(reader, reader.int());
     }
   }
 
   /**
-   * Says that the last slice was taken.
+   * Completes the load after the last slice.
    *
-   * @throws SnapshotError when the end is missing
+   * @throws SnapshotError if the end record is missing
    */
   finish(): void {
-    if (this.#state !== 'ended' || this.#zxid === undefined) throw new SnapshotError('its end is missing');
+    if (this.#state !== 'ended' || this.#zxid === undefined) throw new SnapshotError('the end record is missing');
     this.#link();
     this.#tree.loaded();
     this.#tree.lastZxid = this.#zxid;
@@ -64,7 +64,7 @@ export class SnapshotLoader {
       case RECORDS.end:
         return this.#end(endRecord.decode(reader));
       default:
-        throw new SnapshotError(`it holds a record of kind ${kind}`);
+        throw new SnapshotError(`unknown record type ${kind}`);
     }
   }
 
@@ -72,20 +72,20 @@ export class SnapshotLoader {
     const name = reader.octets() ?? '';
     const data = reader.span();
     const acl = this.#acls[stored.acl];
-    if (acl === undefined) throw new SnapshotError(`${name} has an access list that is not there`);
+    if (acl === undefined) throw new SnapshotError(`znode ${name} refers to a missing ACL`);
     const isRoot = stored.parentId === 0;
-    if (isRoot !== (this.#loaded.length === 0)) throw new SnapshotError('it does not begin with the root');
+    if (isRoot !== (this.#loaded.length === 0)) throw new SnapshotError('the root must be the first znode');
     const { lifetime, owner, ttlMs, czxid, ctimeMs } = stored;
     const znode = this.#tree.load(name, { data, acl, lifetime, owner, ttlMs, czxid, ctimeMs });
-    znode.live(stored);
+    znode.copyStat(stored);
     this.#ids.set(stored.id, znode.id);
     this.#parents.set(znode.id, stored.parentId);
     this.#loaded.push(znode.id);
   }
 
   /**
-   * A parent that is missing went while the snapshot was taken, after its children: all that is left of them goes too, as
-   * the log after the snapshot says once more.
+   * Links znodes to their parents. A missing parent was deleted, after its children, while the snapshot was being
+   * taken. Its remaining descendants are pruned; the log after the snapshot deletes them too.
    */
   #link(): void {
     const orphans: ZnodeId[] = [];
@@ -98,24 +98,24 @@ export class SnapshotLoader {
   }
 
   #end(counts: ValueOf<typeof endRecord>): void {
-    const whole =
+    const isComplete =
       counts.sessions === this.#tree.sessions.size &&
       counts.acls === this.#acls.length &&
       counts.znodes === this.#loaded.length;
-    if (!whole) throw new SnapshotError('it holds fewer or more records than it says at its end');
+    if (!isComplete) throw new SnapshotError('the record counts do not match the end record');
     this.#state = 'ended';
   }
 }
 
 function readHead(reader: Reader): number {
-  if (reader.int() !== RECORDS.head) throw new SnapshotError('it does not begin as one');
+  if (reader.int() !== RECORDS.head) throw new SnapshotError('invalid magic number');
   const format = reader.int();
-  if (format !== FORMAT) throw new SnapshotError(`it has format ${format}; this version knows ${FORMAT}`);
+  if (format !== FORMAT) throw new SnapshotError(`unsupported format ${format}; expected ${FORMAT}`);
   return reader.long();
 }
 
-/** Ids by ids; 0 for those that were never set. */
-class Ids {
+/** A map from id to id. Unset entries are 0. */
+class IdMap {
   #ids = new Int32Array(1024);
 
   get(id: ZnodeId): ZnodeId {

@@ -4,25 +4,25 @@ import { endRecord, FORMAT, RECORDS, SnapshotOvertakenError, sessionRecord, znod
 import type { Tree } from './tree.ts';
 import type { Znode } from './znode.ts';
 
-/** A snapshot being written: the tree may go on changing between one slice and the next. */
+/** A fuzzy snapshot in progress: the tree may change between slices. */
 export interface Snapshot {
-  /** Everything up to and including this zxid is in it; entries after it are to be replayed over it. */
+  /** It contains everything up to and including this zxid. Later entries must be replayed over it. */
   readonly zxid: number;
   /**
-   * Each slice is whole in itself, and there until the next one is taken; they are to be loaded in this order, with their
-   * boundaries. Once the tree was emptied there are no more: the next one is an error, and so is `lastZxidSeen`.
+   * Each slice holds whole records and is valid until the next is read. Load them in order, with the same boundaries.
+   * If the tree is cleared meanwhile, reading the next slice throws, and so does `lastZxidSeen`.
    */
   readonly slices: Iterable<Buffer>;
-  /** The last zxid that may have left a trace in the slices; asked when the last one has been taken. */
+  /** Returns the highest zxid whose changes the slices may contain. Call it after the last slice. */
   lastZxidSeen(): number;
 }
 
-/** About how large a slice is: large enough for the disk, small enough not to be felt by those who wait. */
+/** The target slice size: large enough for efficient disk writes, small enough not to delay requests. */
 const SLICE_BYTES = 64 * 1024;
 
 /**
- * Begins a snapshot of a tree. What is created after this moment is left out; what changes or goes may be caught before
- * or after. Replaying the log from `zxid` on makes up for both, because transactions may be repeated.
+ * Starts a fuzzy snapshot. Znodes created later are omitted, and later changes or deletions may or may not be included.
+ * Replaying the log after `zxid` corrects both, because transactions are idempotent.
  */
 export function takeSnapshot(tree: Tree, sliceBytes: number = SLICE_BYTES): Snapshot {
   const zxid = tree.lastZxid;
@@ -37,7 +37,7 @@ export function takeSnapshot(tree: Tree, sliceBytes: number = SLICE_BYTES): Snap
   return { zxid, slices: checked(slices(tree, zxid, sliceBytes), check), lastZxidSeen };
 }
 
-/** Slices, each taken only after a check. */
+/** Runs `check` before reading each slice. */
 function* checked(taken: Generator<Buffer>, check: () => void): Generator<Buffer> {
   check();
   for (const slice of taken) {
@@ -53,7 +53,7 @@ function* slices(tree: Tree, zxid: number, sliceBytes: number): Generator<Buffer
     if (writer.length >= sliceBytes) yield* writer.slice();
   }
   for (const znode of tree.znodes()) {
-    // Whatever came later is in the log too.
+    // Later znodes are in the log.
     if (znode.czxid > zxid) continue;
     writer.znode(znode);
     if (writer.length >= sliceBytes) yield* writer.slice();
@@ -78,7 +78,7 @@ class SnapshotWriter {
     return this.#writer.length;
   }
 
-  /** What was written, in a buffer that is used again for what follows. */
+  /** Yields the bytes written so far. The buffer is then reused. */
   *slice(): Generator<Buffer> {
     yield this.#writer.view();
     this.#writer.clear();

@@ -1,40 +1,38 @@
 import { NO_SESSION, type Octets, type SessionId, Span } from '@reeve/wire';
 import { openList, readOnlyList } from './access-list.ts';
 import { Quotas } from './quotas.ts';
-import { addChild, findChild, findParent, lastSlash, pathOf, SLASH } from './store/paths.ts';
+import { addChild, buildPath, findChild, findParent, lastSlash, SLASH } from './store/paths.ts';
 import { RecentPaths } from './store/recent-paths.ts';
 import { type ZnodeId, ZnodeStore } from './store/znode-store.ts';
-import { Znode, type ZnodeBirth } from './znode.ts';
+import { type NewZnode, Znode } from './znode.ts';
 
-/** What is no path: nothing begins with it. */
+/** A sentinel that no path starts with. */
 const NO_PATH = '\0';
 
-/** The znodes that every tree has and that nobody may delete. */
+/** The znodes that every tree has and that cannot be deleted. */
 export const reservedPaths: ReadonlySet<string> = new Set(['/', '/zookeeper', '/zookeeper/quota', '/zookeeper/config']);
 
 /**
- * The znodes by path, with the indexes that follow from them, and the open sessions: all that agreement is about.
- * Only `apply` and a snapshot being loaded change it.
+ * The replicated state: znodes, their indexes and the open sessions. Only `apply` and the snapshot loader change it.
  */
 export class Tree {
-  /** Time-outs of the open sessions, milliseconds. */
+  /** The timeouts of the open sessions, in milliseconds. */
   readonly sessions = new Map<SessionId, number>();
   /** The last transaction applied; 0 in a new tree. */
   lastZxid = 0;
-  /** What is set on subtrees, and in use there. */
   readonly quotas = new Quotas(this);
-  /** How often it was emptied: what was begun before that is about another tree. */
+  /** Incremented by `clear`, so that work in progress can detect that the tree was replaced. */
   clearings = 0;
   #isWhole = true;
   #store = new ZnodeStore();
   readonly #ephemerals = new Map<SessionId, Set<ZnodeId>>();
   readonly #containers = new Set<ZnodeId>();
   #dataBytes = 0;
-  /** What was looked for last: whoever changes a znode is told of it next. */
+  /** Caches the last lookup, because a change is usually followed by a read of the same znode. */
   #foundPath: string | undefined;
   #foundId: ZnodeId = 0;
   readonly #recent = new RecentPaths();
-  /** The parent that was looked for last: requests for its children come in a row. */
+  /** Caches the last parent, because requests for siblings arrive in runs. */
   #parentPath = NO_PATH;
   #parentId: ZnodeId = 0;
 
@@ -43,60 +41,58 @@ export class Tree {
     this.loaded();
   }
 
-  /** The znode at a path. */
   get(path: string): Znode | undefined {
     if (path !== this.#foundPath) {
       this.#foundId = this.#find(path);
       this.#foundPath = path;
     }
-    return this.#look(this.#foundId);
+    return this.#toZnode(this.#foundId);
   }
 
-  /** The parent of the znode that is, or may be, at a path. */
+  /** Returns the parent of a path, which itself need not exist. */
   parent(path: string): Znode | undefined {
-    return this.#look(this.#findParent(path));
+    return this.#toZnode(this.#findParent(path));
   }
 
-  /** The child of a znode, by its id, that has the last name of a path. */
+  /** Returns the child of `parent` named by the last segment of `path`. */
   child(parent: ZnodeId, path: string): Znode | undefined {
-    return this.#look(findChild(this.#store, parent, path));
+    return this.#toZnode(findChild(this.#store, parent, path));
   }
 
-  /** The path of a znode. */
   path(znode: Znode): string {
-    return pathOf(this.#store, znode.id);
+    return buildPath(this.#store, znode.id);
   }
 
-  /** How many znodes there are. */
+  /** Number of znodes. */
   get size(): number {
     return this.#store.size + 1;
   }
 
-  /** Whether every znode has its parent, and so a path: not while a snapshot is loaded. */
+  /** Whether every znode is linked to its parent. False while a snapshot is loading. */
   get isWhole(): boolean {
     return this.#isWhole;
   }
 
-  /** What paths and data take together, bytes; the overhead of znodes is not in it. */
+  /** The total size of paths and data, excluding per-znode overhead. */
   get approximateDataBytes(): number {
     return this.#dataBytes;
   }
 
-  /** Whether there is so little room for names and data that nothing should be added. */
+  /** Whether storage for names and data is nearly exhausted, so nothing should be added. */
   get isFull(): boolean {
     return this.#store.heap.isNearlyFull;
   }
 
-  /** Every znode, in no order that means anything. May be walked while the tree changes: what is created then may be missed. */
+  /** Yields every znode in arbitrary order. Safe while the tree changes, but may miss znodes created meanwhile. */
   *znodes(): Generator<Znode> {
     const store = this.#store;
-    const { end } = store.births;
+    const { end } = store.base;
     for (let id = 1; id < end; id += 1) if (store.isLive(id)) yield new Znode(this.#store, id);
   }
 
-  /** The paths of a session's ephemerals; only those are made that are taken. */
+  /** Yields the paths of a session's ephemerals lazily. */
   *ephemeralsOf(session: SessionId): Generator<string, undefined> {
-    for (const id of this.#ephemerals.get(session) ?? []) yield pathOf(this.#store, id);
+    for (const id of this.#ephemerals.get(session) ?? []) yield buildPath(this.#store, id);
   }
 
   /** The sessions that own ephemerals. */
@@ -104,27 +100,27 @@ export class Tree {
     return this.#ephemerals.keys();
   }
 
-  /** How many ephemerals there are. */
+  /** Number of ephemerals. */
   get ephemerals(): number {
     return this.#store.owners.size;
   }
 
-  /** The znodes that end by themselves: containers, and those with a time to live. May be walked while the tree changes. */
-  *mortals(): Generator<Znode> {
+  /** Yields all containers and TTL znodes. Safe while the tree changes. */
+  *reapable(): Generator<Znode> {
     for (const id of this.#containers) yield new Znode(this.#store, id);
     for (const id of this.#store.ttls.keys()) yield new Znode(this.#store, id);
   }
 
-  /** Adds a child, which is not there, to a znode. */
-  create(parent: Znode, path: string, born: ZnodeBirth): void {
-    const id = addChild(this.#store, parent.id, path, born);
+  /** Adds a child, which must not exist. */
+  create(parent: Znode, path: string, initial: NewZnode): void {
+    const id = addChild(this.#store, parent.id, path, initial);
     this.#foundPath = path;
     this.#foundId = id;
-    this.#register(id, born);
-    this.#dataBytes += this.#store.pathLength(id) + (born.data?.length ?? 0);
+    this.#register(id, initial);
+    this.#dataBytes += this.#store.pathLength(id) + (initial.data?.length ?? 0);
   }
 
-  /** Takes a znode without children away. */
+  /** Removes a childless znode. */
   remove(znode: Znode, path: string): void {
     const { id } = znode;
     this.#dataBytes -= this.#store.pathLength(id) + znode.dataLength;
@@ -135,13 +131,14 @@ export class Tree {
     if (id === this.#parentId) this.#parentPath = NO_PATH;
   }
 
-  /** Gives a znode other data. */
-  replaceData(znode: Znode, data: ZnodeBirth['data']): void {
+  replaceData(znode: Znode, data: NewZnode['data']): void {
     this.#dataBytes += (data?.length ?? 0) - znode.dataLength;
     this.#store.replaceData(znode.id, data);
   }
 
-  /** Forgets everything, the reserved znodes included: what a snapshot is loaded into. The first to come is the root. */
+  /**
+   * Removes everything, including the reserved znodes, before loading a snapshot. The first znode loaded is the root.
+   */
   clear(): void {
     this.clearings += 1;
     this.#isWhole = false;
@@ -154,19 +151,19 @@ export class Tree {
     this.lastZxid = 0;
   }
 
-  /** Adds the root, or a znode that `link` will give its parent. */
-  load(name: Octets, born: ZnodeBirth): Znode {
-    const id = this.#store.addOrphan(name, born);
-    this.#register(id, born);
+  /** Adds the root, or a znode whose parent `link` sets later. */
+  load(name: Octets, initial: NewZnode): Znode {
+    const id = this.#store.addOrphan(name, initial);
+    this.#register(id, initial);
     return new Znode(this.#store, id);
   }
 
-  /** Makes a znode that was loaded the child of another. */
+  /** Links a loaded znode to its parent. */
   link(id: ZnodeId, parent: ZnodeId): void {
     this.#store.adopt(id, parent);
   }
 
-  /** Takes a znode away that was loaded, with all below it. */
+  /** Removes a loaded znode and its descendants. */
   prune(id: ZnodeId): void {
     const branch = [id];
     for (const at of branch) for (const child of this.#store.children(at)) branch.push(child);
@@ -176,7 +173,7 @@ export class Tree {
     }
   }
 
-  /** Says that every znode is loaded and linked. */
+  /** Completes a load, once every znode is linked. */
   loaded(): void {
     this.#isWhole = true;
     this.#foundPath = undefined;
@@ -196,7 +193,7 @@ export class Tree {
   }
 
   #search(path: string): ZnodeId {
-    // Nothing has an empty name, and so no path a slash in its second place.
+    // No name is empty, so no valid path starts with two slashes.
     const parent = path.charCodeAt(1) === SLASH ? 0 : this.#findParent(path);
     return parent === 0 ? 0 : findChild(this.#store, parent, path);
   }
@@ -211,11 +208,11 @@ export class Tree {
     return id;
   }
 
-  #look(id: ZnodeId): Znode | undefined {
+  #toZnode(id: ZnodeId): Znode | undefined {
     return id === 0 ? undefined : new Znode(this.#store, id);
   }
 
-  #register(id: ZnodeId, { lifetime, owner, ttlMs }: ZnodeBirth): void {
+  #register(id: ZnodeId, { lifetime, owner, ttlMs }: NewZnode): void {
     if (lifetime === 'persistent') return;
     if (lifetime === 'container') this.#containers.add(id);
     else if (lifetime === 'ttl') this.#store.ttls.set(id, ttlMs);
@@ -248,11 +245,11 @@ export class Tree {
     const isConfig = path === '/zookeeper/config';
     const acl = isConfig ? readOnlyList : openList;
     const data = Span.of(Buffer.alloc(0));
-    const born = { data, acl, lifetime: 'persistent', owner: NO_SESSION, ttlMs: 0, czxid: 0, ctimeMs: 0 } as const;
+    const initial = { data, acl, lifetime: 'persistent', owner: NO_SESSION, ttlMs: 0, czxid: 0, ctimeMs: 0 } as const;
     const parent = this.parent(path);
-    if (path === '/' || parent === undefined) this.load('', born);
-    else this.create(parent, path, born);
-    // As ZooKeeper shows it: its list is set once, to version -1.
+    if (path === '/' || parent === undefined) this.load('', initial);
+    else this.create(parent, path, initial);
+    // As in ZooKeeper, which sets this ACL once with version -1.
     const znode = this.get(path);
     if (isConfig && znode !== undefined) znode.aversion = -1;
   }

@@ -22,15 +22,16 @@ import {
 import { accessList } from './access-list.ts';
 import { LIFETIMES, type Lifetime } from './store/znode-store.ts';
 
-/** A closed set of words, each written as its position. */
-function word<W extends string>(words: readonly W[]): Codec<W> {
+/** An enum, encoded as the index of its value. */
+function enumCodec<W extends string>(words: readonly W[]): Codec<W> {
   return {
     bytesMin: 4,
     encode: (writer, value) => writer.int(words.indexOf(value)),
     decode(reader) {
       const position = reader.int();
       const value = words[position];
-      if (value === undefined) throw reader.malformed(`there is no word ${position} among ${words.join(', ')}`);
+      if (value === undefined)
+        throw reader.malformed(`unknown enum index ${position}; expected one of ${words.join(', ')}`);
       return value;
     },
   };
@@ -42,8 +43,8 @@ const error: Codec<ErrorName> = {
   decode: (reader) => errorName(reader.int()),
 };
 
-/** How long a znode lives, in a log or snapshot. */
-export const lifetimeCodec: Codec<Lifetime> = word(LIFETIMES);
+/** A znode's lifetime, as stored in logs and snapshots. */
+export const lifetimeCodec: Codec<Lifetime> = enumCodec(LIFETIMES);
 
 const create = record({
   path: ustring,
@@ -59,15 +60,15 @@ const setAcl = record({ path: ustring, acl: accessList, version: int });
 
 type Tagged<K extends string, C> = { readonly kind: K } & ValueOf<C>;
 
-/** One change of the tree, or (`check`) the certainty that a znode was as expected. */
+/** One change to the tree, or a `check` that passed. */
 export type TxnPart =
   /**
-   * An ephemeral belongs to the session of the transaction. `parentCreates` is how many children the parent has seen
-   * created, this one included.
+   * An ephemeral belongs to the transaction's session. `parentCreates` is the number of children ever created under the
+   * parent, including this one.
    */
   | Tagged<'create', typeof create>
   | Tagged<'delete', typeof pathOnly>
-  /** `version` is the one after the change. */
+  /** `version` is the version after the change. */
   | Tagged<'set_data', typeof setData>
   | Tagged<'set_acl', typeof setAcl>
   | Tagged<'check', typeof pathOnly>;
@@ -77,7 +78,7 @@ const parts: Codec<readonly TxnPart[]> = vector({
   encode: (writer, part) => encodeTagged(writer, part),
   decode(reader) {
     const part = decodeTagged(reader);
-    if (!isPart(part)) throw reader.malformed(`a ${part.kind} inside a multi`);
+    if (!isPart(part)) throw reader.malformed(`${part.kind} is not allowed inside a multi`);
     return part;
   },
 });
@@ -87,17 +88,17 @@ const createSession = record({ timeoutMs: int });
 const closeSession = record({ ephemerals: vector(ustring) });
 
 /**
- * A write in the form that is agreed upon and logged: results, not questions (docs/internals/adr/0003). A refusal is one too, so
- * that answers keep their order.
+ * A write as it is replicated and logged: its result, not the request (docs/internals/adr/0003). A failed request is a
+ * transaction too, which keeps replies in order.
  */
 export type Txn =
   | TxnPart
   | Tagged<'multi', typeof multi>
-  /** Nothing happens. `failedPart` is the position in a multi, -1 for any other request. */
+  /** Changes nothing. `failedPart` is the index of the failed operation in a multi, or -1. */
   | Tagged<'refused', typeof refused>
-  /** `sessionOver` for one that was open: its time is over, and what follows ends it. */
+  /** With the timeout `SESSION_OVER`, marks an open session as being closed. */
   | Tagged<'create_session', typeof createSession>
-  /** The session ends, and with it the ephemerals it has by then: those that earlier transactions of its end left. */
+  /** Closes the session and deletes its remaining ephemerals. */
   | Tagged<'close_session', typeof closeSession>;
 
 const layouts = {
@@ -116,28 +117,28 @@ const decoders = new Map<number, Codec<unknown>>(
   Object.entries(layouts).map(([kind, { code, body }]) => [code, tagged(body as RecordCodec<Fields>, 'kind', kind)]),
 );
 
-/** The time-out of a session that can only end: its ephemerals go in more than one transaction, and have begun to. */
+/** The timeout that marks a session whose close takes several transactions and has started. */
 export const SESSION_OVER = -1;
 
-/** What every transaction says of its origin. */
+/** The header of every transaction. */
 export interface TxnOrigin {
-  /** The session that asked, or that is opened or closed. */
+  /** The session that made the request, or that is opened or closed. */
   readonly session: SessionId;
-  /** The session's own number of the request; 0 where no client asked. */
+  /** The client's request number; 0 for server-initiated transactions. */
   readonly xid: number;
-  /** The leader's time, milliseconds since the epoch: every ctime and mtime. */
+  /** The leader's clock in milliseconds since the epoch. The source of every ctime and mtime. */
   readonly timeMs: number;
 }
 
-/** A transaction as it stands in the log. */
+/** A decoded log entry. */
 export interface LoggedTxn extends TxnOrigin {
   readonly txn: Txn;
 }
 
-/** The first word of an encoded transaction. Another number is another layout. */
+/** The format version, stored in the first word of a transaction. */
 const FORMAT = 1;
 
-/** Writes a transaction in the form of the log. */
+/** Encodes a transaction for the log. */
 export function encodeTxn(writer: Writer, origin: TxnOrigin, txn: Txn): void {
   writer.int(FORMAT);
   sessionId.encode(writer, origin.session);
@@ -149,7 +150,7 @@ export function encodeTxn(writer: Writer, origin: TxnOrigin, txn: Txn): void {
 /** @throws WireError when the bytes are not a transaction of a known format */
 export function decodeTxn(reader: Reader): LoggedTxn {
   const format = reader.int();
-  if (format !== FORMAT) throw reader.malformed(`a transaction of format ${format}; this version knows ${FORMAT}`);
+  if (format !== FORMAT) throw reader.malformed(`unsupported transaction format ${format}; expected ${FORMAT}`);
   const session = sessionId.decode(reader);
   const xid = reader.int();
   const timeMs = reader.long();
@@ -157,7 +158,7 @@ export function decodeTxn(reader: Reader): LoggedTxn {
 }
 
 function encodeTagged(writer: Writer, txn: Txn): void {
-  // To look a layout up by name costs more than to ask for the two that come most often.
+  // Testing for the two most common kinds is faster than a lookup by name.
   const layout =
     txn.kind === 'create' ? layouts.create : txn.kind === 'set_data' ? layouts.set_data : layouts[txn.kind];
   writer.int(layout.code);
@@ -167,7 +168,7 @@ function encodeTagged(writer: Writer, txn: Txn): void {
 function decodeTagged(reader: Reader): Txn {
   const code = reader.int();
   const decoder = decoders.get(code);
-  if (decoder === undefined) throw reader.malformed(`a transaction of kind ${code}`);
+  if (decoder === undefined) throw reader.malformed(`unknown transaction type ${code}`);
   return decoder.decode(reader) as Txn;
 }
 

@@ -1,14 +1,15 @@
 import { parentPath } from '@reeve/wire';
 import type { ChangeType } from './apply.ts';
 
-/** Who watches: a connection's number. Watches go with their connection. */
+/** The id of the watching connection. Watches end with their connection. */
 export type WatcherId = number;
 
 /** Receives one event for one watcher. */
 export type WatchSink = (watcher: WatcherId, type: ChangeType, path: string) => void;
 
-// What a connection has armed at a path, as a sum. Data watches tell of create, delete and new data, child watches of
-// new and lost children, and of delete. A persistent watch is both kinds at once, which can be disarmed one by one.
+// Bit flags for a connection's watches on a path. Data watches fire on create, delete and setData. Child watches fire
+// when a child is added or removed, and on delete. A persistent watch sets both kinds, and each can be removed
+// separately.
 const DATA_ONCE = 1;
 const DATA_PERSISTENT = 2;
 const DATA_RECURSIVE = 4;
@@ -21,73 +22,73 @@ const PERSISTENT = DATA_PERSISTENT | CHILD_PERSISTENT;
 const RECURSIVE = DATA_RECURSIVE | CHILD_RECURSIVE;
 const ONCE = DATA_ONCE | CHILD_ONCE;
 
-/** Which kinds of watch a request speaks of. */
+/** The watch kinds that a request refers to. */
 export type WatchKind = 'data' | 'children' | 'any';
 const KINDS: Readonly<Record<WatchKind, number>> = { data: DATA, children: CHILD, any: DATA | CHILD };
 
-/** Which armed watches hear of a change at their own path, and which at a path above it. */
-const HEARS: Readonly<Record<ChangeType, { readonly here: number; readonly above: number }>> = {
+/** The flags that an event type triggers on the path itself (`here`) and on its ancestors (`above`). */
+const TRIGGERS: Readonly<Record<ChangeType, { readonly here: number; readonly above: number }>> = {
   created: { here: DATA, above: DATA_RECURSIVE },
   data_changed: { here: DATA, above: DATA_RECURSIVE },
   deleted: { here: DATA | CHILD, above: RECURSIVE },
-  // Recursive watches hear of each child itself instead.
+  // Recursive watches get an event for the child itself instead.
   children_changed: { here: CHILD_ONCE | CHILD_PERSISTENT, above: 0 },
 };
 
 /**
- * Who watches a path: most often one connection alone, packed into a number with the sum of what it has armed, because a
- * map for each of a million paths takes more than all the rest.
+ * The watchers of a path. The common case of one connection is packed into a number with its flags, because a Map for
+ * each of a million paths would dominate memory use.
  */
 type Watchers = number | Map<WatcherId, number>;
 const PACKING = 64;
 
-/** A connection that is gone, and had so many watches that they are disarmed little by little. */
-interface Leaver {
+/** A closed connection with so many watches that they are removed incrementally. */
+interface ClosedWatcher {
   readonly watcher: WatcherId;
   readonly paths: SetIterator<string>;
 }
 
-/** Watches of a connection that is gone which are disarmed at once. */
-const LEAVING_AT_ONCE_MAX = 10_000;
-/** So many watches of those that are gone are disarmed with each new one: they cannot pile up. */
-const SWEPT_WITH_EACH = 2;
+/** A closed connection's watches are removed at once up to this many. */
+const IMMEDIATE_REMOVAL_MAX = 10_000;
+/** Each new watch removes this many watches of closed connections, so that they cannot pile up. */
+const SWEPT_PER_NEW_WATCH = 2;
 
-/** Every watch of one member, by path and by connection. */
+/** All watches on one member, indexed by path and by connection. */
 export class Watches {
   readonly #byPath = new Map<string, Watchers>();
   readonly #byWatcher = new Map<WatcherId, Set<string>>();
-  #leavers: Leaver[] = [];
-  /** How many (connection, path) pairs there are, and how many of them belong to connections that are gone. */
+  #closedWatchers: ClosedWatcher[] = [];
+  /** Number of (connection, path) pairs, and how many of those belong to closed connections. */
   #pairs = 0;
-  #leavingPairs = 0;
-  /** How many of them have a recursive watch: without any, nobody looks up the path. */
+  #closedPairs = 0;
+  /** Number of pairs with a recursive watch. With none, ancestors need not be checked. */
   #recursive = 0;
-  /** Data and child watches, counted apart. */
+  /** Number of watches, counting data and child watches separately. */
   #watches = 0;
 
-  /** How many paths are watched. */
+  /** Number of watched paths. */
   get size(): number {
     return this.#byPath.size;
   }
 
-  /** How many paths the connections watch, each counted for itself. */
+  /** Number of (connection, path) pairs of live connections. */
   get pairs(): number {
-    return this.#pairs - this.#leavingPairs;
+    return this.#pairs - this.#closedPairs;
   }
 
-  /** Connections, paths, and watches in the sense of ZooKeeper: data and child watches counted apart. */
+  /** Counts connections, paths and watches. As in ZooKeeper, data and child watches count separately. */
   count(): { readonly watchers: number; readonly paths: number; readonly watches: number } {
     return { watchers: this.#byWatcher.size, paths: this.#byPath.size, watches: this.#watches };
   }
 
-  /** What each path is watched by. */
+  /** Yields each watched path with its watchers. */
   *entries(): Generator<[path: string, watchers: Iterable<WatcherId>]> {
     for (const [path, watchers] of this.#byPath) {
-      yield [path, typeof watchers === 'number' ? [alone(watchers)] : watchers.keys()];
+      yield [path, typeof watchers === 'number' ? [unpackWatcher(watchers)] : watchers.keys()];
     }
   }
 
-  /** The connection that watches more paths than any other. */
+  /** Returns the connection that watches the most paths. */
   heaviest(): WatcherId | undefined {
     let heaviest: WatcherId | undefined;
     let most = 0;
@@ -99,97 +100,97 @@ export class Watches {
     return heaviest;
   }
 
-  /** Arms a watch that fires once: on the znode itself, or on its children. */
+  /** Sets a one-shot data or child watch. */
   armOnce(watcher: WatcherId, path: string, kind: 'data' | 'children'): void {
     this.#arm(watcher, path, kind === 'data' ? DATA_ONCE : CHILD_ONCE);
   }
 
-  /** Arms a watch that lasts. A connection has one mode at a path: the later replaces the earlier. */
+  /** Sets a persistent watch. A connection has one mode per path, so the later replaces the earlier. */
   armPersistent(watcher: WatcherId, path: string, mode: 'persistent' | 'persistent_recursive'): void {
     const [added, dropped] = mode === 'persistent' ? [PERSISTENT, RECURSIVE] : [RECURSIVE, PERSISTENT];
     this.#disarm(watcher, path, dropped);
     this.#arm(watcher, path, added);
   }
 
-  /** Whether a watch of this kind is armed here. */
+  /** Whether the connection has a watch of this kind on the path. */
   has(watcher: WatcherId, path: string, kind: WatchKind): boolean {
     return (this.#armed(watcher, path) & KINDS[kind]) !== 0;
   }
 
-  /** Disarms, and says whether there was anything to disarm. */
+  /** Removes a watch and returns whether there was one. */
   remove(watcher: WatcherId, path: string, kind: WatchKind): boolean {
     const found = this.has(watcher, path, kind);
     if (found) this.#disarm(watcher, path, KINDS[kind]);
     return found;
   }
 
-  /** Disarms everything of a connection that is gone: at once, or when it is very much, in the sweeps that follow. */
+  /** Removes all watches of a closed connection: immediately or, if there are very many, in later sweeps. */
   removeWatcher(watcher: WatcherId): void {
     const paths = this.#byWatcher.get(watcher);
     if (paths === undefined) return;
     this.#byWatcher.delete(watcher);
-    if (paths.size <= LEAVING_AT_ONCE_MAX) {
+    if (paths.size <= IMMEDIATE_REMOVAL_MAX) {
       for (const path of paths) this.#put(watcher, path, 0);
       return;
     }
-    this.#leavers.push({ watcher, paths: paths.values() });
-    this.#leavingPairs += paths.size;
+    this.#closedWatchers.push({ watcher, paths: paths.values() });
+    this.#closedPairs += paths.size;
   }
 
-  /** Disarms up to so many watches of connections that are gone. */
+  /** Removes up to `pairsMax` watches of closed connections. */
   sweep(pairsMax: number): void {
     for (let left = pairsMax; left > 0; ) {
-      const leaver = this.#leavers.at(-1);
-      if (leaver === undefined) return;
-      const next = leaver.paths.next();
+      const closed = this.#closedWatchers.at(-1);
+      if (closed === undefined) return;
+      const next = closed.paths.next();
       if (next.done === true) {
-        this.#leavers.pop();
+        this.#closedWatchers.pop();
         continue;
       }
-      this.#put(leaver.watcher, next.value, 0);
-      this.#leavingPairs -= 1;
+      this.#put(closed.watcher, next.value, 0);
+      this.#closedPairs -= 1;
       left -= 1;
     }
   }
 
-  /** Tells everyone who watches of a change, each connection once, and disarms what fires once. */
+  /** Notifies each matching connection once, and removes the one-shot watches that fired. */
   fire(type: ChangeType, path: string, sink: WatchSink): void {
     if (this.#byPath.size === 0) return;
-    const { here, above } = HEARS[type];
+    const { here, above } = TRIGGERS[type];
     if (this.#recursive === 0 || above === 0) return this.#fireAt(path, here, (watcher) => sink(watcher, type, path));
-    const told = new Set<WatcherId>();
-    this.#fireAt(path, here, (watcher) => told.add(watcher));
+    const notified = new Set<WatcherId>();
+    this.#fireAt(path, here, (watcher) => notified.add(watcher));
     for (let at = path; at.length > 1; ) {
       at = parentPath(at);
-      this.#tellAbove(at, above, told);
+      this.#collectRecursive(at, above, notified);
     }
-    for (const watcher of told) sink(watcher, type, path);
+    for (const watcher of notified) sink(watcher, type, path);
   }
 
-  #fireAt(path: string, mask: number, tell: (watcher: WatcherId) => void): void {
+  #fireAt(path: string, mask: number, notify: (watcher: WatcherId) => void): void {
     const watchers = this.#byPath.get(path);
     if (watchers === undefined) return;
     if (typeof watchers !== 'number') {
       for (const [watcher, armed] of watchers) {
         if ((armed & mask) === 0) continue;
         if ((armed & mask & ONCE) !== 0) this.#disarm(watcher, path, mask & ONCE);
-        tell(watcher);
+        notify(watcher);
       }
       return;
     }
-    const watcher = alone(watchers);
+    const watcher = unpackWatcher(watchers);
     const armed = watchers % PACKING;
     if ((armed & mask) === 0) return;
     if ((armed & mask & ONCE) !== 0) this.#disarm(watcher, path, mask & ONCE);
-    tell(watcher);
+    notify(watcher);
   }
 
-  #tellAbove(path: string, mask: number, told: Set<WatcherId>): void {
+  #collectRecursive(path: string, mask: number, notified: Set<WatcherId>): void {
     const watchers = this.#byPath.get(path);
     if (watchers === undefined) return;
     if (typeof watchers !== 'number') {
-      for (const [watcher, armed] of watchers) if ((armed & mask) !== 0) told.add(watcher);
-    } else if (((watchers % PACKING) & mask) !== 0) told.add(alone(watchers));
+      for (const [watcher, armed] of watchers) if ((armed & mask) !== 0) notified.add(watcher);
+    } else if (((watchers % PACKING) & mask) !== 0) notified.add(unpackWatcher(watchers));
   }
 
   #arm(watcher: WatcherId, path: string, bits: number): void {
@@ -198,7 +199,7 @@ export class Watches {
     const paths = this.#byWatcher.get(watcher);
     if (paths === undefined) this.#byWatcher.set(watcher, new Set([path]));
     else paths.add(path);
-    if (this.#leavers.length > 0) this.sweep(SWEPT_WITH_EACH);
+    if (this.#closedWatchers.length > 0) this.sweep(SWEPT_PER_NEW_WATCH);
   }
 
   #disarm(watcher: WatcherId, path: string, bits: number): void {
@@ -212,12 +213,12 @@ export class Watches {
     if (paths?.size === 0) this.#byWatcher.delete(watcher);
   }
 
-  /** What a connection has armed at a path. */
+  /** Returns a connection's flags on a path. */
   #armed(watcher: WatcherId, path: string): number {
     return armedAmong(this.#byPath.get(path), watcher);
   }
 
-  /** Says what a connection has armed at a path from now on, and what it had until now. */
+  /** Sets a connection's flags on a path and returns the previous ones. */
   #put(watcher: WatcherId, path: string, armed: number): number {
     const watchers = this.#byPath.get(path);
     const before = armedAmong(watchers, watcher);
@@ -236,26 +237,26 @@ export class Watches {
   }
 }
 
-/** The one connection of packed watchers. */
-function alone(watchers: number): WatcherId {
+/** Unpacks the connection id of a single watcher. */
+function unpackWatcher(watchers: number): WatcherId {
   return Math.floor(watchers / PACKING);
 }
 
 function armedAmong(watchers: Watchers | undefined, watcher: WatcherId): number {
   if (watchers === undefined) return 0;
   if (typeof watchers !== 'number') return watchers.get(watcher) ?? 0;
-  return alone(watchers) === watcher ? watchers % PACKING : 0;
+  return unpackWatcher(watchers) === watcher ? watchers % PACKING : 0;
 }
 
-/** The watchers of a path when one of them has armed this; nobody when nothing is left. */
+/** Returns the watchers of a path after setting one watcher's flags, or undefined if none remain. */
 function put(watchers: Watchers | undefined, watcher: WatcherId, armed: number): Watchers | undefined {
-  if (watchers === undefined || (typeof watchers === 'number' && alone(watchers) === watcher)) {
+  if (watchers === undefined || (typeof watchers === 'number' && unpackWatcher(watchers) === watcher)) {
     return armed === 0 ? undefined : watcher * PACKING + armed;
   }
   if (typeof watchers === 'number') {
     if (armed === 0) return watchers;
     return new Map([
-      [alone(watchers), watchers % PACKING],
+      [unpackWatcher(watchers), watchers % PACKING],
       [watcher, armed],
     ]);
   }

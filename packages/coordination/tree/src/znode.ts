@@ -1,34 +1,34 @@
 import { NO_SESSION, type Octets, type SessionId, type Span, sessionId, type Writer } from '@reeve/wire';
 import type { AccessList } from './access-list.ts';
 import type { RecordId } from './store/records.ts';
-import { BIRTH, LIFE, type Lifetime, type ZnodeId, type ZnodeStore } from './store/znode-store.ts';
+import { BASE, EXTENSION, type Lifetime, type ZnodeId, type ZnodeStore } from './store/znode-store.ts';
 
-/** What `prepare` must know of a znode, applied or still pending. */
+/** The fields of an applied or pending znode that `prepare` needs. */
 export interface ZnodeView {
   readonly acl: AccessList;
   readonly lifetime: Lifetime;
-  /** The owner of an ephemeral; none otherwise. */
+  /** The owning session of an ephemeral, or `NO_SESSION`. */
   readonly owner: SessionId;
   readonly version: number;
   readonly aversion: number;
-  /** How many children were ever created: the next sequence number. */
+  /** Number of children ever created, which is the next sequence number. */
   readonly creates: number;
   readonly childCount: number;
 }
 
-/** What a znode is born with. */
-export interface ZnodeBirth {
+/** The initial attributes of a znode. */
+export interface NewZnode {
   readonly data: Span | null;
   readonly acl: AccessList;
   readonly lifetime: Lifetime;
   readonly owner: SessionId;
-  /** Milliseconds without change after which a `ttl` znode goes; 0 for the others. */
+  /** How long a `ttl` znode survives without a change; 0 for other znodes. */
   readonly ttlMs: number;
   readonly czxid: number;
   readonly ctimeMs: number;
 }
 
-/** A look at one znode, good until the znode goes. */
+/** A handle on one znode, valid until the znode is deleted. */
 export class Znode implements ZnodeView {
   readonly id: ZnodeId;
   readonly #store: ZnodeStore;
@@ -39,70 +39,70 @@ export class Znode implements ZnodeView {
   }
 
   get czxid(): number {
-    return this.#store.births.double(this.id, BIRTH.czxid);
+    return this.#store.base.double(this.id, BASE.czxid);
   }
 
   get ctimeMs(): number {
-    return this.#store.births.double(this.id, BIRTH.ctime);
+    return this.#store.base.double(this.id, BASE.ctime);
   }
 
   get mzxid(): number {
-    const own = this.#own();
-    return own === 0 ? this.czxid : this.#store.lives.double(own, LIFE.mzxid);
+    const extension = this.#extension();
+    return extension === 0 ? this.czxid : this.#store.extensions.double(extension, EXTENSION.mzxid);
   }
 
   set mzxid(value: number) {
-    this.#store.lives.setDouble(this.#store.lifeOf(this.id), LIFE.mzxid, value);
+    this.#store.extensions.setDouble(this.#store.ensureExtension(this.id), EXTENSION.mzxid, value);
   }
 
   get mtimeMs(): number {
-    const own = this.#own();
-    return own === 0 ? this.ctimeMs : this.#store.lives.double(own, LIFE.mtime);
+    const extension = this.#extension();
+    return extension === 0 ? this.ctimeMs : this.#store.extensions.double(extension, EXTENSION.mtime);
   }
 
   set mtimeMs(value: number) {
-    this.#store.lives.setDouble(this.#store.lifeOf(this.id), LIFE.mtime, value);
+    this.#store.extensions.setDouble(this.#store.ensureExtension(this.id), EXTENSION.mtime, value);
   }
 
   /** The zxid of the last create or delete of a child. */
   get pzxid(): number {
-    const own = this.#own();
-    return own === 0 ? this.czxid : this.#store.lives.double(own, LIFE.pzxid);
+    const extension = this.#extension();
+    return extension === 0 ? this.czxid : this.#store.extensions.double(extension, EXTENSION.pzxid);
   }
 
   set pzxid(value: number) {
-    this.#store.lives.setDouble(this.#store.lifeOf(this.id), LIFE.pzxid, value);
+    this.#store.extensions.setDouble(this.#store.ensureExtension(this.id), EXTENSION.pzxid, value);
   }
 
   get version(): number {
-    return this.#lived(LIFE.version);
+    return this.#getWord(EXTENSION.version);
   }
 
   set version(value: number) {
-    this.#live(LIFE.version, value);
+    this.#setWord(EXTENSION.version, value);
   }
 
   get aversion(): number {
-    return this.#lived(LIFE.aversion);
+    return this.#getWord(EXTENSION.aversion);
   }
 
   set aversion(value: number) {
-    this.#live(LIFE.aversion, value);
+    this.#setWord(EXTENSION.aversion, value);
   }
 
   get creates(): number {
-    return this.#lived(LIFE.creates);
+    return this.#getWord(EXTENSION.creates);
   }
 
   set creates(value: number) {
-    this.#live(LIFE.creates, value);
+    this.#setWord(EXTENSION.creates, value);
   }
 
   get childCount(): number {
-    return this.#lived(LIFE.childCount);
+    return this.#getWord(EXTENSION.childCount);
   }
 
-  /** Creates and deletes of children together: of every child ever created, all but those that live were deleted. */
+  /** Child creates plus child deletes. Every child ever created that no longer exists was deleted. */
   get cversion(): number {
     return (this.creates * 2 - this.childCount) | 0;
   }
@@ -131,18 +131,18 @@ export class Znode implements ZnodeView {
     return this.#store.data(this.id);
   }
 
-  /** The length of the data, bytes; 0 for null too. */
+  /** The data length in bytes; 0 for null. */
   get dataLength(): number {
     return Math.max(0, this.#store.dataLength(this.id));
   }
 
-  /** The id of its parent; 0 for the root. */
+  /** The parent's id; 0 for the root. */
   get parentId(): ZnodeId {
     return this.#store.parent(this.id);
   }
 
-  /** Makes everything that happened to another znode have happened to this one. */
-  live(other: Pick<Znode, 'mzxid' | 'mtimeMs' | 'pzxid' | 'version' | 'aversion' | 'creates'>): void {
+  /** Copies the mutable stat fields from another znode. */
+  copyStat(other: Pick<Znode, 'mzxid' | 'mtimeMs' | 'pzxid' | 'version' | 'aversion' | 'creates'>): void {
     const isNew = other.mzxid === this.czxid && other.pzxid === this.czxid && other.mtimeMs === this.ctimeMs;
     if (isNew && other.version === 0 && other.aversion === 0 && other.creates === 0) return;
     this.mzxid = other.mzxid;
@@ -153,7 +153,7 @@ export class Znode implements ZnodeView {
     this.creates = other.creates;
   }
 
-  /** Writes the last name of its path as a jute `ustring`. */
+  /** Writes the last segment of its path as a jute `ustring`. */
   writeName(writer: Writer): void {
     this.#store.writeName(this.id, writer);
   }
@@ -163,7 +163,7 @@ export class Znode implements ZnodeView {
     this.#store.writeData(this.id, writer);
   }
 
-  /** The names of the children, in order of creation. */
+  /** Yields the names of the children in creation order. */
   *childNames(): Generator<string> {
     for (const id of this.#store.children(this.id)) yield Buffer.from(this.#store.name(id), 'latin1').utf8Slice();
   }
@@ -171,13 +171,13 @@ export class Znode implements ZnodeView {
   /** Writes the names of the children as a jute `vector<ustring>`. */
   writeChildNames(writer: Writer): void {
     writer.int(this.childCount);
-    const { births } = this.#store;
-    for (let id = this.#lived(LIFE.firstChild); id !== 0; id = births.int(id, BIRTH.next)) {
+    const { base } = this.#store;
+    for (let id = this.#getWord(EXTENSION.firstChild); id !== 0; id = base.int(id, BASE.next)) {
       this.#store.writeName(id, writer);
     }
   }
 
-  /** How many znodes there are from this one down, itself included, and the bytes of their data. */
+  /** The znode count and data bytes of this subtree, including this znode. */
   get usage(): { znodes: number; bytes: number } {
     const usage = { znodes: 1, bytes: this.dataLength };
     const branch = [this.id];
@@ -185,28 +185,30 @@ export class Znode implements ZnodeView {
       for (const child of this.#store.children(id)) {
         usage.znodes += 1;
         usage.bytes += Math.max(0, this.#store.dataLength(child));
-        if (this.#store.life(child) !== 0) branch.push(child);
+        if (this.#store.extension(child) !== 0) branch.push(child);
       }
     }
     return usage;
   }
 
-  /** Its second record; 0 without one. A method: V8 asks its runtime for a private getter each time. */
-  #own(): RecordId {
-    return this.#store.life(this.id);
+  /**
+   * Returns the id of its extension record, or 0. A method, because V8 calls into the runtime for each private getter.
+   */
+  #extension(): RecordId {
+    return this.#store.extension(this.id);
   }
 
-  #lived(word: number): number {
-    const own = this.#own();
-    return own === 0 ? 0 : this.#store.lives.int(own, word);
+  #getWord(word: number): number {
+    const extension = this.#extension();
+    return extension === 0 ? 0 : this.#store.extensions.int(extension, word);
   }
 
-  #live(word: number, value: number): void {
-    this.#store.lives.setInt(this.#store.lifeOf(this.id), word, value);
+  #setWord(word: number, value: number): void {
+    this.#store.extensions.setInt(this.#store.ensureExtension(this.id), word, value);
   }
 }
 
-/** Writes a znode's jute `Stat`, straight from its records. */
+/** Writes a znode's jute `Stat` directly from its records. */
 export function writeStat(writer: Writer, znode: Znode): void {
   writer.long(znode.czxid);
   writer.long(znode.mzxid);

@@ -171,7 +171,8 @@ describe('what a list permits', () => {
   test('is told apart by asker, list and permission, however often they take turns', () => {
     const lists = [sharedList(only('digest', 'bob:hash', read)), sharedList(only('ip', '10.0.0.0/8', write))];
     const askers = [[bob], [somewhere], [somewhere, bob]];
-    const ask = () => askers.map((asker) => lists.map((list) => [read, write].map((p) => permits(list, p, asker))));
+    const ask = () =>
+      askers.map((requester) => lists.map((list) => [read, write].map((p) => permits(list, p, requester))));
     const verdicts = ask();
     expect(verdicts).toEqual([
       [

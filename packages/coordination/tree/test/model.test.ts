@@ -77,12 +77,12 @@ describe('a tree', () => {
     const part = (op: string, request: object) => ({ op, ...request });
     const made = part('create', create('/e', { flags: CREATE_FLAGS.ephemeral }).request);
     const gone = part('delete', remove('/e').request);
-    const asker = { session, identities: [] };
+    const requester = { session, identities: [] };
     const multi = (...request: object[]) => ({ op: 'multi', request }) as unknown as Write;
-    bench.propose(multi(made, gone, made, gone), asker);
-    bench.propose(create('/e'), asker);
-    bench.propose(remove('/e'), asker);
-    bench.propose(multi(made, part('delete', remove('/nothing').request)), asker);
+    bench.propose(multi(made, gone, made, gone), requester);
+    bench.propose(create('/e'), requester);
+    bench.propose(remove('/e'), requester);
+    bench.propose(multi(made, part('delete', remove('/nothing').request)), requester);
     expect([...bench.pending.ephemeralsOf(session)]).toEqual([]);
     bench.commit();
     expect([...bench.pending.ephemeralsOf(session)]).toEqual([]);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { type Asker, Pending, prepare, Tree } from '@reeve/tree';
+import { Pending, prepare, type Requester, Tree } from '@reeve/tree';
 import { CREATE_FLAGS, OPEN_ACL, PERMISSIONS } from '@reeve/wire';
 import { anybody, create, only, outcome, remove, rules, setAcl, setData, Workbench, type Write } from './requests.ts';
 
@@ -116,7 +116,7 @@ describe('a create', () => {
   test('with a time to live needs the option', () => {
     const tree = new Tree();
     const refusing = { ...rules, timeToLive: 'refused' } as const;
-    const preparation = { pending: new Pending(tree), asker: anybody, rules: refusing, zxid: 1 };
+    const preparation = { pending: new Pending(tree), requester: anybody, rules: refusing, zxid: 1 };
     const { op, request } = ttl(CREATE_FLAGS.persistent_with_ttl, 0, 'nowhere');
     expect(outcome(prepare(preparation, op, request as never))).toBe('unimplemented');
   });
@@ -188,7 +188,7 @@ describe('deleteContainer', () => {
 });
 
 describe('the end of a session', () => {
-  const owner: Asker = { session: '00000000000000bb' as Asker['session'], identities: [] };
+  const owner: Requester = { session: '00000000000000bb' as Requester['session'], identities: [] };
   const mortal = (path: string): Write => create(path, { flags: CREATE_FLAGS.ephemeral });
 
   test('takes its ephemerals, those included that are still outstanding, and no one else’s', () => {
@@ -231,13 +231,13 @@ describe('the end of a session', () => {
 });
 
 test('a multi is refused at the part that makes too much of what its client has proved', () => {
-  const asker: Asker = { ...anybody, identities: [{ scheme: 'digest', id: `${'u'.repeat(16_000)}:hash` }] };
+  const requester: Requester = { ...anybody, identities: [{ scheme: 'digest', id: `${'u'.repeat(16_000)}:hash` }] };
   const parts = Array.from({ length: 1100 }, (_, i) => ({
     ...create(`/n${i}`, { acl: only('auth', '') }).request,
     op: 'create',
   }));
   const outcomes = [1000, 1100].map((count) =>
-    new Workbench().propose({ op: 'multi', request: parts.slice(0, count) } as Write, asker),
+    new Workbench().propose({ op: 'multi', request: parts.slice(0, count) } as Write, requester),
   );
   expect(outcomes).toMatchObject([{ kind: 'multi' }, { kind: 'refused', error: 'invalid_acl', failedPart: 1046 }]);
 });

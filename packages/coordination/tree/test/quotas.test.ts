@@ -29,7 +29,7 @@ function limited(limits: string): Workbench {
 function judged({ tree }: Workbench, { op, request }: Write): { outcome: string; told: QuotaExcess[] } {
   const told: QuotaExcess[] = [];
   const quotas = new QuotaGuard(tree.quotas, (excess) => told.push(excess));
-  const preparation = { pending: new Pending(tree), asker: anybody, rules, zxid: 1, quotas };
+  const preparation = { pending: new Pending(tree), requester: anybody, rules, zxid: 1, quotas };
   return { outcome: outcome(prepare(preparation, op, request as never)), told };
 }
 

@@ -1,13 +1,13 @@
-import type { Asker, Preparation, WriteOp, WriteRules } from '@reeve/tree';
+import type { Preparation, Requester, WriteOp, WriteRules } from '@reeve/tree';
 import {
   type ApplyObserver,
   apply,
   decodeTxn,
   encodeTxn,
-  nobody,
   Pending,
   prepare,
   prepareClose,
+  replayObserver,
   Tree,
   type Txn,
   type Znode,
@@ -32,7 +32,7 @@ export const rules: WriteRules = {
 };
 
 /** Somebody from nowhere in particular. */
-export const anybody: Asker = {
+export const anybody: Requester = {
   session: '00000000000000aa' as SessionId,
   identities: [{ scheme: 'ip', id: '10.1.2.3' }],
 };
@@ -72,9 +72,9 @@ export class Workbench {
   #zxid = 0;
 
   /** Proposes a write and says what became of it. */
-  propose({ op, request }: Write, asker: Asker = anybody): Txn {
-    const preparation: Preparation = { pending: this.pending, asker, rules, zxid: this.#zxid + 1 };
-    return this.#log(prepare(preparation, op, request as never), asker.session);
+  propose({ op, request }: Write, requester: Requester = anybody): Txn {
+    const preparation: Preparation = { pending: this.pending, requester, rules, zxid: this.#zxid + 1 };
+    return this.#log(prepare(preparation, op, request as never), requester.session);
   }
 
   /** Proposes that a session begins, or ends. */
@@ -85,7 +85,7 @@ export class Workbench {
   }
 
   /** Applies the first `count` outstanding transactions; all of them unless told. */
-  commit(count = this.#outstanding.length, observer: ApplyObserver = nobody): void {
+  commit(count = this.#outstanding.length, observer: ApplyObserver = replayObserver): void {
     for (const { zxid, session, txn } of this.#outstanding.splice(0, count)) {
       apply(this.tree, { zxid, session, xid: 0, timeMs: zxid * 10 }, txn, observer);
       this.pending.applied(zxid);
@@ -93,8 +93,8 @@ export class Workbench {
   }
 
   /** Proposes and applies at once. */
-  do(write: Write, asker: Asker = anybody): Txn {
-    const txn = this.propose(write, asker);
+  do(write: Write, requester: Requester = anybody): Txn {
+    const txn = this.propose(write, requester);
     this.commit();
     return txn;
   }
@@ -113,7 +113,7 @@ export class Workbench {
 export function replay(tree: Tree, entries: Workbench['log']): void {
   for (const { zxid, payload } of entries) {
     const { txn, ...origin } = decodeTxn(reader.reset(payload));
-    apply(tree, { ...origin, zxid }, txn, nobody);
+    apply(tree, { ...origin, zxid }, txn, replayObserver);
   }
 }
 
@@ -125,7 +125,7 @@ export function contents(tree: Tree): object {
     sessions: Object.fromEntries(tree.sessions),
     znodes: Object.fromEntries(znodes.sort()),
     ephemerals: Object.fromEntries([...tree.owners()].map((id) => [id, [...tree.ephemeralsOf(id)].sort()]).sort()),
-    mortals: [...tree.mortals()].map((znode) => tree.path(znode)).sort(),
+    reapable: [...tree.reapable()].map((znode) => tree.path(znode)).sort(),
     bytes: tree.approximateDataBytes,
     size: tree.size,
   };

@@ -3,7 +3,7 @@ import { Span } from '@reeve/wire';
 import fc from 'fast-check';
 import { openList, readOnlyList } from '../src/access-list.ts';
 import { OctetHeap } from '../src/store/octet-heap.ts';
-import { addChild, findChild, findParent, pathOf } from '../src/store/paths.ts';
+import { addChild, buildPath, findChild, findParent } from '../src/store/paths.ts';
 import { ROOT, type ZnodeId, ZnodeStore } from '../src/store/znode-store.ts';
 
 const born = { data: null, acl: openList, lifetime: 'persistent', czxid: 1, ctimeMs: 1 } as const;
@@ -84,7 +84,7 @@ describe('the store of znodes', () => {
     for (const name of names) parent = addChild(store, parent, `/${name}`, born);
     const path = `/${names.join('/')}`;
     expect(findZnode(store, path)).toBe(parent);
-    expect(pathOf(store, parent)).toBe(path);
+    expect(buildPath(store, parent)).toBe(path);
     expect(findParent(store, path)).toBe(store.parent(parent));
     expect(findChild(store, store.parent(parent), path)).toBe(parent);
     expect(findChild(store, findZnode(store, '/a'), '/a/b\u00e9')).toBe(findZnode(store, '/a/b\u00e9'));
@@ -116,7 +116,7 @@ describe('the store of znodes', () => {
     const store = rooted();
     const id = addChild(store, ROOT, '/a', born);
     store.setAccessList(id, readOnlyList);
-    store.lifeOf(id);
+    store.ensureExtension(id);
     expect(store.accessList(id)).toBe(readOnlyList);
     store.setAccessList(id, openList);
     expect(store.accessList(id)).toBe(openList);

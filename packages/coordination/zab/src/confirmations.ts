@@ -4,8 +4,8 @@ import type { Member } from './member.ts';
 import type { Quorum } from './quorum.ts';
 
 /**
- * Rounds of pings, and who waits for one of them to be answered by a quorum. A token waits for a round that begins
- * after it came: an answer to an earlier one proves nothing.
+ * Confirms leadership with rounds of pings. A token waits until a quorum answers a round that started after the token
+ * arrived, because an answer to an earlier round proves nothing.
  */
 export class Confirmations {
   readonly #member: Member;
@@ -19,13 +19,13 @@ export class Confirmations {
     this.#learners = learners;
   }
 
-  /** Begins a round. */
+  /** Starts a round. */
   ping(): void {
     this.#round += 1;
     for (const { link } of this.#learners.all) this.#member.send(link, { kind: 'ping', round: this.#round });
   }
 
-  /** Takes a token: the host is told when a quorum has answered a round that begins from now on. */
+  /** Calls the host's `confirmed` once a quorum has answered a round that starts after now. */
   confirm(token: number, quorum: Quorum): void {
     const { host, id: self } = this.#member;
     if (quorum.reached((id) => id === self)) return host.confirmed(token);
@@ -33,7 +33,7 @@ export class Confirmations {
     if (this.#answered >= this.#round) this.ping();
   }
 
-  /** A learner has answered `round`. */
+  /** Records a learner's answer to `round`. */
   ponged(learner: LearnerLink, round: number, quorum: Quorum): void {
     learner.answered = Math.max(learner.answered, round);
     const answered = quorum.least((id) => {

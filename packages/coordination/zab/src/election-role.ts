@@ -3,25 +3,25 @@ import type { Member } from './member.ts';
 import type { MemberId, Membership } from './membership.ts';
 import type { Notification, Vote } from './notification.ts';
 import type { EarlyLink, Election, OpenedLink, Received, Role, RoleStatus } from './role.ts';
-import { compareVotes, voteText } from './vote.ts';
+import { compareVotes, formatVote } from './vote.ts';
 
 /**
- * Fast leader election. Everybody tells everybody whom it would follow, and takes over the best vote it hears of, until
- * a quorum names the same member. Whoever leads or follows already says so, and is joined if a quorum agrees.
+ * Fast leader election. Every member broadcasts its vote and adopts the best one it receives, until a quorum votes for
+ * the same member. Members that already lead or follow report that instead, and a leader with a quorum is joined.
  */
 export class ElectionRole implements Role {
   readonly #member: Member;
   readonly #why: string;
   readonly #startedMs: number;
-  /** What others vote in this round. */
+  /** The votes of other members in this round. */
   readonly #votes = new Map<MemberId, Vote>();
-  /** What those say who lead or follow, whatever their round. */
+  /** The notifications of members that lead or follow, from any round. */
   readonly #settled = new Map<MemberId, Notification>();
   readonly #early = new Map<LinkId, EarlyLink>();
-  /** A member whose tries to follow keep failing is in no hurry with the next. */
+  /** Backs off the next decision after repeated failures to lead or follow. */
   readonly #decideAtMs: number;
   #vote: Vote;
-  /** When a quorum names the same member, and that has settled. */
+  /** When the wait for better votes ends, once a quorum agrees. */
   #settleAtMs: number | undefined;
   #resendMs: number;
   #resendAtMs: number;
@@ -50,31 +50,31 @@ export class ElectionRole implements Role {
     const member = this.#member;
     member.round += 1;
     if (member.alone) return member.turn({ to: 'leading', election: this.#election, early: [] });
-    const facts = { why: this.#why, round: member.round, own: voteText(this.#vote) };
+    const facts = { why: this.#why, round: member.round, own: formatVote(this.#vote) };
     member.info({ event: 'election_begins', ...facts }, 'looking for a leader');
-    this.#tell();
+    this.#broadcastVote();
     this.#decide();
   }
 
   end(): void {
-    this.#member.turnAway(this.#early.values());
+    this.#member.closeEarlyLinks(this.#early.values());
   }
 
   notified(notification: Notification): void {
     const { from, membership } = notification;
     const member = this.#member;
-    const knowsMore = membership.version > member.membership.version;
-    if (knowsMore) this.#reconfigure(membership);
-    if (!member.belongs(from) && !knowsMore) return this.#answer(notification);
-    if (notification.state === 'looking') this.#heardVote(notification);
-    else this.#heardOutcome(notification, knowsMore ? 'knows_more' : 'equal');
+    const hasNewerMembership = membership.version > member.membership.version;
+    if (hasNewerMembership) this.#reconfigure(membership);
+    if (!member.belongs(from) && !hasNewerMembership) return this.#answer(notification);
+    if (notification.state === 'looking') this.#onVote(notification);
+    else this.#onOutcome(notification, hasNewerMembership ? 'knows_more' : 'equal');
     this.#decide();
   }
 
   opened({ link, peer, origin }: OpenedLink): void {
     const member = this.#member;
     if (origin === 'dialled') return member.close(link);
-    // A member that dials again has given up its earlier link.
+    // A member that dials again has abandoned its earlier link.
     for (const earlier of this.#early.values()) {
       if (earlier.peer !== peer) continue;
       this.#early.delete(earlier.link);
@@ -105,7 +105,7 @@ export class ElectionRole implements Role {
     if (nowMs >= this.#resendAtMs) {
       this.#resendMs = Math.min(this.#resendMs * 2, options.resendMsMax);
       this.#resendAtMs = nowMs + this.#resendMs;
-      this.#tell();
+      this.#broadcastVote();
     }
     this.#decide();
   }
@@ -114,7 +114,7 @@ export class ElectionRole implements Role {
     return { role: 'looking', phase: 'electing', leader: undefined, learners: [] };
   }
 
-  get #asked(): boolean {
+  get #isParticipant(): boolean {
     return this.#member.roleOf(this.#member.id) === 'participant';
   }
 
@@ -122,7 +122,7 @@ export class ElectionRole implements Role {
     return { vote: this.#vote, round: this.#member.round };
   }
 
-  #tell(): void {
+  #broadcastVote(): void {
     this.#member.notifyAll(this.#election, 'looking');
   }
 
@@ -130,7 +130,10 @@ export class ElectionRole implements Role {
     if (state === 'looking') this.#member.notify(from, this.#election, 'looking');
   }
 
-  /** This member missed a change: with those who did not it may be a quorum, and nobody else is left to tell it. */
+  /**
+   * Adopts a reconfiguration that this member missed. It may form a quorum with the members that saw it, and no leader
+   * may be left to deliver it.
+   */
   #reconfigure(membership: Membership): void {
     const member = this.#member;
     member.reconfigure(membership);
@@ -138,14 +141,14 @@ export class ElectionRole implements Role {
     this.#votes.clear();
     this.#vote = member.ownVote;
     this.#settleAtMs = undefined;
-    this.#tell();
+    this.#broadcastVote();
   }
 
-  #heardVote(notification: Notification): void {
+  #onVote(notification: Notification): void {
     const { from, vote, round } = notification;
     const member = this.#member;
     this.#settled.delete(from);
-    if (member.roleOf(from) !== 'participant' || !this.#asked) return;
+    if (member.roleOf(from) !== 'participant' || !this.#isParticipant) return;
     if (member.roleOf(vote.leader) !== 'participant') return;
     if (round < member.round) return this.#answer(notification);
     if (round > member.round) {
@@ -154,12 +157,12 @@ export class ElectionRole implements Role {
       this.#vote = member.ownVote;
       this.#settleAtMs = undefined;
       this.#adopt(vote);
-      this.#tell();
+      this.#broadcastVote();
     } else if (compareVotes(vote, this.#vote) > 0) {
       this.#adopt(vote);
-      this.#tell();
+      this.#broadcastVote();
     } else if (compareVotes(vote, this.#vote) < 0) {
-      // What was said before may not have reached it.
+      // The peer may have missed the earlier notification.
       this.#answer(notification);
     }
     this.#votes.set(from, vote);
@@ -171,10 +174,10 @@ export class ElectionRole implements Role {
     this.#settleAtMs = undefined;
   }
 
-  #heardOutcome(notification: Notification, of: 'knows_more' | 'equal'): void {
+  #onOutcome(notification: Notification, of: 'knows_more' | 'equal'): void {
     const { from, vote, round, state } = notification;
     const member = this.#member;
-    // Who belongs by now is not known here, but whoever leads it will be able to say.
+    // This member's view of the membership is stale, so it trusts the leader of the newer one.
     if (of === 'knows_more' && state === 'leading') return this.#follow({ vote, round }, 'it leads a newer membership');
     if (member.roleOf(from) !== 'participant') return;
     this.#settled.set(from, notification);
@@ -184,42 +187,42 @@ export class ElectionRole implements Role {
   #decide(): void {
     const member = this.#member;
     if (member.turning || member.nowMs < this.#decideAtMs) return;
-    if (this.#joinsLeader() || !this.#asked) return;
+    if (this.#joinsLeader() || !this.#isParticipant) return;
     const agrees = (id: MemberId) => {
       const vote = id === member.id ? this.#vote : this.#votes.get(id);
       return vote !== undefined && compareVotes(vote, this.#vote) === 0;
     };
     if (!member.quorum.reached(agrees)) {
-      // Who was started again has taken its vote back.
+      // A restarted member has withdrawn its vote.
       this.#settleAtMs = undefined;
       return;
     }
     this.#settleAtMs ??= member.nowMs + member.options.electionSettleMs;
     const { leader } = this.#vote;
-    const isCertain = this.#everybodyVoted() || this.#settled.get(leader)?.state === 'leading';
+    const isCertain = this.#allVoted() || this.#settled.get(leader)?.state === 'leading';
     if (isCertain || member.nowMs >= this.#settleAtMs) this.#elect();
   }
 
-  /** Joins a leader that a quorum follows and that says itself that it leads. */
+  /** Joins a member that reports itself as leader and that a quorum follows. */
   #joinsLeader(): boolean {
     for (const { from, state, vote, round } of this.#settled.values()) {
       if (state !== 'leading' || vote.leader !== from) continue;
       if (!this.#member.quorum.reached((id) => this.#settled.get(id)?.vote.leader === from)) continue;
-      this.#follow({ vote, round }, 'a quorum follows it already');
+      this.#follow({ vote, round }, 'a quorum already follows it');
       return true;
     }
     return false;
   }
 
-  #everybodyVoted(): boolean {
+  #allVoted(): boolean {
     const { id: self, membership } = this.#member;
     return membership.members.every(({ id, role }) => role === 'observer' || id === self || this.#votes.has(id));
   }
 
   #elect(): void {
     const member = this.#member;
-    if (this.#vote.leader !== member.id) return this.#follow(this.#election, 'a quorum votes for it');
-    this.#tellOutcome('elected', 'a quorum votes for it');
+    if (this.#vote.leader !== member.id) return this.#follow(this.#election, 'a quorum voted for it');
+    this.#logOutcome('elected', 'a quorum voted for it');
     member.notifyAll(this.#election, 'leading');
     member.turn({ to: 'leading', election: this.#election, early: [...this.#early.values()] });
     this.#early.clear();
@@ -230,20 +233,20 @@ export class ElectionRole implements Role {
     if (member.turning) return;
     member.round = election.round;
     this.#vote = election.vote;
-    this.#tellOutcome('will follow', why);
-    member.notifyAll(election, this.#asked ? 'following' : 'observing');
+    this.#logOutcome('will follow', why);
+    member.notifyAll(election, this.#isParticipant ? 'following' : 'observing');
     member.turn({ to: 'learning', election });
   }
 
-  #tellOutcome(what: string, why: string): void {
+  #logOutcome(what: string, why: string): void {
     const { round, nowMs, tally } = this.#member;
     tally.elections.note(nowMs - this.#startedMs);
-    const votes = [...this.#votes].map(([from, vote]) => `${from} for ${voteText(vote)}`);
+    const votes = [...this.#votes].map(([from, vote]) => `${from} for ${formatVote(vote)}`);
     const settled = [...this.#settled.values()].map(({ from, state, vote }) => `${from} ${state} ${vote.leader}`);
     const facts = {
       why,
       round,
-      vote: voteText(this.#vote),
+      vote: formatVote(this.#vote),
       votes: votes.join(', '),
       settled: settled.join(', '),
       tookMs: nowMs - this.#startedMs,

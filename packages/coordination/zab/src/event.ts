@@ -1,16 +1,16 @@
 import type { MemberId } from './membership.ts';
 import type { Notification } from './notification.ts';
 
-/** A stream between a learner and its leader: numbered by the server, never reused while the process lives. */
+/** Identifies a stream between a learner and its leader. Assigned by the server, and never reused within a process. */
 export type LinkId = number;
 
-/** What may happen to a member's agreement. All it ever learns comes through `step`, time included. */
+/** The inputs of `Zab`. All input, including time, arrives through `step`. */
 export type ZabEvent =
-  /** A member said how it votes. Such messages may be lost, doubled or overtaken: only the latest matters. */
+  /** An election notification. These may be lost, duplicated or reordered; only the latest matters. */
   | { readonly kind: 'notified'; readonly notification: Notification }
   /**
-   * A stream to another member is there, and it is proved who is at its other end: `dialled` by this member, because
-   * the outbox asked for it, or `accepted`, from a member that wants to follow.
+   * An authenticated stream to another member is open: `dialled` at the outbox's request, or `accepted` from a member
+   * that wants to follow.
    */
   | {
       readonly kind: 'link_opened';
@@ -18,7 +18,7 @@ export type ZabEvent =
       readonly peer: MemberId;
       readonly origin: 'dialled' | 'accepted';
     }
-  /** One whole message came over a stream, `bytes[start, end)`, in the order in which it was sent: nobody writes to it again. */
+  /** One complete message, `bytes[start, end)`, delivered in send order. The buffer must not be modified afterwards. */
   | {
       readonly kind: 'message';
       readonly link: LinkId;
@@ -26,16 +26,16 @@ export type ZabEvent =
       readonly start: number;
       readonly end: number;
     }
-  /** A stream is gone, whoever closed it; nothing more comes over it. */
+  /** A stream was closed by either side. No more messages arrive on it. */
   | { readonly kind: 'link_closed'; readonly link: LinkId }
   /** Every entry up to and including `zxid` is on this member's disk. */
   | { readonly kind: 'persisted'; readonly zxid: number }
-  /** The log ends where the outbox asked for it to be cut. */
+  /** The truncation requested by the outbox is complete. */
   | { readonly kind: 'truncated' }
-  /** The snapshot that the outbox asked for is on disk, and nothing else is. */
+  /** The snapshot requested by the outbox has replaced everything on disk. */
   | { readonly kind: 'installed' }
-  /** The journal takes nothing: the member can promise nothing, and leaves. What is after the last `persisted` is gone. */
+  /** The journal failed, so the member leaves the quorum. Entries after the last `persisted` are lost. */
   | { readonly kind: 'journal_failed' }
   | { readonly kind: 'journal_recovered' }
-  /** Time passed: at least as often as `wakeInMs` asks for. */
+  /** Time passed. Send it at least as often as `wakeInMs` requests. */
   | { readonly kind: 'timer' };

@@ -1,8 +1,8 @@
 import type { Member } from './member.ts';
 import type { Failure, OpenedLink, Role, RoleStatus } from './role.ts';
 
-/** Takes no part: it has no disk to keep a promise with. */
-export class Failed implements Role {
+/** The role of a member that cannot persist promises, and so takes no part in the ensemble. */
+export class FailedRole implements Role {
   readonly #member: Member;
   readonly #failure: Failure;
 
@@ -11,7 +11,7 @@ export class Failed implements Role {
     this.#failure = failure;
   }
 
-  /** Whether it waits for what was on its way to the disk: a journal that fails has lost it. */
+  /** Whether it is waiting for pending writes to a stalled disk. After a journal failure they are lost instead. */
   get waits(): boolean {
     return this.#failure === 'disk_silent';
   }
@@ -36,19 +36,19 @@ export class Failed implements Role {
 
   closed(): void {}
 
-  /** A disk that was silent is one again when all that was on its way to it has arrived. */
+  /** A stalled disk has recovered once all pending writes are persisted. */
   advanced(): void {
     const { history } = this.#member;
     if (this.#failure !== 'disk_silent' || history.silentSinceMs !== undefined) return;
     if (history.persisted < history.last) return;
-    this.#member.turn({ to: 'looking', why: 'the disk answers again' });
+    this.#member.turn({ to: 'looking', why: 'the disk has recovered' });
   }
 
   timer(): void {}
 
   recovered(): void {
     if (this.#failure !== 'journal_failed') return;
-    this.#member.turn({ to: 'looking', why: 'the journal takes entries again' });
+    this.#member.turn({ to: 'looking', why: 'the journal has recovered' });
   }
 
   status(): RoleStatus {

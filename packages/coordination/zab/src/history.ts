@@ -4,21 +4,27 @@ import type { MemberId, Membership } from './membership.ts';
 import type { ZabOutbox } from './outbox.ts';
 import { type EntryHead, type RecentLimits, RecentLog } from './recent-log.ts';
 
-/** Is told of a membership that came into force. */
+/** Called when a membership takes effect. */
 type Changed = (membership: Membership) => void;
 
-/** Where a new epoch begins in the log: nothing beyond goes to the disk before all up to `after`, and the epoch, are there. */
+/**
+ * The start of an epoch in the log. Later entries are held back until everything up to `after`, and the epoch, is on
+ * disk.
+ */
 interface Gate {
   readonly epoch: number;
   readonly after: number;
 }
 
 /**
- * The log of a member: its recent part in memory, and how far it is handed to the journal, on disk, agreed on and
- * applied. Always applied <= committed, and persisted <= journaled <= last. What is beyond `journaled` waits in memory:
- * behind a gate, or until the journal has been cut or replaced. What is committed is applied as soon as it is journaled:
- * a quorum has it on disk, and whoever waits for the own disk as well waits for the slowest of them. So a journal that
- * fails may end before what is applied; the difference comes again from whoever leads.
+ * A member's log: the recent entries in memory, and how far it is journaled, persisted, committed and applied.
+ *
+ * Invariants: applied <= committed, and persisted <= journaled <= last. Entries beyond `journaled` wait in memory,
+ * behind a gate or until the journal is truncated or replaced.
+ *
+ * A committed entry is applied as soon as it is journaled. A quorum already has it on disk, and waiting for the local
+ * disk too would make every write as slow as the slowest member. So a failed journal may end before the applied zxid;
+ * the leader resends the difference.
  */
 export class History {
   readonly recent: RecentLog;
@@ -26,13 +32,13 @@ export class History {
   readonly #outbox: ZabOutbox;
   readonly #gates: Gate[] = [];
   #disk: 'open' | 'truncating' | 'replacing' = 'open';
-  #cuts = 0;
-  #cutAfter = 0;
+  #pendingTruncations = 0;
+  #truncatedAfter = 0;
   #journaled = 0;
   #persisted = 0;
   #committed = 0;
   #applied = 0;
-  /** Since when the disk has been silent although something is on its way to it. */
+  /** Since when the disk has made no progress on pending writes. */
   #silentSinceMs: number | undefined;
 
   constructor(outbox: ZabOutbox, limits: RecentLimits) {
@@ -56,7 +62,7 @@ export class History {
     return this.#applied;
   }
 
-  /** How far entries may be applied. */
+  /** The highest zxid that may be applied. */
   get applicable(): number {
     return Math.min(this.#committed, this.#journaled);
   }
@@ -69,7 +75,7 @@ export class History {
     return this.#silentSinceMs;
   }
 
-  /** Begins after what is applied for good. */
+  /** Starts the log after `zxid`, which is applied and cannot be truncated. */
   startAfter(zxid: number): void {
     this.recent.reset(zxid);
     this.#journaled = zxid;
@@ -78,7 +84,7 @@ export class History {
     this.#applied = zxid;
   }
 
-  /** Takes what the journal holds already. */
+  /** Adds an entry that is already in the journal. */
   logged(entry: Entry, membership: Membership | undefined): void {
     const { zxid, payload } = entry;
     this.recent.append({ zxid, origin: undefined, membership }, this.#reader.reset(payload));
@@ -86,26 +92,26 @@ export class History {
     this.#persisted = entry.zxid;
   }
 
-  /** Adds an entry, and hands it to the journal as soon as that may be. */
+  /** Appends an entry, and sends it to the journal as soon as allowed. */
   append(head: EntryHead, payload: Reader): void {
     const held = this.#disk !== 'open' || this.#gates.length > 0;
     this.recent.append(head, payload);
     if (!held) this.#journal(this.recent.entryAt(this.recent.end - 1));
   }
 
-  /** Hands an entry to the journal that nobody will ever ask for again. */
+  /** Sends an entry to the journal without keeping it in memory. */
   pass(entry: Entry): void {
     this.recent.pass(entry.zxid);
     this.#outbox.entries.push(entry);
     this.#journaled = entry.zxid;
   }
 
-  /** Says that an epoch begins after what the log holds now. */
+  /** Marks the start of an epoch at the current end of the log. */
   beginEpoch(epoch: number): void {
     this.#gates.push({ epoch, after: this.last });
   }
 
-  /** Hands on whatever waits and need not any more; `begun` is told of each epoch whose gate this opens. */
+  /** Sends held entries to the journal where now allowed. Calls `begun` for each epoch whose gate opens. */
   release(begun: (epoch: number) => void): void {
     while (this.#disk === 'open') {
       const gate = this.#gates[0];
@@ -116,18 +122,18 @@ export class History {
     }
   }
 
-  /** Notes what is on disk now. */
+  /** Records that everything up to `zxid` is on disk. */
   persist(zxid: number): void {
     if (this.#disk !== 'open') return;
     this.#persisted = Math.max(this.#persisted, Math.min(zxid, this.#journaled));
   }
 
-  /** Notes what is agreed on now. */
+  /** Records that everything up to `zxid` is committed. */
   commit(zxid: number): void {
     this.#committed = Math.max(this.#committed, zxid);
   }
 
-  /** Gives a member's host what is committed, up to `zxid`; `changed` is told of each membership on the way. */
+  /** Delivers committed entries up to `zxid` to the host. Calls `changed` for each membership among them. */
   deliver(to: { readonly id: MemberId; readonly host: ZabHost }, zxid: number, changed: Changed): void {
     const { recent } = this;
     for (let index = recent.indexAfter(this.#applied); index < recent.end; index += 1) {
@@ -141,7 +147,7 @@ export class History {
     recent.trim(this.#applied);
   }
 
-  /** Notes that the host has been told that everything up to `zxid` is agreed on; says which memberships that brings. */
+  /** Records that the host has applied everything up to `zxid`. Returns the memberships that take effect. */
   applyUpTo(zxid: number): Membership[] {
     const changes = this.recent.membershipsAfter(this.#applied).filter(({ version }) => version <= zxid);
     this.#applied = zxid;
@@ -149,40 +155,43 @@ export class History {
     return changes;
   }
 
-  /** Cuts the log after `zxid`, here and on disk. */
+  /** Truncates the log after `zxid`, in memory and on disk. */
   truncate(zxid: number): void {
     this.recent.truncateAfter(zxid);
-    // A cut that nobody has begun is replaced.
-    if (this.#outbox.truncate === undefined) this.#cuts += 1;
+    // A truncation that has not started yet is replaced.
+    if (this.#outbox.truncate === undefined) this.#pendingTruncations += 1;
     this.#outbox.truncate = zxid;
     this.#disk = 'truncating';
-    this.#cutAfter = zxid;
+    this.#truncatedAfter = zxid;
     this.#journaled = zxid;
     this.#persisted = Math.min(this.#persisted, zxid);
     this.#silentSinceMs = undefined;
   }
 
   truncated(): void {
-    this.#cuts -= 1;
-    if (this.#cuts > 0 || this.#disk !== 'truncating') return;
+    this.#pendingTruncations -= 1;
+    if (this.#pendingTruncations > 0 || this.#disk !== 'truncating') return;
     this.#disk = 'open';
-    this.#persisted = this.#cutAfter;
+    this.#persisted = this.#truncatedAfter;
   }
 
-  /** The journal will be replaced by a snapshot: until then nothing goes to it and nothing it says counts. */
+  /**
+   * Starts replacing the journal with a snapshot. Until it is done, nothing is journaled and acknowledgements are
+   * ignored.
+   */
   beginReplacing(): void {
     this.#disk = 'replacing';
     this.#gates.length = 0;
   }
 
-  /** The host holds a snapshot: what it has of the log begins after `zxid`. */
+  /** Restarts the log after `zxid`, once the host has loaded a snapshot. */
   restored(zxid: number): void {
     this.recent.reset(zxid);
     this.#applied = zxid;
     this.#committed = zxid;
   }
 
-  /** The disk holds what is applied, and nothing else. */
+  /** Records that the disk holds exactly the applied state. */
   replaced(): void {
     this.#disk = 'open';
     this.#journaled = this.#applied;
@@ -190,14 +199,14 @@ export class History {
     this.#silentSinceMs = undefined;
   }
 
-  /** Forgets what the journal was not given: whoever wanted it to be agreed on does not lead any more. */
+  /** Drops the entries that were not sent to the journal, because their leader no longer leads. */
   forgetHeld(): void {
     this.#gates.length = 0;
     this.recent.truncateAfter(this.#journaled);
     this.#committed = Math.max(this.#applied, Math.min(this.#committed, this.last));
   }
 
-  /** Forgets what the journal has lost. */
+  /** Drops the entries that a failed journal has lost. */
   forgetUnpersisted(): void {
     this.#journaled = this.#persisted;
     this.#silentSinceMs = undefined;
@@ -205,7 +214,7 @@ export class History {
     this.forgetHeld();
   }
 
-  /** Watches the disk: to be told the time after each step. */
+  /** Tracks disk stalls. Call it after each step. */
   watch(nowMs: number, event: 'persisted' | 'other'): void {
     if (this.#persisted >= this.#journaled || this.#disk !== 'open') this.#silentSinceMs = undefined;
     else if (event === 'persisted' || this.#silentSinceMs === undefined) this.#silentSinceMs = nowMs;

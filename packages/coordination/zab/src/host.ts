@@ -1,67 +1,70 @@
 import type { Reader, Writer } from '@reeve/wire';
 import type { MemberId, Membership } from './membership.ts';
 
-/** Where an entry came from: the member that forwarded it, and that member's number for the request. */
+/** The member that forwarded an entry, and that member's request number. */
 export interface Origin {
   readonly member: MemberId;
   readonly request: number;
 }
 
-/** An entry: opaque to Zab. */
+/** A log entry. Zab treats the payload as opaque. */
 export interface Entry {
   readonly zxid: number;
   readonly payload: Buffer;
 }
 
-/** A snapshot that can be taken while entries are committed, in slices; each is there until the next is asked for. */
+/** A fuzzy snapshot, read in slices while entries commit. Each slice is valid until the next is read. */
 export interface SnapshotSource {
-  /** Everything up to and including this zxid is in it; later entries may be, and are committed over it again. */
+  /**
+   * It contains everything up to and including this zxid. It may contain later entries, which are applied over it
+   * again.
+   */
   readonly zxid: number;
   readonly slices: Iterable<Buffer>;
-  /** The last zxid that may have left a trace in the slices; asked when the last one has been taken. */
+  /** Returns the highest zxid whose changes the slices may contain. Call it after the last slice. */
   lastZxidSeen(): number;
 }
 
 /**
- * The state machine that agreement serves: the replica. Zab calls it from within `step`, never otherwise. What is
- * called while a member leads or follows is in the order of zxids.
+ * The replicated state machine, that is, the replica. Zab calls it only from within `step`. While the member leads or
+ * follows, the calls are in zxid order.
  */
 export interface ZabHost {
   /**
-   * Everything this member proposed itself, up to and including `zxid`, is agreed on: a quorum has it on disk, this
-   * member perhaps not yet. Called on the leader for what it proposed since `leads`.
+   * This leader's own proposals up to and including `zxid` are committed: a quorum has them on disk, though this member
+   * may not yet. Covers only what was proposed since `leads`.
    */
   agreed(zxid: number): void;
   /**
-   * An entry is agreed on: a quorum has it on disk, this member perhaps not yet. Called on learners, and on a new leader
-   * for what it had in its log and not committed yet. The payload is there during the call only; `request` is this member's own number for
-   * it, where it asked for it.
+   * An entry is committed: a quorum has it on disk, though this member may not yet. Called on learners, and on a new
+   * leader for the uncommitted entries in its log. The payload is valid only during the call. `request` is set if this
+   * member forwarded the request.
    */
   committed(zxid: number, payload: Reader, request: number | undefined): void;
-  /** This member leads `epoch`: a quorum has followed it there. From now on it may propose. */
+  /** This member has established `epoch` with a quorum and may propose. */
   leads(epoch: number): void;
-  /** This member follows or observes `leader` and has caught up with it: from now on it may serve clients. */
+  /** This member has synchronized with `leader` as a follower or observer, and may serve clients. */
   follows(leader: MemberId): void;
-  /** This member neither leads nor follows any more: what is outstanding has no certain fate. */
+  /** This member no longer leads or follows. The outcome of outstanding requests is unknown. */
   looks(): void;
   /**
-   * Something that was put into `carry` at the other end. The reader is good during the call only.
+   * Delivers a message that the peer wrote with `carry`. The reader is valid only during the call.
    *
-   * @throws WireError when it is not understood: the link is closed then
+   * @throws WireError if the message is malformed, which closes the link
    */
   carried(from: MemberId, reader: Reader): void;
   /** A quorum still followed this leader after `confirm` was called with this token. */
   confirmed(token: number): void;
-  /** What all members share and no entry holds: a new leader's is everybody's. Written at the start of following. */
+  /** Writes ensemble-wide state that is not in the log. The leader sends it to each learner during synchronization. */
   writeShared(writer: Writer): void;
-  /** Takes what the leader shares; it is to be on disk before anything that this step sends. */
+  /** Reads the leader's shared state. It must be on disk before this step's messages are sent. */
   readShared(reader: Reader): void;
-  /** Begins a snapshot of what is committed, for a learner or for this member's own disk. */
+  /** Starts a snapshot of the committed state, for a learner or for the local disk. */
   snapshot(): SnapshotSource;
-  /** Forgets everything; slices of a snapshot follow, and then `restored`. */
+  /** Discards all state. Snapshot slices follow, then `restored`. */
   restore(): void;
   restoreSlice(slice: Buffer): void;
   restored(): void;
-  /** Other members belong to the ensemble from now on. */
+  /** A new membership has taken effect. */
   reconfigured(membership: Membership): void;
 }

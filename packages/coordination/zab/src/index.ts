@@ -1,4 +1,4 @@
-/** Agreement on an order of opaque entries: Zab. It decides; it never sees a znode, a socket or a disk. */
+/** Zab, the atomic broadcast protocol, over opaque entries. A pure state machine with no znodes, sockets or disks. */
 
 export type { LinkId, ZabEvent } from './event.ts';
 export type { Entry, Origin, SnapshotSource, ZabHost } from './host.ts';

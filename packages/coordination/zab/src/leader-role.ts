@@ -16,12 +16,12 @@ import { announceEpoch, sendHistory } from './send-history.ts';
 import { compareVotes } from './vote.ts';
 import { counterOf, epochOf, firstZxid, nextZxid } from './zxid.ts';
 
-type MessageOf<K extends Message['kind']> = Extract<Message, { kind: K }>;
+type MessageOfKind<K extends Message['kind']> = Extract<Message, { kind: K }>;
 
-/** A leader whose counter is as good as used up, because no quorum lets it roll the epoch, gives up. */
+/** A leader resigns at this counter value, which it reaches only if no quorum lets it roll over to a new epoch. */
 const COUNTER_MAX = 2 ** 32 - 65_536;
 
-/** Leads: chooses an epoch, brings learners to its history, proposes, and says what is agreed on. */
+/** The leader: establishes an epoch, synchronizes learners, proposes and commits. */
 export class LeaderRole implements Role {
   readonly #member: Member;
   readonly #election: Election;
@@ -30,13 +30,13 @@ export class LeaderRole implements Role {
   readonly #learners = new Learners();
   readonly #payload = new Reader();
   readonly #confirmations: Confirmations;
-  /** Participants that look for a leader in a later round: they will not come. */
-  readonly #strayed = new Set<MemberId>();
+  /** Participants that have moved on to a later election round and will not join. */
+  readonly #inLaterRound = new Set<MemberId>();
   #phase: LeadingPhase = 'discovering';
   #epoch = 0;
-  /** The last epoch that this member has on its disk as its current one. */
+  /** The current epoch stored on this member's disk. */
   #begun = 0;
-  /** The epoch that learners were asked to promise while the present one goes on. */
+  /** The next epoch, which learners were asked to promise while this one continues. */
   #rollingTo: number | undefined;
   #quorum: Quorum;
   #pingAtMs: number;
@@ -47,7 +47,7 @@ export class LeaderRole implements Role {
     this.#early = early;
     this.#startedMs = member.nowMs;
     this.#pingAtMs = member.nowMs + member.options.pingIntervalMs;
-    this.#quorum = member.quorumInCharge();
+    this.#quorum = member.jointQuorum();
     this.#confirmations = new Confirmations(member, this.#learners);
   }
 
@@ -59,10 +59,10 @@ export class LeaderRole implements Role {
     return Math.max(this.#member.history.last, this.#member.issued);
   }
 
-  /** The zxid of the next proposal: the first of an epoch has the counter 1. */
+  /** The zxid of the next proposal. An epoch's counter starts at 1. */
   get nextZxid(): number {
     const last = this.lastProposed;
-    return this.#member.solitary || epochOf(last) === this.#epoch ? nextZxid(last) : firstZxid(this.#epoch);
+    return this.#member.isStandalone || epochOf(last) === this.#epoch ? nextZxid(last) : firstZxid(this.#epoch);
   }
 
   linkTo(peer: MemberId): LinkId | undefined {
@@ -71,7 +71,7 @@ export class LeaderRole implements Role {
 
   begin(): void {
     const member = this.#member;
-    if (member.solitary) return this.#establishAlone();
+    if (member.isStandalone) return this.#establishStandalone();
     for (const early of this.#early) {
       const learner = this.#adopt(early);
       if (early.join !== undefined) this.#joined(learner, early.join);
@@ -92,29 +92,30 @@ export class LeaderRole implements Role {
     if (state !== 'looking') return;
     member.notify(from, this.#election, 'leading');
     if (this.#phase === 'established' || round <= this.#election.round || this.#learners.of(from) !== undefined) return;
-    this.#strayed.add(from);
-    if (!member.quorum.reached((id) => !this.#strayed.has(id))) this.#resign('others look for a leader again');
+    this.#inLaterRound.add(from);
+    if (!member.quorum.reached((id) => !this.#inLaterRound.has(id)))
+      this.#resign('too many members started a new election');
   }
 
   opened({ link, peer, origin }: OpenedLink): void {
     if (origin === 'dialled') return this.#member.close(link);
     const earlier = this.#learners.of(peer);
-    if (earlier !== undefined) this.#dismiss(earlier, 'it came again');
+    if (earlier !== undefined) this.#disconnect(earlier, 'it reconnected');
     if (!this.#member.turning) this.#adopt({ link, peer });
   }
 
   closed(link: LinkId): void {
     const learner = this.#learners.at(link);
-    if (learner !== undefined) this.#part(learner, 'the link to it is gone');
+    if (learner !== undefined) this.#removeLearner(learner, 'the connection was closed');
   }
 
   timer(): void {
     const { nowMs, options } = this.#member;
     if (this.wakeAtMs === undefined) return;
-    for (const silent of this.#learners.silent(nowMs, options)) this.#dismiss(silent, 'it was silent for too long');
+    for (const silent of this.#learners.silent(nowMs, options)) this.#disconnect(silent, 'it timed out');
     if (this.#member.turning) return;
     if (this.#phase !== 'established' && nowMs - this.#startedMs >= options.initTimeoutMs) {
-      return this.#resign(`no quorum followed in ${options.initTimeoutMs} ms`);
+      return this.#resign(`no quorum formed within ${options.initTimeoutMs} ms`);
     }
     if (nowMs < this.#pingAtMs) return;
     this.#pingAtMs = nowMs + options.pingIntervalMs;
@@ -137,26 +138,26 @@ export class LeaderRole implements Role {
     };
   }
 
-  /** Puts an entry to the vote. */
+  /** Proposes an entry. */
   propose(entry: Entry, origin: Origin | undefined, membership: Membership | undefined): void {
-    invariant(this.#phase === 'established', 'only who leads proposes');
+    invariant(this.#phase === 'established', 'only an established leader proposes');
     invariant(entry.zxid === this.nextZxid, 'proposals are numbered without gaps');
     const member = this.#member;
     member.issued = entry.zxid;
-    if (membership !== undefined) this.#leaveSolitude();
-    if (member.solitary) return member.history.pass(entry);
+    if (membership !== undefined) this.#leaveStandalone();
+    if (member.isStandalone) return member.history.pass(entry);
     const { zxid, payload } = entry;
     const { history } = member;
     history.append({ zxid, origin, membership }, this.#payload.reset(payload));
     member.tally.proposed(zxid, payload.length, member.nowMs);
-    if (membership !== undefined) this.#quorum = member.quorumInCharge();
+    if (membership !== undefined) this.#quorum = member.jointQuorum();
     const index = history.recent.end - 1;
     this.#learners.forListening(({ link }) => history.recent.writeProposal(index, member.outbox.writer(link)));
     if (this.#rollingTo === undefined && counterOf(zxid) >= member.options.counterRollAt) this.#roll();
     if (counterOf(zxid) >= COUNTER_MAX) this.#resign('the epoch has no zxids left');
   }
 
-  /** Asks whether a quorum still follows; the host is told when it does. */
+  /** Checks that a quorum still follows, then calls the host's `confirmed`. */
   confirm(token: number): void {
     this.#confirmations.confirm(token, this.#quorum);
   }
@@ -193,13 +194,13 @@ export class LeaderRole implements Role {
       case 'up_to_date':
       case 'ping':
       case 'roll':
-        return this.#dismiss(learner, 'it speaks like a leader');
+        return this.#disconnect(learner, 'it sent a leader message');
       default:
         return unreachable(message);
     }
   }
 
-  #establishAlone(): void {
+  #establishStandalone(): void {
     const { history } = this.#member;
     this.#epoch = epochOf(this.lastProposed);
     this.#begun = this.#epoch;
@@ -207,26 +208,26 @@ export class LeaderRole implements Role {
     this.#lead();
   }
 
-  /** From the first other member on, this one's word must be on its disk, and its log is kept for others. */
-  #leaveSolitude(): void {
+  /** Once a second member exists, this member must persist its epochs and keep its log for others. */
+  #leaveStandalone(): void {
     const member = this.#member;
-    if (!member.solitary) return;
+    if (!member.isStandalone) return;
     this.#epoch = epochOf(this.nextZxid);
     this.#begun = this.#epoch;
     member.promise({ acceptedEpoch: this.#epoch, currentEpoch: this.#epoch });
   }
 
   #adopt(link: { link: LinkId; peer: MemberId }): LearnerLink {
-    this.#strayed.delete(link.peer);
+    this.#inLaterRound.delete(link.peer);
     return this.#learners.add(link, this.#member.nowMs);
   }
 
-  #joined(learner: LearnerLink, join: MessageOf<'join'>): void {
-    if (learner.phase.kind !== 'joining') return this.#dismiss(learner, 'it joined twice');
+  #joined(learner: LearnerLink, join: MessageOfKind<'join'>): void {
+    if (learner.phase.kind !== 'joining') return this.#disconnect(learner, 'it sent a second join request');
     if (join.protocolVersion !== PROTOCOL_VERSION) return this.#refuse(learner, join.protocolVersion);
     learner.phase = { kind: 'joining', join };
-    this.#leaveSolitude();
-    // Its promise of this epoch may have been to another, or got lost: it cannot be counted.
+    this.#leaveStandalone();
+    // The learner may have promised this epoch to another leader, or its promise was lost, so it cannot be counted.
     if (this.#phase === 'asking' && join.acceptedEpoch >= this.#epoch) this.#phase = 'discovering';
     if (this.#phase === 'discovering') this.#discover();
     else this.#ask(learner);
@@ -234,10 +235,10 @@ export class LeaderRole implements Role {
 
   #refuse(learner: LearnerLink, theirs: number): void {
     const facts = { ours: PROTOCOL_VERSION, theirs };
-    const message = `member ${learner.peer} has an incompatible version; refused it, upgrade one of the two`;
+    const message = `member ${learner.peer} was refused because of an incompatible protocol version; upgrade the older member`;
     this.#member.warn({ event: 'member_incompatible', ...facts }, message);
     this.#member.send(learner.link, { kind: 'refused', protocolVersion: PROTOCOL_VERSION });
-    this.#dismiss(learner, 'it speaks another protocol');
+    this.#disconnect(learner, 'incompatible protocol version');
   }
 
   #discover(): void {
@@ -251,15 +252,15 @@ export class LeaderRole implements Role {
     this.#synchronize();
   }
 
-  /** An epoch that nobody here has promised to anybody. */
+  /** Returns an epoch higher than any that this member or a joining learner has accepted. */
   #freshEpoch(): number {
     const { acceptedEpoch } = this.#member.epochs;
     return Math.max(acceptedEpoch, epochOf(this.lastProposed), this.#learners.acceptedEpochMax) + 1;
   }
 
   /**
-   * Tells a learner the epoch, if it does not know it: the one that is about to begin, if one is, as that may need its
-   * promise. One that was promised before, to whomever, counts for nothing then.
+   * Sends a learner the epoch to promise, unless it already has it. During a rollover that is the new epoch, which may
+   * need this learner's promise. An earlier promise of that epoch, to any leader, does not count.
    */
   #ask(learner: LearnerLink): void {
     const { phase } = learner;
@@ -273,33 +274,34 @@ export class LeaderRole implements Role {
     this.#member.send(learner.link, { kind: 'epoch', protocolVersion: PROTOCOL_VERSION, epoch });
   }
 
-  /** A learner that has promised a later epoch can only follow into one that is later still. */
+  /** A learner that has promised a later epoch can only follow in a still later one. */
   #askForLater({ peer }: LearnerLink): void {
     if (this.#phase === 'established') this.#roll();
     else this.#resign(`member ${peer} has promised a later epoch`);
   }
 
-  #promised(learner: LearnerLink, promise: MessageOf<'promise'>): void {
+  #promised(learner: LearnerLink, promise: MessageOfKind<'promise'>): void {
     const { phase } = learner;
-    if (phase.kind !== 'asked') return this.#dismiss(learner, 'it was not asked');
-    // It is about to hear of a later epoch.
+    if (phase.kind !== 'asked') return this.#disconnect(learner, 'it sent an unexpected promise');
+    // The learner is about to receive a later epoch.
     if (promise.epoch !== phase.epoch) return;
     const { epoch, counted, currentEpoch, lastZxid } = promise;
     learner.phase = { kind: 'promised', epoch, counted, log: promise };
-    if (counted === 'yes') learner.rolledTo = epoch;
+    if (counted) learner.rolledTo = epoch;
     const isRolling = epoch === this.#rollingTo;
-    if (this.#phase !== 'asking' && !isRolling) return this.#bringUp(learner);
-    // Who has more may have it from a later leader, to whom a quorum has listened: this one must not go on without it.
+    if (this.#phase !== 'asking' && !isRolling) return this.#syncLearner(learner);
+    // A learner with a newer history may have it from a later leader that had a quorum. This leader must not continue
+    // without it.
     const own = this.#member.ownVote;
     const theirs = { leader: this.#member.id, epoch: currentEpoch, zxid: lastZxid };
     if (this.#member.roleOf(learner.peer) === 'participant' && compareVotes(theirs, own) > 0) {
-      return this.#resign(`member ${learner.peer} has more: epoch ${currentEpoch}, zxid ${hex(lastZxid)}`);
+      return this.#resign(`member ${learner.peer} has a newer history: epoch ${currentEpoch}, zxid ${hex(lastZxid)}`);
     }
     if (isRolling) return this.#completeRoll();
     this.#synchronize();
   }
 
-  /** With a quorum of promises nobody else can lead an earlier epoch, nor this one: this history is the one. */
+  /** With a quorum of promises, no other member can lead this or an earlier epoch, so this history is authoritative. */
   #synchronize(): void {
     if (this.#phase !== 'asking') return;
     const hasPromised = (id: MemberId) => id === this.#member.id || this.#learners.hasPromised(id);
@@ -307,16 +309,16 @@ export class LeaderRole implements Role {
     this.#phase = 'synchronizing';
     this.#member.history.beginEpoch(this.#epoch);
     this.#release();
-    for (const learner of this.#learners.all) this.#bringUp(learner);
+    for (const learner of this.#learners.all) this.#syncLearner(learner);
     this.#establish();
   }
 
-  /** Sends a learner the history, and counts it among those that listen. */
-  #bringUp(learner: LearnerLink): void {
+  /** Sends a learner the history, after which it receives every proposal. */
+  #syncLearner(learner: LearnerLink): void {
     const { phase } = learner;
     const { history } = this.#member;
     if (phase.kind !== 'promised') return;
-    // What was not kept can only come with a snapshot, in which it must be.
+    // Entries that are no longer in memory can only be sent in a snapshot, so they must be applied first.
     if (history.applied < history.recent.base || this.#rollingTo !== undefined) return;
     if (phase.epoch < this.#epoch) return this.#ask(learner);
     learner.phase = { kind: 'catching_up' };
@@ -327,24 +329,24 @@ export class LeaderRole implements Role {
     announceEpoch(this.#member, learner, this.#epoch);
   }
 
-  #ackedEpoch(learner: LearnerLink, { zxid }: MessageOf<'ack_epoch'>): void {
-    if (!learner.listens) return this.#dismiss(learner, 'it acknowledges what it was not sent');
+  #ackedEpoch(learner: LearnerLink, { zxid }: MessageOfKind<'ack_epoch'>): void {
+    if (!learner.listens) return this.#disconnect(learner, 'it sent an unexpected acknowledgement');
     learner.acked = Math.max(learner.acked, zxid);
     if (learner.phase.kind === 'catching_up') {
       learner.phase = { kind: 'caught_up' };
-      if (this.#phase === 'established') this.#welcome(learner);
+      if (this.#phase === 'established') this.#sendUpToDate(learner);
     }
     this.#establish();
     this.#advance();
   }
 
-  #welcome(learner: LearnerLink): void {
+  #sendUpToDate(learner: LearnerLink): void {
     this.#member.send(learner.link, { kind: 'up_to_date', zxid: this.#member.history.committed });
     const facts = { acked: hex(learner.acked), epoch: this.#epoch };
     this.#member.info({ event: 'member_follows', ...facts }, `member ${learner.peer} follows`);
   }
 
-  /** The leader is its own learner: what it says of its disk counts only behind the same gate. */
+  /** The leader acts as its own learner: its disk acknowledgements count only after the same epoch gate. */
   #release(): void {
     this.#member.history.release((epoch) => {
       this.#member.promise({ currentEpoch: epoch });
@@ -354,19 +356,19 @@ export class LeaderRole implements Role {
 
   #establish(): void {
     if (this.#phase !== 'synchronizing') return;
-    const isThere = (id: MemberId) =>
+    const isSynced = (id: MemberId) =>
       id === this.#member.id ? this.#begun === this.#epoch : this.#learners.hasCaughtUp(id);
-    if (!this.#quorum.reached(isThere)) return;
+    if (!this.#quorum.reached(isSynced)) return;
     const { history } = this.#member;
     history.commit(history.last);
     for (const learner of this.#learners.all) {
-      if (learner.caughtUp) this.#welcome(learner);
+      if (learner.caughtUp) this.#sendUpToDate(learner);
       else if (learner.listens) this.#member.send(learner.link, { kind: 'commit', zxid: history.committed });
     }
     this.#lead();
   }
 
-  /** What it had in its log is agreed on now: from here on it proposes. */
+  /** Delivers the inherited log, which is now committed, and starts proposing. */
   #lead(): void {
     const member = this.#member;
     const { history, nowMs } = member;
@@ -374,24 +376,24 @@ export class LeaderRole implements Role {
     member.failures = 0;
     member.tally.serves(nowMs);
     history.deliver(member, history.committed, (change) => member.reconfigure(change));
-    this.#quorum = member.quorumInCharge();
+    this.#quorum = member.jointQuorum();
     const facts = { epoch: this.#epoch, last: hex(history.last), tookMs: nowMs - this.#startedMs };
     member.info({ event: 'leading', ...facts }, 'leading the ensemble');
     member.host.leads(this.#epoch);
     for (const learner of this.#learners.all) {
       this.#ask(learner);
-      this.#bringUp(learner);
+      this.#syncLearner(learner);
     }
-    this.#resignUnlessAsked();
+    this.#resignUnlessParticipant();
   }
 
   #acked(learner: LearnerLink, zxid: number): void {
-    if (!learner.caughtUp) return this.#dismiss(learner, 'it acknowledges what it was not sent');
+    if (!learner.caughtUp) return this.#disconnect(learner, 'it sent an unexpected acknowledgement');
     learner.acked = Math.max(learner.acked, zxid);
     this.#advance();
   }
 
-  /** Says what is agreed on, when that is more than before. */
+  /** Advances the commit point, if a quorum has acknowledged more. */
   #advance(): void {
     if (this.#phase !== 'established') return;
     const member = this.#member;
@@ -401,7 +403,7 @@ export class LeaderRole implements Role {
       const learner = this.#learners.of(id);
       return learner?.caughtUp ? learner.acked : 0;
     });
-    // A change of the membership waits for the leader's own disk too: who is told of it may ask for the next one at once.
+    // A reconfiguration also waits for the leader's own disk, because its client may request the next one immediately.
     const change = history.recent.changeAfter(history.persisted);
     const agreed = change === undefined ? acked : Math.min(acked, change - 1);
     if (agreed > history.committed) {
@@ -419,28 +421,28 @@ export class LeaderRole implements Role {
     const changes = member.history.applyUpTo(zxid);
     member.host.agreed(zxid);
     for (const membership of changes) member.reconfigure(membership);
-    if (changes.length > 0) this.#quorum = member.quorumInCharge();
-    for (const learner of this.#learners.all) this.#bringUp(learner);
-    if (changes.length > 0) this.#resignUnlessAsked();
+    if (changes.length > 0) this.#quorum = member.jointQuorum();
+    for (const learner of this.#learners.all) this.#syncLearner(learner);
+    if (changes.length > 0) this.#resignUnlessParticipant();
   }
 
-  #resignUnlessAsked(): void {
-    if (this.#member.roleOf(this.#member.id) !== 'participant') return this.#resign('it is no participant any more');
+  #resignUnlessParticipant(): void {
+    if (this.#member.roleOf(this.#member.id) !== 'participant') return this.#resign('it is no longer a participant');
     this.#resignWithoutQuorum();
   }
 
   #carried(learner: LearnerLink, reader: Reader): void {
-    if (!learner.caughtUp) return this.#dismiss(learner, 'it speaks before it has caught up');
-    if (this.#member.handUp(learner.peer, reader) === 'no') this.#dismiss(learner, 'it says what is not understood');
+    if (!learner.caughtUp) return this.#disconnect(learner, 'it sent a request before synchronizing');
+    if (!this.#member.deliverToHost(learner.peer, reader)) this.#disconnect(learner, 'it sent a malformed message');
   }
 
-  /** Asks for promises of a later epoch, or of one later still, while proposals of this one go on. */
+  /** Asks learners to promise a new epoch while proposals continue in the current one. */
   #roll(): void {
     const epoch = this.#freshEpoch();
     this.#rollingTo = epoch;
     this.#member.promise({ acceptedEpoch: epoch });
     const facts = { from: this.#epoch, to: epoch, last: hex(this.lastProposed) };
-    this.#member.info({ event: 'epoch_begins', ...facts }, 'beginning a new epoch');
+    this.#member.info({ event: 'epoch_begins', ...facts }, 'starting a new epoch');
     for (const learner of this.#learners.all) {
       if (learner.listens) this.#member.send(learner.link, { kind: 'roll', epoch });
       else this.#ask(learner);
@@ -460,32 +462,32 @@ export class LeaderRole implements Role {
     for (const learner of this.#learners.all) {
       if (learner.listens) announceEpoch(this.#member, learner, this.#epoch);
       this.#ask(learner);
-      this.#bringUp(learner);
+      this.#syncLearner(learner);
     }
   }
 
   /** Closes the link to a learner. */
-  #dismiss(learner: LearnerLink, why: string): void {
+  #disconnect(learner: LearnerLink, why: string): void {
     this.#member.close(learner.link);
-    this.#part(learner, why);
+    this.#removeLearner(learner, why);
   }
 
-  #part(learner: LearnerLink, why: string): void {
+  #removeLearner(learner: LearnerLink, why: string): void {
     this.#learners.remove(learner);
     const facts = { why, phase: learner.phase.kind };
-    this.#member.warn({ event: 'member_lost', ...facts }, `member ${learner.peer} follows no longer`);
+    this.#member.warn({ event: 'member_lost', ...facts }, `member ${learner.peer} stopped following`);
     if (this.#phase !== 'established') return;
     this.#resignWithoutQuorum();
   }
 
   #resignWithoutQuorum(): void {
     const follows = (id: MemberId) => id === this.#member.id || this.#learners.hasCaughtUp(id);
-    if (!this.#member.quorum.reached(follows)) this.#resign('no quorum follows any more');
+    if (!this.#member.quorum.reached(follows)) this.#resign('the quorum was lost');
   }
 
   #resign(why: string): void {
     if (this.#member.turning) return;
-    this.#member.warn({ event: 'leadership_lost', why, epoch: this.#epoch }, 'leading no longer; looking for a leader');
-    this.#member.turn({ to: 'looking', why: `led no more: ${why}` });
+    this.#member.warn({ event: 'leadership_lost', why, epoch: this.#epoch }, 'stopped leading; looking for a leader');
+    this.#member.turn({ to: 'looking', why: `stopped leading: ${why}` });
   }
 }

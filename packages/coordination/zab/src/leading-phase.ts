@@ -1,12 +1,12 @@
 import type { ZabStatus } from './status.ts';
 
 /**
- * How far a leader has come with its epoch: it waits for a quorum to join, to choose an epoch that none of them has
- * promised; then for a quorum to promise it; then for a quorum, itself included, to have its history on disk.
+ * A leader's progress in establishing its epoch. It waits for a quorum to join, so that it can choose an unused epoch;
+ * then for a quorum to promise that epoch; then for a quorum, including itself, to have its history on disk.
  */
 export type LeadingPhase = 'discovering' | 'asking' | 'synchronizing' | 'established';
 
-/** The same for those who operate it, as the paper on Zab divides it. */
+/** The phases as reported to operators, following the Zab paper. */
 export const STATUS_PHASES = {
   discovering: 'discovering',
   asking: 'discovering',

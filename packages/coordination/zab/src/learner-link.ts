@@ -4,17 +4,17 @@ import type { Message } from './message.ts';
 import type { LearnerStatus } from './status.ts';
 import type { LearnerLog } from './sync-plan.ts';
 
-/** How far a learner has come, as its leader sees it. */
+/** A learner's progress, as seen by its leader. */
 export type LearnerPhase =
-  /** There is a link, and maybe a wish to join that cannot be answered yet. */
+  /** Connected, possibly with a join request that cannot be answered yet. */
   | { readonly kind: 'joining'; readonly join: Extract<Message, { kind: 'join' }> | undefined }
-  /** It was told the epoch. */
+  /** It was sent the epoch. */
   | { readonly kind: 'asked'; readonly epoch: number }
-  /** It has promised the epoch, and waits for its history. */
-  | { readonly kind: 'promised'; readonly epoch: number; readonly counted: 'yes' | 'no'; readonly log: LearnerLog }
+  /** It has promised the epoch and waits for the history. */
+  | { readonly kind: 'promised'; readonly epoch: number; readonly counted: boolean; readonly log: LearnerLog }
   /** It was sent the history, and gets every proposal. */
   | { readonly kind: 'catching_up' }
-  /** It has the history on its disk: what it acknowledges counts. */
+  /** It has the history on disk, so its acknowledgements count. */
   | { readonly kind: 'caught_up' };
 
 /** The leader's view of one learner. */
@@ -22,11 +22,11 @@ export class LearnerLink {
   readonly link: LinkId;
   readonly peer: MemberId;
   phase: LearnerPhase = { kind: 'joining', join: undefined };
-  /** The last zxid that it has on its disk. */
+  /** The last zxid it has on disk. */
   acked = 0;
-  /** The last round of pings that it answered. */
+  /** The last ping round it answered. */
   answered = 0;
-  /** The last epoch that it promised while it followed. */
+  /** The last epoch it promised while following. */
   rolledTo = 0;
   heardMs: number;
 
@@ -40,7 +40,7 @@ export class LearnerLink {
     return this.phase.kind === 'caught_up';
   }
 
-  /** Whether it gets what is proposed and committed. */
+  /** Whether it receives proposals and commits. */
   get listens(): boolean {
     return this.phase.kind === 'caught_up' || this.phase.kind === 'catching_up';
   }

@@ -5,18 +5,18 @@ import { hex, type Member } from './member.ts';
 import type { MemberId } from './membership.ts';
 import { type Message, PROTOCOL_VERSION } from './message.ts';
 import type { Notification } from './notification.ts';
-import { Restoring } from './restoring.ts';
+import { SnapshotTransfer } from './restoring.ts';
 import type { Election, OpenedLink, Received, Role, RoleStatus } from './role.ts';
 
-type MessageOf<K extends Message['kind']> = Extract<Message, { kind: K }>;
+type MessageOfKind<K extends Message['kind']> = Extract<Message, { kind: K }>;
 
-/** How far a learner has come with its leader. */
+/** A learner's progress in joining its leader. */
 type Phase =
   | { readonly kind: 'dialling' }
   | { readonly kind: 'joining' }
-  /** It has promised an epoch, and gets the leader's history. */
+  /** It has promised an epoch and is receiving the leader's history. */
   | { readonly kind: 'catching_up' }
-  /** It has the history on its disk, and acknowledges what follows; it serves when all up to `upTo` is applied. */
+  /** It has the history on disk and acknowledges new entries. It serves once everything up to `upTo` is applied. */
   | { readonly kind: 'caught_up'; readonly upTo: number | undefined }
   | { readonly kind: 'following' };
 
@@ -28,7 +28,7 @@ const STATUS_PHASES = {
   following: 'serving',
 } as const satisfies Record<Phase['kind'], RoleStatus['phase']>;
 
-/** Follows or observes a leader: gets its history, then everything it proposes. */
+/** A follower or observer: synchronizes with the leader's history, then receives its proposals. */
 export class LearnerRole implements Role {
   readonly #member: Member;
   readonly #election: Election;
@@ -36,9 +36,9 @@ export class LearnerRole implements Role {
   readonly #startedMs: number;
   #phase: Phase = { kind: 'dialling' };
   #link: LinkId | undefined;
-  #restoring: Restoring | undefined;
+  #transfer: SnapshotTransfer | undefined;
   #heardMs: number;
-  #stirredMs: number;
+  #keptAliveMs: number;
 
   constructor(member: Member, election: Election) {
     this.#member = member;
@@ -46,20 +46,20 @@ export class LearnerRole implements Role {
     this.#leader = election.vote.leader;
     this.#startedMs = member.nowMs;
     this.#heardMs = member.nowMs;
-    this.#stirredMs = member.nowMs;
+    this.#keptAliveMs = member.nowMs;
   }
 
   get wakeAtMs(): number {
-    if (this.#restoring !== undefined) return this.#stirredMs + this.#member.options.pingIntervalMs;
+    if (this.#transfer !== undefined) return this.#keptAliveMs + this.#member.options.pingIntervalMs;
     return this.#deadlineMs;
   }
 
-  /** When this member has waited for too long. */
+  /** The timeout of the current phase. */
   get #deadlineMs(): number {
     const { initTimeoutMs, syncTimeoutMs, resendMsMax } = this.#member.options;
     switch (this.#phase.kind) {
       case 'dialling':
-        // Whoever is not even reached may have died while it was elected.
+        // An unreachable leader may have died during the election, so give up early.
         return this.#startedMs + Math.min(initTimeoutMs, resendMsMax);
       case 'joining':
         return this.#startedMs + initTimeoutMs;
@@ -96,7 +96,7 @@ export class LearnerRole implements Role {
     if (from !== this.#leader || (this.#phase.kind !== 'dialling' && this.#phase.kind !== 'joining')) return;
     const looksAgain = state === 'looking' && round > this.#election.round;
     const prefersAnother = round >= this.#election.round && vote.leader !== this.#leader;
-    if (looksAgain || prefersAnother) this.#leave('it does not lead');
+    if (looksAgain || prefersAnother) this.#leave('it is not the leader');
   }
 
   opened({ link, peer, origin }: OpenedLink): void {
@@ -117,21 +117,21 @@ export class LearnerRole implements Role {
   closed(link: LinkId): void {
     if (link !== this.#link) return;
     this.#link = undefined;
-    this.#leave('the link to it is gone');
+    this.#leave('the connection was closed');
   }
 
   timer(): void {
     const { nowMs, options } = this.#member;
-    if (nowMs >= this.#deadlineMs) return this.#leave('it was silent for too long');
-    if (this.#restoring === undefined || nowMs < this.#stirredMs + options.pingIntervalMs) return;
-    // A large snapshot takes longer than a leader waits for a sign of life.
-    this.#stirredMs = nowMs;
+    if (nowMs >= this.#deadlineMs) return this.#leave('it timed out');
+    if (this.#transfer === undefined || nowMs < this.#keptAliveMs + options.pingIntervalMs) return;
+    // Keep the link alive: a large snapshot takes longer than the leader's timeout.
+    this.#keptAliveMs = nowMs;
     this.#send({ kind: 'pong', round: 0 });
   }
 
   advanced(): void {
-    if (this.#restoring?.stage === 'installing' && this.#member.history.disk === 'open') this.#restoring = undefined;
-    // What it acknowledges before it has the epoch on its disk would not survive an election.
+    if (this.#transfer?.stage === 'installing' && this.#member.history.disk === 'open') this.#transfer = undefined;
+    // An acknowledgement sent before the epoch is on disk would not survive an election.
     const acknowledges = this.#phase.kind === 'caught_up' || this.#phase.kind === 'following';
     this.#release();
     if (acknowledges) this.#send({ kind: 'ack', zxid: this.#member.history.persisted });
@@ -177,7 +177,7 @@ export class LearnerRole implements Role {
       case 'ack':
       case 'pong':
       case 'rolled':
-        return this.#leave('it speaks like a learner');
+        return this.#leave('it sent a learner message');
       default:
         return unreachable(message);
     }
@@ -201,12 +201,13 @@ export class LearnerRole implements Role {
 
   #promise(epoch: number): void {
     const { epochs, history } = this.#member;
-    if (this.#phase.kind !== 'joining' && this.#phase.kind !== 'catching_up') return this.#leave('it begins anew');
+    if (this.#phase.kind !== 'joining' && this.#phase.kind !== 'catching_up')
+      return this.#leave('it sent an unexpected epoch');
     if (epoch < epochs.acceptedEpoch) {
-      return this.#leave(`its epoch is ${epoch}, and ${epochs.acceptedEpoch} was promised to another`);
+      return this.#leave(`its epoch is ${epoch}, and ${epochs.acceptedEpoch} was already promised`);
     }
-    const counted = epoch > epochs.acceptedEpoch ? 'yes' : 'no';
-    if (counted === 'yes') this.#member.promise({ acceptedEpoch: epoch });
+    const counted = epoch > epochs.acceptedEpoch;
+    if (counted) this.#member.promise({ acceptedEpoch: epoch });
     this.#phase = { kind: 'catching_up' };
     const { last: lastZxid, applied: appliedZxid } = history;
     this.#send({ kind: 'promise', epoch, counted, currentEpoch: epochs.currentEpoch, lastZxid, appliedZxid });
@@ -214,34 +215,34 @@ export class LearnerRole implements Role {
 
   #refused(theirs: number): void {
     const facts = { ours: PROTOCOL_VERSION, theirs };
-    const message = `leader ${this.#leader} has an incompatible version; upgrade one of the two`;
+    const message = `leader ${this.#leader} has an incompatible protocol version; upgrade the older member`;
     this.#member.warn({ event: 'leader_incompatible', ...facts }, message);
-    this.#leave('it speaks another protocol');
+    this.#leave('incompatible protocol version');
   }
 
   #truncate(zxid: number): void {
     const { history } = this.#member;
-    if (zxid < history.applied) return this.#leave('it would cut off what is applied');
+    if (zxid < history.applied) return this.#leave('it asked to truncate applied entries');
     const facts = { after: hex(zxid), was: hex(history.last), leader: this.#leader };
     this.#member.info({ event: 'log_truncated', ...facts }, 'removing log entries that the leader does not have');
     history.truncate(zxid);
   }
 
-  #restore(message: MessageOf<'snapshot' | 'slice' | 'snapshot_end'>): void {
+  #restore(message: MessageOfKind<'snapshot' | 'slice' | 'snapshot_end'>): void {
     if (message.kind === 'snapshot') {
       const facts = { zxid: hex(message.zxid), leader: this.#leader };
       this.#member.info({ event: 'snapshot_arrives', ...facts }, "receiving the leader's snapshot");
-      this.#restoring = new Restoring(this.#member, message.zxid);
-    } else if (this.#restoring === undefined) {
-      this.#leave('it sends a part of a snapshot');
+      this.#transfer = new SnapshotTransfer(this.#member, message.zxid);
+    } else if (this.#transfer === undefined) {
+      this.#leave('it sent snapshot data without starting a snapshot');
     } else if (message.kind === 'slice') {
-      this.#restoring.slice(message.bytes);
+      this.#transfer.slice(message.bytes);
     } else {
-      this.#restoring.end(message.lastZxidSeen);
+      this.#transfer.end(message.lastZxidSeen);
     }
   }
 
-  #proposed(entry: MessageOf<'propose'>, payload: Reader): void {
+  #proposed(entry: MessageOfKind<'propose'>, payload: Reader): void {
     const { history } = this.#member;
     if (entry.zxid <= history.last) return this.#leave(`it proposed ${hex(entry.zxid)} out of order`);
     this.#member.tally.received += 1;
@@ -249,7 +250,7 @@ export class LearnerRole implements Role {
   }
 
   #carried(reader: Reader): void {
-    if (this.#member.handUp(this.#leader, reader) === 'no') this.#leave('it says what is not understood');
+    if (!this.#member.deliverToHost(this.#leader, reader)) this.#leave('it sent a malformed message');
   }
 
   #committed(zxid: number): void {
@@ -257,8 +258,9 @@ export class LearnerRole implements Role {
     this.#deliver();
   }
 
-  #beginEpoch({ epoch, membership }: MessageOf<'new_leader'>, reader: Reader): void {
-    if (epoch !== this.#member.epochs.acceptedEpoch) return this.#leave(`it begins epoch ${epoch} without a promise`);
+  #beginEpoch({ epoch, membership }: MessageOfKind<'new_leader'>, reader: Reader): void {
+    if (epoch !== this.#member.epochs.acceptedEpoch)
+      return this.#leave(`it started epoch ${epoch}, which this member had not promised`);
     this.#member.host.readShared(reader);
     this.#member.reconfigure(membership);
     this.#member.history.beginEpoch(epoch);
@@ -267,18 +269,18 @@ export class LearnerRole implements Role {
   }
 
   #caughtUp(zxid: number): void {
-    if (this.#phase.kind !== 'caught_up') return this.#leave('it takes an unknown history for known');
+    if (this.#phase.kind !== 'caught_up') return this.#leave('it sent up_to_date before synchronization finished');
     this.#phase = { kind: 'caught_up', upTo: zxid };
     this.#committed(zxid);
   }
 
   #roll(epoch: number): void {
-    if (epoch <= this.#member.epochs.acceptedEpoch) return this.#leave(`epoch ${epoch} was promised to another`);
+    if (epoch <= this.#member.epochs.acceptedEpoch) return this.#leave(`epoch ${epoch} was already promised`);
     this.#member.promise({ acceptedEpoch: epoch });
     this.#send({ kind: 'rolled', epoch });
   }
 
-  /** The log first, then the epoch, then word of both: a history that is not whole must not look as if it were. */
+  /** Persists the log, then the epoch, then acknowledges both. An incomplete history must never look complete. */
   #release(): void {
     const { history } = this.#member;
     history.release((epoch) => {
@@ -291,7 +293,7 @@ export class LearnerRole implements Role {
 
   #deliver(): void {
     const { history, host } = this.#member;
-    if (this.#restoring !== undefined) return this.#restoring.deliver();
+    if (this.#transfer !== undefined) return this.#transfer.deliver();
     history.deliver(this.#member, history.applicable, (change) => this.#member.reconfigure(change));
     if (this.#phase.kind !== 'caught_up' || this.#phase.upTo === undefined) return;
     if (history.applied < this.#phase.upTo) return;

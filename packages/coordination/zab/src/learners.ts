@@ -4,7 +4,7 @@ import type { MemberId } from './membership.ts';
 import type { Message } from './message.ts';
 import type { ZabOptions } from './options.ts';
 
-/** The learners of a leader: at most one link to each member. */
+/** A leader's learners, with at most one link per member. */
 export class Learners {
   readonly #byLink = new Map<LinkId, LearnerLink>();
   readonly #byPeer = new Map<MemberId, LearnerLink>();
@@ -13,7 +13,7 @@ export class Learners {
     return this.#byLink.size;
   }
 
-  /** All of them, as they are now: the caller may part from some on the way. */
+  /** Returns a copy, so the caller may remove learners while iterating. */
   get all(): LearnerLink[] {
     return [...this.#byLink.values()];
   }
@@ -38,12 +38,12 @@ export class Learners {
     this.#byPeer.delete(peer);
   }
 
-  /** Does something for each that gets what is proposed; nothing is collected on the way, as it is done for each entry. */
+  /** Calls `act` for each learner that receives proposals. Runs for every entry, so it does not allocate. */
   forListening(act: (learner: LearnerLink) => void): void {
     for (const learner of this.#byLink.values()) if (learner.listens) act(learner);
   }
 
-  /** Those that have not been heard of for longer than they may be silent. */
+  /** Returns the learners that have timed out. */
   silent(
     nowMs: number,
     { initTimeoutMs, syncTimeoutMs }: Pick<ZabOptions, 'initTimeoutMs' | 'syncTimeoutMs'>,
@@ -57,7 +57,7 @@ export class Learners {
 
   hasPromised(peer: MemberId): boolean {
     const phase = this.#byPeer.get(peer)?.phase;
-    return phase?.kind === 'promised' && phase.counted === 'yes';
+    return phase?.kind === 'promised' && phase.counted;
   }
 
   hasJoined(peer: MemberId): boolean {
@@ -65,13 +65,13 @@ export class Learners {
     return phase !== undefined && (phase.kind !== 'joining' || phase.join !== undefined);
   }
 
-  /** With what a member asked to join, when it waits for an answer. */
+  /** Returns a member's join request, if it is still unanswered. */
   joinOf(peer: MemberId): Extract<Message, { kind: 'join' }> | undefined {
     const phase = this.#byPeer.get(peer)?.phase;
     return phase?.kind === 'joining' ? phase.join : undefined;
   }
 
-  /** The last epoch that one of those that wait has promised to somebody; 0 when nobody waits. */
+  /** The highest accepted epoch among the unanswered join requests, or 0. */
   get acceptedEpochMax(): number {
     let accepted = 0;
     for (const peer of this.#byPeer.keys()) accepted = Math.max(accepted, this.joinOf(peer)?.acceptedEpoch ?? 0);

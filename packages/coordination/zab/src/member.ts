@@ -12,20 +12,20 @@ import type { EarlyLink, Election, Transition } from './role.ts';
 import { Tally } from './tally.ts';
 import { epochOf } from './zxid.ts';
 
-/** What a member has whatever its role: its log, its word, who belongs to the ensemble, the time. */
+/** The state that a member keeps across roles: its log, epochs, membership and clock. */
 export class Member {
   readonly options: ZabOptions;
   readonly host: ZabHost;
   readonly outbox: ZabOutbox;
   readonly history: History;
   readonly tally = new Tally();
-  /** Made by events alone. */
+  /** Advanced only by events. */
   nowMs = 0;
-  /** Elections that this member took part in. */
+  /** The election round. */
   round = 0;
-  /** Tries to follow that came to nothing since it last led or followed. */
+  /** Consecutive failed attempts to lead or follow. */
   failures = 0;
-  /** The last zxid that this member gave away as a leader, even if it came to nothing. */
+  /** The last zxid that this member assigned as leader, committed or not. */
   issued = 0;
   #membership: Membership;
   #quorum: Quorum;
@@ -50,19 +50,19 @@ export class Member {
     return this.#membership;
   }
 
-  /** Who must agree by the membership in force; more may be asked while it changes. */
+  /** The quorum of the current membership. A reconfiguration in progress needs `jointQuorum`. */
   get quorum(): Quorum {
     return this.#quorum;
   }
 
-  /** By the membership in force and by those that were proposed after it and may come into force. */
-  quorumInCharge(): Quorum {
+  /** Returns the joint quorum of the current membership and all proposed ones. */
+  jointQuorum(): Quorum {
     const { history } = this;
     const decided = Math.max(history.applied, this.#membership.version);
     return new Quorum([this.#membership, ...history.recent.membershipsAfter(decided)]);
   }
 
-  /** Whoever is not in the membership is treated as an observer: it may follow, and is not asked. */
+  /** A non-member is treated as an observer: it may follow but does not vote. */
   roleOf(id: MemberId): 'participant' | 'observer' {
     return this.#membership.members.find((member) => member.id === id)?.role ?? 'observer';
   }
@@ -72,10 +72,10 @@ export class Member {
   }
 
   /**
-   * An ensemble of one that never had company: nobody can hold an entry it lost, so that it needs no epochs and keeps
-   * nothing for others.
+   * Whether this is a standalone server that never had a peer. No other member can hold an entry that it lost, so it
+   * needs no epochs and keeps no recent log.
    */
-  get solitary(): boolean {
+  get isStandalone(): boolean {
     return this.#epochs === undefined && this.#membership.members.length === 1 && this.belongs(this.id);
   }
 
@@ -90,13 +90,13 @@ export class Member {
     return { acceptedEpoch: epoch, currentEpoch: epoch };
   }
 
-  /** Gives this member's word, which is on disk before anything that the same outbox says. */
+  /** Updates the epochs. They reach the disk before any message of the same outbox is sent. */
   promise(epochs: Partial<Epochs>): void {
     this.#epochs = { ...this.epochs, ...epochs };
     this.outbox.epochs = this.#epochs;
   }
 
-  /** Puts a membership in force. An older one is passed over: a learner may hear of the newer one first. */
+  /** Applies a membership. An older one is ignored, because a learner may receive a newer one first. */
   reconfigure(membership: Membership): void {
     if (membership.version <= this.#membership.version) return;
     this.#membership = membership;
@@ -106,21 +106,21 @@ export class Member {
     this.host.reconfigured(membership);
   }
 
-  /** Asks for another role; it is taken at the end of the step, and the first who asks decides. */
+  /** Requests a role change at the end of the step. The first request wins. */
   turn(to: Transition): void {
     this.#next ??= to;
   }
 
   /**
-   * Asks to look for a leader. Within a snapshot the host holds a part of another's history, and the disk all of its own,
-   * which this member has acknowledged: then only the disk can be trusted, and is loaded again.
+   * Requests a new election. During a snapshot transfer the host holds part of the leader's history, while the disk
+   * holds the complete history that this member acknowledged. Only the disk can be trusted, so the member reloads.
    */
   lookAgain(why: string): void {
     if (this.history.disk !== 'replacing') return this.turn({ to: 'looking', why });
-    this.turn({ to: 'failed', failure: 'reload_needed', why: `within a snapshot: ${why}` });
+    this.turn({ to: 'failed', failure: 'reload_needed', why: `during a snapshot transfer: ${why}` });
   }
 
-  /** Whether the present role is over. */
+  /** Whether a role change is pending. */
   get turning(): boolean {
     return this.#next !== undefined;
   }
@@ -135,7 +135,7 @@ export class Member {
     writeMessage(this.outbox.writer(link), message);
   }
 
-  /** Sends a message that ends with what `rest` writes. */
+  /** Sends a message whose tail is written by `rest`. */
   sendWith(link: LinkId, message: Message, rest: (writer: Writer) => void): void {
     const writer = this.outbox.writer(link);
     const start = beginMessage(writer, message);
@@ -143,13 +143,13 @@ export class Member {
     writer.endFrame(start);
   }
 
-  /** Hands to the host what another host says. */
-  handUp(from: MemberId, reader: Reader): 'yes' | 'no' {
+  /** Passes a peer host's message to the local host. Returns false if it is malformed. */
+  deliverToHost(from: MemberId, reader: Reader): boolean {
     try {
       this.host.carried(from, reader);
-      return 'yes';
+      return true;
     } catch (error) {
-      if (error instanceof WireError) return 'no';
+      if (error instanceof WireError) return false;
       throw error;
     }
   }
@@ -158,7 +158,7 @@ export class Member {
     this.outbox.closing.push(link);
   }
 
-  /** Says how this member votes. */
+  /** Sends this member's vote. */
   notify(to: MemberId, { vote, round }: Election, state: Notification['state']): void {
     this.outbox.notifications.set(to, { from: this.id, vote, round, state, membership: this.#membership });
   }
@@ -167,28 +167,26 @@ export class Member {
     for (const { id } of this.#membership.members) if (id !== this.id) this.notify(id, election, state);
   }
 
-  /** Has a line written to the log. */
   info(facts: ZabNote['facts'], message: string): void {
     this.outbox.notes.push({ level: 'info', message, facts });
   }
 
-  /** Has a warning written to the log. */
   warn(facts: ZabNote['facts'], message: string): void {
     this.outbox.notes.push({ level: 'warn', message, facts });
   }
 
-  /** How this member would vote if it were alone. */
+  /** This member's vote for itself. */
   get ownVote(): Vote {
     return { leader: this.id, epoch: this.epochs.currentEpoch, zxid: this.history.last };
   }
 
-  /** Closes what others opened to a member that leads nobody. */
-  turnAway(links: Iterable<EarlyLink>): void {
+  /** Closes links that others opened in the expectation that this member would lead. */
+  closeEarlyLinks(links: Iterable<EarlyLink>): void {
     for (const { link } of links) this.close(link);
   }
 }
 
-/** A zxid as logs and ZooKeeper's tools show it. */
+/** Formats a zxid as logs and ZooKeeper's tools do. */
 export function hex(zxid: number): string {
   return `0x${zxid.toString(16)}`;
 }

@@ -1,16 +1,16 @@
-/** A member's number, 1 to 255: ZooKeeper's `myid`. */
+/** A member's id, 1 to 255: ZooKeeper's `myid`. */
 export type MemberId = number;
 
-/** One member as the ensemble knows it. */
+/** One member of the ensemble. */
 export interface EnsembleMember {
   readonly id: MemberId;
-  /** Participants elect and agree; observers follow and are not asked. */
+  /** Participants vote in elections and on proposals. Observers only follow. */
   readonly role: 'participant' | 'observer';
-  /** Where it is reached: opaque here, `host:peerPort:electionPort[:role][;clientPort]` to the server. */
+  /** The server specification, `host:peerPort:electionPort[:role][;clientPort]`. Opaque to Zab. */
   readonly place: string;
 }
 
-/** Who belongs to the ensemble, from `version` on: the zxid of the change that made it so, 0 for the first. */
+/** The members of the ensemble. `version` is the zxid of the reconfiguration, or 0 for the initial membership. */
 export interface Membership {
   readonly version: number;
   readonly members: readonly EnsembleMember[];

@@ -2,12 +2,12 @@ import type { Reader, Writer } from '@reeve/wire';
 import type { Origin } from './host.ts';
 import type { EnsembleMember, Membership } from './membership.ts';
 
-/** The format of what follows; a member that speaks another is refused, and told which one is spoken here. */
+/** The peer protocol version. A member with another version is refused and told this one. */
 export const PROTOCOL_VERSION = 1;
 
-/** What goes over a link. The first six are said by learners, `carried` by both, all others by the leader. */
+/** The messages on a link. Learners send the first six, both sides send `carried`, and the leader sends the rest. */
 export type Message =
-  /** Wants to follow. */
+  /** Asks to follow. */
   | {
       readonly kind: 'join';
       readonly protocolVersion: number;
@@ -15,29 +15,32 @@ export type Message =
       readonly acceptedEpoch: number;
       readonly membershipVersion: number;
     }
-  /** Will follow no leader of an earlier epoch. Not counted when it had promised that epoch before, maybe to another. */
+  /**
+   * Promises not to follow an earlier epoch. Not counted if the learner had already promised this epoch, maybe to
+   * another leader.
+   */
   | {
       readonly kind: 'promise';
       readonly epoch: number;
-      readonly counted: 'yes' | 'no';
+      readonly counted: boolean;
       readonly currentEpoch: number;
       readonly lastZxid: number;
       readonly appliedZxid: number;
     }
-  /** Has everything before the `new_leader` of this epoch, and the epoch itself, on disk: up to `zxid`. */
+  /** The epoch and everything before its `new_leader`, up to `zxid`, are on disk. */
   | { readonly kind: 'ack_epoch'; readonly epoch: number; readonly zxid: number }
-  /** Has everything up to `zxid` on disk. */
+  /** Everything up to `zxid` is on disk. */
   | { readonly kind: 'ack'; readonly zxid: number }
   | { readonly kind: 'pong'; readonly round: number }
-  /** Has promised the epoch that `roll` names. */
+  /** Promises the epoch named by `roll`. */
   | { readonly kind: 'rolled'; readonly epoch: number }
-  /** This is how the host's own messages begin; the rest is in the reader. */
+  /** The header of a host message. The rest is in the reader. */
   | { readonly kind: 'carried' }
   | { readonly kind: 'epoch'; readonly protocolVersion: number; readonly epoch: number }
   | { readonly kind: 'refused'; readonly protocolVersion: number }
-  /** Everything after `zxid` was never agreed on. */
+  /** Everything after `zxid` was never committed. */
   | { readonly kind: 'truncate'; readonly zxid: number }
-  /** Slices of a snapshot follow, and `snapshot_end`. */
+  /** Snapshot slices follow, then `snapshot_end`. */
   | { readonly kind: 'snapshot'; readonly zxid: number }
   | { readonly kind: 'slice'; readonly bytes: Buffer }
   | { readonly kind: 'snapshot_end'; readonly lastZxidSeen: number }
@@ -49,17 +52,17 @@ export type Message =
       readonly membership: Membership | undefined;
     }
   | { readonly kind: 'commit'; readonly zxid: number }
-  /** All before this is the history with which the epoch begins. What the host shares follows in the reader. */
+  /** Everything sent so far is the epoch's initial history. The host's shared state follows in the reader. */
   | { readonly kind: 'new_leader'; readonly epoch: number; readonly membership: Membership }
-  /** The learner counts as caught up, once it has committed everything up to `zxid`. */
+  /** The learner may serve once it has committed everything up to `zxid`. */
   | { readonly kind: 'up_to_date'; readonly zxid: number }
   | { readonly kind: 'ping'; readonly round: number }
-  /** The epoch will change without a change of leader. */
+  /** Starts a new epoch under the same leader. */
   | { readonly kind: 'roll'; readonly epoch: number };
 
-type MessageOf<K extends Message['kind']> = Extract<Message, { kind: K }>;
+type MessageOfKind<K extends Message['kind']> = Extract<Message, { kind: K }>;
 
-interface Form<M> {
+interface MessageCodec<M> {
   readonly type: number;
   write(writer: Writer, message: M): void;
   read(reader: Reader): M;
@@ -67,7 +70,7 @@ interface Form<M> {
 
 const ROLES = ['participant', 'observer'] as const;
 
-const forms: { readonly [K in Message['kind']]: Form<MessageOf<K>> } = {
+const codecs: { readonly [K in Message['kind']]: MessageCodec<MessageOfKind<K>> } = {
   join: {
     type: 1,
     write(writer, { protocolVersion, role, acceptedEpoch, membershipVersion }) {
@@ -88,7 +91,7 @@ const forms: { readonly [K in Message['kind']]: Form<MessageOf<K>> } = {
     type: 2,
     write(writer, { epoch, counted, currentEpoch, lastZxid, appliedZxid }) {
       writer.int(epoch);
-      writer.bool(counted === 'yes');
+      writer.bool(counted);
       writer.int(currentEpoch);
       writer.long(lastZxid);
       writer.long(appliedZxid);
@@ -96,7 +99,7 @@ const forms: { readonly [K in Message['kind']]: Form<MessageOf<K>> } = {
     read: (reader) => ({
       kind: 'promise',
       epoch: reader.int(),
-      counted: reader.bool() ? 'yes' : 'no',
+      counted: reader.bool(),
       currentEpoch: reader.int(),
       lastZxid: reader.long(),
       appliedZxid: reader.long(),
@@ -211,64 +214,64 @@ const forms: { readonly [K in Message['kind']]: Form<MessageOf<K>> } = {
   },
 };
 
-const formsByType = new Map<number, Form<Message>>(
-  Object.values(forms).map((form) => [form.type, form as Form<Message>]),
+const codecsByType = new Map<number, MessageCodec<Message>>(
+  Object.values(codecs).map((codec) => [codec.type, codec as MessageCodec<Message>]),
 );
 
-/** Opens the frame of a message whose end others write; pass what it returns to `Writer.endFrame`. */
-export function beginMessage<K extends Message['kind']>(writer: Writer, message: MessageOf<K>): number {
+/** Starts the frame of a message whose tail the caller writes. Pass the result to `Writer.endFrame`. */
+export function beginMessage<K extends Message['kind']>(writer: Writer, message: MessageOfKind<K>): number {
   const start = writer.beginFrame();
-  writer.byte(forms[message.kind].type);
-  (forms[message.kind] as unknown as Form<MessageOf<K>>).write(writer, message);
+  writer.byte(codecs[message.kind].type);
+  (codecs[message.kind] as unknown as MessageCodec<MessageOfKind<K>>).write(writer, message);
   return start;
 }
 
-/** Writes a message as a frame: its length in four bytes, its type in one, its body. */
+/** Writes a message as a frame: a four-byte length, a one-byte type and the body. */
 export function writeMessage(writer: Writer, message: Message): void {
   writer.endFrame(beginMessage(writer, message));
 }
 
-/** As `beginMessage`, for the message that comes most often. */
-export function beginProposal(writer: Writer, head: MessageOf<'propose'>): number {
+/** A fast path of `beginMessage` for proposals. */
+export function beginProposal(writer: Writer, head: MessageOfKind<'propose'>): number {
   const start = writer.beginFrame();
-  writer.byte(forms.propose.type);
-  forms.propose.write(writer, head);
+  writer.byte(codecs.propose.type);
+  codecs.propose.write(writer, head);
   return start;
 }
 
 /** Writes a proposal with its payload. */
-export function writeProposal(writer: Writer, head: MessageOf<'propose'>, payload: Buffer): void {
+export function writeProposal(writer: Writer, head: MessageOfKind<'propose'>, payload: Buffer): void {
   const start = beginProposal(writer, head);
   writer.copy(payload, 0, payload.length);
   writer.endFrame(start);
 }
 
 /**
- * Reads a message; the reader is at its type.
+ * Reads a message, starting at its type byte.
  *
- * @throws WireError when it is none
+ * @throws WireError if the message is malformed
  */
 export function readMessage(reader: Reader): Message {
   const type = reader.byte();
-  const form = formsByType.get(type);
-  if (form === undefined) throw reader.malformed(`a message of the type ${type}`);
-  return form.read(reader);
+  const codec = codecsByType.get(type);
+  if (codec === undefined) throw reader.malformed(`unknown message type ${type}`);
+  return codec.read(reader);
 }
 
-/** Writes one slice of a snapshot to a learner as a frame of its own: for the transport, which paces them. */
+/** Writes one snapshot slice as its own frame. Called by the transport, which paces the slices. */
 export function writeSlice(writer: Writer, slice: Buffer): void {
   writeMessage(writer, { kind: 'slice', bytes: slice });
 }
 
-/** Writes what follows the last slice of a snapshot; `lastZxidSeen` is asked of its source when that was taken. */
+/** Writes the end of a snapshot. Read `lastZxidSeen` from the source after the last slice. */
 export function writeSnapshotEnd(writer: Writer, lastZxidSeen: number): void {
   writeMessage(writer, { kind: 'snapshot_end', lastZxidSeen });
 }
 
-/** The fewest bytes a member takes: its number, its role and the length of its place. */
+/** The minimum encoded size of a member: id, role and the length of its specification. */
 const MEMBER_BYTES_MIN = 12;
 
-/** Writes who belongs to an ensemble. */
+/** Encodes a membership. */
 export function writeMembership(writer: Writer, { version, members }: Membership): void {
   writer.long(version);
   writer.int(members.length);
@@ -280,9 +283,9 @@ export function writeMembership(writer: Writer, { version, members }: Membership
 }
 
 /**
- * Reads what `writeMembership` wrote.
+ * Decodes a membership.
  *
- * @throws WireError when it did not
+ * @throws WireError if it is malformed
  */
 export function readMembership(reader: Reader): Membership {
   const version = reader.long();
@@ -296,6 +299,6 @@ export function readMembership(reader: Reader): Membership {
 
 function readRole(reader: Reader): 'participant' | 'observer' {
   const role = ROLES[reader.int()];
-  if (role === undefined) throw reader.malformed('a role that is neither participant nor observer');
+  if (role === undefined) throw reader.malformed('unknown role; expected participant or observer');
   return role;
 }

@@ -1,21 +1,21 @@
 import type { MemberId, Membership } from './membership.ts';
 
-/** Whom a member would have lead, and why: the one whose history is the longest. Greater wins: epoch, then zxid, then id. */
+/** A vote for the member with the newest history. Votes are ordered by epoch, then zxid, then id. */
 export interface Vote {
   readonly leader: MemberId;
-  /** The current epoch of that member: the last in which it was in agreement with a leader. */
+  /** That member's current epoch: the last one in which it synchronized with a leader. */
   readonly epoch: number;
   /** The last zxid in its log. */
   readonly zxid: number;
 }
 
-/** What a member says of its vote to all others. */
+/** An election notification. */
 export interface Notification {
   readonly from: MemberId;
   readonly vote: Vote;
-  /** Counts the elections of the sender: votes are compared within one round only. */
+  /** The sender's election round. Votes are compared only within a round. */
   readonly round: number;
   readonly state: 'looking' | 'following' | 'leading' | 'observing';
-  /** Who belongs to the ensemble, as far as the sender knows: a change that others have missed may have to be told first. */
+  /** The sender's membership, so that members that missed a reconfiguration learn of it. */
   readonly membership: Membership;
 }

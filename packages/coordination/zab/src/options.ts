@@ -1,35 +1,35 @@
 import type { MemberId, Membership } from './membership.ts';
 import type { Epochs } from './outbox.ts';
 
-/** Everything agreement has to be told. Times are in milliseconds. */
+/** The options of `Zab`. Times are in milliseconds. */
 export interface ZabOptions {
-  /** This member. */
+  /** This member's id. */
   readonly id: MemberId;
-  /** The ensemble as this member knew it last. One participant alone leads without asking anybody. */
+  /** The last known membership. A single participant leads without an election. */
   readonly membership: Membership;
-  /** What this member promised before; undefined at its first start. */
+  /** The persisted epochs. Undefined on the first start. */
   readonly epochs: Epochs | undefined;
-  /** How long a leader may take to gather a quorum and a learner to catch up (ZooKeeper's initLimit times tickTime). */
+  /** Time limit for a leader to gather a quorum and for a learner to synchronize (initLimit times tickTime). */
   readonly initTimeoutMs: number;
-  /** How long leader and learners may not hear of each other (ZooKeeper's syncLimit times tickTime). */
+  /** Time limit on silence between the leader and a learner (syncLimit times tickTime). */
   readonly syncTimeoutMs: number;
-  /** How often the leader asks its learners whether they are there. */
+  /** Interval between the leader's pings. */
   readonly pingIntervalMs: number;
-  /** How long a quorum of equal votes waits for a better one, unless everybody has voted. */
+  /** How long to wait for a better vote once a quorum agrees, unless everyone has voted. */
   readonly electionSettleMs: number;
-  /** How often votes are repeated while there is no leader: at first, and at most. */
+  /** The initial and maximum interval for resending votes while there is no leader. */
   readonly resendMs: number;
   readonly resendMsMax: number;
-  /** How much of the log is kept in memory for learners that were away for a short time; no more than that, committed. */
+  /** Limits on the committed log kept in memory, from which briefly disconnected learners catch up. */
   readonly recentBytesMax: number;
   readonly recentEntriesMax: number;
-  /** How many bytes may wait for one learner before it is given up. */
+  /** Queued bytes for one learner above which it is disconnected. */
   readonly learnerBacklogBytesMax: number;
-  /** The counter of a zxid from which on a leader prepares the next epoch; far enough from 2^32 to get there in time. */
+  /** The zxid counter at which a leader starts rolling over to a new epoch, early enough to finish before 2^32. */
   readonly counterRollAt: number;
 }
 
-/** The options of an ensemble that nobody has tuned; the limits are those of ZooKeeper's sample configuration. */
+/** Default options. The timeouts match ZooKeeper's sample configuration. */
 export const ZAB_DEFAULTS = {
   initTimeoutMs: 20_000,
   syncTimeoutMs: 10_000,

@@ -1,22 +1,22 @@
 import type { MemberId, Membership } from './membership.ts';
 
-/** The members of an ensemble that are asked. */
-function participantsOf(membership: Membership): MemberId[] {
+/** Returns the ids of the voting members. */
+function participantIds(membership: Membership): MemberId[] {
   return membership.members.filter((member) => member.role === 'participant').map((member) => member.id);
 }
 
 /**
- * Who must agree: more than half of the participants, and while the membership changes more than half of the present
- * and of the coming ones, so that neither can decide without the other.
+ * A majority of the participants. During a reconfiguration, a majority of both the old and the new membership, so that
+ * neither can decide alone.
  */
 export class Quorum {
   readonly #electorates: readonly (readonly MemberId[])[];
 
   constructor(memberships: readonly Membership[]) {
-    this.#electorates = memberships.map(participantsOf);
+    this.#electorates = memberships.map(participantIds);
   }
 
-  /** Whether those that `has` says yes to are enough. Nobody is never enough. */
+  /** Whether the members for which `has` returns true form a quorum. The empty set never does. */
   reached(has: (member: MemberId) => boolean): boolean {
     return this.#electorates.every((members) => {
       let count = 0;
@@ -25,7 +25,7 @@ export class Quorum {
     });
   }
 
-  /** The greatest value that a quorum has reached, when `reachedBy` says how far each has come. */
+  /** Returns the highest value that a quorum has reached, given each member's progress. */
   least(reachedBy: (member: MemberId) => number): number {
     let least = Number.POSITIVE_INFINITY;
     for (const members of this.#electorates) {

@@ -4,36 +4,37 @@ import type { Entry, Origin } from './host.ts';
 import type { MemberId, Membership } from './membership.ts';
 import { beginProposal } from './message.ts';
 
-/** Payloads share buffers of this size; a larger one has its own. */
+/** Payloads share chunks of this size. A larger payload gets its own. */
 const CHUNK_BYTES = 256 * 1024;
-/** Room for so many entries at first, a power of two. */
+/** The initial capacity, a power of two. */
 const FIRST_SLOTS = 1024;
 const NO_BYTES = Buffer.alloc(0);
 
-/** An entry, but for its payload. */
+/** An entry without its payload. */
 export interface EntryHead {
   readonly zxid: number;
   readonly origin: Origin | undefined;
   readonly membership: Membership | undefined;
 }
 
-/** How much of what is committed stays. */
+/** Limits on the committed entries that are retained. */
 export interface RecentLimits {
   readonly recentBytesMax: number;
   readonly recentEntriesMax: number;
 }
 
 /**
- * The end of the log in memory: everything after `base`, in order. A learner that was away for a short time gets its
- * difference from here. Made of few objects however many entries there are: payloads lie in chunks, and what is known
- * of an entry in columns side by side, each a ring. (Arrays to be pushed to and cut are megabytes of garbage each time
- * around, and a reason to collect the whole heap.) A payload never moves while its entry is kept: views of it stay good
- * so long.
+ * The in-memory tail of the log: every entry after `base`, in order. Briefly disconnected learners get their diff from
+ * here.
+ *
+ * It uses few objects regardless of size: payloads are stored in chunks, and metadata in parallel ring buffers. Growing
+ * and trimming ordinary arrays would produce megabytes of garbage per cycle and trigger full collections. A payload
+ * never moves while its entry is retained, so views of it stay valid.
  */
 export class RecentLog {
-  /** The last zxid of the log that is not here; 0 when there is none. */
+  /** The last zxid before the retained entries, or 0. */
   #base = 0;
-  /** Indexes only grow: the slot of an entry is its index modulo the length of the columns. */
+  /** Indexes only grow. An entry's slot is its index modulo the capacity. */
   #head = 0;
   #end = 0;
   #bytes = 0;
@@ -43,7 +44,7 @@ export class RecentLog {
   #lengths = new Uint32Array(FIRST_SLOTS);
   #members = new Int32Array(FIRST_SLOTS);
   #requests = new Float64Array(FIRST_SLOTS);
-  /** Entries that change the membership are rare. */
+  /** A separate map, because reconfigurations are rare. */
   readonly #memberships = new Map<number, Membership>();
   readonly #limits: RecentLimits;
   #chunk: Buffer = NO_BYTES;
@@ -63,30 +64,30 @@ export class RecentLog {
     return this.#end > this.#head ? this.zxidAt(this.#end - 1) : this.#base;
   }
 
-  /** Indexes of entries are below this; they hold as long as the entry is kept. */
+  /** An exclusive upper bound on entry indexes. An index is stable while its entry is retained. */
   get end(): number {
     return this.#end;
   }
 
   append({ zxid, origin, membership }: EntryHead, payload: Reader): void {
-    invariant(zxid > this.last, 'the log grows in the order of zxids');
+    invariant(zxid > this.last, 'entries are appended in zxid order');
     if (this.#end - this.#head === this.#zxids.length) this.#grow();
     const slot = this.#slot(this.#end);
     this.#zxids[slot] = zxid;
-    this.#keep(slot, payload);
+    this.#storePayload(slot, payload);
     this.#members[slot] = origin?.member ?? 0;
     this.#requests[slot] = origin?.request ?? 0;
     this.#end += 1;
     if (membership !== undefined) this.#memberships.set(zxid, membership);
   }
 
-  /** Counts an entry as part of the log without keeping it, nor any before it. */
+  /** Advances the log to `zxid` without retaining that entry or any earlier one. */
   pass(zxid: number): void {
     if (this.#end > this.#head) this.reset(zxid);
     else this.#base = zxid;
   }
 
-  /** Forgets everything: the log begins anew after `zxid`. */
+  /** Drops all entries and restarts the log after `zxid`. */
   reset(zxid: number): void {
     this.#cut(this.#head);
     this.#bytes = 0;
@@ -94,7 +95,7 @@ export class RecentLog {
     this.#memberships.clear();
   }
 
-  /** Forgets what comes after `zxid`. */
+  /** Drops the entries after `zxid`. */
   truncateAfter(zxid: number): void {
     if (zxid < this.#base) return this.reset(zxid);
     const cut = this.indexAfter(zxid);
@@ -103,20 +104,20 @@ export class RecentLog {
     this.#cut(cut);
   }
 
-  /** Drops what is beyond the limits, oldest first, and nothing after `zxid`. */
+  /** Drops the oldest entries while over the limits, but none after `zxid`. */
   trim(zxid: number): void {
     const { recentBytesMax, recentEntriesMax } = this.#limits;
     while (this.#head < this.#end && this.zxidAt(this.#head) <= zxid) {
       if (this.#bytes <= recentBytesMax && this.#end - this.#head <= recentEntriesMax) break;
       this.#bytes -= this.#lengthAt(this.#head);
       this.#base = this.zxidAt(this.#head);
-      this.#letGo(this.#head);
+      this.#releasePayload(this.#head);
       this.#memberships.delete(this.#base);
       this.#head += 1;
     }
   }
 
-  /** The index of the first entry after `zxid`. */
+  /** Returns the index of the first entry after `zxid`. */
   indexAfter(zxid: number): number {
     let low = this.#head;
     let high = this.#end;
@@ -128,7 +129,7 @@ export class RecentLog {
     return low;
   }
 
-  /** The last zxid of the log that is not after `zxid`; undefined when it is older than what is here. */
+  /** Returns the last logged zxid at or below `zxid`, or undefined if that is no longer retained. */
   lastUpTo(zxid: number): number | undefined {
     const index = this.indexAfter(zxid) - 1;
     if (index >= this.#head) return this.zxidAt(index);
@@ -161,7 +162,7 @@ export class RecentLog {
     writer.endFrame(frame);
   }
 
-  /** The number under which a member asked for an entry, if it did. */
+  /** Returns the request number of an entry if `member` forwarded it. */
   requestOf(member: MemberId, index: number): number | undefined {
     const slot = this.#slot(index);
     return this.#members[slot] === member ? this.#requests[slot] : undefined;
@@ -173,18 +174,18 @@ export class RecentLog {
     return member === 0 ? undefined : { member, request: this.#requests[slot] as number };
   }
 
-  /** The membership that an entry brings. */
+  /** Returns the new membership if the entry is a reconfiguration. */
   membershipOf(zxid: number): Membership | undefined {
     return this.#memberships.size === 0 ? undefined : this.#memberships.get(zxid);
   }
 
-  /** The first entry after `zxid` that changes the membership. */
+  /** Returns the zxid of the first reconfiguration after `zxid`. */
   changeAfter(zxid: number): number | undefined {
     for (const changed of this.#memberships.keys()) if (changed > zxid) return changed;
     return undefined;
   }
 
-  /** The memberships that entries after `zxid` bring. */
+  /** Returns the memberships of the reconfigurations after `zxid`. */
   membershipsAfter(zxid: number): Membership[] {
     return [...this.#memberships].filter(([changed]) => changed > zxid).map(([, membership]) => membership);
   }
@@ -205,7 +206,7 @@ export class RecentLog {
     return this.#lengths[this.#slot(index)] as number;
   }
 
-  #keep(slot: number, payload: Reader): void {
+  #storePayload(slot: number, payload: Reader): void {
     const length = payload.remaining;
     if (this.#used + length > this.#chunk.length) {
       this.#chunk =
@@ -221,15 +222,15 @@ export class RecentLog {
     this.#bytes += length;
   }
 
-  /** A chunk whose last entry is dropped is filled again: new ones would bring collections nearer. */
-  #letGo(index: number): void {
+  /** Recycles a chunk once its last entry is dropped, to avoid garbage collection pressure. */
+  #releasePayload(index: number): void {
     const chunk = this.#chunkAt(index);
     this.#chunks[this.#slot(index)] = NO_BYTES;
     const isDone = chunk !== this.#chunkAt(index + 1) && chunk !== this.#chunk;
     if (isDone && chunk.length === CHUNK_BYTES) this.#spare = chunk;
   }
 
-  /** Forgets the payloads from an index on. */
+  /** Drops the payloads from an index on. */
   #cut(end: number): void {
     for (let index = end; index < this.#end; index += 1) this.#chunks[this.#slot(index)] = NO_BYTES;
     this.#end = end;
@@ -245,7 +246,7 @@ export class RecentLog {
     this.#chunks = this.#spread(this.#chunks, emptySlots(slots));
   }
 
-  /** Copies a column into a longer one, each entry to its new slot. */
+  /** Copies a ring into a larger one, moving each entry to its new slot. */
   #spread<C extends { length: number; [slot: number]: unknown }>(from: C, to: C): C {
     for (let index = this.#head; index < this.#end; index += 1) {
       to[index & (to.length - 1)] = from[index & (from.length - 1)];

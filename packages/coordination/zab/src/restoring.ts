@@ -1,11 +1,11 @@
 import type { Member } from './member.ts';
 
 /**
- * A learner that takes a snapshot. The host loads it; as it may hold traces of entries that came later, these are
- * committed over it; then the host is exact, and its own snapshot replaces everything on disk. Until that is there
- * nothing goes to the journal and nothing more is applied.
+ * A learner's snapshot transfer. The host loads the fuzzy snapshot, then applies the entries that it may partly
+ * contain, which makes the state exact. The host's own snapshot then replaces everything on disk. Until that is done,
+ * nothing is journaled and nothing more is applied.
  */
-export class Restoring {
+export class SnapshotTransfer {
   readonly #member: Member;
   readonly #zxid: number;
   #stage: 'loading' | 'catching_up' | 'installing' = 'loading';
@@ -34,7 +34,7 @@ export class Restoring {
     this.deliver();
   }
 
-  /** Applies what the snapshot may have traces of, and no more; then asks for the disk's content to be replaced. */
+  /** Applies exactly the entries that the snapshot may partly contain, then requests the install. */
   deliver(): void {
     if (this.#stage !== 'catching_up') return;
     const { history, host, outbox } = this.#member;

@@ -5,13 +5,13 @@ import type { Message } from './message.ts';
 import type { Notification, Vote } from './notification.ts';
 import type { LearnerStatus, ZabStatus } from './status.ts';
 
-/** What came of an election, or stands so far. */
+/** The outcome or current state of an election. */
 export interface Election {
   readonly vote: Vote;
   readonly round: number;
 }
 
-/** A link that came while this member had not decided yet whether it leads. */
+/** A link opened before this member had decided whether it leads. */
 export interface EarlyLink {
   readonly link: LinkId;
   readonly peer: MemberId;
@@ -19,31 +19,31 @@ export interface EarlyLink {
   join: Extract<Message, { kind: 'join' }> | undefined;
 }
 
-/** Why a member can take no part: its journal refuses, its disk is silent, or it must be loaded from its disk again. */
+/** Why a member cannot take part: its journal failed, its disk stalled, or it must reload from disk. */
 export type Failure = 'journal_failed' | 'disk_silent' | 'reload_needed';
 
-/** What a member becomes next, and why. */
+/** The next role and the reason for the change. */
 export type Transition =
   | { readonly to: 'looking'; readonly why: string }
   | { readonly to: 'leading'; readonly election: Election; readonly early: readonly EarlyLink[] }
   | { readonly to: 'learning'; readonly election: Election }
   | { readonly to: 'failed'; readonly failure: Failure; readonly why: string };
 
-/** A link that is there now. */
+/** A newly opened link. */
 export interface OpenedLink {
   readonly link: LinkId;
   readonly peer: MemberId;
   readonly origin: 'dialled' | 'accepted';
 }
 
-/** A message and where it came from; the reader is behind what was read of it. */
+/** A received message. The reader is positioned after the decoded part. */
 export interface Received {
   readonly link: LinkId;
   readonly message: Message;
   readonly reader: Reader;
 }
 
-/** What a role tells of itself. */
+/** The role-specific part of the status. */
 export interface RoleStatus {
   readonly role: ZabStatus['role'];
   readonly phase: ZabStatus['phase'];
@@ -52,13 +52,12 @@ export interface RoleStatus {
 }
 
 /**
- * One role of a member. It answers to what happens while the member has it; `begin` and `end` are its first and last
- * calls. What all roles do alike is done before they are asked.
+ * A member's role. It handles events between `begin` and `end`, after `Zab` has done the handling common to all roles.
  */
 export interface Role {
-  /** When it wants to be stepped, by the member's clock. */
+  /** When its next timer is due, on the member's clock. */
   readonly wakeAtMs: number | undefined;
-  /** The link on which messages of the host to this member go; undefined when there is none. */
+  /** Returns the link for host messages to `member`, if there is one. */
   linkTo(member: MemberId): LinkId | undefined;
   begin(): void;
   end(): void;
@@ -66,7 +65,7 @@ export interface Role {
   opened(link: OpenedLink): void;
   received(received: Received): void;
   closed(link: LinkId): void;
-  /** The disk holds more, or something else, than before: the history knows what. */
+  /** The state on disk has changed. The history has the details. */
   advanced(): void;
   timer(): void;
   status(): RoleStatus;

@@ -2,7 +2,7 @@ import type { LearnerLink } from './learner-link.ts';
 import { hex, type Member } from './member.ts';
 import { type LearnerLog, planSync } from './sync-plan.ts';
 
-/** Sends a learner what it lacks of the leader's history, by the shortest way. */
+/** Synchronizes a learner with the leader's history, sending as little as possible. */
 export function sendHistory(member: Member, learner: LearnerLink, log: LearnerLog): void {
   const { recent } = member.history;
   const plan = planSync(log, recent);
@@ -12,20 +12,20 @@ export function sendHistory(member: Member, learner: LearnerLink, log: LearnerLo
     recent: `${hex(recent.base)} to ${hex(recent.last)}`,
     ...(plan.kind === 'snapshot' ? { why: plan.why } : { after: hex(plan.after) }),
   };
-  member.info({ event: 'history_sent', ...facts }, `member ${learner.peer} gets the history by ${plan.kind}`);
+  member.info({ event: 'history_sent', ...facts }, `member ${learner.peer} is synchronized by ${plan.kind}`);
   if (plan.kind === 'snapshot') member.tally.snapshotsSent += 1;
   else member.tally.differencesSent += 1;
   if (plan.kind === 'truncate') member.send(learner.link, { kind: 'truncate', zxid: plan.after });
   sendEntriesAfter(member, learner, plan.kind === 'snapshot' ? sendSnapshot(member, learner) : plan.after);
 }
 
-/** Tells a learner that all it was sent so far is the history with which `epoch` begins. */
+/** Tells a learner that everything sent so far is the initial history of `epoch`. */
 export function announceEpoch(member: Member, { link }: LearnerLink, epoch: number): void {
   const { membership, host } = member;
   member.sendWith(link, { kind: 'new_leader', epoch, membership }, (writer) => host.writeShared(writer));
 }
 
-/** Sends a snapshot of now, and returns the zxid up to which it goes. */
+/** Sends a snapshot of the current state and returns its zxid. */
 function sendSnapshot(member: Member, { link }: LearnerLink): number {
   const source = member.host.snapshot();
   member.send(link, { kind: 'snapshot', zxid: source.zxid });

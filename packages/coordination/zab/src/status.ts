@@ -1,6 +1,6 @@
 import type { MemberId, Membership } from './membership.ts';
 
-/** A learner as its leader sees it. */
+/** A learner, as seen by its leader. */
 export interface LearnerStatus {
   readonly member: MemberId;
   readonly role: 'participant' | 'observer';
@@ -8,52 +8,52 @@ export interface LearnerStatus {
   readonly phase: 'joining' | 'catching_up' | 'caught_up';
   /** The last zxid it has acknowledged. */
   readonly ackedZxid: number;
-  /** Milliseconds since it was heard of. */
+  /** Time since its last message. */
   readonly silentMs: number;
 }
 
-/** How long something took each time that it happened, milliseconds. */
+/** A summary of durations. */
 export interface Timing {
   readonly count: number;
   readonly sumMs: number;
-  /** 0 when it never happened. */
+  /** 0 if there are no samples. */
   readonly minMs: number;
   readonly maxMs: number;
 }
 
-/** What a member has done since it started; it goes on counting. */
+/** Live counters since the member started. */
 export interface ZabTally {
-  /** How often it began to look for a leader. */
+  /** Number of elections started. */
   readonly searches: number;
-  /** From then on until it knew whom it would follow, or that it would lead. */
+  /** The duration of elections. */
   readonly elections: Timing;
-  /** How long it did not serve. */
+  /** The periods in which it did not serve. */
   readonly outages: Timing;
-  /** How long it took as a learner to get to its leader's history. */
+  /** The duration of its synchronizations as a learner. */
   readonly syncs: Timing;
-  /** What it proposed as a leader, and what of that was agreed on. */
+  /** Number of entries proposed and committed as leader. */
   readonly proposals: number;
   readonly commits: number;
-  /** Proposals of others that it got. */
+  /** Number of proposals received. */
   readonly received: number;
-  /** Learners that got a difference, or a snapshot. */
+  /** Number of learners synchronized by diff and by snapshot. */
   readonly differencesSent: number;
   readonly snapshotsSent: number;
-  /** Of its own proposals' payloads; -1 before the first. */
+  /** The payload sizes of its own proposals; -1 before the first. */
   readonly proposalBytesLast: number;
   readonly proposalBytesMin: number;
   readonly proposalBytesMax: number;
-  /** From a proposal of its own until it was agreed on; of one at a time. */
+  /** The time from proposal to commit, sampled one proposal at a time. */
   readonly quorumAcks: Timing;
 }
 
-/** What a member says of agreement. */
+/** A member's replication status. */
 export interface ZabStatus {
-  /** `alone` is the leader of an ensemble of one; `failed` when the journal takes nothing. */
+  /** `alone` is a standalone server. `failed` means that the journal accepts no entries. */
   readonly role: 'alone' | 'looking' | 'following' | 'observing' | 'leading' | 'failed';
-  /** How far it is; it serves when it leads with a quorum, or has caught up with its leader. */
+  /** `serving` once it leads with a quorum, or has synchronized with its leader. */
   readonly phase: 'electing' | 'discovering' | 'synchronizing' | 'serving';
-  /** How long it has served. */
+  /** How long it has been serving. */
   readonly servingMs: number | undefined;
   readonly leader: MemberId | undefined;
   readonly epoch: number;
@@ -61,7 +61,7 @@ export interface ZabStatus {
   readonly lastLogged: number;
   readonly lastCommitted: number;
   readonly membership: Membership;
-  /** Of a leader. */
+  /** Empty unless it leads. */
   readonly learners: readonly LearnerStatus[];
   readonly tally: ZabTally;
 }

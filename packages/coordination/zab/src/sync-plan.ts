@@ -1,23 +1,23 @@
 import type { RecentLog } from './recent-log.ts';
 
-/** How a learner comes to the history of its leader. */
+/** How to synchronize a learner with its leader: ZooKeeper's DIFF, TRUNC or SNAP. */
 export type SyncPlan =
-  /** It has a part of it: the rest is sent. */
+  /** Its log is a prefix of the leader's: send the rest. */
   | { readonly kind: 'diff'; readonly after: number }
-  /** It has more, which was never agreed on: that is cut off, and the rest sent. */
+  /** Its log has uncommitted entries that the leader lacks: truncate them and send the rest. */
   | { readonly kind: 'truncate'; readonly after: number }
-  /** Neither helps: everything is sent. */
+  /** Neither is possible: send a snapshot. */
   | { readonly kind: 'snapshot'; readonly why: 'too_far_behind' | 'applied_another_history' };
 
-/** What a learner says of its log. */
+/** The state of a learner's log, as the learner reports it. */
 export interface LearnerLog {
-  /** The last zxid in it. */
+  /** Its last logged zxid. */
   readonly lastZxid: number;
-  /** What it has applied it cannot take back. */
+  /** Applied entries cannot be truncated. */
   readonly appliedZxid: number;
 }
 
-/** Plans the way with the least to send. Two logs that have an entry in common have all before it in common. */
+/** Chooses the plan that sends the least. Two logs that share an entry also share all earlier entries. */
 export function planSync({ lastZxid, appliedZxid }: LearnerLog, recent: RecentLog): SyncPlan {
   const common = recent.lastUpTo(lastZxid);
   if (common === undefined) return { kind: 'snapshot', why: 'too_far_behind' };

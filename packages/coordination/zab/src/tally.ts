@@ -1,8 +1,8 @@
 import type { Transition } from './role.ts';
 import type { Timing, ZabTally } from './status.ts';
 
-/** Times that are added up. */
-class Times implements Timing {
+/** Accumulates durations. */
+class TimingAccumulator implements Timing {
   count = 0;
   sumMs = 0;
   minMs = 0;
@@ -16,12 +16,12 @@ class Times implements Timing {
   }
 }
 
-/** Counts and times what a member does, for those who operate it. Nothing is decided by it. */
+/** Collects a member's metrics. No protocol decision depends on them. */
 export class Tally implements ZabTally {
   searches = 0;
-  readonly elections = new Times();
-  readonly outages = new Times();
-  readonly syncs = new Times();
+  readonly elections = new TimingAccumulator();
+  readonly outages = new TimingAccumulator();
+  readonly syncs = new TimingAccumulator();
   proposals = 0;
   commits = 0;
   received = 0;
@@ -30,16 +30,16 @@ export class Tally implements ZabTally {
   proposalBytesLast = -1;
   proposalBytesMin = -1;
   proposalBytesMax = -1;
-  readonly quorumAcks = new Times();
-  /** Since when it serves; undefined while it does not. */
+  readonly quorumAcks = new TimingAccumulator();
+  /** When it started serving. Undefined while it does not serve. */
   servingSinceMs: number | undefined;
-  /** Since when it does not. */
+  /** When it stopped serving. */
   #outSinceMs: number | undefined;
-  /** The proposal that is being timed, 0 when none is: one at a time is enough to know how long they take. */
+  /** The proposal being timed, or 0. Sampling one at a time is enough. */
   #timedZxid = 0;
   #timedSinceMs = 0;
 
-  /** Its role ends, and with it its service. */
+  /** Records a role change, which ends service. */
   turned(to: Transition['to'], nowMs: number): void {
     if (to === 'looking') this.searches += 1;
     this.#outSinceMs ??= nowMs;
@@ -63,7 +63,7 @@ export class Tally implements ZabTally {
     this.#timedSinceMs = nowMs;
   }
 
-  /** @param entries how many more are agreed on, now that all up to `zxid` are */
+  /** @param entries the number of newly committed entries, up to `zxid` */
   committed(zxid: number, entries: number, nowMs: number): void {
     this.commits += entries;
     if (this.#timedZxid === 0 || zxid < this.#timedZxid) return;

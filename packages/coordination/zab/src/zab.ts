@@ -2,7 +2,7 @@ import { invariant, unreachable } from '@reeve/base';
 import { Reader, WireError, type Writer } from '@reeve/wire';
 import { ElectionRole } from './election-role.ts';
 import type { ZabEvent } from './event.ts';
-import { Failed } from './failed.ts';
+import { FailedRole } from './failed.ts';
 import type { Entry, Origin, ZabHost } from './host.ts';
 import { LeaderRole } from './leader-role.ts';
 import { LearnerRole } from './learner-role.ts';
@@ -17,8 +17,8 @@ import type { ZabStatus } from './status.ts';
 const NEVER_MS = Number.POSITIVE_INFINITY;
 
 /**
- * One member's part in agreement. All it learns comes through `step`; what it wants done is in the outbox afterwards,
- * which several steps may share; what is agreed on it tells its host within the step.
+ * One member's side of the Zab protocol. All input arrives through `step`. Effects are left in the outbox, which
+ * several steps may share. Commits are delivered to the host within the step.
  *
  * @example
  * const zab = new Zab(options, host, outbox);
@@ -30,70 +30,73 @@ const NEVER_MS = Number.POSITIVE_INFINITY;
 export class Zab {
   readonly #member: Member;
   readonly #reader = new Reader();
-  #role: ElectionRole | LeaderRole | LearnerRole | Failed | undefined;
+  #role: ElectionRole | LeaderRole | LearnerRole | FailedRole | undefined;
   #carrying: { readonly writer: Writer; readonly start: number } | undefined;
 
   constructor(options: ZabOptions, host: ZabHost, outbox: ZabOutbox) {
     this.#member = new Member(options, host, outbox);
   }
 
-  /** Says what the host has applied for good, and the membership that this brought. Before `logged`. */
+  /** Sets the last zxid that the host has applied, and the membership at that point. Call before `logged`. */
   startAfter(zxid: number, membership?: Membership): void {
     this.#member.history.startAfter(zxid);
     if (membership !== undefined) this.#member.reconfigure(membership);
   }
 
-  /** Takes an entry of the log that the host has not applied, and the membership that it brings. Before `start`. */
+  /**
+   * Adds a logged entry that the host has not applied, with its membership if it is a reconfiguration. Call before
+   * `start`.
+   */
   logged(entry: Entry, membership?: Membership): void {
     this.#member.history.logged(entry, membership);
   }
 
-  /** Begins: alone it leads at once, and its log is agreed on; otherwise it looks for a leader. */
+  /** Starts the member. A standalone server commits its log and leads immediately; others start an election. */
   start(nowMs: number): void {
-    invariant(this.#role === undefined, 'agreement starts once');
+    invariant(this.#role === undefined, 'Zab is started only once');
     this.#member.nowMs = nowMs;
-    this.#member.turn({ to: 'looking', why: 'it starts' });
+    this.#member.turn({ to: 'looking', why: 'startup' });
     this.#settle();
   }
 
-  /** Takes what happened. `nowMs` is of a clock that only goes forward, whatever its origin. */
+  /** Handles one event. `nowMs` comes from a monotonic clock with any origin. */
   step(event: ZabEvent, nowMs: number): void {
     const member = this.#member;
     member.nowMs = nowMs;
-    this.#take(event);
+    this.#handle(event);
     this.#settle();
     member.history.watch(nowMs, event.kind === 'persisted' ? 'persisted' : 'other');
   }
 
   /**
-   * Says that the process was stopped, or its clock leapt, for time that no step counted. Others may have elected another
-   * leader meanwhile, and what waits to be read is as old as that, no sign that anybody follows, or leads, now: so whoever
-   * slept for longer than a follower may be silent looks for a leader again.
+   * Reports that the process was paused, or its clock jumped, for time that no step counted. Another leader may have
+   * been elected meanwhile, and queued messages are too old to prove otherwise. So after a pause longer than the sync
+   * timeout, the member starts a new election.
    */
   slept(ms: number): void {
     const { alone, options } = this.#member;
     const serves = this.#role instanceof LeaderRole || this.#role instanceof LearnerRole;
     if (alone || !serves || ms < options.syncTimeoutMs) return;
-    const why = `it slept for ${Math.round(ms)} ms`;
+    const why = `the process was paused for ${Math.round(ms)} ms`;
     this.#member.warn({ event: 'process_slept', why }, 'the process was suspended; looking for a leader again');
     this.#member.lookAgain(why);
     this.#settle();
   }
 
-  /** Says what time it is, between steps: what is proposed then is timed from there. */
+  /** Updates the clock between steps, so that proposals are timed correctly. */
   pass(nowMs: number): void {
     this.#member.nowMs = nowMs;
   }
 
-  /** In how many milliseconds a `timer` is due, counted from the last step; undefined when nothing waits. */
+  /** The delay from the last step until a `timer` event is due. Undefined if none is needed. */
   get wakeInMs(): number | undefined {
     const { nowMs, turning } = this.#member;
     if (turning) return 0;
-    const atMs = Math.min(this.#role?.wakeAtMs ?? NEVER_MS, this.#diskLateAtMs);
+    const atMs = Math.min(this.#role?.wakeAtMs ?? NEVER_MS, this.#diskDeadlineMs);
     return atMs === NEVER_MS ? undefined : Math.max(0, atMs - nowMs);
   }
 
-  /** The last zxid that a leader has given away. */
+  /** The last zxid assigned by this leader. */
   get lastProposed(): number {
     return this.#leaderRole().lastProposed;
   }
@@ -104,23 +107,23 @@ export class Zab {
   }
 
   /**
-   * Puts an entry with `nextZxid` to the vote: on a leader, from `ZabHost.leads` until `ZabHost.looks`.
+   * Proposes an entry with `nextZxid`. Valid on a leader, between `ZabHost.leads` and `ZabHost.looks`.
    *
-   * @param membership the one that holds from this entry on; until it is agreed on, the present one has a say too
+   * @param membership the new membership, for a reconfiguration. Until it commits, the current one must agree too.
    */
   propose(entry: Entry, origin?: Origin, membership?: Membership): void {
     this.#leaderRole().propose(entry, origin, membership);
   }
 
-  /** Asks whether a quorum follows this leader even now; `ZabHost.confirmed` answers, or `looks`. */
+  /** Checks that a quorum still follows this leader. The answer is `ZabHost.confirmed` or `ZabHost.looks`. */
   confirm(token: number): void {
     this.#leaderRole().confirm(token);
   }
 
   /**
-   * Begins a message of the host to the member at the other end of a link: to be written to what is returned, and
-   * closed by `endCarry`. In order with proposals and commits. Undefined when there is no such link: a leader has one to
-   * each learner that has caught up, a learner one to its leader.
+   * Starts a host message to a peer. Write the body to the returned writer, then call `endCarry`. The message is
+   * ordered with proposals and commits. Returns undefined without a link: a leader has one to each synchronized
+   * learner, and a learner has one to its leader.
    */
   carry(to: MemberId): Writer | undefined {
     const link = this.#role?.linkTo(to);
@@ -130,14 +133,14 @@ export class Zab {
     return writer;
   }
 
-  /** Ends what `carry` began. */
+  /** Finishes the message started by `carry`. */
   endCarry(): void {
-    invariant(this.#carrying !== undefined, 'a message was begun');
+    invariant(this.#carrying !== undefined, 'carry() was called');
     this.#carrying.writer.endFrame(this.#carrying.start);
     this.#carrying = undefined;
   }
 
-  /** Facts for those who operate it. */
+  /** Returns the replication status. */
   status(nowMs: number): ZabStatus {
     const member = this.#member;
     member.nowMs = Math.max(member.nowMs, nowMs);
@@ -161,9 +164,9 @@ export class Zab {
     return this.#role;
   }
 
-  #take(event: ZabEvent): void {
+  #handle(event: ZabEvent): void {
     const role = this.#role;
-    invariant(role !== undefined, 'agreement is started before its first step');
+    invariant(role !== undefined, 'Zab is started before its first step');
     const { history } = this.#member;
     switch (event.kind) {
       case 'message':
@@ -186,7 +189,7 @@ export class Zab {
       case 'journal_failed':
         return this.#journalFailed();
       case 'journal_recovered':
-        return role instanceof Failed ? role.recovered() : undefined;
+        return role instanceof FailedRole ? role.recovered() : undefined;
       case 'timer':
         return this.#timer();
       default:
@@ -195,7 +198,7 @@ export class Zab {
   }
 
   #message({ link, bytes, start, end }: Extract<ZabEvent, { kind: 'message' }>): void {
-    const message = decoded(this.#reader.reset(bytes, start, end));
+    const message = tryReadMessage(this.#reader.reset(bytes, start, end));
     if (message !== undefined) return this.#role?.received({ link, message, reader: this.#reader });
     this.#member.warn({ event: 'member_message_invalid', link }, 'invalid message from a member; connection closed');
     this.#member.close(link);
@@ -207,32 +210,32 @@ export class Zab {
     this.#role?.advanced();
   }
 
-  /** What was on its way to the disk is gone, and nothing more can be promised. */
+  /** Pending writes are lost, and the member can acknowledge nothing more. */
   #journalFailed(): void {
     const { history } = this.#member;
-    if (this.#role instanceof Failed && !this.#role.waits) return;
+    if (this.#role instanceof FailedRole && !this.#role.waits) return;
     const failure = history.disk === 'open' ? 'journal_failed' : 'reload_needed';
     const why = 'the log cannot be written';
-    this.#member.warn({ event: 'agreement_left', why }, 'left the ensemble until the disk works');
+    this.#member.warn({ event: 'agreement_left', why }, 'left the ensemble until the disk recovers');
     this.#member.turn({ to: 'failed', failure, why });
   }
 
-  /** When a disk that answers nothing has been silent for too long. Who is alone has nobody to leave it to. */
-  get #diskLateAtMs(): number {
+  /** When a stalled disk times out. A member that is a quorum by itself never gives up. */
+  get #diskDeadlineMs(): number {
     const { history, options, alone } = this.#member;
-    if (alone || this.#role instanceof Failed || history.silentSinceMs === undefined) return NEVER_MS;
+    if (alone || this.#role instanceof FailedRole || history.silentSinceMs === undefined) return NEVER_MS;
     return history.silentSinceMs + options.syncTimeoutMs;
   }
 
   #timer(): void {
     const { nowMs, options } = this.#member;
-    if (nowMs < this.#diskLateAtMs) return this.#role?.timer();
-    const why = `the disk has not answered for ${options.syncTimeoutMs} ms`;
-    this.#member.warn({ event: 'agreement_left', why }, 'left the ensemble until the disk works');
+    if (nowMs < this.#diskDeadlineMs) return this.#role?.timer();
+    const why = `the disk has not responded for ${options.syncTimeoutMs} ms`;
+    this.#member.warn({ event: 'agreement_left', why }, 'left the ensemble until the disk recovers');
     this.#member.turn({ to: 'failed', failure: 'disk_silent', why });
   }
 
-  /** Takes the roles that were asked for: what a step began ends before the next begins. */
+  /** Performs pending role changes, so that each step leaves a settled role. */
   #settle(): void {
     for (let next = this.#member.takeTransition(); next !== undefined; next = this.#member.takeTransition()) {
       this.#member.tally.turned(next.to, this.#member.nowMs);
@@ -242,7 +245,7 @@ export class Zab {
     }
   }
 
-  #become(next: Transition): ElectionRole | LeaderRole | LearnerRole | Failed {
+  #become(next: Transition): ElectionRole | LeaderRole | LearnerRole | FailedRole {
     const member = this.#member;
     switch (next.to) {
       case 'looking':
@@ -253,14 +256,14 @@ export class Zab {
         return new LearnerRole(member, next.election);
       case 'failed':
         if (next.failure === 'journal_failed') member.history.forgetUnpersisted();
-        return new Failed(member, next.failure);
+        return new FailedRole(member, next.failure);
       default:
         return unreachable(next);
     }
   }
 }
 
-function decoded(reader: Reader): Message | undefined {
+function tryReadMessage(reader: Reader): Message | undefined {
   try {
     return readMessage(reader);
   } catch (error) {

@@ -1,7 +1,7 @@
 import { invariant } from '@reeve/base';
 
 const TWO_32 = 2 ** 32;
-/** Above it a zxid would not be exact as a double. */
+/** Above this epoch, a zxid would not be exact as a double. */
 const EPOCH_MAX = 2 ** 21 - 1;
 
 /** The epoch of a zxid: its upper 32 bits. */
@@ -19,7 +19,9 @@ export function firstZxid(epoch: number): number {
   return epoch * TWO_32 + 1;
 }
 
-/** The zxid that follows. A used-up counter begins the next epoch, at 1: no outage, and no zxid twice. */
+/**
+ * Returns the next zxid. An exhausted counter rolls over to 1 in the next epoch, without an outage or a reused zxid.
+ */
 export function nextZxid(zxid: number): number {
   if (counterOf(zxid) < TWO_32 - 1) return zxid + 1;
   invariant(epochOf(zxid) < EPOCH_MAX, 'epochs do not run out');

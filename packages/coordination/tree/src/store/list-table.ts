@@ -1,12 +1,12 @@
 import type { AccessList } from '../access-list.ts';
 
-/** The access lists that znodes have, by number: a list is kept as long as a znode has it. */
+/** A reference-counted table that numbers the ACLs in use. */
 export class ListTable {
   readonly #lists: (AccessList | undefined)[] = [];
   readonly #users: number[] = [];
   readonly #numbers = new Map<AccessList, number>();
   readonly #free: number[] = [];
-  /** The list that was taken last: most znodes have the same. */
+  /** Caches the last list, because most znodes share one. */
   #last: AccessList | undefined;
   #lastNumber = 0;
 
@@ -14,7 +14,7 @@ export class ListTable {
     return this.#lists[number] as AccessList;
   }
 
-  /** Notes one more user of a list, and says its number. */
+  /** Adds a reference to a list and returns its number. */
   take(list: AccessList): number {
     const known = list === this.#last ? this.#lastNumber : this.#numbers.get(list);
     if (known !== undefined) {
@@ -30,7 +30,7 @@ export class ListTable {
     return number;
   }
 
-  /** Notes one user less. */
+  /** Releases a reference. */
   release(number: number): void {
     const left = (this.#users[number] as number) - 1;
     this.#users[number] = left;

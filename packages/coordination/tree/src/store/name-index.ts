@@ -1,7 +1,7 @@
 import type { RecordId } from './records.ts';
 import { uncountedBytes } from './uncounted-bytes.ts';
 
-/** How the entries of an index are chained: each remembers its hash and the next entry of its bucket. */
+/** Access to the intrusive bucket chains: each entry stores its hash and the next entry. */
 export interface Chains {
   hash(id: RecordId): number;
   next(id: RecordId): RecordId;
@@ -14,13 +14,13 @@ const PAGE_MASK = PAGE_BUCKETS - 1;
 const FIRST_LEVEL = 6;
 
 /**
- * Finds entries by hash, by linear hashing (Litwin 1980): each entry that is added splits at most one bucket, so that the
- * index grows with its entries and never stops to be built anew.
+ * A hash index that uses linear hashing (Litwin 1980). Each insert splits at most one bucket, so the index grows
+ * without ever pausing to rehash.
  */
 export class NameIndex {
   readonly #chains: Chains;
   readonly #pages: Int32Array[] = [newPage()];
-  /** There are between 2^level and 2^(level+1) buckets: those before `#split` have been split already. */
+  /** There are between 2^level and 2^(level+1) buckets. Those before `#split` are already split. */
   #level = FIRST_LEVEL;
   #split = 0;
   #entries = 0;
@@ -33,7 +33,7 @@ export class NameIndex {
     return this.#entries;
   }
 
-  /** The first entry that may have this hash; the others follow by `Chains.next`. */
+  /** Returns the first entry in the bucket for this hash. Follow `Chains.next` for the rest. */
   first(hash: number): RecordId {
     return this.#head(this.#bucket(hash));
   }

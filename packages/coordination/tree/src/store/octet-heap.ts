@@ -1,7 +1,7 @@
 import { invariant } from '@reeve/base';
 import { uncountedBytes } from './uncounted-bytes.ts';
 
-/** Where a block begins, in units of eight bytes; negative for a block with a buffer of its own. 0 is no block. */
+/** A block's offset in units of eight bytes. Negative for a block with its own buffer; 0 means no block. */
 export type Address = number;
 
 const UNIT_SHIFT = 3;
@@ -9,77 +9,77 @@ const PAGE_SHIFT = 20;
 const PAGE_BYTES = 1 << PAGE_SHIFT;
 const PAGE_UNITS_SHIFT = PAGE_SHIFT - UNIT_SHIFT;
 const PAGE_UNITS_MASK = (1 << PAGE_UNITS_SHIFT) - 1;
-/** What an address of 31 bits can name: 16 GiB. */
+/** A 31-bit address covers 16 GiB. */
 const PAGES_MAX = 1 << (31 - PAGE_UNITS_SHIFT);
 const PAGES_SPARE = 1024;
-/** Up to here each number of units is a class of its own; above, classes are an eighth of a power of two apart. */
+/** Up to this size, every unit count is its own size class. Above it, there are eight classes per power of two. */
 const EXACT_UNITS_MAX = 128;
-/** Longer blocks get a buffer of their own. */
+/** Larger blocks get their own buffer. */
 const PAGED_UNITS_MAX = 8192;
 
 /**
- * Bytes outside the garbage collector's sight, in blocks: a million small values cost it nothing, and little beside their
- * own length. A block that is given back serves the next of its class; pages stay.
+ * An off-heap block allocator. A million small values cost the garbage collector nothing and have little overhead. A
+ * freed block is reused within its size class. Pages are never freed.
  */
 export class OctetHeap {
   readonly #pages: Buffer[] = [];
-  /** The same pages, for the links between free blocks. */
+  /** The pages as 32-bit words, for the free list links. */
   readonly #words: Int32Array[] = [];
-  /** The same pages, for those who copy from them. */
+  /** The pages as views, for copying. */
   readonly #views: DataView[] = [];
-  /** The first free block of each class, by its units. */
+  /** The free list head of each size class, indexed by units. */
   readonly #free = new Int32Array(PAGED_UNITS_MAX + 1);
   readonly #large: (Buffer | undefined)[] = [undefined];
   readonly #freeLarge: number[] = [];
-  /** Where the part of the last page begins that was never used, and how many units it has. */
+  /** The start and size of the unused tail of the last page. */
   #fresh: Address = 0;
   #freshUnits = 0;
 
-  /** Whether the last pages are in use: what is outstanding still fits. */
+  /** Whether only the reserve is left, which is enough for the outstanding writes. */
   get isNearlyFull(): boolean {
     return this.#pages.length > PAGES_MAX - PAGES_SPARE;
   }
 
-  /** Takes a block of at least `length` bytes, with whatever is in it. */
+  /** Allocates an uninitialized block of at least `length` bytes. */
   allocate(length: number): Address {
-    const units = classOf(length);
+    const units = sizeClass(length);
     if (units > PAGED_UNITS_MAX) return this.#allocateLarge(length);
     const free = this.#free[units] as number;
     if (free === 0) return this.#carve(units);
-    this.#free[units] = this.#wordsOf(free)[wordOf(free)] as number;
+    this.#free[units] = this.#pageWords(free)[wordIndex(free)] as number;
     return free;
   }
 
-  /** Gives back a block that was taken for `length` bytes. */
+  /** Frees a block that was allocated for `length` bytes. */
   release(address: Address, length: number): void {
     if (address < 0) {
       this.#large[-address] = undefined;
       this.#freeLarge.push(-address);
     } else if (address > 0) {
-      this.#keep(address, classOf(length));
+      this.#pushFree(address, sizeClass(length));
     }
   }
 
-  /** The buffer that a block lies in. */
+  /** Returns the buffer that contains a block. */
   bytes(address: Address): Buffer {
     return (address < 0 ? this.#large[-address] : this.#pages[address >>> PAGE_UNITS_SHIFT]) as Buffer;
   }
 
-  /** The same as a view. */
+  /** Like `bytes`, as a DataView. */
   view(address: Address): DataView {
     if (address >= 0) return this.#views[address >>> PAGE_UNITS_SHIFT] as DataView;
     const { buffer, byteOffset, length } = this.bytes(address);
     return new DataView(buffer, byteOffset, length);
   }
 
-  /** Where in that buffer it begins. */
+  /** Returns a block's offset in its buffer. */
   offset(address: Address): number {
     return address < 0 ? 0 : (address & PAGE_UNITS_MASK) << UNIT_SHIFT;
   }
 
-  /** Whether blocks for these two lengths are the same: then a value may stay where it is. */
+  /** Whether two lengths share a size class, so that a value can be overwritten in place. */
   sameClass(length: number, other: number): boolean {
-    return classOf(length) === classOf(other) && classOf(length) <= PAGED_UNITS_MAX;
+    return sizeClass(length) === sizeClass(other) && sizeClass(length) <= PAGED_UNITS_MAX;
   }
 
   #allocateLarge(length: number): Address {
@@ -97,10 +97,10 @@ export class OctetHeap {
   }
 
   #addPage(): void {
-    // What is left of the last page is too short for this block, but not for others.
+    // The tail of the last page is too short for this block, but can serve smaller ones.
     while (this.#freshUnits > 0) {
       const units = Math.min(this.#freshUnits, EXACT_UNITS_MAX);
-      this.#keep(this.#fresh, units);
+      this.#pushFree(this.#fresh, units);
       this.#fresh += units;
       this.#freshUnits -= units;
     }
@@ -112,27 +112,27 @@ export class OctetHeap {
     this.#words.push(new Int32Array(page.buffer, page.byteOffset, PAGE_BYTES >>> 2));
     this.#views.push(new DataView(page.buffer, page.byteOffset, PAGE_BYTES));
     if (this.#fresh > 0) return;
-    // Address 0 stands for no block.
+    // Address 0 means no block.
     this.#fresh = 1;
     this.#freshUnits -= 1;
   }
 
-  #keep(address: Address, units: number): void {
-    this.#wordsOf(address)[wordOf(address)] = this.#free[units] as number;
+  #pushFree(address: Address, units: number): void {
+    this.#pageWords(address)[wordIndex(address)] = this.#free[units] as number;
     this.#free[units] = address;
   }
 
-  #wordsOf(address: Address): Int32Array {
+  #pageWords(address: Address): Int32Array {
     return this.#words[address >>> PAGE_UNITS_SHIFT] as Int32Array;
   }
 }
 
-function wordOf(address: Address): number {
+function wordIndex(address: Address): number {
   return (address & PAGE_UNITS_MASK) << 1;
 }
 
 /** The units of the blocks that a value of this length gets. */
-function classOf(length: number): number {
+function sizeClass(length: number): number {
   const units = (length + 7) >>> UNIT_SHIFT;
   if (units <= EXACT_UNITS_MAX) return units === 0 ? 1 : units;
   const step = 1 << (28 - Math.clz32(units - 1));

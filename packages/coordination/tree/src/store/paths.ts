@@ -1,46 +1,46 @@
-import { octetsOf } from '../octets.ts';
+import { toOctets } from '../octets.ts';
 import {
   feedHash,
   type NameRange,
-  type Newborn,
   ROOT,
   seedHash,
   type ZnodeId,
+  type ZnodeInit,
   type ZnodeStore,
 } from './znode-store.ts';
 
 export const SLASH = 47;
 const ASCII_MAX = 127;
 const OCTET_MAX = 255;
-/** Where a path leads that holds characters which are not one octet each. */
+/** Returned by `descend` for a path with non-ASCII characters. */
 const WIDE = -1;
-/** The name that is being looked for: one object for all, because a look-up must leave nothing behind. */
+/** The name being looked up. One shared object, so that lookups do not allocate. */
 const wanted: { -readonly [K in keyof NameRange]: NameRange[K] } = { octets: '', start: 0, end: 0, hash: 0 };
 
-/** The parent of the znode that is, or may be, at a path. */
+/** Returns the parent of a path, which itself need not exist. */
 export function findParent(store: ZnodeStore, path: string): ZnodeId {
   const slash = lastSlash(path);
   if (slash < 0) return 0;
-  // Of a path that begins with two slashes, too: what is wrong with it is said later.
+  // Also for a path that starts with two slashes, which is rejected later.
   if (slash <= 1 && path.charCodeAt(0) === SLASH) return ROOT;
   const id = descend(store, path, slash, ASCII_MAX);
   if (id !== WIDE) return id;
-  const octets = octetsOf(path);
+  const octets = toOctets(path);
   return descend(store, octets, octets.lastIndexOf('/'), OCTET_MAX);
 }
 
-/** The child of a znode that has the last name of a path; the root, which is nobody's child, is found as well. */
+/** Returns the child of `parent` named by the last segment of `path`. For `/` it returns the root. */
 export function findChild(store: ZnodeStore, parent: ZnodeId, path: string): ZnodeId {
   return path.length === 1 ? ROOT : store.child(parent, lastName(parent, path));
 }
 
-/** Adds a child, which must not be there, under the last name of a path. */
-export function addChild(store: ZnodeStore, parent: ZnodeId, path: string, born: Newborn): ZnodeId {
-  return store.add(parent, lastName(parent, path), born);
+/** Adds a child named by the last segment of `path`. It must not exist. */
+export function addChild(store: ZnodeStore, parent: ZnodeId, path: string, initial: ZnodeInit): ZnodeId {
+  return store.add(parent, lastName(parent, path), initial);
 }
 
-/** The path of a znode. */
-export function pathOf(store: ZnodeStore, id: ZnodeId): string {
+/** Builds the path of a znode. */
+export function buildPath(store: ZnodeStore, id: ZnodeId): string {
   if (id === ROOT) return '/';
   let length = 0;
   for (let at = id; at !== ROOT; at = store.parent(at)) length += store.nameLength(at) + 1;
@@ -54,14 +54,14 @@ export function pathOf(store: ZnodeStore, id: ZnodeId): string {
   return bytes.utf8Slice(0, bytes.length);
 }
 
-/** Where the last slash of a path is, -1 without one. Names are short: the engine's own search costs a call into it. */
+/** Returns the index of the last slash, or -1. For short names this loop is faster than calling `lastIndexOf`. */
 export function lastSlash(path: string): number {
   let at = path.length - 1;
   while (at >= 0 && path.charCodeAt(at) !== SLASH) at -= 1;
   return at;
 }
 
-/** The last name of a path, as it is hashed under a parent. Good until the next look-up. */
+/** Returns the last segment of a path, hashed under a parent. Valid until the next lookup. */
 function lastName(parent: ZnodeId, path: string): NameRange {
   let hash = seedHash(parent);
   const start = lastSlash(path) + 1;
@@ -77,15 +77,15 @@ function lastName(parent: ZnodeId, path: string): NameRange {
   return wanted;
 }
 
-/** As `lastName`, for a name with characters that are not one octet each. */
+/** Like `lastName`, for a name with non-ASCII characters. */
 function lastWideName(parent: ZnodeId, path: string): NameRange {
-  const octets = octetsOf(path.slice(lastSlash(path) + 1));
+  const octets = toOctets(path.slice(lastSlash(path) + 1));
   let hash = seedHash(parent);
   for (let i = 0; i < octets.length; i += 1) hash = feedHash(hash, octets.charCodeAt(i));
   return { octets, start: 0, end: octets.length, hash };
 }
 
-/** Follows the first `end` characters of a path from the root, name by name. */
+/** Resolves the first `end` characters of a path from the root, segment by segment. */
 function descend(store: ZnodeStore, path: string, end: number, characterMax: number): ZnodeId {
   if (path.charCodeAt(0) !== SLASH) return 0;
   let id = ROOT;

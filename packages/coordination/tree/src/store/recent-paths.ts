@@ -2,40 +2,41 @@ import type { ZnodeId } from './znode-store.ts';
 
 const SLOTS = 4096;
 const SLOTS_MASK = SLOTS - 1;
-/** A longer path costs memory as long as its slot is not taken over. */
+/** Longer paths are not cached, because a slot retains its path until it is overwritten. */
 const CHARACTERS_MAX = 128;
-/** Paths that come in turn differ in their last characters. */
+/** Consecutive paths usually differ in their last characters. */
 const HASHED_CHARACTERS_MAX = 6;
-/** Odd, and more than there are digits: paths that are numbered share no slots. */
+/** Odd and greater than 10, so that numbered paths do not share slots. */
 const FACTOR = 11;
 
 const { imul } = Math;
 
 /**
- * Where paths led that were looked for lately: to find a znode again costs a comparison, mostly of a string with itself
- * (`RecentStrings`), in place of a way through the index. A znode has one path: what is said in UTF-8 has one spelling.
+ * A direct-mapped cache from path to znode id. A hit costs one string comparison, usually by identity
+ * (`RecentStrings`), instead of a walk through the index. A znode has exactly one path, since UTF-8 has one encoding
+ * per string.
  */
 export class RecentPaths {
   readonly #paths: string[] = Array.from({ length: SLOTS }, () => '');
   readonly #ids = new Int32Array(SLOTS);
 
-  /** The znode at a path; 0 when that is not known. */
+  /** Returns the cached id, or 0 on a miss. */
   get(path: string): ZnodeId {
-    const slot = slotOf(path);
+    const slot = slotIndex(path);
     return this.#paths[slot] === path ? (this.#ids[slot] as ZnodeId) : 0;
   }
 
-  /** Notes where a path leads. */
+  /** Caches the id of a path. */
   note(path: string, id: ZnodeId): void {
     if (path.length > CHARACTERS_MAX) return;
-    const slot = slotOf(path);
+    const slot = slotIndex(path);
     this.#paths[slot] = path;
     this.#ids[slot] = id;
   }
 
-  /** The znode at a path is no more. */
+  /** Invalidates the path of a deleted znode. */
   forget(path: string): void {
-    const slot = slotOf(path);
+    const slot = slotIndex(path);
     if (this.#paths[slot] === path) this.#ids[slot] = 0;
   }
 
@@ -44,7 +45,7 @@ export class RecentPaths {
   }
 }
 
-function slotOf(path: string): number {
+function slotIndex(path: string): number {
   let hash = path.length;
   for (let at = Math.max(0, path.length - HASHED_CHARACTERS_MAX); at < path.length; at += 1) {
     hash = imul(hash, FACTOR) + path.charCodeAt(at);

@@ -1,6 +1,6 @@
 import { uncountedBytes } from './uncounted-bytes.ts';
 
-/** The number of a record; 0 is none. A number whose record was given back is used again. */
+/** A record's id; 0 means none. Ids of freed records are reused. */
 export type RecordId = number;
 
 const PAGE_RECORDS_SHIFT = 14;
@@ -8,8 +8,8 @@ const PAGE_RECORDS = 1 << PAGE_RECORDS_SHIFT;
 const PAGE_RECORDS_MASK = PAGE_RECORDS - 1;
 
 /**
- * Records of a fixed number of 32-bit words outside the garbage collector's sight, in pages, so that neither a million of
- * them nor the next page holds anything up. A pair of words at an even place may hold a double instead.
+ * Off-heap records of a fixed number of 32-bit words. They are stored in pages, so neither garbage collection nor
+ * growth causes a pause. An aligned pair of words may hold a double.
  */
 export class Records {
   readonly #words: number;
@@ -23,12 +23,12 @@ export class Records {
     this.#words = words;
   }
 
-  /** Every record that is or was in use has a smaller number than this. */
+  /** An exclusive upper bound on all ids ever allocated. */
   get end(): RecordId {
     return this.#next;
   }
 
-  /** Takes a record, all zeros. */
+  /** Allocates a zeroed record. */
   allocate(): RecordId {
     const free = this.#free;
     if (free === 0) return this.#fresh();
@@ -39,7 +39,7 @@ export class Records {
     return free;
   }
 
-  /** Gives a record back. */
+  /** Frees a record. */
   release(id: RecordId): void {
     this.setInt(id, 0, this.#free);
     this.#free = id;
@@ -55,7 +55,7 @@ export class Records {
     page[(id & PAGE_RECORDS_MASK) * this.#words + word] = value;
   }
 
-  /** @param pair half the place of the first word */
+  /** @param pair the index of the first word, divided by two */
   double(id: RecordId, pair: number): number {
     const page = this.#doubles[id >>> PAGE_RECORDS_SHIFT] as Float64Array;
     return page[(((id & PAGE_RECORDS_MASK) * this.#words) >>> 1) + pair] as number;

@@ -1,7 +1,7 @@
 /**
- * Zeros for a page that stays. A shared buffer, though it is shared with nobody: V8 takes any other, beside a small heap,
- * for a reason to collect, and a tree that grows would have it mark all of the heap several times a second. For the same
- * reason not for what comes and goes.
+ * Allocates a zeroed, long-lived page. It uses a SharedArrayBuffer because V8 counts ordinary buffers as memory
+ * pressure: with a small heap, a growing tree would trigger full marking several times per second. Do not use it for
+ * short-lived memory, whose release would trigger no collection either.
  */
 export function uncountedBytes(length: number): SharedArrayBuffer {
   return new SharedArrayBuffer(length);

@@ -1,38 +1,38 @@
 import type { Octets, SessionId, Span, Writer } from '@reeve/wire';
 import type { AccessList } from '../access-list.ts';
-import { beginName, lifetimeAt, nameLengthAt, nameRoom, nameStartAt } from './block-name.ts';
+import { beginName, lifetimeAt, nameLengthAt, nameSize, nameStartAt } from './block-name.ts';
 import { ListTable } from './list-table.ts';
 import { NameIndex } from './name-index.ts';
 import { OctetHeap } from './octet-heap.ts';
 import { type RecordId, Records } from './records.ts';
 
-/** The number of a znode while it lives. */
+/** A znode's id, valid until it is deleted. */
 export type ZnodeId = RecordId;
 
-/** The root is there from the first to the last. */
+/** The root always exists. */
 export const ROOT: ZnodeId = 1;
 
-/** What every znode has: words of its first record. Doubles are named by pairs. */
-export const BIRTH = {
+/** The word offsets in the base record, which every znode has. Offsets of doubles count pairs. */
+export const BASE = {
   czxid: 0,
   ctime: 1,
   parent: 4,
   hash: 5,
   chain: 6,
-  /** Its younger sibling; 0 for the youngest. */
+  /** The next sibling; 0 for the last. */
   next: 7,
-  /** Its older sibling; for the eldest, the youngest: so both ends of the list are at hand. */
+  /** The previous sibling. The first child points to the last, so both ends of the list are reachable. */
   previous: 8,
   address: 9,
-  /** -1 stands for null. */
+  /** -1 means null. */
   dataLength: 10,
-  /** The number of its access list; negative, of its second record, which then has that of the list. */
-  listOrLife: 11,
+  /** The ACL number or, if negative, the id of the extension record, which then holds the ACL number. */
+  listOrExtension: 11,
   words: 12,
 } as const;
 
-/** What happened to a znode since: words of its second record. There is none before the first change or child. */
-export const LIFE = {
+/** The word offsets in the extension record, which is allocated on a znode's first change or child. */
+export const EXTENSION = {
   mzxid: 0,
   mtime: 1,
   pzxid: 2,
@@ -45,7 +45,7 @@ export const LIFE = {
   words: 12,
 } as const;
 
-/** A name within a longer text: `octets[start, end)`, and its hash under the parent where it is looked for. */
+/** A name as `octets[start, end)`, with its hash under the parent being searched. */
 export interface NameRange {
   readonly octets: Octets;
   readonly start: number;
@@ -53,17 +53,17 @@ export interface NameRange {
   readonly hash: number;
 }
 
-/** Every lifetime at its number. */
+/** The lifetimes, indexed by their stored code. */
 export const LIFETIMES = ['persistent', 'ephemeral', 'container', 'ttl'] as const;
 
 /**
- * What ends a znode beside a delete: nothing, the end of its owner's session, the end of its last child, or a time
- * without change (TTL).
+ * What removes a znode besides a delete: nothing, the end of its session, the deletion of its last child, or a period
+ * without changes (TTL).
  */
 export type Lifetime = (typeof LIFETIMES)[number];
 
-/** What a new znode's records say. */
-export interface Newborn {
+/** The initial contents of a znode's records. */
+export interface ZnodeInit {
   readonly data: Span | null;
   readonly acl: AccessList;
   readonly lifetime: Lifetime;
@@ -72,54 +72,54 @@ export interface Newborn {
 }
 
 /**
- * The znodes as records, names and data outside the garbage collector's sight: about 60 bytes for each beside its name
- * and data. Names are in octets, one per character; who knows them as text converts (`octetsOf`).
+ * Stores znode records, names and data off-heap, with about 60 bytes of overhead per znode. Names are UTF-8 octets, one
+ * per character; convert text with `toOctets`.
  */
 export class ZnodeStore {
-  readonly births = new Records(BIRTH.words);
-  readonly lives = new Records(LIFE.words);
+  readonly base = new Records(BASE.words);
+  readonly extensions = new Records(EXTENSION.words);
   readonly heap = new OctetHeap();
   readonly lists = new ListTable();
-  /** The sessions of ephemerals. */
+  /** The owning session of each ephemeral. */
   readonly owners = new Map<ZnodeId, SessionId>();
-  /** Times to live, milliseconds. */
+  /** The TTL of each TTL znode, in milliseconds. */
   readonly ttls = new Map<ZnodeId, number>();
   readonly #index: NameIndex;
 
   constructor() {
-    const { births } = this;
+    const { base } = this;
     this.#index = new NameIndex({
-      hash: (id) => births.int(id, BIRTH.hash),
-      next: (id) => births.int(id, BIRTH.chain),
-      setNext: (id, next) => births.setInt(id, BIRTH.chain, next),
+      hash: (id) => base.int(id, BASE.hash),
+      next: (id) => base.int(id, BASE.chain),
+      setNext: (id, next) => base.setInt(id, BASE.chain, next),
     });
   }
 
-  /** How many there are beside the root. */
+  /** Number of znodes, excluding the root. */
   get size(): number {
     return this.#index.size;
   }
 
-  /** Whether a number below `births.end` is a znode's. */
+  /** Whether an id below `base.end` is in use. */
   isLive(id: ZnodeId): boolean {
-    return this.births.int(id, BIRTH.address) !== 0;
+    return this.base.int(id, BASE.address) !== 0;
   }
 
   parent(id: ZnodeId): ZnodeId {
-    return this.births.int(id, BIRTH.parent);
+    return this.base.int(id, BASE.parent);
   }
 
   nameLength(id: ZnodeId): number {
-    const address = this.births.int(id, BIRTH.address);
+    const address = this.base.int(id, BASE.address);
     return nameLengthAt(this.heap.bytes(address), this.heap.offset(address));
   }
 
-  /** The length of a znode's data, octets; -1 stands for null. */
+  /** Returns the data length in bytes, or -1 for null. */
   dataLength(id: ZnodeId): number {
-    return this.births.int(id, BIRTH.dataLength);
+    return this.base.int(id, BASE.dataLength);
   }
 
-  /** The length of a znode's path, octets. */
+  /** Returns the path length in bytes. */
   pathLength(id: ZnodeId): number {
     if (id === ROOT) return 1;
     let length = 0;
@@ -128,7 +128,7 @@ export class ZnodeStore {
   }
 
   lifetime(id: ZnodeId): Lifetime {
-    const address = this.births.int(id, BIRTH.address);
+    const address = this.base.int(id, BASE.address);
     return LIFETIMES[lifetimeAt(this.heap.bytes(address), this.heap.offset(address))] as Lifetime;
   }
 
@@ -138,140 +138,137 @@ export class ZnodeStore {
 
   setAccessList(id: ZnodeId, list: AccessList): void {
     const before = this.#list(id);
-    const own = this.life(id);
+    const own = this.extension(id);
     const number = this.lists.take(list);
-    if (own === 0) this.births.setInt(id, BIRTH.listOrLife, number);
-    else this.lives.setInt(own, LIFE.list, number);
+    if (own === 0) this.base.setInt(id, BASE.listOrExtension, number);
+    else this.extensions.setInt(own, EXTENSION.list, number);
     this.lists.release(before);
   }
 
-  /** The second record of a znode; 0 without one. */
-  life(id: ZnodeId): RecordId {
-    const word = this.births.int(id, BIRTH.listOrLife);
+  /** Returns the id of a znode's extension record, or 0 if it has none. */
+  extension(id: ZnodeId): RecordId {
+    const word = this.base.int(id, BASE.listOrExtension);
     return word < 0 ? -word : 0;
   }
 
   #list(id: ZnodeId): number {
-    const word = this.births.int(id, BIRTH.listOrLife);
-    return word < 0 ? this.lives.int(-word, LIFE.list) : word;
+    const word = this.base.int(id, BASE.listOrExtension);
+    return word < 0 ? this.extensions.int(-word, EXTENSION.list) : word;
   }
 
-  /** The children of a znode, in order of creation. */
+  /** Yields a znode's children in creation order. */
   *children(id: ZnodeId): Generator<ZnodeId> {
-    const own = this.life(id);
+    const own = this.extension(id);
     if (own === 0) return;
-    for (let at = this.lives.int(own, LIFE.firstChild); at !== 0; at = this.births.int(at, BIRTH.next)) yield at;
+    for (let at = this.extensions.int(own, EXTENSION.firstChild); at !== 0; at = this.base.int(at, BASE.next)) yield at;
   }
 
-  /** The child of that name; 0 when there is none. */
+  /** Returns the child with this name, or 0. */
   child(parent: ZnodeId, name: NameRange): ZnodeId {
-    const { births } = this;
+    const { base } = this;
     const { hash } = name;
-    for (let id = this.#index.first(hash); id !== 0; id = births.int(id, BIRTH.chain)) {
-      if (births.int(id, BIRTH.hash) !== hash || births.int(id, BIRTH.parent) !== parent) continue;
+    for (let id = this.#index.first(hash); id !== 0; id = base.int(id, BASE.chain)) {
+      if (base.int(id, BASE.hash) !== hash || base.int(id, BASE.parent) !== parent) continue;
       if (this.#isNamed(id, name)) return id;
     }
     return 0;
   }
 
-  /** Adds a child, which must not be there. */
-  add(parent: ZnodeId, name: NameRange, born: Newborn): ZnodeId {
-    const id = this.births.allocate();
-    this.#write(id, name, born);
+  /** Adds a child, which must not exist. */
+  add(parent: ZnodeId, name: NameRange, initial: ZnodeInit): ZnodeId {
+    const id = this.base.allocate();
+    this.#write(id, name, initial);
     this.#link(id, parent, name.hash);
     return id;
   }
 
-  /** Makes a znode without a parent the child of one. */
+  /** Links an orphan to its parent. */
   adopt(id: ZnodeId, parent: ZnodeId): void {
-    const { bytes, start, end } = this.#nameOf(id);
+    const { bytes, start, end } = this.#nameRange(id);
     this.#link(id, parent, hashBytes(parent, bytes, start, end));
   }
 
   #link(id: ZnodeId, parent: ZnodeId, hash: number): void {
-    const { births, lives } = this;
-    births.setInt(id, BIRTH.parent, parent);
-    births.setInt(id, BIRTH.hash, hash);
+    const { base, extensions } = this;
+    base.setInt(id, BASE.parent, parent);
+    base.setInt(id, BASE.hash, hash);
     this.#index.add(id);
-    const parentLife = this.lifeOf(parent);
-    lives.setInt(parentLife, LIFE.childCount, lives.int(parentLife, LIFE.childCount) + 1);
-    const first = lives.int(parentLife, LIFE.firstChild);
+    const parentExtension = this.ensureExtension(parent);
+    extensions.setInt(parentExtension, EXTENSION.childCount, extensions.int(parentExtension, EXTENSION.childCount) + 1);
+    const first = extensions.int(parentExtension, EXTENSION.firstChild);
     if (first === 0) {
-      lives.setInt(parentLife, LIFE.firstChild, id);
-      births.setInt(id, BIRTH.previous, id);
+      extensions.setInt(parentExtension, EXTENSION.firstChild, id);
+      base.setInt(id, BASE.previous, id);
       return;
     }
-    const last = births.int(first, BIRTH.previous);
-    births.setInt(last, BIRTH.next, id);
-    births.setInt(id, BIRTH.previous, last);
-    births.setInt(first, BIRTH.previous, id);
+    const last = base.int(first, BASE.previous);
+    base.setInt(last, BASE.next, id);
+    base.setInt(id, BASE.previous, last);
+    base.setInt(first, BASE.previous, id);
   }
 
-  /** Adds the root, or a znode that still lacks its parent: `adopt` gives it one. */
-  addOrphan(name: Octets, born: Newborn): ZnodeId {
-    const id = this.births.allocate();
-    this.#write(id, { octets: name, start: 0, end: name.length, hash: 0 }, born);
+  /** Adds the root, or a znode whose parent `adopt` sets later. */
+  addOrphan(name: Octets, initial: ZnodeInit): ZnodeId {
+    const id = this.base.allocate();
+    this.#write(id, { octets: name, start: 0, end: name.length, hash: 0 }, initial);
     return id;
   }
 
-  /** Takes a znode without children away. */
+  /** Removes a childless znode. */
   remove(id: ZnodeId): void {
-    if (this.parent(id) !== 0) this.#abandon(id);
-    const { births } = this;
-    const address = births.int(id, BIRTH.address);
-    this.heap.release(address, nameRoom(this.nameLength(id)) + Math.max(0, this.dataLength(id)));
+    if (this.parent(id) !== 0) this.#unlink(id);
+    const { base } = this;
+    const address = base.int(id, BASE.address);
+    this.heap.release(address, nameSize(this.nameLength(id)) + Math.max(0, this.dataLength(id)));
     this.lists.release(this.#list(id));
-    const own = this.life(id);
-    if (own !== 0) this.lives.release(own);
-    births.setInt(id, BIRTH.address, 0);
-    births.release(id);
+    const own = this.extension(id);
+    if (own !== 0) this.extensions.release(own);
+    base.setInt(id, BASE.address, 0);
+    base.release(id);
   }
 
-  /** The second record of a znode, begun when there is none. */
-  lifeOf(id: ZnodeId): RecordId {
-    const { births, lives } = this;
-    const list = births.int(id, BIRTH.listOrLife);
+  /** Returns the id of a znode's extension record, allocating it if necessary. */
+  ensureExtension(id: ZnodeId): RecordId {
+    const { base, extensions } = this;
+    const list = base.int(id, BASE.listOrExtension);
     if (list < 0) return -list;
-    const fresh = lives.allocate();
-    const czxid = births.double(id, BIRTH.czxid);
-    lives.setDouble(fresh, LIFE.mzxid, czxid);
-    lives.setDouble(fresh, LIFE.mtime, births.double(id, BIRTH.ctime));
-    lives.setDouble(fresh, LIFE.pzxid, czxid);
-    lives.setInt(fresh, LIFE.list, list);
-    births.setInt(id, BIRTH.listOrLife, -fresh);
+    const fresh = extensions.allocate();
+    const czxid = base.double(id, BASE.czxid);
+    extensions.setDouble(fresh, EXTENSION.mzxid, czxid);
+    extensions.setDouble(fresh, EXTENSION.mtime, base.double(id, BASE.ctime));
+    extensions.setDouble(fresh, EXTENSION.pzxid, czxid);
+    extensions.setInt(fresh, EXTENSION.list, list);
+    base.setInt(id, BASE.listOrExtension, -fresh);
     return fresh;
   }
 
-  /** Replaces the data of a znode. */
   replaceData(id: ZnodeId, data: Span | null): void {
-    const { births, heap } = this;
-    const name = nameRoom(this.nameLength(id));
+    const { base, heap } = this;
+    const name = nameSize(this.nameLength(id));
     const before = name + Math.max(0, this.dataLength(id));
     const after = name + (data === null ? 0 : data.length);
-    let address = births.int(id, BIRTH.address);
+    let address = base.int(id, BASE.address);
     if (!heap.sameClass(before, after)) {
       const fresh = heap.allocate(after);
       const start = heap.offset(address);
       heap.bytes(address).copy(heap.bytes(fresh), heap.offset(fresh), start, start + name);
       heap.release(address, before);
-      births.setInt(id, BIRTH.address, fresh);
+      base.setInt(id, BASE.address, fresh);
       address = fresh;
     }
-    births.setInt(id, BIRTH.dataLength, data === null ? -1 : data.length);
+    base.setInt(id, BASE.dataLength, data === null ? -1 : data.length);
     if (data !== null) data.copyTo(heap.bytes(address), heap.offset(address) + name);
   }
 
-  /** The name of a znode. */
   name(id: ZnodeId): Octets {
-    const { bytes, start, end } = this.#nameOf(id);
+    const { bytes, start, end } = this.#nameRange(id);
     return bytes.latin1Slice(start, end);
   }
 
-  /** The data of a znode. */
   data(id: ZnodeId): Octets | null {
     const length = this.dataLength(id);
     if (length < 0) return null;
-    const { bytes, end } = this.#nameOf(id);
+    const { bytes, end } = this.#nameRange(id);
     return bytes.latin1Slice(end, end + length);
   }
 
@@ -280,65 +277,65 @@ export class ZnodeStore {
     const length = this.dataLength(id);
     writer.int(length);
     if (length <= 0) return;
-    const address = this.births.int(id, BIRTH.address);
-    const { end } = this.#nameOf(id);
+    const address = this.base.int(id, BASE.address);
+    const { end } = this.#nameRange(id);
     writer.copyWords(this.heap.view(address), end, end + length);
   }
 
   /** Writes the name of a znode as a jute `ustring`. */
   writeName(id: ZnodeId, writer: Writer): void {
-    const address = this.births.int(id, BIRTH.address);
-    const { start, end } = this.#nameOf(id);
+    const address = this.base.int(id, BASE.address);
+    const { start, end } = this.#nameRange(id);
     writer.int(end - start);
     writer.copyWords(this.heap.view(address), start, end);
   }
 
-  /** Copies the name of a znode to a place in `bytes`. */
+  /** Copies the name of a znode into `bytes` at offset `at`. */
   copyName(id: ZnodeId, bytes: Buffer, at: number): void {
-    const name = this.#nameOf(id);
+    const name = this.#nameRange(id);
     name.bytes.copy(bytes, at, name.start, name.end);
   }
 
-  #nameOf(id: ZnodeId): { readonly bytes: Buffer; readonly start: number; readonly end: number } {
-    const address = this.births.int(id, BIRTH.address);
+  #nameRange(id: ZnodeId): { readonly bytes: Buffer; readonly start: number; readonly end: number } {
+    const address = this.base.int(id, BASE.address);
     const bytes = this.heap.bytes(address);
     const at = this.heap.offset(address);
     const start = nameStartAt(bytes, at);
     return { bytes, start, end: start + nameLengthAt(bytes, at) };
   }
 
-  #write(id: ZnodeId, { octets, start, end }: NameRange, born: Newborn): void {
-    const { data, acl, lifetime, czxid, ctimeMs } = born;
-    const { births, heap } = this;
+  #write(id: ZnodeId, { octets, start, end }: NameRange, initial: ZnodeInit): void {
+    const { data, acl, lifetime, czxid, ctimeMs } = initial;
+    const { base, heap } = this;
     const nameLength = end - start;
-    const address = heap.allocate(nameRoom(nameLength) + (data === null ? 0 : data.length));
+    const address = heap.allocate(nameSize(nameLength) + (data === null ? 0 : data.length));
     const bytes = heap.bytes(address);
     const at = beginName(bytes, heap.offset(address), nameLength, LIFETIMES.indexOf(lifetime));
     for (let i = 0; i < nameLength; i += 1) bytes[at + i] = octets.charCodeAt(start + i);
     if (data !== null) data.copyTo(bytes, at + nameLength);
-    births.setDouble(id, BIRTH.czxid, czxid);
-    births.setDouble(id, BIRTH.ctime, ctimeMs);
-    births.setInt(id, BIRTH.address, address);
-    births.setInt(id, BIRTH.dataLength, data === null ? -1 : data.length);
-    births.setInt(id, BIRTH.listOrLife, this.lists.take(acl));
+    base.setDouble(id, BASE.czxid, czxid);
+    base.setDouble(id, BASE.ctime, ctimeMs);
+    base.setInt(id, BASE.address, address);
+    base.setInt(id, BASE.dataLength, data === null ? -1 : data.length);
+    base.setInt(id, BASE.listOrExtension, this.lists.take(acl));
   }
 
-  #abandon(id: ZnodeId): void {
-    const { births, lives } = this;
+  #unlink(id: ZnodeId): void {
+    const { base, extensions } = this;
     this.#index.remove(id);
-    const parentLife = this.life(this.parent(id));
-    lives.setInt(parentLife, LIFE.childCount, lives.int(parentLife, LIFE.childCount) - 1);
-    const first = lives.int(parentLife, LIFE.firstChild);
-    const previous = births.int(id, BIRTH.previous);
-    const next = births.int(id, BIRTH.next);
-    if (id === first) lives.setInt(parentLife, LIFE.firstChild, next);
-    else births.setInt(previous, BIRTH.next, next);
-    if (next !== 0) births.setInt(next, BIRTH.previous, previous);
-    else if (id !== first) births.setInt(first, BIRTH.previous, previous);
+    const parentExtension = this.extension(this.parent(id));
+    extensions.setInt(parentExtension, EXTENSION.childCount, extensions.int(parentExtension, EXTENSION.childCount) - 1);
+    const first = extensions.int(parentExtension, EXTENSION.firstChild);
+    const previous = base.int(id, BASE.previous);
+    const next = base.int(id, BASE.next);
+    if (id === first) extensions.setInt(parentExtension, EXTENSION.firstChild, next);
+    else base.setInt(previous, BASE.next, next);
+    if (next !== 0) base.setInt(next, BASE.previous, previous);
+    else if (id !== first) base.setInt(first, BASE.previous, previous);
   }
 
   #isNamed(id: ZnodeId, { octets, start, end }: NameRange): boolean {
-    const address = this.births.int(id, BIRTH.address);
+    const address = this.base.int(id, BASE.address);
     const bytes = this.heap.bytes(address);
     const at = this.heap.offset(address);
     if (nameLengthAt(bytes, at) !== end - start) return false;
@@ -348,34 +345,34 @@ export class ZnodeStore {
   }
 }
 
-// Taken out of the global object once: in a context of its own, as under a test runner, each look there is slow.
+// Cached because global lookups are slow in a separate VM context, such as a test runner's.
 const { imul } = Math;
 
 /**
- * Odd, and 2^32 by the golden ratio. Nothing follows the last character on purpose: names that differ in it alone, as
- * numbered ones do, lie side by side in the index and so in the processor's cache.
+ * Odd, and 2^32 divided by the golden ratio. The hash deliberately has no final mixing: names that differ only in the
+ * last character, like sequential ones, land next to each other in the index and the CPU cache.
  */
 const HASH_FACTOR = 0x9e3779b1;
 let hashKey = 0;
 
 /**
- * Has names hashed in a way that nobody outside can foretell: names that were made to have the same hash would turn each
- * look-up into a search. To be called once in a process, before there is any tree.
+ * Seeds the name hash against hash flooding, where crafted collisions turn each lookup into a linear search. Call it
+ * once per process, before creating a tree.
  *
- * @param key any 32 bits, by chance
+ * @param key 32 random bits
  */
 export function keyNameHashes(key: number): void {
   hashKey = key | 0;
 }
 
-/** What the hash of a name under this parent begins with. */
+/** Returns the initial hash for a name under this parent. */
 export function seedHash(parent: ZnodeId): number {
   return (imul(parent, HASH_FACTOR) + hashKey) | 0;
 }
 
 /**
- * The hash so far with one more character. Without the shift it would be a polynomial, of which there are names that
- * collide under every key.
+ * Adds one character to a hash. Without the shift the hash would be a polynomial, with collisions that hold for every
+ * key.
  */
 export function feedHash(hash: number, octet: number): number {
   return (imul(hash ^ (hash >>> 15), HASH_FACTOR) + octet) | 0;

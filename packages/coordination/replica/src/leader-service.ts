@@ -1,7 +1,6 @@
 import type { Tree, WriteOp } from '@reeve/tree';
 import type { ConnectRequest, RequestOf, SessionId } from '@reeve/wire';
 import type { MemberId } from '@reeve/zab';
-import type { ProposalQueue } from './agreement.ts';
 import type { AuditTrail } from './audit.ts';
 import type { ClientService } from './client-service.ts';
 import type { Connection, Question } from './connection.ts';
@@ -9,11 +8,12 @@ import type { Connections } from './connections.ts';
 import type { JournalFault } from './event.ts';
 import type { ReplicaOptions } from './options.ts';
 import type { Outbox } from './outbox.ts';
+import type { ProposalQueue } from './proposal-queue.ts';
 import type { Proposer } from './proposer.ts';
 import { Reaper } from './reaper.ts';
 import type { ReplyOrder } from './reply-order.ts';
 import type { ReplyWriter } from './reply-writer.ts';
-import { expiry, type SessionCloser } from './session-ends.ts';
+import { expiry, type SessionCloser } from './session-closer.ts';
 import type { Sessions } from './sessions.ts';
 import type { Syncs } from './syncs.ts';
 

@@ -1,13 +1,13 @@
 import type { Preparation } from '@reeve/tree';
 import type { Identity, Reader, SessionId } from '@reeve/wire';
 import type { MemberId, Zab } from '@reeve/zab';
-import type { ProposalQueue } from './agreement.ts';
 import type { Connections } from './connections.ts';
 import { type StepContext, timingSafeEqual } from './leader-service.ts';
 import { type MemberMessage, readMemberMessage, writeMemberMessage } from './member-messages.ts';
+import type { ProposalQueue } from './proposal-queue.ts';
 import type { Proposer } from './proposer.ts';
 import { findOperation } from './routes.ts';
-import type { SessionCloser } from './session-ends.ts';
+import type { SessionCloser } from './session-closer.ts';
 import type { Session, Sessions } from './sessions.ts';
 import type { Syncs } from './syncs.ts';
 

@@ -1,13 +1,13 @@
 import type { Txn } from '@reeve/tree';
 import { type ConnectRequest, ops, type Reader, type RequestOf, type SessionId } from '@reeve/wire';
 import type { MemberId, Zab } from '@reeve/zab';
-import type { ProposalQueue } from './agreement.ts';
 import type { AuditTrail } from './audit.ts';
 import type { ClientService, Frame } from './client-service.ts';
 import type { Barrier, Connection, Forwarded, Proposal, Question } from './connection.ts';
 import type { Connections } from './connections.ts';
 import { type MemberMessage, readMemberMessage, writeMemberMessage } from './member-messages.ts';
 import type { Outbox } from './outbox.ts';
+import type { ProposalQueue } from './proposal-queue.ts';
 import { multiOps } from './proposer.ts';
 import type { ReplyOrder } from './reply-order.ts';
 import type { ReplyWriter } from './reply-writer.ts';

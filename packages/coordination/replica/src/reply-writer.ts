@@ -21,6 +21,10 @@ import {
   type SessionId,
   Writer,
 } from '@reeve/wire';
+import type { Barrier, Connection, Proposal, Question, Refusal } from './connection.ts';
+import type { Connections } from './connections.ts';
+import type { ConnectionId } from './event.ts';
+import type { Outbox } from './outbox.ts';
 import {
   beginReply,
   type ConnectResponse,
@@ -30,11 +34,7 @@ import {
   writeNotification,
   writeOutcome,
   writePartResult,
-} from './answers.ts';
-import type { Barrier, Connection, Proposal, Question, Refusal } from './connection.ts';
-import type { Connections } from './connections.ts';
-import type { ConnectionId } from './event.ts';
-import type { Outbox } from './outbox.ts';
+} from './replies.ts';
 import { routes } from './routes.ts';
 import { addWatch, lookUpWatch, setWatches, type WatchContext, type WatchOp } from './watch-requests.ts';
 

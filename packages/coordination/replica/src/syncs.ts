@@ -1,7 +1,7 @@
 import type { MemberId, Zab } from '@reeve/zab';
-import type { ProposalQueue } from './agreement.ts';
 import type { Barrier } from './connection.ts';
 import type { Connections } from './connections.ts';
+import type { ProposalQueue } from './proposal-queue.ts';
 
 /** The source of a sync: a local connection, or a learner on behalf of its client. */
 type Requester = { readonly barrier: Barrier } | { readonly learner: MemberId; readonly request: number };

@@ -8,8 +8,8 @@ import {
   WATCHER_TYPES,
   type Writer,
 } from '@reeve/wire';
-import { writeNotification } from './answers.ts';
 import type { Connection } from './connection.ts';
+import { writeNotification } from './replies.ts';
 
 /** The operations on a connection's own watches. */
 export type WatchOp = 'addWatch' | 'checkWatches' | 'removeWatches' | 'setWatches' | 'setWatches2';

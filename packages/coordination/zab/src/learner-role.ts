@@ -5,8 +5,8 @@ import { hex, type Member } from './member.ts';
 import type { MemberId } from './membership.ts';
 import { type Message, PROTOCOL_VERSION } from './message.ts';
 import type { Notification } from './notification.ts';
-import { SnapshotTransfer } from './restoring.ts';
 import type { Election, OpenedLink, Received, Role, RoleStatus } from './role.ts';
+import { SnapshotTransfer } from './snapshot-transfer.ts';
 
 type MessageOfKind<K extends Message['kind']> = Extract<Message, { kind: K }>;
 

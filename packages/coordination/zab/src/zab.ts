@@ -2,7 +2,7 @@ import { invariant, unreachable } from '@reeve/base';
 import { Reader, WireError, type Writer } from '@reeve/wire';
 import { ElectionRole } from './election-role.ts';
 import type { ZabEvent } from './event.ts';
-import { FailedRole } from './failed.ts';
+import { FailedRole } from './failed-role.ts';
 import type { Entry, Origin, ZabHost } from './host.ts';
 import { LeaderRole } from './leader-role.ts';
 import { LearnerRole } from './learner-role.ts';

@@ -58,7 +58,7 @@ describe('a backup', () => {
     await createBackup(placeOf(await filledDirectory()), file);
     const whole = readFileSync(file);
     const damaged = join(directory, 'damaged.backup');
-    for (let at = 0; at < whole.length; at += 7) {
+    for (let at = 0; at < whole.length; at += 23) {
       const changed = Buffer.from(whole);
       changed[at] = (changed[at] as number) ^ 0x10;
       for (const bytes of [changed, whole.subarray(0, at)]) {

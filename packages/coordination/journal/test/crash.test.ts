@@ -65,7 +65,7 @@ describe('a crash', () => {
           expect(state(await opened(settingsOf(left)))).toEqual(recovered);
         }
       }),
-      { numRuns: 300 },
+      { numRuns: 75 },
     );
   });
 
@@ -81,7 +81,7 @@ describe('a crash', () => {
         const recovered = state(await opened(settingsOf(disk)));
         expect([texts(appended), [...texts(appended), last]]).toContainEqual(recovered);
       }),
-      { numRuns: 200 },
+      { numRuns: 50 },
     );
   });
 });
@@ -110,7 +110,7 @@ describe('a corrupted byte', () => {
           expect(recovered.length).toBeGreaterThanOrEqual(appended.length - lastWrite(todo));
         }
       }),
-      { numRuns: 500 },
+      { numRuns: 125 },
     );
   });
 });

@@ -62,7 +62,7 @@ export class Proposer {
   readonly #rules: WriteRules;
   readonly #proposals: ProposalQueue;
   readonly #quotas: QuotaGuard | undefined;
-  readonly #ensembleState: ProposerOptions['standing'];
+  readonly #ensembleState: ProposerOptions['ensembleState'];
 
   constructor(parts: ProposerOptions) {
     this.#tree = parts.tree;

@@ -86,12 +86,12 @@ export const rejectedConnect: ConnectResponse = {
 /** Writes the connect response. Clients before 3.4 do not expect the read-only byte. */
 export function writeConnectResponse(
   writer: Writer,
-  acceptSession: ConnectResponse,
+  response: ConnectResponse,
   client: 'current' | 'before 3.4',
 ): void {
   const frame = writer.beginFrame();
-  const readOnly = client === 'current' ? acceptSession.readOnly : undefined;
-  connectReply.encode(writer, { protocolVersion: 0, ...acceptSession, readOnly });
+  const readOnly = client === 'current' ? response.readOnly : undefined;
+  connectReply.encode(writer, { protocolVersion: 0, ...response, readOnly });
   writer.endFrame(frame);
 }
 

@@ -191,8 +191,8 @@ export class ReplyWriter {
     return writer.length;
   }
 
-  #writeConnectResponse(connection: Connection, acceptSession: ConnectResponse): void {
-    writeConnectResponse(this.#writer(connection), acceptSession, connection.client);
+  #writeConnectResponse(connection: Connection, response: ConnectResponse): void {
+    writeConnectResponse(this.#writer(connection), response, connection.client);
   }
 
   #writer(connection: Connection): Writer {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { AuditNote } from '@reeve/replica';
 import { CREATE_FLAGS, NO_SESSION, OPEN_ACL } from '@reeve/wire';
-import { World } from './world.ts';
+import { TestReplica } from './world.ts';
 
 const znode = (path: string, flags: number = CREATE_FLAGS.persistent) => ({
   path,
@@ -10,8 +10,8 @@ const znode = (path: string, flags: number = CREATE_FLAGS.persistent) => ({
   flags,
 });
 
-/** What the last turn noted, of what is told in all cases. */
-function noted(world: World): readonly AuditNote[] {
+/** Returns the audit records of the last turn. */
+function noted(world: TestReplica): readonly AuditNote[] {
   world.perform();
   world.persist();
   const notes = [...world.replica.outbox.audit];
@@ -19,18 +19,18 @@ function noted(world: World): readonly AuditNote[] {
   return notes;
 }
 
-const brief = (world: World) => noted(world).map(({ operation, path, result }) => [operation, path, result]);
+const brief = (world: TestReplica) => noted(world).map(({ operation, path, result }) => [operation, path, result]);
 
-describe('an audit trail', () => {
-  test('is not kept unless somebody wants to read it', () => {
-    const world = new World();
+describe('audit trail', () => {
+  test('is empty unless auditing is enabled', () => {
+    const world = new TestReplica();
     const client = world.connect();
     world.send(client, 'create', znode('/a'));
     expect(noted(world)).toEqual([]);
   });
 
-  test('tells who made what kind of znode, by the name it got', () => {
-    const world = new World({ audit: 'on' });
+  test('records the client, create mode and created path', () => {
+    const world = new TestReplica({ audit: 'on' });
     const client = world.connect();
     world.ask(client, 'auth', { type: 0, scheme: 'digest', auth: Buffer.from('bob:pw') });
     world.send(client, 'create', znode('/a-', CREATE_FLAGS.ephemeral_sequential));
@@ -46,8 +46,8 @@ describe('an audit trail', () => {
     ]);
   });
 
-  test('tells of changes and of those that were refused', () => {
-    const world = new World({ audit: 'on' });
+  test('records successful and rejected changes', () => {
+    const world = new TestReplica({ audit: 'on' });
     const client = world.connect();
     world.send(client, 'create', znode('/a'));
     world.send(client, 'setData', { path: '/a', data: null, version: -1 });
@@ -64,8 +64,8 @@ describe('an audit trail', () => {
     ]);
   });
 
-  test('tells of each part of a multi, or once that all of it was refused', () => {
-    const world = new World({ audit: 'on' });
+  test('records each operation of a multi, or one failure for the whole multi', () => {
+    const world = new TestReplica({ audit: 'on' });
     const client = world.connect();
     world.send(client, 'multi', [
       { op: 'create', ...znode('/m') },
@@ -85,8 +85,8 @@ describe('an audit trail', () => {
     ]);
   });
 
-  test('tells of ephemerals that go with their session, and of containers that go by themselves', () => {
-    const world = new World({ audit: 'on' });
+  test('records ephemerals deleted with their session, and reaped containers', () => {
+    const world = new TestReplica({ audit: 'on' });
     const client = world.connect();
     world.ask(client, 'create', znode('/e', CREATE_FLAGS.ephemeral));
     world.ask(client, 'createContainer', znode('/c', CREATE_FLAGS.container));
@@ -102,8 +102,8 @@ describe('an audit trail', () => {
     ]);
   });
 
-  test('tells nothing of what a failing disk left without a fate', () => {
-    const world = new World({ audit: 'on' });
+  test('records nothing for writes whose outcome is unknown after a disk failure', () => {
+    const world = new TestReplica({ audit: 'on' });
     world.send(world.connect(), 'create', znode('/a'));
     world.perform();
     world.failDisk();

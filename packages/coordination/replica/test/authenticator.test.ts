@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { ReplicaOptions, SaslOptions } from '@reeve/replica';
 import { CREATE_FLAGS, saslAnswer, saslDirectives, saslProof } from '@reeve/wire';
 import type { TestClient } from './test-client.ts';
-import { type Turn, World } from './world.ts';
+import { TestReplica, type Turn } from './world.ts';
 
 const md5 = (bytes: Buffer): Buffer => createHash('md5').update(bytes).digest();
 const passwords = new Map([
@@ -18,12 +18,12 @@ const saslServer: SaslOptions = {
   failed: 'close',
 };
 
-function worldWith(options: Partial<ReplicaOptions> = {}): World {
-  return new World({ saslServer, ...options });
+function worldWith(options: Partial<ReplicaOptions> = {}): TestReplica {
+  return new TestReplica({ saslServer, ...options });
 }
 
 function ask(
-  world: World,
+  world: TestReplica,
   client: TestClient,
   token: Buffer | null,
 ): { turn: Turn; error: string; token?: Buffer | null } {
@@ -41,27 +41,27 @@ const proofOf = (user: string, password: string, changes: object = {}) => ({
   ...changes,
 });
 
-function login(world: World, client: TestClient, user = 'bob', password = 'pw') {
+function login(world: TestReplica, client: TestClient, user = 'bob', password = 'pw') {
   ask(world, client, Buffer.alloc(0));
   return ask(world, client, saslAnswer(proofOf(user, password), md5));
 }
 
 const acl = (scheme: string, id: string) => [{ perms: 31, id: { scheme, id } }];
 
-function create(world: World, client: TestClient, path: string, list = acl('sasl', 'bob')): string {
+function create(world: TestReplica, client: TestClient, path: string, list = acl('sasl', 'bob')): string {
   world.send(client, 'create', { path, data: null, acl: list, flags: CREATE_FLAGS.persistent });
   const last = world.turn().arrivals.get(client.connection)?.at(-1);
   return last?.kind === 'answer' ? last.error : 'nothing';
 }
 
-function read(world: World, client: TestClient, path: string): string {
+function read(world: TestReplica, client: TestClient, path: string): string {
   world.send(client, 'getData', { path, watch: false });
   const last = world.perform().arrivals.get(client.connection)?.at(-1);
   return last?.kind === 'answer' ? last.error : 'nothing';
 }
 
 describe('SASL', () => {
-  test('proves a name by a password, and the server proves that it knows the password too', () => {
+  test('authenticates the client and the server by password', () => {
     const world = worldWith();
     const client = world.connect();
     const { error, token } = login(world, client);
@@ -72,7 +72,7 @@ describe('SASL', () => {
     expect(read(world, world.connect(), '/bobs')).toBe('no_auth');
   });
 
-  test('answers whatever comes first with a challenge', () => {
+  test('answers any first message with a challenge', () => {
     const world = worldWith();
     for (const first of [Buffer.alloc(0), Buffer.from('username="bob"'), null]) {
       const { token } = ask(world, world.connect(), first);
@@ -82,12 +82,12 @@ describe('SASL', () => {
 
   test.each([
     ['a wrong password', proofOf('bob', 'wrong')],
-    ['a user that is not known', proofOf('eve', 'pw')],
+    ['an unknown user', proofOf('eve', 'pw')],
     ['another nonce', proofOf('bob', 'pw', { nonce: 'old' })],
     ['another realm', proofOf('bob', 'pw', { realm: 'elsewhere' })],
     ['another service', proofOf('bob', 'pw', { uri: 'imap/zk-sasl-md5' })],
     ['another host', proofOf('bob', 'pw', { uri: 'zookeeper/elsewhere' })],
-  ])('refuses %s and closes the connection', (_what, proof) => {
+  ])('rejects %s and closes the connection', (_what, proof) => {
     const world = worldWith();
     const client = world.connect();
     ask(world, client, Buffer.alloc(0));
@@ -96,14 +96,14 @@ describe('SASL', () => {
     expect(turn.closed).toEqual([client.connection]);
   });
 
-  test('takes one proof for a connection, and nothing after it', () => {
+  test('accepts only one exchange per connection', () => {
     const world = worldWith();
     const client = world.connect();
     login(world, client);
     expect(ask(world, client, saslAnswer(proofOf('bob', 'pw'), md5)).error).toBe('auth_failed');
   });
 
-  test('keeps a connection that failed where that is allowed, with no token', () => {
+  test('keeps a failed connection open, with a null token, when allowed', () => {
     const world = worldWith({ saslServer: { ...saslServer, failed: 'stay' } });
     const client = world.connect();
     expect(login(world, client, 'bob', 'wrong')).toMatchObject({ error: 'ok', token: null });
@@ -111,12 +111,12 @@ describe('SASL', () => {
     expect(read(world, client, '/open')).toBe('ok');
   });
 
-  test('without users to be known is answered with no token', () => {
-    const world = new World();
+  test('replies with a null token when no users are configured', () => {
+    const world = new TestReplica();
     expect(ask(world, world.connect(), Buffer.alloc(0))).toMatchObject({ error: 'ok', token: null });
   });
 
-  test('a user named super matches every list of SASL names', () => {
+  test('a user named super matches every sasl ACL entry', () => {
     const world = worldWith();
     const bob = world.connect();
     login(world, bob);
@@ -128,7 +128,7 @@ describe('SASL', () => {
     expect(read(world, root, '/digest')).toBe('no_auth');
   });
 
-  test('a super user may do everything', () => {
+  test('a superuser bypasses ACLs', () => {
     const world = worldWith({ saslServer: { ...saslServer, superUsers: new Set(['bob']) } });
     const client = world.connect();
     create(world, client, '/locked', acl('digest', 'x:y'));
@@ -137,7 +137,7 @@ describe('SASL', () => {
     expect(read(world, client, '/locked')).toBe('ok');
   });
 
-  test('proves nothing to lists where the scheme is not accepted', () => {
+  test('grants nothing in ACLs when the scheme is disabled', () => {
     const world = worldWith({ sasl: 'refused' });
     const client = world.connect();
     expect(login(world, client).error).toBe('ok');
@@ -146,10 +146,10 @@ describe('SASL', () => {
   });
 });
 
-describe('where an identity is required', () => {
+describe('required authentication', () => {
   const requiredSchemes = new Set(['sasl']);
 
-  test.each(['ping', 'getData', 'create', 'closeSession'] as const)('%s is refused without one', (op) => {
+  test.each(['ping', 'getData', 'create', 'closeSession'] as const)('%s is rejected before authentication', (op) => {
     const world = worldWith({ requiredSchemes });
     const client = world.connect();
     const request = {
@@ -165,7 +165,7 @@ describe('where an identity is required', () => {
     expect(entries).toHaveLength(0);
   });
 
-  test('another one does not do', () => {
+  test('another scheme does not satisfy it', () => {
     const world = worldWith({ requiredSchemes });
     const client = world.connect();
     world.send(client, 'auth', { type: 0, scheme: 'digest', auth: Buffer.from('bob:pw') });
@@ -173,7 +173,7 @@ describe('where an identity is required', () => {
     expect(read(world, client, '/')).toBe('session_closed_require_sasl_auth');
   });
 
-  test('everything is served once it is proved, and again after a reconnect with a proof', () => {
+  test('serves requests after authentication, and requires it again after a reconnect', () => {
     const world = worldWith({ requiredSchemes });
     const client = world.connect();
     login(world, client);
@@ -182,7 +182,7 @@ describe('where an identity is required', () => {
     expect(read(world, back, '/')).toBe('session_closed_require_sasl_auth');
   });
 
-  test('a failed proof says so even where failing is allowed', () => {
+  test('rejects a failed exchange even when failed clients are allowed', () => {
     const world = worldWith({ requiredSchemes, saslServer: { ...saslServer, failed: 'stay' } });
     const client = world.connect();
     const { error, turn } = login(world, client, 'bob', 'wrong');
@@ -203,7 +203,7 @@ describe('where an identity is required', () => {
     expect(read(world, client, '/')).toBe(answer);
   });
 
-  test('a certificate is one', () => {
+  test('a certificate satisfies it', () => {
     const world = worldWith({ requiredSchemes: new Set(['digest', 'x509']) });
     const client = world.open('CN=a');
     world.frame(client, client.hello());
@@ -219,8 +219,8 @@ describe('where an identity is required', () => {
   });
 });
 
-test('the subject of one certificate may do everything', () => {
-  const world = new World({ x509SuperUser: 'CN=root' });
+test('the x509 superuser bypasses ACLs', () => {
+  const world = new TestReplica({ x509SuperUser: 'CN=root' });
   const [other, root] = [world.open('CN=other'), world.open('CN=root')];
   for (const client of [other, root]) world.frame(client, client.hello());
   world.turn();

@@ -3,7 +3,7 @@ import { type Entry, Replica } from '@reeve/replica';
 import { CREATE_FLAGS, OPEN_ACL, type OpName, opName, type RequestOf } from '@reeve/wire';
 import fc from 'fast-check';
 import type { Arrival, TestClient } from './test-client.ts';
-import { type Turn, testOptions, World } from './world.ts';
+import { TestReplica, type Turn, testOptions } from './world.ts';
 
 type Asked = { readonly op: OpName; readonly request: RequestOf<OpName> };
 
@@ -57,9 +57,9 @@ const happening = fc.oneof(
 );
 type Happening = typeof happening extends fc.Arbitrary<infer T> ? T : never;
 
-/** Three clients at one replica, and everything they were told. */
+/** Three clients on one replica, and everything they received. */
 class Chaos {
-  readonly world = new World();
+  readonly world = new TestReplica();
   readonly clients: TestClient[] = [];
   readonly told = new Map<number, Arrival[]>();
   #snapshot: { readonly zxid: number; readonly slices: Iterator<Buffer>; readonly taken: Buffer[] } | undefined;
@@ -87,7 +87,7 @@ class Chaos {
       this.told.set(connection, [...(this.told.get(connection) ?? []), ...seen]);
   }
 
-  /** The slices of a snapshot that was taken while all this happened, and the log after it. */
+  /** Returns a snapshot taken during the run, and the log after it. */
   recovery(): { readonly slices: readonly Buffer[]; readonly log: readonly Entry[] } {
     if (this.#snapshot === undefined) return { slices: [], log: this.world.log };
     const { zxid, taken, slices } = this.#snapshot;
@@ -117,7 +117,7 @@ function bytesOf(replica: Replica): string {
 
 const history = fc.array(happening, { maxLength: 80 });
 
-describe('whatever happens', () => {
+describe('under random events', () => {
   test('each request is answered at most once, in order, and nothing throws', () => {
     fc.assert(
       fc.property(history, (happenings) => {
@@ -138,10 +138,10 @@ describe('whatever happens', () => {
     );
   });
 
-  test('a connection that stays is answered everything it asked', () => {
+  test('a connection that stays open gets a reply to every request', () => {
     fc.assert(
       fc.property(fc.array(request, { maxLength: 40 }), (requests) => {
-        const world = new World();
+        const world = new TestReplica();
         const requester = world.connect();
         const kept = requests.filter(({ op }) => op !== 'closeSession');
         for (const { op, request: body } of kept) world.send(requester, op, body);
@@ -151,7 +151,7 @@ describe('whatever happens', () => {
     );
   });
 
-  test('a member that starts anew from its log is where it was', () => {
+  test('a restart from the log restores the same state', () => {
     fc.assert(
       fc.property(history, (happenings) => {
         const chaos = new Chaos();
@@ -166,7 +166,7 @@ describe('whatever happens', () => {
     );
   });
 
-  test('a member that starts anew from a snapshot, taken meanwhile, and the log after it is where it was', () => {
+  test('a restart from a fuzzy snapshot and the later log restores the same state', () => {
     fc.assert(
       fc.property(history, (happenings) => {
         const chaos = new Chaos();
@@ -187,7 +187,7 @@ describe('whatever happens', () => {
     );
   });
 
-  test('the same events make the same bytes', () => {
+  test('the same events produce the same bytes', () => {
     fc.assert(
       fc.property(history, (happenings) => {
         const runs = [new Chaos(), new Chaos()].map((chaos) => {
@@ -201,11 +201,11 @@ describe('whatever happens', () => {
   });
 });
 
-describe('a frame', () => {
-  test('of any bytes at all is answered, or its connection is closed', () => {
+describe('arbitrary bytes', () => {
+  test('as a request get a reply or close the connection', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
-        const world = new World();
+        const world = new TestReplica();
         const requester = world.connect();
         world.frame(requester, Buffer.from(bytes));
         const known = bytes.length >= 8 && opName(Buffer.from(bytes).readInt32BE(4)) !== undefined;
@@ -216,7 +216,7 @@ describe('a frame', () => {
     );
   });
 
-  test('with a body of any bytes at all does no harm', () => {
+  test('as a request body do not affect other clients', () => {
     const ops: OpName[] = [
       'create',
       'multi',
@@ -230,7 +230,7 @@ describe('a frame', () => {
     ];
     fc.assert(
       fc.property(fc.constantFrom(...ops), fc.uint8Array({ maxLength: 60 }), (op, body) => {
-        const world = new World();
+        const world = new TestReplica();
         const requester = world.connect();
         world.frame(requester, requester.malformed(op, Buffer.from(body)));
         world.turn();
@@ -240,10 +240,10 @@ describe('a frame', () => {
     );
   });
 
-  test('of any bytes at all is no greeting that harms', () => {
+  test('as a connect request do not affect other clients', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
-        const world = new World();
+        const world = new TestReplica();
         world.frame(world.open(), Buffer.from(bytes));
         world.turn();
         expect(world.ask(world.connect(), 'ping', {})).toHaveLength(1);

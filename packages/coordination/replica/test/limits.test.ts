@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import { OPEN_ACL } from '@reeve/wire';
-import { World } from './world.ts';
+import { TestReplica } from './world.ts';
 
 const anybody = { acl: OPEN_ACL, flags: 0 };
 
-describe('a replica', () => {
-  test('closes who watches most when all together watch too much, and nobody else', () => {
-    const world = new World({ watchesMax: 100 });
+describe('Replica limits', () => {
+  test('closes only the heaviest watcher when the total watch limit is exceeded', () => {
+    const world = new TestReplica({ watchesMax: 100 });
     const [greedy, modest] = [world.connect(), world.connect()];
     const watch = (i: number) => ({ path: `/n${i}`, watch: true });
     for (let i = 0; i < 40; i += 1) world.send(modest, 'exists', watch(i));
@@ -17,8 +17,8 @@ describe('a replica', () => {
     expect(world.replica.status().watches.watches).toBe(40);
   });
 
-  test('takes only so many identities of one connection', () => {
-    const world = new World();
+  test('limits the identities per connection', () => {
+    const world = new TestReplica();
     const client = world.connect();
     for (let i = 0; i < 300; i += 1) {
       world.send(client, 'auth', { type: 0, scheme: 'digest', auth: Buffer.from(`user${i}:secret`) });
@@ -29,8 +29,8 @@ describe('a replica', () => {
     expect(closed).toEqual([client.connection]);
   });
 
-  test('takes no identity with a name that is too long', () => {
-    const world = new World();
+  test('rejects a user name that is too long', () => {
+    const world = new TestReplica();
     const client = world.connect();
     const error = (length: number) => {
       const auth = Buffer.from(`${'u'.repeat(length)}:secret`);
@@ -39,8 +39,8 @@ describe('a replica', () => {
     expect([error(1024), error(1025)]).toEqual([['ok'], ['auth_failed']]);
   });
 
-  test('is congested for those whose requests wait for the disk when these are large, and for nobody else', () => {
-    const world = new World();
+  test('congests only the connections with large requests waiting for the disk', () => {
+    const world = new TestReplica();
     const [busy, idle] = [world.connect(), world.connect()];
     world.send(busy, 'create', { path: '/a', data: null, ...anybody });
     const dataWatches = ['x'.repeat(1_000_000)];
@@ -53,8 +53,8 @@ describe('a replica', () => {
     expect(congested()).toEqual([false, false]);
   });
 
-  test('ends sessions in more than one step when very many expire at once', () => {
-    const world = new World({ sessionTimeoutMinMs: 10 });
+  test('spreads very many session expiries over several steps', () => {
+    const world = new TestReplica({ sessionTimeoutMinMs: 10 });
     const clients = Array.from({ length: 5_100 }, () => world.open());
     for (const client of clients) world.frame(client, client.hello({ timeoutMs: 10 }));
     world.turn();
@@ -67,9 +67,9 @@ describe('a replica', () => {
   });
 });
 
-describe('a multiRead', () => {
-  test('that asks for the largest znode again and again is answered to some length, and then as not tried', () => {
-    const world = new World();
+describe('multiRead', () => {
+  test('reports the remaining operations as not attempted once the reply is too large', () => {
+    const world = new TestReplica();
     const client = world.connect();
     world.send(client, 'create', { path: '/large', data: Buffer.alloc(1_000_000), ...anybody });
     world.turn();
@@ -86,18 +86,18 @@ describe('a multiRead', () => {
   });
 });
 
-describe('what was asked behind a write', () => {
+describe('reads queued behind a write', () => {
   const reads = 30;
 
-  function asked(): { world: World; client: ReturnType<World['connect']> } {
-    const world = new World();
+  function asked(): { world: TestReplica; client: ReturnType<TestReplica['connect']> } {
+    const world = new TestReplica();
     const client = world.connect();
     world.send(client, 'create', { path: '/large', data: Buffer.alloc(500_000), ...anybody });
     for (let i = 0; i < reads; i += 1) world.send(client, 'getData', { path: '/large', watch: false });
     return { world, client };
   }
 
-  test('is answered a little in each turn when the answers are large', () => {
+  test('are spread over several turns when the replies are large', () => {
     const { world, client } = asked();
     const answers = [world.turn().arrivals.get(client.connection)?.length];
     while (world.replica.stalled(client.connection)) {
@@ -107,7 +107,7 @@ describe('what was asked behind a write', () => {
     expect(answers).toEqual([4, ...Array.from({ length: 9 }, () => 3)]);
   });
 
-  test('is answered before the next write of the same connection happens', () => {
+  test("are answered before the connection's next write is applied", () => {
     const { world, client } = asked();
     world.send(client, 'setData', { path: '/large', data: null, version: -1 });
     world.send(client, 'getData', { path: '/large', watch: false });

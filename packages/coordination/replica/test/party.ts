@@ -4,67 +4,67 @@ import { type LinkId, type MemberId, writeSlice, writeSnapshotEnd, ZAB_DEFAULTS,
 import { type Arrival, TestClient } from './test-client.ts';
 import { testOptions } from './world.ts';
 
-/** Rounds after which a party that has not come to rest never will. */
+/** Maximum number of rounds for the ensemble to become idle. */
 const ROUNDS_MAX = 500;
 
 const readPlace: ReplicaOptions['readPlace'] = (place) => ({ role: 'participant', place });
 
-/** One member of a party: a replica, its disk and its links. */
-export interface Seat {
+/** One member: a replica, its disk and its links. */
+export interface TestMember {
   readonly id: MemberId;
   replica: Replica;
   log: Entry[];
   dialling: MemberId | undefined;
-  readonly links: Map<LinkId, { readonly seat: Seat; readonly link: LinkId }>;
+  readonly links: Map<LinkId, { readonly member: TestMember; readonly link: LinkId }>;
   phase: 'up' | 'down';
 }
 
-/** Several replicas that reach each other at once, without loss: what members do for clients together. */
-export class Party {
+/** Several replicas connected by instant, lossless links, for testing how an ensemble serves clients. */
+export class TestEnsemble {
   now = 1_000_000;
-  readonly seats: readonly Seat[];
-  readonly #clients = new Map<TestClient, { readonly seat: Seat; readonly arrivals: Arrival[] }>();
+  readonly members: readonly TestMember[];
+  readonly #clients = new Map<TestClient, { readonly member: TestMember; readonly arrivals: Arrival[] }>();
   readonly closed = new Set<TestClient>();
   #numbers = 0;
 
   constructor(size: number, options: Partial<ReplicaOptions> = {}, proposals: Partial<ZabOptions> = {}) {
     const members = Array.from({ length: size }, (_, at) => ({ id: at + 1, role: 'participant', place: '' }) as const);
-    this.seats = members.map(({ id }) => {
+    this.members = members.map(({ id }) => {
       const firstSessionId = `0${id}00000000000001` as SessionId;
       const zab = { ...ZAB_DEFAULTS, ...proposals, id, membership: { version: 0, members }, epochs: undefined };
       const own = { reconfiguration: 'offered', readPlace, firstSessionId, zab } as const;
       const replica = new Replica({ ...testOptions, ...own, ...options });
       return { id, replica, log: [], dialling: undefined, links: new Map(), phase: 'up' };
     });
-    for (const { replica } of this.seats) replica.start(this.now);
+    for (const { replica } of this.members) replica.start(this.now);
     this.rest();
   }
 
-  get leader(): Seat {
-    return this.#inMode('leader')[0] as Seat;
+  get leader(): TestMember {
+    return this.#inMode('leader')[0] as TestMember;
   }
 
-  get followers(): readonly Seat[] {
+  get followers(): readonly TestMember[] {
     return this.#inMode('follower');
   }
 
-  connect(seat: Seat, wanted: Parameters<TestClient['hello']>[0] = {}): TestClient {
-    const client = this.arrive(seat, wanted);
+  connect(member: TestMember, wanted: Parameters<TestClient['hello']>[0] = {}): TestClient {
+    const client = this.arrive(member, wanted);
     this.rest();
     return client;
   }
 
-  /** Has a client come, and does not wait for what comes of it. */
-  arrive(seat: Seat, wanted: Parameters<TestClient['hello']>[0] = {}): TestClient {
+  /** Connects a client without waiting for the result. */
+  arrive(member: TestMember, wanted: Parameters<TestClient['hello']>[0] = {}): TestClient {
     this.#numbers += 1;
     const client = new TestClient(this.#numbers);
-    this.#clients.set(client, { seat, arrivals: [] });
-    seat.replica.step({ kind: 'opened', connection: client.connection, address: '10.1.2.3' }, this.now);
+    this.#clients.set(client, { member, arrivals: [] });
+    member.replica.step({ kind: 'opened', connection: client.connection, address: '10.1.2.3' }, this.now);
     this.#frame(client, client.hello(wanted));
     return client;
   }
 
-  /** Sends a request and says what its client saw until all came to rest. */
+  /** Sends a request, runs until idle, and returns what the client received. */
   ask<N extends OpName>(client: TestClient, op: N, request: RequestOf<N>): readonly Arrival[] {
     this.send(client, op, request);
     this.rest();
@@ -75,12 +75,12 @@ export class Party {
     this.#frame(client, client.request(op, request));
   }
 
-  /** What a client saw since this was asked last. */
+  /** Returns what a client received since the last call. */
   seen(client: TestClient): readonly Arrival[] {
     return this.#clients.get(client)?.arrivals.splice(0) ?? [];
   }
 
-  /** Time passes for all. */
+  /** Advances time on all members. */
   pass(ms: number): void {
     for (let left = ms; left > 0; left -= 500) {
       this.tick();
@@ -88,7 +88,7 @@ export class Party {
     }
   }
 
-  /** Half a second passes for all, and nothing is delivered yet of what comes of it. */
+  /** Advances time by half a second without delivering the resulting messages. */
   tick(): void {
     this.now += 500;
     for (const { replica } of this.#up) {
@@ -97,16 +97,16 @@ export class Party {
     }
   }
 
-  /** A member is gone, with its clients. */
-  kill(seat: Seat): void {
-    seat.phase = 'down';
-    for (const [link, other] of [...seat.links]) this.#cut(seat, link, other);
+  /** Kills a member and disconnects its clients. */
+  kill(member: TestMember): void {
+    member.phase = 'down';
+    for (const [link, other] of [...member.links]) this.#cut(member, link, other);
   }
 
-  /** Everything is delivered and written until nothing is left to do. */
+  /** Delivers messages and persists entries until the ensemble is idle. */
   rest(): void {
     for (let round = 0; round < ROUNDS_MAX; round += 1) {
-      const busy = this.#up.map((seat) => this.#perform(seat));
+      const busy = this.#up.map((member) => this.#perform(member));
       if (busy.every((one) => one === 'idle')) return;
       this.now += 1;
       for (const { replica } of this.#up) {
@@ -115,53 +115,53 @@ export class Party {
     }
   }
 
-  get #up(): readonly Seat[] {
-    return this.seats.filter(({ phase }) => phase === 'up');
+  get #up(): readonly TestMember[] {
+    return this.members.filter(({ phase }) => phase === 'up');
   }
 
-  #inMode(mode: 'leader' | 'follower'): readonly Seat[] {
+  #inMode(mode: 'leader' | 'follower'): readonly TestMember[] {
     return this.#up.filter(({ replica }) => replica.status().mode === mode);
   }
 
   #frame(client: TestClient, bytes: Buffer): void {
     const known = this.#clients.get(client);
     const event = { kind: 'frame', connection: client.connection, bytes, start: 0, end: bytes.length } as const;
-    known?.seat.replica.step(event, this.now);
+    known?.member.replica.step(event, this.now);
   }
 
-  #perform(seat: Seat): 'busy' | 'idle' {
-    const { outbox } = seat.replica;
+  #perform(member: TestMember): 'busy' | 'idle' {
+    const { outbox } = member.replica;
     const { zab } = outbox;
     const entries = outbox.entries.map(({ zxid, payload }) => ({ zxid, payload: Buffer.from(payload) }));
-    const messages = [...zab.messages].map(([link, writer]) => ({ link, bytes: this.#stream(seat, link, writer) }));
+    const messages = [...zab.messages].map(([link, writer]) => ({ link, bytes: this.#stream(member, link, writer) }));
     const notifications = [...zab.notifications];
     const { dial, truncate, install } = zab;
     const closing = [...zab.closing];
-    this.#deliver(seat);
+    this.#deliver(member);
     outbox.clear();
-    if (dial !== undefined) seat.dialling = dial.leader;
-    seat.log.push(...entries);
-    for (const { link, bytes } of messages) this.#hand(seat, link, bytes);
+    if (dial !== undefined) member.dialling = dial.leader;
+    member.log.push(...entries);
+    for (const { link, bytes } of messages) this.#hand(member, link, bytes);
     for (const [to, notification] of notifications) {
       const other = this.#up.find(({ id }) => id === to);
       other?.replica.step({ kind: 'zab', event: { kind: 'notified', notification } }, this.now);
     }
     for (const link of closing) {
-      const other = seat.links.get(link);
-      if (other !== undefined) this.#cut(seat, link, other);
+      const other = member.links.get(link);
+      if (other !== undefined) this.#cut(member, link, other);
     }
-    const dialled = this.#dial(seat);
+    const dialled = this.#dial(member);
     const last = entries.at(-1);
-    if (last !== undefined) seat.replica.step({ kind: 'persisted', zxid: last.zxid }, this.now);
-    if (truncate !== undefined) seat.replica.step({ kind: 'zab', event: { kind: 'truncated' } }, this.now);
-    if (install !== undefined) seat.replica.step({ kind: 'zab', event: { kind: 'installed' } }, this.now);
+    if (last !== undefined) member.replica.step({ kind: 'persisted', zxid: last.zxid }, this.now);
+    if (truncate !== undefined) member.replica.step({ kind: 'zab', event: { kind: 'truncated' } }, this.now);
+    if (install !== undefined) member.replica.step({ kind: 'zab', event: { kind: 'installed' } }, this.now);
     const isBusy = entries.length + messages.length + notifications.length + closing.length > 0 || dialled;
     return isBusy ? 'busy' : 'idle';
   }
 
-  #stream(seat: Seat, link: LinkId, writer: Writer): Buffer {
+  #stream(member: TestMember, link: LinkId, writer: Writer): Buffer {
     const bytes = writer.take();
-    const snapshot = seat.replica.outbox.zab.snapshots.get(link);
+    const snapshot = member.replica.outbox.zab.snapshots.get(link);
     if (snapshot === undefined) return bytes;
     const frames = new Writer();
     for (const slice of snapshot.source.slices) writeSlice(frames, slice);
@@ -169,45 +169,48 @@ export class Party {
     return Buffer.concat([bytes.subarray(0, snapshot.after), frames.take(), bytes.subarray(snapshot.after)]);
   }
 
-  #hand(seat: Seat, link: LinkId, bytes: Buffer): void {
+  #hand(member: TestMember, link: LinkId, bytes: Buffer): void {
     for (let at = 0; at < bytes.length; ) {
       const end = at + 4 + bytes.readInt32BE(at);
-      const other = seat.links.get(link);
+      const other = member.links.get(link);
       if (other === undefined) return;
       const event = { kind: 'message', link: other.link, bytes, start: at + 4, end } as const;
-      other.seat.replica.step({ kind: 'zab', event }, this.now);
+      other.member.replica.step({ kind: 'zab', event }, this.now);
       at = end;
     }
   }
 
-  #deliver(seat: Seat): void {
-    const { outbox } = seat.replica;
+  #deliver(member: TestMember): void {
+    const { outbox } = member.replica;
     for (const [client, known] of this.#clients) {
-      if (known.seat !== seat) continue;
+      if (known.member !== member) continue;
       const writer = outbox.replies.get(client.connection);
       if (writer !== undefined) known.arrivals.push(...client.read(writer.take()));
       if (outbox.closing.includes(client.connection)) this.closed.add(client);
     }
   }
 
-  #dial(seat: Seat): boolean {
-    const other = this.#up.find(({ id }) => id === seat.dialling);
+  #dial(member: TestMember): boolean {
+    const other = this.#up.find(({ id }) => id === member.dialling);
     if (other === undefined) return false;
-    seat.dialling = undefined;
+    member.dialling = undefined;
     this.#numbers += 2;
     const [here, there] = [this.#numbers - 1, this.#numbers];
-    seat.links.set(here, { seat: other, link: there });
-    other.links.set(there, { seat, link: here });
+    member.links.set(here, { member: other, link: there });
+    other.links.set(there, { member, link: here });
     const opened = { kind: 'link_opened' } as const;
-    other.replica.step({ kind: 'zab', event: { ...opened, link: there, peer: seat.id, origin: 'accepted' } }, this.now);
-    seat.replica.step({ kind: 'zab', event: { ...opened, link: here, peer: other.id, origin: 'dialled' } }, this.now);
+    other.replica.step(
+      { kind: 'zab', event: { ...opened, link: there, peer: member.id, origin: 'accepted' } },
+      this.now,
+    );
+    member.replica.step({ kind: 'zab', event: { ...opened, link: here, peer: other.id, origin: 'dialled' } }, this.now);
     return true;
   }
 
-  #cut(seat: Seat, link: LinkId, other: { readonly seat: Seat; readonly link: LinkId }): void {
-    seat.links.delete(link);
-    other.seat.links.delete(other.link);
-    for (const [end, number] of [[seat, link] as const, [other.seat, other.link] as const]) {
+  #cut(member: TestMember, link: LinkId, other: { readonly member: TestMember; readonly link: LinkId }): void {
+    member.links.delete(link);
+    other.member.links.delete(other.link);
+    for (const [end, number] of [[member, link] as const, [other.member, other.link] as const]) {
       if (end.phase === 'up') end.replica.step({ kind: 'zab', event: { kind: 'link_closed', link: number } }, this.now);
     }
   }

@@ -3,7 +3,7 @@ import { Replica } from '@reeve/replica';
 import { encodeTxn } from '@reeve/tree';
 import { CREATE_FLAGS, NO_SESSION, OPEN_ACL, type OpName, sessionIdOf, Writer } from '@reeve/wire';
 import type { TestClient } from './test-client.ts';
-import { testOptions, World } from './world.ts';
+import { TestReplica, testOptions } from './world.ts';
 
 const persistent = (path: string): { path: string; data: Buffer; acl: typeof OPEN_ACL; flags: number } => ({
   path,
@@ -19,8 +19,8 @@ function entryAt(zxid: number): { zxid: number; payload: Buffer } {
 }
 
 describe('congestion', () => {
-  test('begins above the unanswered requests of one connection, and ends when they are answered', () => {
-    const world = new World({ requestsPerConnectionMax: 3 });
+  test('starts above the per-connection request limit and ends with the replies', () => {
+    const world = new TestReplica({ requestsPerConnectionMax: 3 });
     const busy = world.connect();
     const other = world.connect();
     for (let i = 0; i < 4; i += 1) world.send(busy, 'create', persistent(`/${i}`));
@@ -32,8 +32,8 @@ describe('congestion', () => {
     expect(world.replica.congested(busy.connection)).toBe(false);
   });
 
-  test('of all clients together stops those who wait for something', () => {
-    const world = new World({ writesMax: 3 });
+  test('above the total write limit affects only connections with waiting requests', () => {
+    const world = new TestReplica({ writesMax: 3 });
     const [one, two, idle] = [world.connect(), world.connect(), world.connect()];
     for (const path of ['/1', '/2', '/3']) world.send(one, 'create', persistent(path));
     world.send(two, 'create', persistent('/4'));
@@ -41,8 +41,8 @@ describe('congestion', () => {
     expect(congested).toEqual([true, true, false]);
   });
 
-  test('at the most requests that are served at once stops everybody', () => {
-    const world = new World({ requestsMax: 2 });
+  test('at the total request limit affects all connections', () => {
+    const world = new TestReplica({ requestsMax: 2 });
     const [busy, idle] = [world.connect(), world.connect()];
     const congested = () => [busy, idle].map((client) => world.replica.congested(client.connection));
     world.send(busy, 'create', persistent('/1'));
@@ -53,31 +53,31 @@ describe('congestion', () => {
     expect(congested()).toEqual([false, false]);
   });
 
-  test('that nobody heeds ends in a closed connection, not in a queue without end', () => {
-    const world = new World({ writesMax: 2, outstandingMax: 16 });
+  test('closes a connection that keeps sending instead of queueing without bound', () => {
+    const world = new TestReplica({ writesMax: 2, outstandingMax: 16 });
     const deaf = world.connect();
     for (let i = 0; i < 100; i += 1) world.send(deaf, 'create', persistent(`/${i}`));
     expect(world.perform().closed).toEqual([deaf.connection]);
     expect(world.replica.status().outstanding).toBeLessThanOrEqual(16);
   });
 
-  test('of a connection that is not there is none', () => {
-    expect(new World().replica.congested(99)).toBe(false);
+  test('is false for an unknown connection', () => {
+    expect(new TestReplica().replica.congested(99)).toBe(false);
   });
 });
 
-describe('a request that waited too long', () => {
-  const late = (world: World, client: TestClient, op: OpName, request: object) => {
+describe('a throttled request', () => {
+  const late = (world: TestReplica, client: TestClient, op: OpName, request: object) => {
     const bytes = client.request(op, request as never);
     world.step({ kind: 'late_frame', connection: client.connection, bytes, start: 0, end: bytes.length });
   };
-  const said = (world: World, client: TestClient) =>
+  const said = (world: TestReplica, client: TestClient) =>
     (world.turn().arrivals.get(client.connection) ?? []).map((arrival) =>
       arrival.kind === 'answer' ? `${arrival.op} ${arrival.error}` : arrival.kind,
     );
 
-  test('is refused in its turn, and does nothing', () => {
-    const world = new World();
+  test('is rejected in reply order and has no effect', () => {
+    const world = new TestReplica();
     const client = world.connect();
     world.send(client, 'create', persistent('/a'));
     late(world, client, 'setData', { path: '/a', data: Buffer.from('new'), version: -1 });
@@ -93,17 +93,17 @@ describe('a request that waited too long', () => {
     ['auth', { type: 0, scheme: 'digest', auth: Buffer.from('bob:pw') }],
     ['closeSession', {}],
   ] as const)('is done all the same when it is %s', (op, request) => {
-    const world = new World();
+    const world = new TestReplica();
     const client = world.connect();
     late(world, client, op, request);
     expect(said(world, client)).toEqual([`${op} ok`]);
   });
 });
 
-describe('quotas that are enforced', () => {
-  const beyond = (world: World) => world.replica.outbox.notes.filter(({ kind }) => kind === 'beyond_quota');
+describe('enforced quotas', () => {
+  const beyond = (world: TestReplica) => world.replica.outbox.notes.filter(({ kind }) => kind === 'beyond_quota');
   const limited = () => {
-    const world = new World({ quotas: 'enforced' });
+    const world = new TestReplica({ quotas: 'enforced' });
     const client = world.connect();
     for (const path of ['/q', '/zookeeper/quota/q']) world.ask(client, 'create', persistent(path));
     const limits = { ...persistent('/zookeeper/quota/q/zookeeper_limits'), data: Buffer.from('countHardLimit=1') };
@@ -111,7 +111,7 @@ describe('quotas that are enforced', () => {
     return { world, client };
   };
 
-  test('refuse what goes beyond them, and tell of one refusal a second', () => {
+  test('reject excess writes and log at most one per second', () => {
     const { world, client } = limited();
     for (const path of ['/q/1', '/q/2']) world.send(client, 'create', persistent(path));
     expect(beyond(world)).toEqual([
@@ -125,15 +125,15 @@ describe('quotas that are enforced', () => {
     expect(beyond(world)).toHaveLength(1);
   });
 
-  test('are the same after a restart', () => {
+  test('survive a restart', () => {
     const { world } = limited();
     world.restart();
     expect(world.ask(world.connect(), 'create', persistent('/q/1'))).toMatchObject([{ error: 'quota_exceeded' }]);
   });
 });
 
-test('a TTL znode whose time is over stays when a change of it is outstanding', () => {
-  const world = new World();
+test('an expired TTL znode is kept while a write to it is outstanding', () => {
+  const world = new TestReplica();
   const client = world.connect();
   world.ask(client, 'createTTL', { ...persistent('/t'), flags: CREATE_FLAGS.persistent_with_ttl, ttl: 1500 });
   world.pass(1000);
@@ -150,7 +150,7 @@ test('a TTL znode whose time is over stays when a change of it is outstanding', 
 
 describe('a container that never had a child', () => {
   const age = (containerNeverUsedMs: number) => {
-    const world = new World({ containerNeverUsedMs });
+    const world = new TestReplica({ containerNeverUsedMs });
     const client = world.connect();
     world.ask(client, 'createContainer', { ...persistent('/c'), flags: CREATE_FLAGS.container });
     world.pass(5000);
@@ -158,20 +158,20 @@ describe('a container that never had a child', () => {
     return world.ask(client, 'exists', { path: '/c', watch: false });
   };
 
-  test('stays, or goes when it has waited for as long as it may', () => {
+  test('is kept, or deleted after containerNeverUsedMs', () => {
     expect(age(0)).toMatchObject([{ error: 'ok' }]);
     expect(age(2000)).toMatchObject([{ error: 'no_node' }]);
   });
 });
 
-describe('a zxid', () => {
+describe('zxid', () => {
   test.each([
-    ['goes on where the log ends', 41, 42],
-    ['goes on within a later epoch', 7 * 2 ** 32 + 5, 7 * 2 ** 32 + 6],
-    ['begins the next epoch when the counter is used up', 2 ** 32 - 1, 2 ** 32 + 1],
-    ['begins the next epoch after any other too', 8 * 2 ** 32 - 1, 8 * 2 ** 32 + 1],
+    ['continues after the end of the log', 41, 42],
+    ['continues within a later epoch', 7 * 2 ** 32 + 5, 7 * 2 ** 32 + 6],
+    ['rolls over to the next epoch when the counter is exhausted', 2 ** 32 - 1, 2 ** 32 + 1],
+    ['rolls over from a later epoch too', 8 * 2 ** 32 - 1, 8 * 2 ** 32 + 1],
   ])('%s', (_, last, next) => {
-    const world = new World();
+    const world = new TestReplica();
     world.log.push(entryAt(last));
     world.restart();
     const client = world.connect();
@@ -180,9 +180,9 @@ describe('a zxid', () => {
   });
 });
 
-describe('a session id', () => {
-  test('is never one that an open session has', () => {
-    const world = new World({ firstSessionId: sessionIdOf(0, 0xffffffff) });
+describe('session id', () => {
+  test('never collides with an open session', () => {
+    const world = new TestReplica({ firstSessionId: sessionIdOf(0, 0xffffffff) });
     const first = world.connect();
     world.restart();
     const second = world.connect();
@@ -190,9 +190,9 @@ describe('a session id', () => {
   });
 });
 
-describe('the clock of sessions', () => {
-  test('does not expire anybody because the member slept, or its clock was set', () => {
-    const world = new World();
+describe('session clock', () => {
+  test('expires no session after a process pause or a clock jump', () => {
+    const world = new TestReplica();
     const client = world.connect({ timeoutMs: 4000 });
     for (const jump of [3_600_000, -7_200_000, 3_600_000]) {
       world.now += jump;
@@ -202,16 +202,16 @@ describe('the clock of sessions', () => {
   });
 });
 
-describe('a replica', () => {
-  test('takes no step before it has started, and starts once', () => {
+describe('Replica', () => {
+  test('rejects step() before start(), and a second start()', () => {
     const replica = new Replica(testOptions);
     expect(() => replica.step({ kind: 'tick' }, 0)).toThrow(/started/);
     replica.start(1_000_000);
     expect(() => replica.start(1_000_000)).toThrow(/once/);
   });
 
-  test('passes over entries that its snapshot holds', () => {
-    const world = new World();
+  test('skips entries that its snapshot covers', () => {
+    const world = new TestReplica();
     const client = world.connect();
     world.ask(client, 'create', persistent('/a'));
     const slices = Array.from(world.replica.snapshot().slices, (slice) => Buffer.from(slice));
@@ -224,8 +224,8 @@ describe('a replica', () => {
     expect(restored.status()).toMatchObject({ lastZxid: 2, znodes: 5, sessions: 1 });
   });
 
-  test('tells a thousand watchers with one look and the same bytes', () => {
-    const world = new World();
+  test('notifies a thousand watchers of one change', () => {
+    const world = new TestReplica();
     const writer = world.connect();
     const watchers = Array.from({ length: 1000 }, () => world.connect());
     for (const watcher of watchers) world.send(watcher, 'exists', { path: '/a', watch: true });
@@ -236,8 +236,8 @@ describe('a replica', () => {
     expect(heard.every((seen) => seen?.length === 1 && seen[0]?.kind === 'event')).toBe(true);
   });
 
-  test('applies a multi of many parts', () => {
-    const world = new World();
+  test('applies a multi with many operations', () => {
+    const world = new TestReplica();
     const client = world.connect();
     const parts = Array.from({ length: 2000 }, (_, i) => ({ op: 'create' as const, ...persistent(`/n${i}`) }));
     const [answer] = world.ask(client, 'multi', parts);
@@ -246,8 +246,8 @@ describe('a replica', () => {
     expect(world.replica.status().znodes).toBe(2004);
   });
 
-  test('says of its connections, sessions, owners and watches what there is', () => {
-    const world = new World();
+  test('status() lists connections, sessions, ephemeral owners and watches', () => {
+    const world = new TestReplica();
     const client = world.connect({ timeoutMs: 5000 });
     world.ask(client, 'create', { ...persistent('/e'), flags: CREATE_FLAGS.ephemeral });
     world.ask(client, 'getData', { path: '/e', watch: true });
@@ -263,13 +263,13 @@ describe('a replica', () => {
   });
 });
 
-describe('a client from before 3.4', () => {
-  test('gets no byte that it does not know', () => {
-    const world = new World();
+describe('a client older than 3.4', () => {
+  test('gets no read-only byte in the connect response', () => {
+    const world = new TestReplica();
     const old = world.open();
     world.frame(old, old.hello().subarray(0, 44));
-    const [acceptSession] = world.turn().arrivals.get(old.connection) ?? [];
-    expect(acceptSession).toMatchObject({ kind: 'welcome', reply: { timeoutMs: 10_000 } });
-    expect(acceptSession).not.toHaveProperty('reply.readOnly');
+    const [response] = world.turn().arrivals.get(old.connection) ?? [];
+    expect(response).toMatchObject({ kind: 'welcome', reply: { timeoutMs: 10_000 } });
+    expect(response).not.toHaveProperty('reply.readOnly');
   });
 });

@@ -5,19 +5,19 @@ import { playScenario, type ScenarioCommand, scenariosIn } from '@reeve/testkit'
 import type { Stat } from '@reeve/wire';
 import { requestOf } from './script.ts';
 import { type Arrival, brief, type TestClient } from './test-client.ts';
-import { type Turn, World } from './world.ts';
+import { TestReplica, type Turn } from './world.ts';
 
-/** The world of one scenario file; clients have names there. */
+/** The state of one scenario file, with named clients. */
 class Stage {
-  readonly #world: World;
+  readonly #world: TestReplica;
   readonly #names = new Map<number, string>();
   readonly #clients = new Map<string, TestClient>();
 
-  constructor(options: ConstructorParameters<typeof World>[0] = {}) {
-    this.#world = new World(options);
+  constructor(options: ConstructorParameters<typeof TestReplica>[0] = {}) {
+    this.#world = new TestReplica(options);
   }
 
-  /** Does what a command says, and tells what was seen. */
+  /** Runs a command and returns its output. */
   perform({ name, args, input }: ScenarioCommand): string {
     const world = this.#world;
     switch (name) {
@@ -118,37 +118,37 @@ function shown(arrival: Arrival): string {
     case 'welcome':
       return `welcome session=${arrival.reply.sessionId.slice(-4)} timeout=${arrival.reply.timeoutMs}`;
     case 'event':
-      return `event ${arrival.type} ${arrival.path} (${arrival.zxid}) ${arrival.content === undefined ? '' : inWords(arrival.content)}`.trimEnd();
+      return `event ${arrival.type} ${arrival.path} (${arrival.zxid}) ${arrival.content === undefined ? '' : formatBody(arrival.content)}`.trimEnd();
     case 'answer':
-      return `${arrival.op} ${arrival.error} (${arrival.zxid}) ${arrival.body === undefined ? '' : inWords(arrival.body)}`.trimEnd();
+      return `${arrival.op} ${arrival.error} (${arrival.zxid}) ${arrival.body === undefined ? '' : formatBody(arrival.body)}`.trimEnd();
   }
 }
 
-/** The body of an answer as one line. */
-function inWords(value: unknown): string {
+/** Formats a reply body as one line. */
+function formatBody(value: unknown): string {
   if (Buffer.isBuffer(value)) return `"${value.toString()}"`;
-  if (Array.isArray(value)) return value.map((item) => inWords(item)).join(' | ');
+  if (Array.isArray(value)) return value.map((item) => formatBody(item)).join(' | ');
   if (typeof value !== 'object' || value === null) return String(value);
   if ('czxid' in value) return brief(value as Stat);
   if ('perms' in value)
     return Object.values({ ...value })
-      .map((field) => inWords(field))
+      .map((field) => formatBody(field))
       .join('=');
   if ('scheme' in value && 'id' in value) return `${value.scheme}:${value.id}`;
   return Object.values(value)
-    .map((field) => inWords(field))
+    .map((field) => formatBody(field))
     .join(' ');
 }
 
 const directory = join(import.meta.dirname, 'testdata');
-/** The options of the scenarios whose titles begin like this. */
+/** Options by scenario title prefix. */
 const options = {
   restricted: { timeToLive: 'refused', x509: 'refused', sasl: 'refused', superDigest: undefined },
   unbound: { accessLists: 'skipped', reconfiguration: 'unimplemented' },
 } as const;
 
-describe('a replica', () => {
-  test.each(scenariosIn(directory))('behaves as written down: %s', async (title, path) => {
+describe('Replica', () => {
+  test.each(scenariosIn(directory))('scenario: %s', async (title, path) => {
     const stage = new Stage(options[title.split(' ')[0] as keyof typeof options]);
     const { expected, actual } = await playScenario(path, (command) => stage.perform(command));
     expect(actual).toBe(expected);

@@ -12,14 +12,14 @@ import {
   WATCHER_TYPES,
 } from '@reeve/wire';
 
-/** A request as a scenario writes it: `create /a data=x mode=ephemeral`. */
+/** A request in scenario syntax: `create /a data=x mode=ephemeral`. */
 interface Words {
   readonly op: string;
   readonly plain: readonly string[];
   readonly named: ReadonlyMap<string, string>;
 }
 
-/** The operation and request of a line such as `getData /a watch`. */
+/** Parses a line such as `getData /a watch`. */
 export function requestOf(text: string): { readonly op: OpName; readonly request: RequestOf<OpName> } {
   const op = wordsOf(text)[0] as OpName;
   if (op === 'multi' || op === 'multiRead') return { op, request: partsOf(text.slice(op.length)) as RequestOf<OpName> };
@@ -49,14 +49,14 @@ function bodyOf(words: Words): object {
       return {
         path,
         data: dataOf(named),
-        acl: aclOf(named),
+        acl: parseAcl(named),
         flags: flagsOf(named),
         ttl: Number(named.get('ttl') ?? -1),
       };
     case 'setData':
       return { path, data: second === 'null' ? null : Buffer.from(second), version: versionOf(named) };
     case 'setACL':
-      return { path, acl: aclOf(named), version: versionOf(named) };
+      return { path, acl: parseAcl(named), version: versionOf(named) };
     case 'delete':
     case 'check':
       return { path, version: versionOf(named) };
@@ -101,8 +101,8 @@ function flagsOf(named: Words['named']): number {
   return CREATE_FLAGS[mode as CreateMode] ?? Number(mode);
 }
 
-/** `world:anyone:rw,digest:bob:hash:cdrwa`; the open list unless given, and `none` for an empty one. */
-function aclOf(named: Words['named']): readonly Acl[] {
+/** Parses `world:anyone:rw,digest:bob:hash:cdrwa`. Defaults to the open ACL; `none` is the empty one. */
+function parseAcl(named: Words['named']): readonly Acl[] {
   const text = named.get('acl');
   if (text === undefined) return OPEN_ACL;
   if (text === 'none') return [];

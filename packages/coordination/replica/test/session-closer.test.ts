@@ -2,16 +2,19 @@ import { describe, expect, test } from '@jest/globals';
 import { decodeTxn, type Txn } from '@reeve/tree';
 import { CREATE_FLAGS, NO_SESSION, OPEN_ACL, Reader } from '@reeve/wire';
 import type { TestClient } from './test-client.ts';
-import { type Turn, World } from './world.ts';
+import { TestReplica, type Turn } from './world.ts';
 
 const MANY = 2500;
 const reader = new Reader();
 
 const znode = (path: string, flags: number = CREATE_FLAGS.ephemeral) => ({ path, data: null, acl: OPEN_ACL, flags });
 
-/** A client with very many ephemerals, and the world it is in. */
-function crowded(options: ConstructorParameters<typeof World>[0] = {}): { world: World; owner: TestClient } {
-  const world = new World(options);
+/** Creates a replica with a client that owns very many ephemerals. */
+function crowded(options: ConstructorParameters<typeof TestReplica>[0] = {}): {
+  world: TestReplica;
+  owner: TestClient;
+} {
+  const world = new TestReplica(options);
   const owner = world.connect({ timeoutMs: 4000 });
   for (let i = 0; i < MANY; i += 1) world.send(owner, 'create', znode(`/e${i}`));
   world.turn();
@@ -22,8 +25,8 @@ function txnsOf({ entries }: Turn): Txn[] {
   return entries.map(({ payload }) => decodeTxn(reader.reset(payload)).txn);
 }
 
-/** Lets the disk do its work until nothing is left to do. */
-function settled(world: World): readonly Turn[] {
+/** Runs turns until the replica is idle. */
+function settled(world: TestReplica): readonly Turn[] {
   const turns: Turn[] = [];
   do turns.push(world.turn());
   while (world.replica.status().outstanding > 0 || world.replica.outbox.entries.length > 0);
@@ -33,16 +36,16 @@ function settled(world: World): readonly Turn[] {
 const kindsOf = (turns: readonly Turn[]) => turns.flatMap(txnsOf).map(({ kind }) => kind);
 const inParts = ['create_session', 'multi', 'multi', 'close_session'];
 
-/** What a client hears that wants its session back. */
-function comesBack(world: World, { session, password }: TestClient): boolean {
+/** Whether a client can resume its session. */
+function canResume(world: TestReplica, { session, password }: TestClient): boolean {
   const again = world.open();
   world.frame(again, again.hello({ session, password }));
   const [first] = world.perform().arrivals.get(again.connection) ?? [];
   return first?.kind === 'welcome' && first.reply.sessionId !== NO_SESSION;
 }
 
-describe('the end of a session with very many ephemerals', () => {
-  test('takes several transactions, of which the last is answered', () => {
+describe('closing a session with very many ephemerals', () => {
+  test('takes several transactions and replies after the last', () => {
     const { world, owner } = crowded();
     world.send(owner, 'closeSession', {});
     const turns = settled(world);
@@ -53,7 +56,7 @@ describe('the end of a session with very many ephemerals', () => {
     expect(world.replica.status()).toMatchObject({ ephemerals: 0, sessions: 0, pendingZnodes: 0 });
   });
 
-  test('takes as many when it expires, and is told once', () => {
+  test('takes the same transactions on expiry, and logs the expiry once', () => {
     const { world } = crowded();
     world.pass(7000);
     const expired = world.replica.outbox.notes.filter(({ kind }) => kind === 'expired');
@@ -64,8 +67,8 @@ describe('the end of a session with very many ephemerals', () => {
     expect(world.replica.status()).toMatchObject({ ephemerals: 0, sessions: 0 });
   });
 
-  test('takes more the longer their paths are', () => {
-    const world = new World();
+  test('takes more transactions for longer paths', () => {
+    const world = new TestReplica();
     const owner = world.connect();
     const parent = `/${'p'.repeat(500_000)}`;
     world.ask(owner, 'create', znode(parent, CREATE_FLAGS.persistent));
@@ -75,8 +78,8 @@ describe('the end of a session with very many ephemerals', () => {
     expect(kindsOf(settled(world))).toEqual(inParts);
   });
 
-  test('waits for another turn when the ends of others fill this one', () => {
-    const world = new World();
+  test('waits for a later turn when other closes fill this one', () => {
+    const world = new TestReplica();
     const owners = Array.from({ length: 20 }, () => world.connect());
     const parent = `/${'p'.repeat(1_000_000)}`;
     world.ask(owners[0] as TestClient, 'create', znode(parent, CREATE_FLAGS.persistent));
@@ -90,7 +93,7 @@ describe('the end of a session with very many ephemerals', () => {
     expect(world.replica.status()).toMatchObject({ ephemerals: 0, sessions: 0 });
   });
 
-  test('leaves a name to whoever takes it meanwhile', () => {
+  test('does not delete a path that another session has recreated', () => {
     const { world, owner } = crowded();
     const other = world.connect();
     world.send(owner, 'closeSession', {});
@@ -101,45 +104,45 @@ describe('the end of a session with very many ephemerals', () => {
     expect(world.replica.status()).toMatchObject({ ephemerals: 1, sessions: 1 });
   });
 
-  test('is gone on with by a member that starts anew, and nobody has the session back', () => {
+  test('continues after a restart, and the session cannot be resumed', () => {
     const { world, owner } = crowded();
     world.send(owner, 'closeSession', {});
     world.turn();
     world.turn();
     world.restart();
     expect(world.replica.status()).toMatchObject({ ephemerals: MANY - 1000, sessions: 1 });
-    expect(comesBack(world, owner)).toBe(false);
+    expect(canResume(world, owner)).toBe(false);
     world.pass(1000);
     expect(kindsOf(settled(world))).toEqual(['multi', 'close_session']);
     expect(world.replica.status()).toMatchObject({ ephemerals: 0, sessions: 0 });
   });
 
-  test('is gone on with after the disk has failed in the midst of it', () => {
+  test('continues after a disk failure midway', () => {
     const { world, owner } = crowded();
     world.send(owner, 'closeSession', {});
     world.turn();
     world.perform();
     world.failDisk();
     expect(world.perform().closed).toEqual([owner.connection]);
-    expect(comesBack(world, owner)).toBe(false);
+    expect(canResume(world, owner)).toBe(false);
     world.step({ kind: 'journal_recovered' });
     world.pass(1000);
     expect(kindsOf(settled(world))).toEqual(['multi', 'multi', 'close_session']);
     expect(world.replica.status()).toMatchObject({ ephemerals: 0, sessions: 0, pendingZnodes: 0 });
   });
 
-  test('is as if nobody had asked for it when the disk fails before it has begun', () => {
+  test('has no effect if the disk fails before the first transaction', () => {
     const { world, owner } = crowded();
     world.send(owner, 'closeSession', {});
     world.perform();
     world.failDisk();
     expect(world.perform().closed).toEqual([owner.connection]);
     world.step({ kind: 'journal_recovered' });
-    expect(comesBack(world, owner)).toBe(true);
+    expect(canResume(world, owner)).toBe(true);
     expect(world.replica.status()).toMatchObject({ ephemerals: MANY, sessions: 1, pendingZnodes: 0 });
   });
 
-  test('is told in full to an audit trail', () => {
+  test('audits every deleted ephemeral', () => {
     const { world, owner } = crowded({ audit: 'on' });
     world.send(owner, 'closeSession', {});
     const told = new Set<string | undefined>();
@@ -153,8 +156,8 @@ describe('the end of a session with very many ephemerals', () => {
   });
 });
 
-test('a connection that is to be closed stays so when the end of its session is given up', () => {
-  const world = new World();
+test('a closing connection stays closing when its session close is abandoned', () => {
+  const world = new TestReplica();
   const client = world.connect({ timeoutMs: 4000 });
   world.send(client, 'create', { ...znode('/large', CREATE_FLAGS.persistent), data: Buffer.alloc(500_000) });
   for (let i = 0; i < 30; i += 1) world.send(client, 'getData', { path: '/large', watch: false });

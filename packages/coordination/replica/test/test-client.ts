@@ -15,7 +15,7 @@ import {
   watchEvent,
 } from '@reeve/wire';
 
-/** What a client saw arrive, in order. */
+/** A frame that a client received. */
 export type Arrival =
   | { readonly kind: 'welcome'; readonly reply: ConnectReply }
   | {
@@ -34,7 +34,7 @@ export type Arrival =
       readonly body: unknown;
     };
 
-/** What a client asks for in its first frame. */
+/** The fields of a connect request. */
 export interface Hello {
   readonly timeoutMs?: number;
   readonly lastZxidSeen?: number;
@@ -45,7 +45,7 @@ export interface Hello {
 
 const reader = new Reader();
 
-/** The client's side of the protocol, without a socket: what it would send, and what the bytes for it mean. */
+/** The client side of the protocol without a socket: encodes requests and decodes replies. */
 export class TestClient {
   readonly connection: number;
   readonly #asked: { xid: number; op: OpName }[] = [];
@@ -58,7 +58,7 @@ export class TestClient {
     this.connection = connection;
   }
 
-  /** The first frame. */
+  /** Encodes the connect request. */
   hello(wanted: Hello = {}): Buffer {
     const writer = new Writer();
     connectRequest.encode(writer, {
@@ -72,7 +72,7 @@ export class TestClient {
     return writer.take();
   }
 
-  /** The frame of a request. */
+  /** Encodes a request. */
   request<N extends OpName>(op: N, request: RequestOf<N>): Buffer {
     const writer = new Writer();
     writer.int(this.#ask(op));
@@ -81,7 +81,7 @@ export class TestClient {
     return writer.take();
   }
 
-  /** A frame with the head of a request and any bytes at all behind it. */
+  /** Encodes a request header followed by arbitrary bytes. */
   malformed(op: OpName, body: Buffer): Buffer {
     const writer = new Writer();
     writer.int(this.#ask(op));
@@ -90,7 +90,7 @@ export class TestClient {
     return writer.take();
   }
 
-  /** Reads what the server wrote. */
+  /** Decodes the server's output. */
   read(bytes: Buffer): Arrival[] {
     const arrivals: Arrival[] = [];
     for (let at = 0; at < bytes.length; ) {
@@ -134,7 +134,7 @@ export class TestClient {
   }
 }
 
-/** A stat in one word. */
+/** Formats a stat as one word. */
 export function brief(stat: Stat): string {
   const owner = stat.ephemeralOwner === NO_SESSION ? '' : ` owner=${stat.ephemeralOwner.slice(-4)}`;
   const zxids = `c=${stat.czxid} m=${stat.mzxid} p=${stat.pzxid}`;

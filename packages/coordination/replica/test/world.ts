@@ -4,10 +4,10 @@ import type { OpName, RequestOf, SessionId } from '@reeve/wire';
 import { type Membership, ZAB_DEFAULTS } from '@reeve/zab';
 import { type Arrival, TestClient } from './test-client.ts';
 
-/** An ensemble of one. */
+/** A standalone membership. */
 const membershipOfOne: Membership = { version: 0, members: [{ id: 1, role: 'participant', place: '' }] };
 
-/** Options under which everything is allowed, and everything is soon. */
+/** Options with every feature enabled and short timeouts. */
 export const testOptions: ReplicaOptions = {
   ...replicaDefaults,
   timeToLive: 'accepted',
@@ -22,19 +22,19 @@ export const testOptions: ReplicaOptions = {
   superDigest: 'super:D/InIHSb7yEEbrWz8b9l71RjZJU=',
 };
 
-/** What one turn of the server did. */
+/** The effects of one turn. */
 export interface Turn {
   readonly arrivals: ReadonlyMap<number, readonly Arrival[]>;
   readonly closed: readonly number[];
-  /** Entries handed to the journal. */
+  /** Entries sent to the journal. */
   readonly entries: readonly Entry[];
 }
 
-/** A replica with clients and a journal, without sockets and disk: time passes when told. */
-export class World {
+/** A replica with clients and a journal, but no sockets or disk. Time advances only on request. */
+export class TestReplica {
   now = 1_000_000;
   readonly clients = new Map<number, TestClient>();
-  /** What is on disk. */
+  /** The persisted entries. */
   readonly log: Entry[] = [];
   replica: Replica;
   #unsynced: Entry[] = [];
@@ -46,7 +46,7 @@ export class World {
     this.replica.start(this.now);
   }
 
-  /** Opens a connection, without a greeting. */
+  /** Opens a connection without a handshake. */
   open(x509?: string): TestClient {
     const client = new TestClient(this.clients.size + 1);
     this.clients.set(client.connection, client);
@@ -55,7 +55,7 @@ export class World {
     return client;
   }
 
-  /** A client with a session of its own. */
+  /** Connects a client with a new session. */
   connect(wanted: Parameters<TestClient['hello']>[0] = {}): TestClient {
     const client = this.open();
     this.frame(client, client.hello(wanted));
@@ -75,13 +75,13 @@ export class World {
     this.frame(client, client.request(op, request));
   }
 
-  /** Sends one request, lets the disk do its work, and says what the client saw. */
+  /** Sends one request, persists its entries, and returns what the client received. */
   ask<N extends OpName>(client: TestClient, op: N, request: RequestOf<N>): readonly Arrival[] {
     this.send(client, op, request);
     return this.turn().arrivals.get(client.connection) ?? [];
   }
 
-  /** Performs the outbox, and tells at once that its entries are on disk. */
+  /** Performs the outbox and persists its entries immediately. */
   turn(): Turn {
     const before = this.perform();
     this.persist();
@@ -93,7 +93,7 @@ export class World {
     };
   }
 
-  /** Performs the outbox; its entries are on their way to the disk. */
+  /** Performs the outbox, leaving its entries unpersisted. */
   perform(): Turn {
     const { outbox } = this.replica;
     const entries = outbox.entries.map(({ zxid, payload }) => ({ zxid, payload: Buffer.from(payload) }));
@@ -107,7 +107,7 @@ export class World {
     return { arrivals, closed, entries };
   }
 
-  /** The disk has the first `count` entries that it had not; all of them unless told. */
+  /** Persists the next `count` entries, by default all. */
   persist(count = this.#unsynced.length): void {
     const synced = this.#unsynced.splice(0, count);
     this.log.push(...synced);
@@ -115,13 +115,13 @@ export class World {
     if (last !== undefined) this.step({ kind: 'persisted', zxid: last.zxid });
   }
 
-  /** The disk is full: what it had not is lost. */
+  /** Simulates a full disk, losing the unpersisted entries. */
   failDisk(): void {
     this.#unsynced = [];
     this.step({ kind: 'journal_failed', fault: { code: 'disk_full', reason: 'no space left on device' } });
   }
 
-  /** Time passes, tick by half tick, as the server lets it. */
+  /** Advances time in half ticks, as the server does. */
   pass(ms: number): void {
     const half = this.#options.tickMs / 2;
     for (let left = ms; left > 0; left -= half) {
@@ -130,7 +130,7 @@ export class World {
     }
   }
 
-  /** The member is killed and starts anew from its log: connections are gone, sessions are not. */
+  /** Kills the member and restarts it from its log. Connections are lost; sessions survive. */
   restart(): void {
     this.replica = new Replica(this.#options);
     for (const entry of this.log) this.replica.replay(entry);

@@ -23,19 +23,19 @@ const COPIES_OF_EACH = 10;
 const settings = { snapshotEntries: 150, segmentBytesMax: 64 * 1024 };
 const BASE = '/c';
 
-/** What a server left behind, and what was there after each of its writes. */
+/** A stopped server's data directory, and the expected state after each write. */
 interface Past {
   readonly directory: string;
   readonly session: string;
   readonly moments: readonly { readonly world: SmallWorld; readonly zxid: number }[];
-  /** The last write, which was the only one of its batch. */
+  /** The last write, which was alone in its batch. */
   readonly lastZxid: number;
 }
 
 interface Damage {
   readonly file: string;
   readonly offset: number;
-  /** How many of the last acknowledged writes may be cut off in silence: those a crash might have cut short. */
+  /** The acknowledged writes that may be dropped silently, because the damage looks like a torn write. */
   readonly mayLose: 'the last write' | 'what was cut off';
 }
 
@@ -68,27 +68,27 @@ function dataFiles(directory: string): string[] {
   return readdirSync(directory).filter((name) => /^(log|snapshot)\.[0-9a-f]+$/.test(name));
 }
 
-/** Files of a kind, oldest first. */
+/** Lists the files of a kind, oldest first. */
 function filesOf(directory: string, kind: 'log' | 'snapshot'): string[] {
   const zxid = (name: string) => Number.parseInt(name.slice(kind.length + 1), 16);
   const names = dataFiles(directory).filter((name) => name.startsWith(kind));
   return names.sort((a, b) => zxid(a) - zxid(b)).map((name) => join(directory, name));
 }
 
-/** Any file of a kind; often the newest. */
+/** Picks a random file of a kind, biased towards the newest. */
 function anyFile(directory: string, kind: 'log' | 'snapshot', random: () => number): string {
   const files = filesOf(directory, kind);
   return files.at(random() < 0.5 ? -1 : Math.floor(random() * files.length)) as string;
 }
 
 const damages: Readonly<Record<string, (directory: string, random: () => number) => Damage>> = {
-  'a log that is cut off': (directory, random) => {
+  'a truncated log': (directory, random) => {
     return { ...cutOff(anyFile(directory, 'log', random), random), mayLose: 'what was cut off' };
   },
   'a changed byte in a log': (directory, random) => {
     return { ...changedByte(anyFile(directory, 'log', random), random), mayLose: 'the last write' };
   },
-  'a snapshot that is cut off': (directory, random) => {
+  'a truncated snapshot': (directory, random) => {
     return { ...cutOff(anyFile(directory, 'snapshot', random), random), mayLose: 'the last write' };
   },
   'a changed byte in a snapshot': (directory, random) => {
@@ -114,7 +114,7 @@ function changedByte(file: string, random: () => number): Pick<Damage, 'file' | 
   return { file, offset };
 }
 
-/** Starts on what is left, and says how that went. */
+/** Restarts on the damaged directory and returns the outcome. */
 async function restarted(
   dataDirectory: string,
   { session }: Past,
@@ -157,7 +157,7 @@ async function expectRight(
 
 describe.each(Object.entries(damages))('%s', (what, damage) => {
   test.each(['stopped', 'killed'] as const)(
-    'after the server was %s is noticed, or makes no difference, or costs what a crash may cost',
+    'after the server was %s is detected, is harmless or loses no more than a crash could',
     async (ending) => {
       const random = seededRandom(TEST_SEED);
       const counts = { recovered: 0, shortened: 0, refused: 0 };

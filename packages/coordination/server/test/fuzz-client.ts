@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { anyRequest, handshake, mutated } from './fuzz-frames.ts';
 
-/** What the attackers did, for those who want to know how much was tried. */
+/** Counts of what the fuzzers sent. */
 export interface FuzzCounts {
   connections: number;
   frames: number;
@@ -10,10 +10,10 @@ export interface FuzzCounts {
 
 const FRAMES_MAX = 150;
 const RELUCTANCE = 0.1;
-/** How long a connection is kept up at most after its last bytes: some frames are announced and never end. */
-const PATIENCE_MS = 80;
+/** How long a connection stays open after its last bytes. Some frames are never completed. */
+const LINGER_MS = 80;
 
-/** One connection after the other, each with frames that are right, nearly right, or not frames at all. */
+/** Opens connections in sequence and sends valid, mutated and random frames. */
 export class FuzzClient {
   readonly #port: number;
   readonly #random: () => number;
@@ -34,11 +34,11 @@ export class FuzzClient {
     const closed = new Promise<void>((resolve) => socket.once('close', () => resolve()));
     socket.on('error', () => {});
     this.#counts.connections += 1;
-    // Some never read what they are answered.
+    // Some connections never read their responses.
     if (this.#random() > RELUCTANCE) socket.resume();
     await Promise.race([once(socket, 'connect').catch(() => undefined), closed]);
     await this.#send(socket);
-    const impatience = setTimeout(() => socket.destroy(), this.#random() * PATIENCE_MS);
+    const impatience = setTimeout(() => socket.destroy(), this.#random() * LINGER_MS);
     if (this.#random() < 0.3) socket.end();
     await closed;
     clearTimeout(impatience);
@@ -49,7 +49,7 @@ export class FuzzClient {
     const opening = handshake(random);
     const parts = [random() < 0.1 ? mutated(opening, random) : opening];
     const frames = Math.floor(random() * FRAMES_MAX);
-    // On some connections hardly anything is wrong, so that they live for long.
+    // Some connections get few mutations, so that they stay open longer.
     const wrong = random() < 0.5 ? 0.01 : 0.2;
     for (let xid = 1; xid <= frames; xid += 1) {
       const frame = anyRequest(xid, random);

@@ -11,7 +11,7 @@ const RESIDENT_BYTES_MAX = 900 * 1024 * 1024;
 const LOG_CHARACTERS_MAX = 200_000;
 const superCredentials = Buffer.from('super:test');
 
-/** Everything that a server has, stats included, as one who may see it all. */
+/** Dumps the whole tree, including stats, as the superuser. */
 async function everything(port: number): Promise<string[]> {
   const client = await RawClient.open(port);
   await client.request('auth', { type: 0, scheme: 'digest', auth: superCredentials });
@@ -30,7 +30,7 @@ async function everything(port: number): Promise<string[]> {
   return lines.sort();
 }
 
-/** Follows a znode's children by a watch alone. */
+/** Tracks a znode's children using only watch events. */
 class Follower {
   readonly #client: RawClient;
   readonly #base: string;
@@ -45,7 +45,7 @@ class Follower {
     expect((await this.#client.request('addWatch', { path: this.#base, mode: 1 })).error).toBe('ok');
   }
 
-  /** The children that the events up to now leave. */
+  /** The children according to the events so far. */
   async children(): Promise<string[]> {
     const { error, events } = await this.#client.request('exists', { path: '/', watch: false });
     expect(error).toBe('ok');
@@ -79,7 +79,7 @@ interface Witnesses {
   readonly follower: Follower;
 }
 
-/** Attacks for a while; meanwhile others find, again and again, what they wrote and nothing else. */
+/** Runs the fuzzers while other clients repeatedly verify their own data. */
 async function attack({ port }: Serving, witnesses: Witnesses): Promise<FuzzCounts> {
   const counts: FuzzCounts = { connections: 0, frames: 0 };
   const until = Date.now() + seconds * 1_000;
@@ -98,7 +98,7 @@ async function attack({ port }: Serving, witnesses: Witnesses): Promise<FuzzCoun
 }
 
 test(
-  'a coordinator at which frames of all kinds are thrown serves others rightly, and neither dies nor leaks',
+  'a coordinator under fuzzing serves other clients correctly, and neither crashes nor leaks',
   async () => {
     const random = seededRandom(TEST_SEED);
     const config = {

@@ -5,10 +5,10 @@ import { Attacker, announced, frameOf, helloFrame } from './attacker.ts';
 import { Bystander } from './bystander.ts';
 import { killed, openDescriptors, residentBytes, type Serving, serving } from './serving.ts';
 
-/** 1: as hard as it gets. */
+/** The load factor. 1 is full load. */
 const scale = Number(process.env.REEVE_HOSTILE_SCALE ?? 0.1);
 const MI_B = 1024 * 1024;
-/** Beside what the tree and the watches themselves take. */
+/** The memory limit, in addition to the tree and the watches. */
 const residentBytesMax = (800 + 1_200 * scale) * MI_B;
 const LOG_CHARACTERS_MAX = 100_000;
 const anybody = { acl: OPEN_ACL, data: null, flags: 0 };
@@ -22,7 +22,7 @@ function many(atFullScale: number): number {
   return Math.ceil(atFullScale * scale);
 }
 
-/** What everyone is owed while an attack goes on: to be served, by a process that stays within bounds. */
+/** Asserts that other clients are served and that memory stays bounded. */
 async function expectService(what: string): Promise<void> {
   await bystander.goesOn();
   const resident = residentBytes(server);
@@ -46,7 +46,7 @@ async function counted(key: string): Promise<number> {
   return Number(new RegExp(`^${key}\\t(\\d+)`, 'm').exec(facts)?.[1]);
 }
 
-/** Creates children until there are so many. */
+/** Creates `count` children. */
 async function withChildren(parent: string, count: number, flags = 0): Promise<RawClient> {
   const client = await RawClient.open(server.port);
   await client.create(parent);
@@ -90,7 +90,7 @@ describe('others are served, in bounded memory, while clients', () => {
   );
 
   test(
-    'begin the largest frames and do not end them',
+    'start maximum-size frames and never finish them',
     async () => {
       const attackers = await withSessions(many(1_000));
       const half = Buffer.concat([announced(FRAME_BYTES_MAX), Buffer.alloc(FRAME_BYTES_MAX - 1_000)]);
@@ -105,7 +105,7 @@ describe('others are served, in bounded memory, while clients', () => {
   );
 
   test(
-    'announce frames that are too long, or of less than no length',
+    'announce oversized or negative frame lengths',
     async () => {
       for (let round = 0; round < many(20); round += 1) {
         const attackers = await withSessions(50);
@@ -121,7 +121,7 @@ describe('others are served, in bounded memory, while clients', () => {
   );
 
   test(
-    'open sessions in a storm',
+    'open sessions in a burst',
     async () => {
       const attackers = await withSessions(many(5_000));
       for (const attacker of attackers) attacker.read();
@@ -153,7 +153,7 @@ describe('others are served, in bounded memory, while clients', () => {
 
 describe('others are served, in bounded memory, while clients that never read', () => {
   test(
-    'ask again and again for the children of a large znode',
+    'repeatedly list the children of a large znode',
     async () => {
       await (await withChildren('/large', many(100_000))).destroy();
       const attackers = await withSessions(many(500));
@@ -170,7 +170,7 @@ describe('others are served, in bounded memory, while clients that never read', 
   );
 
   test(
-    'watch what changes all the time',
+    'watch znodes that change constantly',
     async () => {
       const path = `/${'watched'.repeat(100)}`;
       const writer = await RawClient.open(server.port);
@@ -198,7 +198,7 @@ describe('others are served, in bounded memory, while clients that never read', 
 
 describe('others are served, in bounded memory, while a client', () => {
   test(
-    'arms a million watches, and goes',
+    'sets a million watches and disconnects',
     async () => {
       const count = many(1_000_000);
       const before = residentBytes(server);
@@ -228,7 +228,7 @@ describe('others are served, in bounded memory, while a client', () => {
     ['setWatches with very many paths', () => frameOf('setWatches', lists(many(200_000)))],
     ['a multiRead of very many large parts', () => frameOf('multiRead', reads(many(55_000)))],
   ])(
-    'sends %s again and again',
+    'repeatedly sends %s',
     async (what, frame) => {
       const attackers = await withSessions(3);
       const bytes = frame();
@@ -243,7 +243,7 @@ describe('others are served, in bounded memory, while a client', () => {
   );
 
   test(
-    'asks for very many ephemerals again and again, and goes',
+    'repeatedly lists many ephemeral znodes and disconnects',
     async () => {
       const owner = await withChildren('/owned', many(100_000), CREATE_FLAGS.ephemeral);
       const asked = Array.from({ length: 50 }, () => owner.request('getEphemerals', { prefixPath: '/owned' }));

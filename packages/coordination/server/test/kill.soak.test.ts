@@ -10,14 +10,14 @@ const WRITERS = 4;
 const killRounds = rounds('REEVE_KILL_ROUNDS', 12);
 const LOAD_MS_MAX = 400;
 
-/** Snapshots and log files so small that crashes meet all of their making and removing. */
+/** Uses tiny snapshots and log segments, so that crashes hit every phase of creating and purging them. */
 function config(dataDirectory: string): ServingConfig {
   return { dataDirectory, snapshotEntries: 150, segmentBytesMax: 64 * 1024 };
 }
 
 describe('a coordinator that is killed', () => {
   test(
-    'at any moment has every write that it acknowledged, and none by half',
+    'at any point keeps every acknowledged write, and no partial one',
     async () => {
       const random = seededRandom(TEST_SEED);
       const dataDirectory = temporaryDirectory();
@@ -42,7 +42,7 @@ describe('a coordinator that is killed', () => {
   );
 });
 
-/** Sessions are there, too: with them their ephemerals, none of which can have expired. */
+/** Also checks that sessions and their ephemeral znodes survived. */
 async function expectKept({ port, recovered }: Serving, all: readonly CrashWriter[]): Promise<void> {
   for (const writer of all) {
     expect(recovered.lastZxid).toBeGreaterThanOrEqual(writer.acknowledgedZxid);
@@ -64,7 +64,7 @@ describe('a coordinator whose log', () => {
     return { directory, file: join(directory, log as string), zxid };
   }
 
-  test('ends in half a write cuts it off, says so, and goes on', async () => {
+  test('ends in a torn write truncates it, reports that and starts', async () => {
     const { directory, file, zxid } = await writtenLog();
     const bytes = readFileSync(file);
     appendFileSync(file, bytes.subarray(32, 100));
@@ -81,7 +81,7 @@ describe('a coordinator whose log', () => {
     expect((await serving(config(directory))).recovered.lastZxid).toBeGreaterThan(zxid);
   });
 
-  test('has a changed byte in the middle refuses to start, and says where', async () => {
+  test('has a corrupt byte in the middle refuses to start and reports the offset', async () => {
     const { directory, file } = await writtenLog();
     const bytes = readFileSync(file);
     const middle = Math.floor(bytes.length / 2);

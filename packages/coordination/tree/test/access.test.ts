@@ -9,7 +9,7 @@ const { read, write, admin } = PERMISSIONS;
 const somewhere: Identity = { scheme: 'ip', id: '10.1.2.3' };
 const bob: Identity = { scheme: 'digest', id: 'bob:hash' };
 
-describe('which lists are legal', () => {
+describe('ACL validation', () => {
   test.each<[scheme: string, id: string, verdict: 'legal' | 'invalid_acl']>([
     ['world', 'anyone', 'legal'],
     ['world', 'everyone', 'invalid_acl'],
@@ -39,7 +39,7 @@ describe('which lists are legal', () => {
     expect(typeof resolved === 'string' ? resolved : 'legal').toBe(verdict);
   });
 
-  // What Apache ZooKeeper 3.8 says of the same names.
+  // Expected results are those of Apache ZooKeeper 3.8.
   test.each<[name: string, verdict: 'legal' | 'invalid_acl']>([
     ['CN=alice,O=Acme', 'legal'],
     ['', 'legal'],
@@ -88,42 +88,42 @@ describe('which lists are legal', () => {
     expect(resolveAcl(only(scheme, 'CN=a'), [], { ...RULES, [scheme]: 'refused' })).toBe('invalid_acl');
   });
 
-  test('a name of any length is judged at once', () => {
+  test('validates a very long name quickly', () => {
     for (const name of [`CN=${' '.repeat(1_000_000)}<`, `CN=${'\\ '.repeat(500_000)}<`, ' '.repeat(1_000_000)]) {
       expect(resolveAcl(only('x509', name), [], RULES)).toBe('invalid_acl');
     }
   });
 
-  test('an empty list is not, and one bad entry spoils the others', () => {
+  test('rejects an empty list, and a list with one invalid entry', () => {
     expect(resolveAcl([], [], RULES)).toBe('invalid_acl');
     expect(resolveAcl([...OPEN_ACL, ...only('bogus', 'x')], [], RULES)).toBe('invalid_acl');
   });
 });
 
-describe('the scheme auth', () => {
-  test('becomes one entry for everybody the client has proved to be', () => {
+describe('the auth scheme', () => {
+  test('expands to one entry per authenticated identity', () => {
     const proved: Identity[] = [somewhere, bob, { scheme: 'x509', id: 'CN=a' }, { scheme: 'super', id: '' }];
     const resolved = resolveAcl(only('auth', '', read), proved, RULES) as AccessList;
     expect(resolved.entries).toEqual([...only('digest', 'bob:hash', read), ...only('x509', 'CN=a', read)]);
   });
 
-  test('is refused to one who has proved nothing but an address', () => {
+  test('is rejected for a client with only an IP identity', () => {
     expect(resolveAcl(only('auth', ''), [somewhere], RULES)).toBe('invalid_acl');
   });
 });
 
-describe('a list that is too long', () => {
+describe('ACL size limit', () => {
   const digests = (count: number): readonly Acl[] =>
     Array.from({ length: count }, (_, i) => ({ perms: read, id: { scheme: 'digest', id: `u${i}:hash` } }));
 
-  test('is refused, duplicates counted', () => {
+  test('counts duplicates', () => {
     expect(resolveAcl(digests(1000), [], RULES)).toMatchObject({ entries: { length: 1000 } });
     expect(resolveAcl(digests(1001), [], RULES)).toBe('invalid_acl');
     const same = Array.from({ length: 1001 }, () => only('digest', 'a:b')).flat();
     expect(resolveAcl(same, [], RULES)).toBe('invalid_acl');
   });
 
-  test('is refused when it becomes so by what stands for auth', () => {
+  test('applies after auth is expanded', () => {
     const proved = digests(200).map(({ id }) => id);
     const auths = Array.from({ length: 6 }, (_, perms) => only('auth', '', perms + 1)).flat();
     expect(resolveAcl(auths.slice(0, 5), proved, RULES)).toMatchObject({ entries: { length: 1000 } });
@@ -133,7 +133,7 @@ describe('a list that is too long', () => {
     expect(resolveAcl(auths, long, RULES)).toBe('invalid_acl');
   });
 
-  test('is not, however often it says auth', () => {
+  test('counts repeated auth entries once', () => {
     const auths = Array.from({ length: 300 }, (_, i) => only('auth', `${i}`)).flat();
     expect(resolveAcl([...auths, ...only('digest', 'bob:hash')], [bob], RULES)).toMatchObject({
       entries: only('digest', 'bob:hash'),
@@ -141,7 +141,7 @@ describe('a list that is too long', () => {
   });
 });
 
-describe('what a list permits', () => {
+describe('permits()', () => {
   test.each<[list: readonly Acl[], who: Identity, perms: number, verdict: boolean]>([
     [only('world', 'anyone', read), somewhere, read, true],
     [only('world', 'anyone', read), somewhere, write, false],
@@ -162,17 +162,17 @@ describe('what a list permits', () => {
     expect(permits(sharedList(list), perms, [who])).toBe(verdict);
   });
 
-  test('is the same for the SASL user super as for every SASL user together', () => {
+  test('gives the SASL user super the permissions of all SASL users', () => {
     const list = sharedList([...only('sasl', 'a', read), ...only('sasl', 'b', write)]);
     const verdicts = [read, write, admin].map((perms) => permits(list, perms, [{ scheme: 'sasl', id: 'super' }]));
     expect(verdicts).toEqual([true, true, false]);
   });
 
-  test('is told apart by asker, list and permission, however often they take turns', () => {
+  test('caches by client, list and permission when calls alternate', () => {
     const lists = [sharedList(only('digest', 'bob:hash', read)), sharedList(only('ip', '10.0.0.0/8', write))];
-    const askers = [[bob], [somewhere], [somewhere, bob]];
+    const clients = [[bob], [somewhere], [somewhere, bob]];
     const ask = () =>
-      askers.map((requester) => lists.map((list) => [read, write].map((p) => permits(list, p, requester))));
+      clients.map((requester) => lists.map((list) => [read, write].map((p) => permits(list, p, requester))));
     const verdicts = ask();
     expect(verdicts).toEqual([
       [
@@ -191,7 +191,7 @@ describe('what a list permits', () => {
     expect(ask()).toEqual(verdicts);
   });
 
-  test('is the sum of what its entries permit', () => {
+  test('combines the permissions of all entries', () => {
     const list = sharedList([...only('world', 'anyone', read), ...only('digest', 'bob:hash', write)]);
     expect([permits(list, read, []), permits(list, write, []), permits(list, write, [bob])]).toEqual([
       true,
@@ -201,21 +201,21 @@ describe('what a list permits', () => {
   });
 });
 
-describe('an access list', () => {
-  test('is shared by all znodes that have an equal one, duplicates not counted', () => {
+describe('AccessList', () => {
+  test('is shared between equal lists, ignoring duplicates', () => {
     const twice = resolveAcl([...only('digest', 'a:b', read), ...only('digest', 'a:b', read)], [], RULES);
     expect(twice).toBe(resolveAcl(only('digest', 'a:b', read), [], RULES));
     expect(sharedList(only('world', 'anyone'))).toBe(sharedList(OPEN_ACL));
   });
 
-  test('stays right when there are more of them than are remembered', () => {
+  test('stays correct when the intern table overflows', () => {
     for (let i = 0; i < 5000; i += 1) {
       const list = sharedList(only('digest', `u${i}:h`));
       expect(list.entries[0]?.id.id).toBe(`u${i}:h`);
     }
   });
 
-  test('shows whose digest it holds, but not the digest, to those who may not administer', () => {
+  test('masks digest hashes for clients without ADMIN', () => {
     const list = [...only('digest', 'bob:hash'), ...only('ip', '1.2.3.4')];
     expect(maskedAcl(list)).toEqual([...only('digest', 'bob:x'), ...only('ip', '1.2.3.4')]);
   });

@@ -2,7 +2,7 @@ import { CREATE_FLAGS, OPEN_ACL, type SessionId } from '@reeve/wire';
 import fc from 'fast-check';
 import { only, sessionNumber, type Write } from './requests.ts';
 
-/** A small world, so that requests meet each other. */
+/** Few paths, so that requests conflict. */
 const path = fc.constantFrom('/a', '/b', '/a/x', '/a/y', '/b/x', '/a/x/1', '/a/x/2', '/a/s');
 const version = fc.constantFrom(-1, -1, -1, 0, 1, 2);
 const data = fc.option(fc.constantFrom('', 'one', 'two', 'ä€'), { nil: null }).map((text) => bytes(text));
@@ -36,7 +36,7 @@ const multi = fc
     (writes) => ({ op: 'multi', request: writes.map(({ op, request }) => ({ op, ...request })) }) as unknown as Write,
   );
 
-/** A write that the naive model knows too. */
+/** A write that the naive model supports. */
 export const modelledWrite: fc.Arbitrary<Write> = fc.oneof(
   { weight: 4, arbitrary: simple },
   { weight: 1, arbitrary: multi },
@@ -58,7 +58,7 @@ const mortal = fc.tuple(path, data).map(
 );
 const reap = fc.record({ path }).map((request): Write => ({ op: 'deleteContainer', request }));
 
-// Quotas on a path, on one below it, and on one that may not be there; half of them get all that they need at once.
+// Quotas on a path, on its child, and on a path that may not exist. Half are set up completely in one step.
 const quotaOn = fc.constantFrom('/zookeeper/quota/a', '/zookeeper/quota/a/x', '/zookeeper/quota/b');
 const limits = fc.constantFrom('count=2,bytes=-1', 'count=-1,bytes=9=;byteHardLimit=4;countHardLimit=3', '').map(bytes);
 const quotaZnode = fc
@@ -84,7 +84,7 @@ const quotaPart = fc.oneof(
   quotaZnode.map((at): Write => ({ op: 'delete', request: { path: at, version: -1 } })),
 );
 
-/** Any write at all. */
+/** Any write. */
 export const anyWrite: fc.Arbitrary<Write> = fc.oneof(
   { weight: 6, arbitrary: modelledWrite },
   { weight: 1, arbitrary: setAcl },
@@ -98,13 +98,13 @@ export const anyWrite: fc.Arbitrary<Write> = fc.oneof(
 /** One of three sessions. */
 const session: fc.Arbitrary<SessionId> = fc.constantFrom(1, 2, 3).map(sessionNumber);
 
-/** What happens in a history: a write by a session, or a session that begins or ends. */
-export type Happening =
+/** A step of a history: a write, or a session opening or closing. */
+export type Step =
   | { readonly kind: 'write'; readonly session: SessionId; readonly write: Write }
   | { readonly kind: 'begins' | 'ends'; readonly session: SessionId };
 
-/** Something that happens. */
-export function happening(write: fc.Arbitrary<Write>): fc.Arbitrary<Happening> {
+/** Generates one step. */
+export function step(write: fc.Arbitrary<Write>): fc.Arbitrary<Step> {
   return fc.oneof(
     { weight: 12, arbitrary: fc.record({ kind: fc.constant('write' as const), session, write }) },
     { weight: 1, arbitrary: fc.record({ kind: fc.constantFrom('begins' as const, 'ends' as const), session }) },

@@ -2,14 +2,14 @@ import { describe, expect, test } from '@jest/globals';
 import type { Tree } from '@reeve/tree';
 import { CREATE_FLAGS, childPath, NO_SESSION, OPEN_ACL, PERMISSIONS } from '@reeve/wire';
 import fc from 'fast-check';
-import { type Happening, happening, modelledWrite } from './arbitrary.ts';
+import { modelledWrite, type Step, step } from './arbitrary.ts';
 import { NaiveTree } from './naive-tree.ts';
 import { create, only, outcome, remove, sessionNumber, setAcl, setData, Workbench, type Write } from './requests.ts';
 
-/** What happens, and how many outstanding transactions are applied after it: the overlay answers for the rest. */
-const history = fc.array(fc.tuple(happening(modelledWrite), fc.nat({ max: 3 })), { maxLength: 60 });
+/** Each step is followed by a number of outstanding transactions to apply. The overlay covers the rest. */
+const history = fc.array(fc.tuple(step(modelledWrite), fc.nat({ max: 3 })), { maxLength: 60 });
 
-function play(what: Happening, bench: Workbench, model: NaiveTree): void {
+function play(what: Step, bench: Workbench, model: NaiveTree): void {
   if (what.kind === 'write') {
     const session = what.session;
     const txn = bench.propose(what.write, { session, identities: [] });
@@ -34,15 +34,15 @@ function seen(tree: Tree, path: string, into: Record<string, object> = {}): obje
 function modelled(model: NaiveTree): object {
   return Object.fromEntries(
     [...model.znodes].map(([path, { data, version, creates, deletes, owner }]) => {
-      // The root of a tree has /zookeeper for a child from the start, which counts as none.
+      // The initial /zookeeper child does not count towards the root's cversion.
       const cversion = creates + deletes - (path === '/' ? 1 : 0);
       return [path, { data, version, cversion, owner, children: model.children(path).sort() }];
     }),
   );
 }
 
-describe('a tree', () => {
-  test('does what a plain model does, however far preparing runs ahead of applying', () => {
+describe('Tree', () => {
+  test('matches a naive model however far prepare runs ahead of apply', () => {
     fc.assert(
       fc.property(history, (happenings) => {
         const bench = new Workbench();
@@ -58,7 +58,7 @@ describe('a tree', () => {
     );
   });
 
-  test('forgets nothing it should, and keeps nothing it should not, in the overlay', () => {
+  test('leaves the overlay empty once everything is applied', () => {
     fc.assert(
       fc.property(history, (happenings) => {
         const bench = new Workbench();
@@ -71,7 +71,7 @@ describe('a tree', () => {
     );
   });
 
-  test('keeps no ephemeral that one multi has made twice and taken away, nor one whose multi was refused', () => {
+  test('tracks no ephemeral that one multi created twice and deleted, or that a failed multi created', () => {
     const bench = new Workbench();
     const session = sessionNumber(7);
     const part = (op: string, request: object) => ({ op, ...request });
@@ -89,7 +89,7 @@ describe('a tree', () => {
     expect(bench.pending.size).toBe(0);
   });
 
-  test('knows nothing of a znode that is to come from those that came before it', () => {
+  test('does not leak state from a recycled pending record', () => {
     const bench = new Workbench();
     const sequential = { flags: CREATE_FLAGS.persistent_sequential };
     bench.propose(create('/a'));

@@ -16,16 +16,13 @@ function textOf(data: Buffer | Span | null): string | null {
 const EPHEMERAL = new Set([CREATE_FLAGS.ephemeral, CREATE_FLAGS.ephemeral_sequential]);
 const SEQUENTIAL = new Set([CREATE_FLAGS.persistent_sequential, CREATE_FLAGS.ephemeral_sequential]);
 
-/**
- * What a tree does, said as plainly as possible: one immutable map, applied at once, no overlay, no transactions, no
- * indexes. Access lists are left out.
- */
+/** A reference model of the tree: one immutable map, with no overlay, transactions, indexes or ACLs. */
 export class NaiveTree {
   znodes: ReadonlyMap<string, NaiveZnode> = new Map([
     ['/', { data: '', version: 0, creates: 0, deletes: 0, owner: '' }],
   ]);
 
-  /** Does a write, or says why not. */
+  /** Performs a write, or returns the error. */
   write({ op, request }: Write, session: string): string {
     if (op === 'multi') return this.#multi(request, session);
     if (op === 'create') return this.#create(request, session);
@@ -35,7 +32,7 @@ export class NaiveTree {
     return outcome({ kind: 'refused', error: 'unimplemented', failedPart: -1 });
   }
 
-  /** Ends a session. */
+  /** Closes a session. */
   end(session: string): void {
     for (const [path, { owner }] of this.znodes) if (owner === session) this.#delete(path, -1);
   }

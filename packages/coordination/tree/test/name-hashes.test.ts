@@ -11,7 +11,7 @@ function hashOf(name: string, key: number): number {
   return hash;
 }
 
-/** Two names with the same hash under a key, found by chance. */
+/** Finds two names that collide under a key, by random search. */
 function collision(key: number): [string, string] {
   const random = seededRandom(1);
   const seen = new Map<number, string>();
@@ -24,7 +24,10 @@ function collision(key: number): [string, string] {
   }
 }
 
-/** Thue's sequence, or its opposite: as polynomials they are the same modulo a power of two, for every odd number. */
+/**
+ * The Thue-Morse sequence or its complement. They collide under any polynomial hash with an odd factor modulo a power
+ * of two.
+ */
 function sequence(length: number, begin: 0 | 1): string {
   const ones = (n: number) => n.toString(2).replaceAll('0', '').length;
   return Array.from({ length }, (_, i) => 'ab'[(ones(i) + begin) % 2]).join('');
@@ -32,17 +35,17 @@ function sequence(length: number, begin: 0 | 1): string {
 
 afterAll(() => keyNameHashes(0));
 
-describe('the hash of a name', () => {
-  test.each(keys)('differs by one from that of the next of numbered names (key %i)', (key) => {
+describe('name hash', () => {
+  test.each(keys)('differs by one for consecutive numbered names (key %i)', (key) => {
     expect((hashOf('task-0000000008', key) - hashOf('task-0000000007', key)) | 0).toBe(1);
   });
 
-  test('that another name shares is shared under one key only', () => {
+  test('a collision under one key does not carry over to others', () => {
     const [one, other] = collision(0);
     expect(keys.map((key) => hashOf(one, key) === hashOf(other, key))).toEqual([true, false, false, false, false]);
   });
 
-  test.each(keys)('is no polynomial, which names could be made for whatever the key (key %i)', (key) => {
+  test.each(keys)('resists the collisions of polynomial hashes (key %i)', (key) => {
     for (const length of [128, 256, 512, 1024]) {
       expect(hashOf(sequence(length, 0), key)).not.toBe(hashOf(sequence(length, 1), key));
     }

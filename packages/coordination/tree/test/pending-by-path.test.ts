@@ -7,8 +7,8 @@ import { PendingZnode } from '../src/pending-znode.ts';
 
 const born = { acl: openList, lifetime: 'persistent', owner: NO_SESSION } as const;
 
-describe('the records of what is not born yet', () => {
-  test('are found under their paths, and nowhere else, like those of a Map', () => {
+describe('PendingByPath', () => {
+  test('behaves like a Map', () => {
     const step = fc.record({ kind: fc.constantFrom('add', 'add', 'remove'), number: fc.nat({ max: 400 }) });
     fc.assert(
       fc.property(fc.array(step, { minLength: 300, maxLength: 1000 }), (steps) => {
@@ -35,7 +35,7 @@ describe('the records of what is not born yet', () => {
     );
   });
 
-  test('leave nothing behind when very many have come and gone', () => {
+  test('is empty and usable after very many adds and removes', () => {
     const pending = new PendingByPath();
     const znodes = Array.from({ length: 100_000 }, (_, i) => new PendingZnode(`/${i}`, born));
     for (const znode of znodes) pending.add(znode, znode.key as string);

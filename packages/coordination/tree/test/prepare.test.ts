@@ -5,7 +5,7 @@ import { anybody, create, only, outcome, remove, rules, setAcl, setData, Workben
 
 const { read, write, admin } = PERMISSIONS;
 
-/** Znodes that refuse something. */
+/** Creates znodes that make requests fail. */
 function prepared(): Workbench {
   const bench = new Workbench();
   bench.do(create('/open'));
@@ -27,50 +27,50 @@ const container = (path: string, flags: number): Write => ({
   request: { path, data: null, acl: OPEN_ACL, flags },
 });
 
-// Each request breaks the rule of its row and, where it can, every rule of the rows below.
+// Each request breaks the rule of its row and, where possible, the rules of all later rows.
 const createOrder: [rule: string, request: Write, error: string][] = [
   ['an unknown mode', create('nowhere', { flags: 99, acl: [] }), 'bad_arguments'],
-  ['a time to live out of range', ttl(CREATE_FLAGS.persistent_with_ttl, 0, 'nowhere'), 'bad_arguments'],
-  ['no parent to look for', create('nowhere', { acl: [] }), 'bad_arguments'],
-  ['a character that ends strings', create('/no\0where/x', { acl: [] }), 'bad_arguments'],
-  ['an access list that is not legal', create('/nowhere//x', { acl: [] }), 'invalid_acl'],
+  ['a TTL out of range', ttl(CREATE_FLAGS.persistent_with_ttl, 0, 'nowhere'), 'bad_arguments'],
+  ['a path without a slash', create('nowhere', { acl: [] }), 'bad_arguments'],
+  ['a NUL character', create('/no\0where/x', { acl: [] }), 'bad_arguments'],
+  ['an invalid ACL', create('/nowhere//x', { acl: [] }), 'invalid_acl'],
   ['no parent', create('/nowhere//x'), 'no_node'],
-  ['no permission at the parent', create('/closed/.'), 'no_auth'],
-  ['a path that is not legal', create('/ephemeral/..'), 'bad_arguments'],
-  ['a znode that is there', create('/open/child'), 'node_exists'],
+  ['no permission on the parent', create('/closed/.'), 'no_auth'],
+  ['an invalid path', create('/ephemeral/..'), 'bad_arguments'],
+  ['an existing znode', create('/open/child'), 'node_exists'],
   ['an ephemeral parent', create('/ephemeral/x'), 'no_children_for_ephemerals'],
 ];
 const deleteOrder: [rule: string, request: Write, error: string][] = [
-  ['no parent to look for', remove('nowhere', 7), 'bad_arguments'],
+  ['a path without a slash', remove('nowhere', 7), 'bad_arguments'],
   ['a reserved path', remove('/zookeeper', 7), 'bad_arguments'],
   ['no parent', remove('/nowhere/x', 7), 'no_node'],
-  ['no permission at the parent', remove('/closed/nothing', 7), 'no_auth'],
+  ['no permission on the parent', remove('/closed/nothing', 7), 'no_auth'],
   ['no znode', remove('/nothing', 7), 'no_node'],
-  ['a znode that is there, with one slash too many', remove('//open', 7), 'no_node'],
-  ['another version', remove('/open', 7), 'bad_version'],
+  ['an existing znode with a double slash', remove('//open', 7), 'no_node'],
+  ['a wrong version', remove('/open', 7), 'bad_version'],
   ['children', remove('/open', 0), 'not_empty'],
 ];
 const setDataOrder: [rule: string, request: Write, error: string][] = [
-  ['a path that is not legal', setData('/nothing/', 'x', 7), 'bad_arguments'],
+  ['an invalid path', setData('/nothing/', 'x', 7), 'bad_arguments'],
   ['no znode', setData('/nothing', 'x', 7), 'no_node'],
   ['no permission', setData('/closed', 'x', 7), 'no_auth'],
-  ['another version', setData('/open', 'x', 7), 'bad_version'],
+  ['a wrong version', setData('/open', 'x', 7), 'bad_version'],
 ];
 const setAclOrder: [rule: string, request: Write, error: string][] = [
-  ['a path that is not legal', setAcl('/nothing/', [], 7), 'bad_arguments'],
-  ['an access list that is not legal', setAcl('/nothing', [], 7), 'invalid_acl'],
+  ['an invalid path', setAcl('/nothing/', [], 7), 'bad_arguments'],
+  ['an invalid ACL', setAcl('/nothing', [], 7), 'invalid_acl'],
   ['no znode', setAcl('/nothing', OPEN_ACL, 7), 'no_node'],
   ['no permission', setAcl('/closed', OPEN_ACL, 7), 'no_auth'],
-  ['another version', setAcl('/admin', OPEN_ACL, 7), 'bad_version'],
+  ['a wrong version', setAcl('/admin', OPEN_ACL, 7), 'bad_version'],
 ];
 const checkOrder: [rule: string, request: Write, error: string][] = [
-  ['a path that is not legal', check('/nothing/', 7), 'bad_arguments'],
+  ['an invalid path', check('/nothing/', 7), 'bad_arguments'],
   ['no znode', check('/nothing', 7), 'no_node'],
   ['no permission', check('/open/unwritable', 7), 'no_auth'],
-  ['another version', check('/open', 7), 'bad_version'],
+  ['a wrong version', check('/open', 7), 'bad_version'],
 ];
 
-describe('what a refusal says first', () => {
+describe('order of validation errors', () => {
   test.each(createOrder)('create: %s', (_, request, error) => {
     expect(outcome(prepared().propose(request))).toBe(error);
   });
@@ -88,32 +88,32 @@ describe('what a refusal says first', () => {
   });
 });
 
-describe('the version -1', () => {
+describe('version -1', () => {
   test.each([remove('/open/child'), setData('/open', 'x'), setAcl('/admin', OPEN_ACL), check('/open')])(
-    'stands for any',
+    'matches any version',
     (request) => expect(outcome(prepared().propose(request))).toBe('ok'),
   );
 });
 
-describe('a create', () => {
+describe('create', () => {
   test.each<[name: string, request: Write, lifetime: string]>([
     ['persistent', create('/n'), 'persistent'],
     ['ephemeral', create('/n', { flags: CREATE_FLAGS.ephemeral }), 'ephemeral'],
     ['TTL', ttl(CREATE_FLAGS.persistent_with_ttl, 1), 'ttl'],
     ['container', container('/n', CREATE_FLAGS.container), 'container'],
-    // As in ZooKeeper, the operation decides about containers, not the flags.
-    ['container without its flag', container('/n', CREATE_FLAGS.persistent), 'container'],
-    ['flag of containers alone', create('/n', { flags: CREATE_FLAGS.container }), 'persistent'],
-  ])('of the kind %s makes one', (_, request, lifetime) => {
+    // As in ZooKeeper, the opcode decides whether it is a container, not the flags.
+    ['container without the container flag', container('/n', CREATE_FLAGS.persistent), 'container'],
+    ['container flag on a plain create', create('/n', { flags: CREATE_FLAGS.container }), 'persistent'],
+  ])('sets the lifetime for mode: %s', (_, request, lifetime) => {
     expect(new Workbench().propose(request)).toMatchObject({ kind: 'create', lifetime });
   });
 
   test.each([CREATE_FLAGS.persistent, CREATE_FLAGS.persistent_sequential, CREATE_FLAGS.ephemeral])(
-    'with a time to live and flags %i that have none is refused',
+    'rejects createTTL with the non-TTL flags %i',
     (flags) => expect(outcome(new Workbench().propose(ttl(flags, 1000)))).toBe('bad_arguments'),
   );
 
-  test('with a time to live needs the option', () => {
+  test('rejects a TTL unless the option is enabled', () => {
     const tree = new Tree();
     const refusing = { ...rules, timeToLive: 'refused' } as const;
     const preparation = { pending: new Pending(tree), requester: anybody, rules: refusing, zxid: 1 };
@@ -121,7 +121,7 @@ describe('a create', () => {
     expect(outcome(prepare(preparation, op, request as never))).toBe('unimplemented');
   });
 
-  test('leaves nothing of its frame in the tree', () => {
+  test('copies the data out of the request frame', () => {
     const data = Buffer.from('as sent');
     const bench = new Workbench();
     bench.do(create('/n', { data }));
@@ -130,11 +130,11 @@ describe('a create', () => {
   });
 });
 
-describe('a sequence number', () => {
+describe('sequence number', () => {
   const next = (bench: Workbench): unknown =>
     bench.propose(create('/s/', { flags: CREATE_FLAGS.persistent_sequential }));
 
-  test('counts the creates of every kind, not the deletes', () => {
+  test('counts creates of every kind, but not deletes', () => {
     const bench = new Workbench();
     bench.do(create('/s'));
     bench.do(create('/s/a'));
@@ -142,7 +142,7 @@ describe('a sequence number', () => {
     expect(next(bench)).toMatchObject({ path: '/s/0000000001' });
   });
 
-  test('counts what is outstanding, and not what a refused multi had prepared', () => {
+  test('counts outstanding creates, but not those of a failed multi', () => {
     const bench = new Workbench();
     bench.do(create('/s'));
     next(bench);
@@ -158,7 +158,7 @@ describe('a sequence number', () => {
     [2_147_483_647, '2147483647'],
     [-2_147_483_648, '-2147483648'],
     [-1, '-000000001'],
-  ])('of %i, where 32 bits end, is written as ZooKeeper does', (creates, suffix) => {
+  ])('formats %i at the 32-bit boundary as ZooKeeper does', (creates, suffix) => {
     const bench = new Workbench();
     bench.do(create('/s'));
     const parent = bench.tree.get('/s');
@@ -170,7 +170,7 @@ describe('a sequence number', () => {
 });
 
 describe('deleteContainer', () => {
-  test('takes nothing but containers and TTL znodes without children', () => {
+  test('deletes only childless containers and TTL znodes', () => {
     const bench = new Workbench();
     bench.do(container('/c', CREATE_FLAGS.container));
     bench.do(create('/c/x'));
@@ -187,11 +187,11 @@ describe('deleteContainer', () => {
   });
 });
 
-describe('the end of a session', () => {
+describe('session close', () => {
   const owner: Requester = { session: '00000000000000bb' as Requester['session'], identities: [] };
   const mortal = (path: string): Write => create(path, { flags: CREATE_FLAGS.ephemeral });
 
-  test('takes its ephemerals, those included that are still outstanding, and no one else’s', () => {
+  test('deletes its applied and outstanding ephemerals, and no others', () => {
     const bench = new Workbench();
     bench.do(mortal('/applied'), owner);
     bench.do(mortal('/other'));
@@ -210,7 +210,7 @@ describe('the end of a session', () => {
     ]);
   });
 
-  test('lets go of a name that another session has taken by then', () => {
+  test('skips a path that another session has recreated', () => {
     const bench = new Workbench();
     bench.do(mortal('/n'), owner);
     bench.propose(remove('/n'));
@@ -220,7 +220,7 @@ describe('the end of a session', () => {
     expect(bench.tree.get('/n')?.owner).toBe(anybody.session);
   });
 
-  test('frees the names for what is prepared after it', () => {
+  test('frees the paths for later requests', () => {
     const bench = new Workbench();
     bench.do(mortal('/n'), owner);
     bench.session(owner.session, 'ends');
@@ -230,7 +230,7 @@ describe('the end of a session', () => {
   });
 });
 
-test('a multi is refused at the part that makes too much of what its client has proved', () => {
+test('a multi fails at the operation where expanded auth ACLs exceed the size limit', () => {
   const requester: Requester = { ...anybody, identities: [{ scheme: 'digest', id: `${'u'.repeat(16_000)}:hash` }] };
   const parts = Array.from({ length: 1100 }, (_, i) => ({
     ...create(`/n${i}`, { acl: only('auth', '') }).request,

@@ -2,13 +2,13 @@ import { describe, expect, test } from '@jest/globals';
 import { Pending, prepare, type QuotaExcess, QuotaGuard, type Tree } from '@reeve/tree';
 import { CREATE_FLAGS, childPath } from '@reeve/wire';
 import fc from 'fast-check';
-import { anyWrite, happening } from './arbitrary.ts';
+import { anyWrite, step } from './arbitrary.ts';
 import { anybody, create, outcome, remove, rules, sessionNumber, setData, Workbench, type Write } from './requests.ts';
 
 const statsOf = (tree: Tree, root: string) => tree.get(`/zookeeper/quota${root}/zookeeper_stats`)?.data;
 const textOf = (text: string) => ({ data: Buffer.from(text) });
 
-/** Sets a quota as zkCli does: limits first, then statistics with whatever they say. */
+/** Sets a quota as zkCli does: the limits first, then a stats znode with arbitrary content. */
 function setQuota(bench: Workbench, root: string, limits: string): void {
   const names = root.split('/').slice(1);
   for (let n = 1; n <= names.length; n += 1) bench.do(create(`/zookeeper/quota/${names.slice(0, n).join('/')}`));
@@ -16,7 +16,7 @@ function setQuota(bench: Workbench, root: string, limits: string): void {
   bench.do(create(`/zookeeper/quota${root}/zookeeper_stats`, textOf('count=0,bytes=0')));
 }
 
-/** `/q` with a child, and a quota on it. */
+/** Creates `/q` with a child and a quota. */
 function limited(limits: string): Workbench {
   const bench = new Workbench();
   bench.do(create('/q', textOf('four')));
@@ -25,24 +25,24 @@ function limited(limits: string): Workbench {
   return bench;
 }
 
-/** What becomes of a write where quotas are enforced, and what is told of it. */
-function judged({ tree }: Workbench, { op, request }: Write): { outcome: string; told: QuotaExcess[] } {
-  const told: QuotaExcess[] = [];
-  const quotas = new QuotaGuard(tree.quotas, (excess) => told.push(excess));
+/** Prepares a write with quotas enforced, and returns the outcome and the reported excesses. */
+function enforce({ tree }: Workbench, { op, request }: Write): { outcome: string; reported: QuotaExcess[] } {
+  const reported: QuotaExcess[] = [];
+  const quotas = new QuotaGuard(tree.quotas, (excess) => reported.push(excess));
   const preparation = { pending: new Pending(tree), requester: anybody, rules, zxid: 1, quotas };
-  return { outcome: outcome(prepare(preparation, op, request as never)), told };
+  return { outcome: outcome(prepare(preparation, op, request as never)), reported };
 }
 
 const fresh = create('/q/new', textOf('12345'));
 const multi = (...writes: readonly { op: string; request: object }[]): Write =>
   ({ op: 'multi', request: writes.map(({ op, request }) => ({ op, ...request })) }) as unknown as Write;
 
-describe('a quota', () => {
-  test('counts what is there when it is set, its own path included', () => {
+describe('quota', () => {
+  test('counts the existing subtree, including its root', () => {
     expect(statsOf(limited('count=9,bytes=-1').tree, '/q')).toBe('count=2,bytes=7');
   });
 
-  test('counts creates, deletes, new data, and what goes with a session', () => {
+  test('tracks creates, deletes, setData and session closes', () => {
     const bench = limited('');
     const counts = () => statsOf(bench.tree, '/q');
     const session = sessionNumber(7);
@@ -57,7 +57,7 @@ describe('a quota', () => {
     expect(counts()).toBe('count=1,bytes=4');
   });
 
-  test('leaves the version and times of its statistics alone', () => {
+  test('does not change the version or times of the stats znode', () => {
     const bench = limited('');
     const before = bench.tree.get('/zookeeper/quota/q/zookeeper_stats');
     const { version, mzxid } = before ?? {};
@@ -65,7 +65,7 @@ describe('a quota', () => {
     expect(bench.tree.get('/zookeeper/quota/q/zookeeper_stats')).toMatchObject({ version, mzxid });
   });
 
-  test('counts no more once its limits are gone', () => {
+  test('stops counting once the limits are deleted', () => {
     const bench = limited('');
     bench.do(remove('/zookeeper/quota/q/zookeeper_limits'));
     bench.do(fresh);
@@ -79,7 +79,7 @@ describe('a quota', () => {
     expect(bench.tree.quotas.size).toBe(0);
   });
 
-  const rows: [limits: string, write: Write, outcome: string, told: object[]][] = [
+  const rows: [limits: string, write: Write, outcome: string, reported: object[]][] = [
     ['count=3,bytes=-1', fresh, 'ok', []],
     ['count=2,bytes=-1', fresh, 'ok', [{ of: 'znodes', limit: 'soft', allowed: 2, wanted: 3 }]],
     ['count=-1,bytes=11', fresh, 'ok', [{ of: 'bytes', limit: 'soft', allowed: 11, wanted: 12 }]],
@@ -96,24 +96,24 @@ describe('a quota', () => {
     ['countHardLimit=2', multi(create('/other'), fresh), 'quota_exceeded', [{ root: '/q' }]],
     ['countHardLimit=many', fresh, 'ok', []],
   ];
-  test.each(rows)('of %s, enforced, judges %j', (limits, write, expected, told) => {
-    const seen = judged(limited(limits), write);
+  test.each(rows)('enforces %s on %j', (limits, write, expected, reported) => {
+    const seen = enforce(limited(limits), write);
     expect(seen.outcome).toBe(expected);
-    expect(seen.told).toMatchObject(told);
-    expect(seen.told).toHaveLength(told.length);
+    expect(seen.reported).toMatchObject(reported);
+    expect(seen.reported).toHaveLength(reported.length);
   });
 
-  test('on a path above another counts and limits what the other does too', () => {
+  test("also counts and limits a nested quota's subtree", () => {
     const bench = limited('countHardLimit=3');
     setQuota(bench, '/q/a', 'countHardLimit=9');
     bench.do(create('/q/a/b'));
     expect([statsOf(bench.tree, '/q'), statsOf(bench.tree, '/q/a')]).toEqual(['count=3,bytes=7', 'count=2,bytes=3']);
-    expect(judged(bench, create('/q/a/c')).outcome).toBe('quota_exceeded');
+    expect(enforce(bench, create('/q/a/c')).outcome).toBe('quota_exceeded');
   });
 
-  test('shows what is there after any history', () => {
+  test('matches the tree after any history', () => {
     fc.assert(
-      fc.property(fc.array(happening(anyWrite), { maxLength: 60 }), (history) => {
+      fc.property(fc.array(step(anyWrite), { maxLength: 60 }), (history) => {
         const bench = new Workbench();
         for (const root of ['/a', '/a/x', '/b']) setQuota(bench, root, '');
         for (const what of history) {
@@ -131,7 +131,7 @@ describe('a quota', () => {
     );
   });
 
-  test('may begin once in a multi: each counts a whole subtree', () => {
+  test('can be created only once per multi', () => {
     const bench = limited('count=5');
     const limits = (root: string) => create(`/zookeeper/quota${root}/zookeeper_limits`, textOf('count=1'));
     for (const root of ['/r', '/s']) bench.do(create(`/zookeeper/quota${root}`));

@@ -23,7 +23,7 @@ import {
   Writer,
 } from '@reeve/wire';
 
-/** Everything is allowed that an option can allow. */
+/** Enables every optional feature. */
 export const rules: WriteRules = {
   timeToLive: 'accepted',
   x509: 'accepted',
@@ -31,7 +31,7 @@ export const rules: WriteRules = {
   reconfiguration: 'unimplemented',
 };
 
-/** Somebody from nowhere in particular. */
+/** An unauthenticated client. */
 export const anybody: Requester = {
   session: '00000000000000aa' as SessionId,
   identities: [{ scheme: 'ip', id: '10.1.2.3' }],
@@ -40,7 +40,7 @@ export const anybody: Requester = {
 /** One write, as a client would send it. */
 export type Write = { readonly [Op in WriteOp]: { readonly op: Op; readonly request: RequestOf<Op> } }[WriteOp];
 
-/** Short forms of requests. */
+/** Request builders. */
 export const create = (path: string, more: Partial<RequestOf<'create'>> = {}): Write => ({
   op: 'create',
   request: { path, data: Buffer.from(''), acl: OPEN_ACL, flags: 0, ...more },
@@ -55,36 +55,36 @@ export const setAcl = (path: string, acl: readonly Acl[], version = -1): Write =
   request: { path, acl, version },
 });
 
-/** An access list of one entry. */
+/** Builds an ACL with one entry. */
 export function only(scheme: string, id: string, perms: number = PERMISSIONS.all): readonly Acl[] {
   return [{ perms, id: { scheme, id } }];
 }
 
 const reader = new Reader();
 
-/** A tree with its leader: prepares, logs and applies, as far apart as a test wants. */
+/** A tree with a leader's pipeline. Tests control how far preparing runs ahead of applying. */
 export class Workbench {
   readonly tree = new Tree();
   readonly pending = new Pending(this.tree);
-  /** Every transaction ever proposed, as the log has it. */
+  /** Every proposed transaction, encoded as in the log. */
   readonly log: { readonly zxid: number; readonly payload: Buffer }[] = [];
   readonly #outstanding: { readonly zxid: number; readonly session: SessionId; readonly txn: Txn }[] = [];
   #zxid = 0;
 
-  /** Proposes a write and says what became of it. */
+  /** Proposes a write and returns its transaction. */
   propose({ op, request }: Write, requester: Requester = anybody): Txn {
     const preparation: Preparation = { pending: this.pending, requester, rules, zxid: this.#zxid + 1 };
     return this.#log(prepare(preparation, op, request as never), requester.session);
   }
 
-  /** Proposes that a session begins, or ends. */
+  /** Proposes opening or closing a session. */
   session(session: SessionId, change: 'begins' | 'ends'): Txn {
     if (change === 'begins') return this.#log({ kind: 'create_session', timeoutMs: 5000 }, session);
     const zxid = this.#zxid + 1;
     return this.#log(prepareClose(this.pending, this.tree, { session, zxid }), session);
   }
 
-  /** Applies the first `count` outstanding transactions; all of them unless told. */
+  /** Applies the first `count` outstanding transactions, by default all. */
   commit(count = this.#outstanding.length, observer: ApplyObserver = replayObserver): void {
     for (const { zxid, session, txn } of this.#outstanding.splice(0, count)) {
       apply(this.tree, { zxid, session, xid: 0, timeMs: zxid * 10 }, txn, observer);
@@ -92,7 +92,7 @@ export class Workbench {
     }
   }
 
-  /** Proposes and applies at once. */
+  /** Proposes and applies a write. */
   do(write: Write, requester: Requester = anybody): Txn {
     const txn = this.propose(write, requester);
     this.commit();
@@ -109,7 +109,7 @@ export class Workbench {
   }
 }
 
-/** Replays entries onto a tree, as a start does. */
+/** Replays entries onto a tree, as on startup. */
 export function replay(tree: Tree, entries: Workbench['log']): void {
   for (const { zxid, payload } of entries) {
     const { txn, ...origin } = decodeTxn(reader.reset(payload));
@@ -117,7 +117,7 @@ export function replay(tree: Tree, entries: Workbench['log']): void {
   }
 }
 
-/** Everything a tree holds, in a form that `toEqual` compares and people can read. */
+/** Returns a tree's contents in a readable form for `toEqual`. */
 export function contents(tree: Tree): object {
   const znodes = [...tree.znodes()].map((znode) => [tree.path(znode), shown(znode)] as const);
   return {
@@ -138,12 +138,11 @@ function shown(znode: Znode): object {
   return { data: znode.data, acl: acl.entries, lifetime, owner, ttlMs, children, ...rest };
 }
 
-/** The name of the refusal, or `ok`. */
+/** Returns the error name, or `ok`. */
 export function outcome(txn: Txn): string {
   return txn.kind === 'refused' ? txn.error : 'ok';
 }
 
-/** A session id for tests. */
 export function sessionNumber(n: number): SessionId {
   return n.toString(16).padStart(NO_SESSION.length, '0') as SessionId;
 }

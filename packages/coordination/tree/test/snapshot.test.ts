@@ -2,18 +2,18 @@ import { describe, expect, test } from '@jest/globals';
 import { SnapshotLoader, Tree, takeSnapshot } from '@reeve/tree';
 import { Writer } from '@reeve/wire';
 import fc from 'fast-check';
-import { anyWrite, type Happening, happening } from './arbitrary.ts';
+import { anyWrite, type Step, step } from './arbitrary.ts';
 import { contents, create, replay, setData, Workbench } from './requests.ts';
 
-const happenings = (max: number): fc.Arbitrary<Happening[]> => fc.array(happening(anyWrite), { maxLength: max });
+const happenings = (max: number): fc.Arbitrary<Step[]> => fc.array(step(anyWrite), { maxLength: max });
 
-function play(bench: Workbench, what: Happening): void {
+function play(bench: Workbench, what: Step): void {
   if (what.kind === 'write') bench.propose(what.write, { session: what.session, identities: [] });
   else bench.session(what.session, what.kind);
   bench.commit();
 }
 
-/** The last slice of a snapshot that holds so much. */
+/** Builds the end record for these counts. */
 function endOf(counts: { sessions: number; acls: number; znodes: number }): Buffer {
   const writer = new Writer();
   for (const word of [4, counts.sessions, counts.acls, counts.znodes]) writer.int(word);
@@ -28,8 +28,8 @@ function load(slices: Iterable<Buffer>): Tree {
   return tree;
 }
 
-describe('a snapshot', () => {
-  test('of a tree at rest holds all of it', () => {
+describe('snapshot', () => {
+  test('of an idle tree contains all of it', () => {
     fc.assert(
       fc.property(happenings(40), (history) => {
         const bench = new Workbench();
@@ -39,7 +39,7 @@ describe('a snapshot', () => {
     );
   });
 
-  test('of a tree that goes on changing becomes that tree when the log after its zxid is replayed', () => {
+  test('of a changing tree matches that tree after the log is replayed', () => {
     fc.assert(
       fc.property(
         happenings(30),
@@ -70,7 +70,7 @@ describe('a snapshot', () => {
     );
   });
 
-  test('ends, though znodes are created as fast as they are written', () => {
+  test('finishes even if znodes are created as fast as they are written', () => {
     const bench = new Workbench();
     let slices = 0;
     for (const _ of takeSnapshot(bench.tree, 1).slices) {
@@ -81,9 +81,9 @@ describe('a snapshot', () => {
     expect(slices).toBeLessThan(10);
   });
 
-  test('loads when a parent went after its children had been written, whatever their number', () => {
+  test('loads when a parent was deleted after its children were written', () => {
     const bench = new Workbench();
-    // The parent gets the highest number, and is written last.
+    // The parent gets the highest id, so it is written last.
     bench.do(create('/spare'));
     for (const name of ['/parent', '/parent/child']) bench.do(create(name));
     const children = Array.from({ length: 150_000 }, (_, i) => `/parent/child/${i}`);
@@ -102,7 +102,7 @@ describe('a snapshot', () => {
     expect(tree.size).toBe(bench.tree.size - 2 - children.length);
   });
 
-  test('ends with an error, at whatever slice, when another is loaded into its tree', () => {
+  test('throws at any slice once another snapshot is loaded into its tree', () => {
     const whole = Array.from(takeSnapshot(new Workbench().tree).slices, (slice) => Buffer.from(slice));
     for (let loadedAfter = 0; ; loadedAfter += 1) {
       const bench = new Workbench();
@@ -113,12 +113,12 @@ describe('a snapshot', () => {
       const loader = new SnapshotLoader(bench.tree);
       for (const slice of whole) loader.take(slice);
       loader.finish();
-      expect(() => iterator.next()).toThrow(/replaced by another/);
-      expect(() => lastZxidSeen()).toThrow(/replaced by another/);
+      expect(() => iterator.next()).toThrow(/was replaced/);
+      expect(() => lastZxidSeen()).toThrow(/was replaced/);
     }
   });
 
-  test('is cut into slices of about the size asked for', () => {
+  test('is split into slices of about the requested size', () => {
     const bench = new Workbench();
     for (let i = 0; i < 200; i += 1) bench.do(create(`/n${i}`, { data: Buffer.alloc(1000) }));
     const sizes = Array.from(takeSnapshot(bench.tree, 10_000).slices, (slice) => slice.length);
@@ -126,37 +126,37 @@ describe('a snapshot', () => {
     for (const size of sizes) expect(size).toBeLessThan(12_000);
   });
 
-  describe('is refused', () => {
+  describe('is rejected', () => {
     const bench = new Workbench();
     bench.do(create('/a'));
     bench.do(setData('/a', 'x'));
     const slices = Array.from(takeSnapshot(bench.tree, 1).slices, (slice) => Buffer.from(slice));
     const head = slices[0] as Buffer;
 
-    test('without its end', () => {
-      expect(() => load(slices.slice(0, -1))).toThrow(/its end is missing/);
-      expect(() => load([])).toThrow(/its end is missing/);
+    test('without the end record', () => {
+      expect(() => load(slices.slice(0, -1))).toThrow(/end record is missing/);
+      expect(() => load([])).toThrow(/end record is missing/);
     });
 
-    test('without one of its slices', () => {
-      expect(() => load([...slices.slice(0, 1), ...slices.slice(2)])).toThrow(/fewer or more records/);
+    test('with a missing slice', () => {
+      expect(() => load([...slices.slice(0, 1), ...slices.slice(2)])).toThrow(/record counts do not match/);
     });
 
-    test('when something follows its end', () => {
-      expect(() => load([...slices, head])).toThrow(/something follows/);
+    test('with data after the end record', () => {
+      expect(() => load([...slices, head])).toThrow(/data after the end record/);
     });
 
-    test('when it is something else', () => {
-      expect(() => load([Buffer.alloc(64)])).toThrow(/does not begin as one/);
+    test('with a wrong magic number', () => {
+      expect(() => load([Buffer.alloc(64)])).toThrow(/invalid magic number/);
     });
 
-    test('when it has another format', () => {
+    test('with an unsupported format', () => {
       const other = Buffer.from(head);
       other.writeInt32BE(9, 4);
       expect(() => load([other])).toThrow(/format 9/);
     });
 
-    test('when it holds what this version does not know', () => {
+    test('with an unknown record type', () => {
       const writer = new Writer();
       writer.raw(head);
       writer.int(99);

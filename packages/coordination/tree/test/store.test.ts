@@ -19,14 +19,14 @@ function findZnode(store: ZnodeStore, path: string): ZnodeId {
   return parent === 0 ? 0 : findChild(store, parent, path);
 }
 
-/** Lengths around the borders of classes, pages and buffers, and any others. */
+/** Lengths around the size class, page and buffer boundaries, plus random ones. */
 const blockLength = fc.oneof(
   fc.constantFrom(0, 1, 7, 8, 9, 1023, 1024, 1025, 1152, 1153, 65_535, 65_536, 65_537, 200_000),
   fc.nat({ max: 70_000 }),
 );
 
-describe('the heap of octets', () => {
-  test('gives every block to one owner at a time, whatever is taken and given back', () => {
+describe('OctetHeap', () => {
+  test('never hands out overlapping blocks', () => {
     const step = fc.record({ length: blockLength, gone: fc.nat({ max: 20 }) });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
@@ -50,7 +50,7 @@ describe('the heap of octets', () => {
     );
   });
 
-  test('uses a block that was given back for the next of its class', () => {
+  test('reuses a freed block within its size class', () => {
     const heap = new OctetHeap();
     for (const length of [5, 700, 5000, 60_000, 900_000]) {
       const first = heap.allocate(length);
@@ -60,8 +60,8 @@ describe('the heap of octets', () => {
   });
 });
 
-describe('the store of znodes', () => {
-  test('finds every child by its name while thousands come and go', () => {
+describe('ZnodeStore', () => {
+  test('finds every child by name while thousands are added and removed', () => {
     const store = rooted();
     const ids = new Map<string, ZnodeId>();
     for (let n = 0; n < 30_000; n += 1) {
@@ -77,7 +77,7 @@ describe('the store of znodes', () => {
     expect(numbers.map((n) => findZnode(store, `/n${n}`))).toEqual(numbers.map((n) => ids.get(`n${n}`) ?? 0));
   });
 
-  test('knows a path by all of its names, wide characters included', () => {
+  test('resolves nested paths, including non-ASCII names', () => {
     const store = rooted();
     const names = ['a', 'b\u00e9', '\u65e5\u672c', 'x'.repeat(300)];
     let parent: ZnodeId = ROOT;
@@ -97,22 +97,25 @@ describe('the store of znodes', () => {
     expect(findZnode(store, path)).toBe(0);
   });
 
-  test.each([4, 62, 63, 64, 70_000])('keeps a name of %d octets when data grows, shrinks and goes', (length) => {
-    const store = rooted();
-    const name = 'n'.repeat(length);
-    const id = addChild(store, ROOT, `/${name}`, { ...born, lifetime: 'ttl' });
-    expect(store.nameLength(id)).toBe(length);
-    for (const data of ['', 'short', 'y'.repeat(5_000), 'z'.repeat(500_000), null, '\u0000\u00ff']) {
-      store.replaceData(id, data === null ? null : Span.of(Buffer.from(data, 'latin1')));
-      expect(store.data(id)).toBe(data);
-      expect(store.dataLength(id)).toBe(data === null ? -1 : data.length);
-      expect(store.lifetime(id)).toBe('ttl');
-      expect(store.name(id)).toBe(name);
-      expect(findZnode(store, `/${name}`)).toBe(id);
-    }
-  });
+  test.each([4, 62, 63, 64, 70_000])(
+    'keeps a name of %d octets when data grows, shrinks and becomes null',
+    (length) => {
+      const store = rooted();
+      const name = 'n'.repeat(length);
+      const id = addChild(store, ROOT, `/${name}`, { ...born, lifetime: 'ttl' });
+      expect(store.nameLength(id)).toBe(length);
+      for (const data of ['', 'short', 'y'.repeat(5_000), 'z'.repeat(500_000), null, '\u0000\u00ff']) {
+        store.replaceData(id, data === null ? null : Span.of(Buffer.from(data, 'latin1')));
+        expect(store.data(id)).toBe(data);
+        expect(store.dataLength(id)).toBe(data === null ? -1 : data.length);
+        expect(store.lifetime(id)).toBe('ttl');
+        expect(store.name(id)).toBe(name);
+        expect(findZnode(store, `/${name}`)).toBe(id);
+      }
+    },
+  );
 
-  test('keeps the access list of a znode when it gets its second record, and changes it before and after', () => {
+  test("keeps and updates a znode's ACL when it gets an extension record", () => {
     const store = rooted();
     const id = addChild(store, ROOT, '/a', born);
     store.setAccessList(id, readOnlyList);
@@ -125,7 +128,7 @@ describe('the store of znodes', () => {
     expect(store.accessList(ROOT)).toBe(openList);
   });
 
-  test('lets go of an access list with the last znode that has it', () => {
+  test('releases an ACL with the last znode that uses it', () => {
     const store = rooted();
     const id = addChild(store, ROOT, '/a', born);
     expect(store.lists.take(openList)).toBe(0);

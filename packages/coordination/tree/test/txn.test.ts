@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { decodeTxn, encodeTxn, openList, Tree, type Txn } from '@reeve/tree';
 import { Reader, Span, WireError, Writer } from '@reeve/wire';
 import fc from 'fast-check';
-import { anyWrite, happening } from './arbitrary.ts';
+import { anyWrite, step } from './arbitrary.ts';
 import { contents, replay, sessionNumber, Workbench } from './requests.ts';
 
 const origin = { session: sessionNumber(7), xid: -3, timeMs: 1_700_000_000_123 };
@@ -14,7 +14,7 @@ function recoded(txn: Txn): unknown {
   return { ...decoded, txn: plain(decoded.txn) };
 }
 
-/** With its data as octets, wherever they lie. */
+/** Converts spans to octets for comparison. */
 function plain(txn: Txn): unknown {
   return 'data' in txn ? { ...txn, data: txn.data?.octets() ?? null } : txn;
 }
@@ -45,18 +45,18 @@ const samples: { readonly [K in Txn['kind']]: Extract<Txn, { kind: K }> } = {
   close_session: { kind: 'close_session', ephemerals: ['/a', '/b'] },
 };
 
-describe('a logged transaction', () => {
-  test.each(Object.entries(samples))('%s survives the log', (_, txn) => {
+describe('transaction codec', () => {
+  test.each(Object.entries(samples))('round-trips %s', (_, txn) => {
     expect(recoded(txn)).toEqual({ ...origin, txn: plain(txn) });
   });
 
-  test('says in which format it is, and another one is refused', () => {
+  test('rejects an unsupported format', () => {
     const bytes = Buffer.alloc(64);
     bytes.writeInt32BE(2, 0);
     expect(() => decodeTxn(new Reader().reset(bytes))).toThrow(/format 2/);
   });
 
-  test('that is not one is refused, and does nothing else', () => {
+  test('throws only WireError on arbitrary bytes', () => {
     const head = Buffer.alloc(24);
     head.writeInt32BE(1, 0);
     fc.assert(
@@ -71,9 +71,9 @@ describe('a logged transaction', () => {
     );
   });
 
-  test('makes the same tree wherever the log is replayed, and however often', () => {
+  test('replaying a log any number of times yields the same tree', () => {
     fc.assert(
-      fc.property(fc.array(happening(anyWrite), { maxLength: 50 }), fc.nat(), (history, seed) => {
+      fc.property(fc.array(step(anyWrite), { maxLength: 50 }), fc.nat(), (history, seed) => {
         const bench = new Workbench();
         for (const what of history) {
           if (what.kind === 'write') bench.propose(what.write, { session: what.session, identities: [] });
@@ -88,9 +88,9 @@ describe('a logged transaction', () => {
     );
   });
 
-  test('may be applied again by itself', () => {
+  test('applying a transaction twice is idempotent', () => {
     fc.assert(
-      fc.property(fc.array(happening(anyWrite), { maxLength: 50 }), (history) => {
+      fc.property(fc.array(step(anyWrite), { maxLength: 50 }), (history) => {
         const bench = new Workbench();
         for (const what of history) {
           if (what.kind === 'write') bench.propose(what.write, { session: what.session, identities: [] });

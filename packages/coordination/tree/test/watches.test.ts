@@ -9,7 +9,7 @@ function arm(watches: Watches, watcher: number, path: string, arming: Arming): v
   else watches.armPersistent(watcher, path, arming);
 }
 
-function told(watches: Watches, type: ChangeType, path: string): number[] {
+function fired(watches: Watches, type: ChangeType, path: string): number[] {
   const watchers: number[] = [];
   watches.fire(type, path, (watcher) => watchers.push(watcher));
   return watchers.sort();
@@ -17,9 +17,9 @@ function told(watches: Watches, type: ChangeType, path: string): number[] {
 
 const CHANGES: readonly ChangeType[] = ['created', 'data_changed', 'deleted', 'children_changed'];
 
-describe('who hears of what', () => {
-  // One letter for each change: created, data_changed, deleted, children_changed.
-  test.each<[arming: Arming, at: string, hears: string]>([
+describe('watch triggers', () => {
+  // One letter per event type: created, data_changed, deleted, children_changed.
+  test.each<[arming: Arming, at: string, fires: string]>([
     ['data', '/a', 'cde.'],
     ['data', '/', '....'],
     ['children', '/a', '..ek'],
@@ -30,32 +30,32 @@ describe('who hears of what', () => {
     ['persistent_recursive', '/', 'cde.'],
     ['persistent_recursive', '/b', '....'],
     ['persistent_recursive', '/a/b', '....'],
-  ])('a %s watch at %s hears %s of the changes of /a', (arming, at, hears) => {
+  ])('a %s watch at %s fires on %s for changes of /a', (arming, at, fires) => {
     const letters = { created: 'c', data_changed: 'd', deleted: 'e', children_changed: 'k' };
-    const heard = CHANGES.map((change) => {
+    const received = CHANGES.map((change) => {
       const watches = new Watches();
       arm(watches, 1, at, arming);
-      return told(watches, change, '/a').length > 0 ? letters[change as keyof typeof letters] : '.';
+      return fired(watches, change, '/a').length > 0 ? letters[change as keyof typeof letters] : '.';
     });
-    expect(heard.join('')).toBe(hears);
+    expect(received.join('')).toBe(fires);
   });
 
-  test('a name that merely begins the same is not below', () => {
+  test('a path with the same prefix is not a descendant', () => {
     const watches = new Watches();
     watches.armPersistent(1, '/a', 'persistent_recursive');
-    expect([told(watches, 'created', '/ab'), told(watches, 'created', '/a/b/c')]).toEqual([[], [1]]);
+    expect([fired(watches, 'created', '/ab'), fired(watches, 'created', '/a/b/c')]).toEqual([[], [1]]);
   });
 
-  test('each connection once, however many of its watches fit', () => {
+  test('notifies each connection once, however many watches match', () => {
     const watches = new Watches();
     for (const arming of ['data', 'children', 'persistent'] as const) arm(watches, 1, '/a/b', arming);
     for (const path of ['/', '/a']) watches.armPersistent(1, path, 'persistent_recursive');
-    expect(told(watches, 'deleted', '/a/b')).toEqual([1]);
+    expect(fired(watches, 'deleted', '/a/b')).toEqual([1]);
   });
 });
 
-describe('watches', () => {
-  test('count data and child watches apart, as ZooKeeper does', () => {
+describe('Watches', () => {
+  test('counts data and child watches separately, as ZooKeeper does', () => {
     const watches = new Watches();
     watches.armOnce(1, '/a', 'data');
     watches.armOnce(1, '/a', 'children');
@@ -68,18 +68,18 @@ describe('watches', () => {
     ]);
   });
 
-  test('leave nothing behind when the last of them is gone', () => {
+  test('retains nothing after the last watch is gone', () => {
     const watches = new Watches();
     watches.armPersistent(1, '/a', 'persistent_recursive');
     watches.armOnce(1, '/b', 'data');
     watches.armOnce(2, '/b', 'children');
     watches.removeWatcher(1);
-    expect(told(watches, 'children_changed', '/b')).toEqual([2]);
+    expect(fired(watches, 'children_changed', '/b')).toEqual([2]);
     expect(watches.count()).toEqual({ watchers: 0, paths: 0, watches: 0 });
   });
 });
 
-describe('a connection that leaves many watches behind', () => {
+describe('a closed connection with many watches', () => {
   const many = 50_000;
 
   function armedMany(): Watches {
@@ -88,7 +88,7 @@ describe('a connection that leaves many watches behind', () => {
     return watches;
   }
 
-  test('is rid of them little by little, and counts for nothing meanwhile', () => {
+  test('is removed incrementally and excluded from the counts meanwhile', () => {
     const watches = armedMany();
     watches.armOnce(2, '/n0', 'data');
     expect([watches.pairs, watches.heaviest()]).toEqual([many + 1, 1]);
@@ -99,10 +99,10 @@ describe('a connection that leaves many watches behind', () => {
     expect(watches.size).toBeLessThanOrEqual(11);
     watches.sweep(many);
     expect(watches.count()).toEqual({ watchers: 1, paths: 1, watches: 1 });
-    expect(told(watches, 'deleted', '/n0')).toEqual([2]);
+    expect(fired(watches, 'deleted', '/n0')).toEqual([2]);
   });
 
-  test('is swept away by those who arm new ones', () => {
+  test('is swept as new watches are added', () => {
     const watches = armedMany();
     watches.removeWatcher(1);
     for (let i = 0; i < many / 2 + 1; i += 1) watches.armOnce(2, `/m${i}`, 'data');
@@ -110,7 +110,7 @@ describe('a connection that leaves many watches behind', () => {
   });
 });
 
-/** The same, as a list that is searched: what a connection armed, one entry each. */
+/** A reference model: a list with one entry per watch. */
 class NaiveWatches {
   list: { watcher: number; path: string; arming: Arming; halves: Set<'data' | 'children'> }[] = [];
 
@@ -139,9 +139,9 @@ class NaiveWatches {
   }
 
   fire(type: ChangeType, path: string): number[] {
-    const heard = this.list.filter((watch) => this.#hears(watch, type, path));
-    this.list = this.list.filter((w) => !heard.includes(w) || (w.arming !== 'data' && w.arming !== 'children'));
-    return [...new Set(heard.map(({ watcher }) => watcher))].sort();
+    const received = this.list.filter((watch) => this.#hears(watch, type, path));
+    this.list = this.list.filter((w) => !received.includes(w) || (w.arming !== 'data' && w.arming !== 'children'));
+    return [...new Set(received.map(({ watcher }) => watcher))].sort();
   }
 
   #hears(watch: NaiveWatches['list'][number], type: ChangeType, path: string): boolean {
@@ -172,7 +172,7 @@ const step = fc.oneof(
   fc.record({ do: fc.constant('leave' as const), watcher }),
 );
 
-test('watches behave as a list that is searched', () => {
+test('Watches matches a naive list model', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const watches = new Watches();
@@ -182,7 +182,7 @@ test('watches behave as a list that is searched', () => {
           arm(watches, what.watcher, what.path, what.arming);
           naive.arm(what.watcher, what.path, what.arming);
         } else if (what.do === 'fire') {
-          expect(told(watches, what.type, what.path)).toEqual(naive.fire(what.type, what.path));
+          expect(fired(watches, what.type, what.path)).toEqual(naive.fire(what.type, what.path));
         } else if (what.do === 'remove') {
           const removed = watches.remove(what.watcher, what.path, what.kind);
           expect(removed).toBe(naive.remove(what.watcher, what.path, what.kind));

@@ -165,6 +165,6 @@ function expectCoded(decode: () => unknown): void {
   try {
     decode();
   } catch (error) {
-    expect(error).toBeInstanceOf(WireError);
+    if (!(error instanceof WireError)) throw error;
   }
 }

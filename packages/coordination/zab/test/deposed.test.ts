@@ -4,7 +4,7 @@ import { type TestMember, TestNetwork } from './network.ts';
 
 const members = [1, 2, 3, 4, 5].map((id) => ({ id, role: 'participant', place: '' }) as const);
 
-/** A learner's link is gone, and its leader does not notice. */
+/** Drops a learner's link without the leader noticing. */
 function loseLeader(network: TestNetwork, learner: TestMember, leader: MemberId): void {
   for (const { id, sides } of network.links.values()) {
     const ends = sides.map(({ to }) => to.id);
@@ -12,8 +12,8 @@ function loseLeader(network: TestNetwork, learner: TestMember, leader: MemberId)
   }
 }
 
-describe('a leader that was deposed and has not noticed', () => {
-  test('does not roll its epoch with the promise of one that has followed another since', () => {
+describe('a deposed leader that has not noticed', () => {
+  test('does not roll its epoch with the promise of a member that has since followed another leader', () => {
     const network = new TestNetwork({ version: 0, members });
     for (const member of network.members.values()) network.start(member);
     network.run(1_000);
@@ -33,7 +33,7 @@ describe('a leader that was deposed and has not noticed', () => {
     const lost = network.member(1);
     loseLeader(network, lost, 3);
     const { epoch } = (network.member(5).zab as Zab).status(network.nowMs);
-    // What member 2 said long ago was late.
+    // An old notification from member 2 arrives late.
     const late = { from: 2, vote: { leader: 5, epoch, zxid: 0 }, round: 1, state: 'following' } as const;
     network.step(lost, { kind: 'notified', notification: { ...late, membership: { version: 0, members } } });
     network.run(500);

@@ -10,8 +10,8 @@ function voteOf(from: MemberId, leader: MemberId): Notification {
   return { from, vote: { leader, epoch: 0, zxid: 0 }, round: 1, state: 'looking', membership: { version: 0, members } };
 }
 
-describe('a member that looks for a leader', () => {
-  test('waits again when a vote that made a quorum is taken back', () => {
+describe('ElectionRole', () => {
+  test('restarts the settle timer when a vote in the quorum is withdrawn', () => {
     const network = new TestNetwork({ version: 0, members }, { electionSettleMs: 30 });
     const member = network.member(1);
     network.start(member);
@@ -23,7 +23,7 @@ describe('a member that looks for a leader', () => {
     expect((member.zab as Zab).wakeInMs).toBe(60);
   });
 
-  test('lets those go who joined it early, when its disk fails', () => {
+  test('closes early links when its disk fails', () => {
     const network = new TestNetwork({ version: 0, members });
     network.deaf.add(3);
     for (const id of [1, 2, 3]) network.start(network.member(id));
@@ -34,7 +34,7 @@ describe('a member that looks for a leader', () => {
     expect((network.member(2).zab as Zab).status(network.nowMs)).toMatchObject({ role: 'leading', phase: 'serving' });
   });
 
-  test('learns from others of a change that it has missed, when without it they are no quorum', () => {
+  test('learns a missed reconfiguration from peers that need it for a quorum', () => {
     const network = new TestNetwork({ version: 0, members });
     for (const id of [4, 5]) network.add(id, { version: 0, members });
     for (const member of network.members.values()) network.start(member);
@@ -56,7 +56,7 @@ describe('a member that looks for a leader', () => {
     for (const { membership } of states) expect(membership.members).toEqual(five);
   });
 
-  test('is not asked for the consent of members that had left before all others were started again', () => {
+  test('needs no votes from members removed before a full restart', () => {
     const changes = [
       [1, 2, 4],
       [4, 5, 6],

@@ -19,15 +19,15 @@ import {
 } from '@reeve/zab';
 import { type HostObserver, TestHost } from './test-host.ts';
 
-/** What a member has when it is started again. */
+/** A member's state that survives a restart. */
 export class TestDisk {
   epochs: Epochs | undefined;
   snapshot: { zxid: number; state: Map<number, string> } = { zxid: 0, state: new Map() };
   log: Entry[] = [];
   membership: Membership;
-  /** What entries of the log bring, by their zxids. */
+  /** The memberships of logged reconfigurations, by zxid. */
   readonly changes = new Map<number, Membership>();
-  /** Handed over, and not on the disk yet: in this order. */
+  /** Pending writes, in order. */
   pending: (
     | { readonly kind: 'entry'; readonly entry: Entry }
     | { readonly kind: 'truncate'; readonly zxid: number }
@@ -39,15 +39,15 @@ export class TestDisk {
   }
 }
 
-/** Something on its way along a link. */
-type Parcel =
+/** An item in flight on a link. */
+type InFlight =
   | { readonly kind: 'frame'; readonly bytes: Buffer }
   | { readonly kind: 'snapshot'; readonly slices: Iterator<Buffer>; readonly source: SnapshotSource }
   | { readonly kind: 'closed' };
 
 interface Side {
   readonly to: TestMember;
-  readonly parcels: Parcel[];
+  readonly parcels: InFlight[];
 }
 
 interface Link {
@@ -94,13 +94,13 @@ function emptyOutbox(): ZabOutbox {
   };
 }
 
-/** Something that can happen next. */
-export interface Chance {
+/** A possible next event. */
+export interface PossibleEvent {
   readonly kind: 'notify' | 'frame' | 'dial' | 'persist';
   take(): void;
 }
 
-/** Members, the links between them and their disks; nothing happens unless it is told to. */
+/** Members, links and disks. Nothing happens until the test triggers it. */
 export class TestNetwork {
   readonly members = new Map<MemberId, TestMember>();
   readonly links = new Map<LinkId, Link>();
@@ -109,7 +109,7 @@ export class TestNetwork {
   nowMs = 0;
   observer: HostObserver | undefined;
   readonly heldDisks = new Set<MemberId>();
-  /** Those whom no notification reaches. */
+  /** Members that receive no notifications. */
   readonly deaf = new Set<MemberId>();
   readonly #options: Partial<ZabOptions>;
   readonly #severed = new Set<string>();
@@ -152,7 +152,7 @@ export class TestNetwork {
     this.#perform(member);
   }
 
-  /** Ends a member; `kept` of what was on its way to the disk gets there. */
+  /** Crashes a member. The first `kept` pending writes reach the disk. */
   crash(member: TestMember, kept = 0): void {
     if (member.zab === undefined) return;
     member.zab = undefined;
@@ -168,7 +168,7 @@ export class TestNetwork {
     this.#perform(member);
   }
 
-  /** Lets a leader propose. */
+  /** Proposes an entry on a leader. */
   propose(member: TestMember, payload: string, membership?: Membership): number {
     const zxid = member.host.propose(payload, membership);
     this.#perform(member);
@@ -179,7 +179,7 @@ export class TestNetwork {
     this.#perform(member);
   }
 
-  /** Members on different sides neither reach each other nor notice. */
+  /** Partitions the network silently: members in different groups get no errors. */
   partition(groups: readonly (readonly MemberId[])[]): void {
     this.#severed.clear();
     for (const a of this.members.keys()) {
@@ -193,7 +193,7 @@ export class TestNetwork {
     return !this.#severed.has(`${a} ${b}`);
   }
 
-  /** Ends a link as a reset does: both sides are told, and nothing on the way arrives. */
+  /** Resets a link: both sides are notified, and data in flight is lost. */
   cut(id: LinkId): void {
     const link = this.links.get(id);
     if (link === undefined) return;
@@ -201,31 +201,31 @@ export class TestNetwork {
     for (const { to } of link.sides) this.step(to, { kind: 'link_closed', link: id });
   }
 
-  /** All that could happen now, apart from time. */
-  chances(): Chance[] {
-    const chances: Chance[] = [];
-    for (const sent of this.notifications) chances.push({ kind: 'notify', take: () => this.#notify(sent) });
+  /** Returns every event that could happen now, except timers. */
+  possibleEvents(): PossibleEvent[] {
+    const possibleEvents: PossibleEvent[] = [];
+    for (const sent of this.notifications) possibleEvents.push({ kind: 'notify', take: () => this.#notify(sent) });
     for (const link of this.links.values()) {
       for (const [index, { to, parcels }] of link.sides.entries()) {
         const from = (link.sides[1 - index] as Side).to;
         if (parcels.length === 0 || !this.reaches(from.id, to.id)) continue;
-        chances.push({ kind: 'frame', take: () => this.#deliver(link, link.sides[index] as Side) });
+        possibleEvents.push({ kind: 'frame', take: () => this.#deliver(link, link.sides[index] as Side) });
       }
     }
     for (const member of this.members.values()) {
       if (member.zab === undefined) continue;
       const leader = member.dial === undefined ? undefined : this.members.get(member.dial);
       if (leader?.zab !== undefined && this.reaches(member.id, leader.id)) {
-        chances.push({ kind: 'dial', take: () => this.#connect(member, leader) });
+        possibleEvents.push({ kind: 'dial', take: () => this.#connect(member, leader) });
       }
       if (member.disk.pending.length > 0 && !this.heldDisks.has(member.id)) {
-        chances.push({ kind: 'persist', take: () => this.persist(member) });
+        possibleEvents.push({ kind: 'persist', take: () => this.persist(member) });
       }
     }
-    return chances;
+    return possibleEvents;
   }
 
-  /** Lets happen what can, first come first served, until nothing is left, while `ms` pass. */
+  /** Advances time by `ms`, running events in FIFO order until idle. */
   run(ms: number): void {
     const untilMs = this.nowMs + ms;
     for (let turns = 0; ; turns += 1) {
@@ -244,9 +244,9 @@ export class TestNetwork {
   quiesce(): void {
     for (let steps = 0; ; steps += 1) {
       invariant(steps < 20_000, 'the network comes to rest');
-      const chance = this.chances()[0];
-      if (chance === undefined) return;
-      chance.take();
+      const event = this.possibleEvents()[0];
+      if (event === undefined) return;
+      event.take();
     }
   }
 
@@ -255,7 +255,7 @@ export class TestNetwork {
     return wakeInMs === undefined ? Number.POSITIVE_INFINITY : Math.max(member.steppedMs, member.startedMs) + wakeInMs;
   }
 
-  /** Brings what is on its way to a disk there, up to the next cut or snapshot. */
+  /** Persists pending writes, up to the next truncation or snapshot. */
   persist(member: TestMember, count = Number.POSITIVE_INFINITY): void {
     const { disk } = member;
     let stored = 0;
@@ -294,7 +294,7 @@ export class TestNetwork {
     if (outbox.epochs !== undefined) disk.epochs = outbox.epochs;
     outbox.epochs = undefined;
     if (outbox.truncate !== undefined) {
-      // As a journal does: what is waiting and beyond the cut is not written first.
+      // Like the real journal, drops pending entries beyond the truncation point.
       const { truncate: zxid } = outbox;
       disk.pending = disk.pending.filter((pending) => pending.kind !== 'entry' || pending.entry.zxid <= zxid);
       disk.pending.push({ kind: 'truncate', zxid });
@@ -376,7 +376,7 @@ export class TestNetwork {
   }
 
   #deliver(link: Link, side: Side): void {
-    const parcel = side.parcels[0] as Parcel;
+    const parcel = side.parcels[0] as InFlight;
     if (parcel.kind === 'snapshot') return this.#deliverSlice(link, side, parcel);
     side.parcels.shift();
     if (parcel.kind === 'frame') return this.#message(link.id, side.to, parcel.bytes);
@@ -384,7 +384,7 @@ export class TestNetwork {
     this.step(side.to, { kind: 'link_closed', link: link.id });
   }
 
-  #deliverSlice(link: Link, side: Side, { slices, source }: Extract<Parcel, { kind: 'snapshot' }>): void {
+  #deliverSlice(link: Link, side: Side, { slices, source }: Extract<InFlight, { kind: 'snapshot' }>): void {
     const writer = new Writer();
     const slice = slices.next();
     if (slice.done === true) {
@@ -405,8 +405,8 @@ export class TestNetwork {
   }
 }
 
-function framesOf(bytes: Buffer): Parcel[] {
-  const frames: Parcel[] = [];
+function framesOf(bytes: Buffer): InFlight[] {
+  const frames: InFlight[] = [];
   for (let at = 0; at < bytes.length; ) {
     const end = at + 4 + bytes.readInt32BE(at);
     frames.push({ kind: 'frame', bytes: Buffer.from(bytes.subarray(at, end)) });

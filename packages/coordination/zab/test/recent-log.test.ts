@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import type { Origin } from '../src/host.ts';
 import { RecentLog } from '../src/recent-log.ts';
 
-/** What the log is to hold, kept in the plainest way. */
+/** A reference model of the log's contents. */
 interface Kept {
   readonly zxid: number;
   readonly payload: Buffer;
@@ -104,8 +104,8 @@ class Model {
   }
 }
 
-describe('the recent log', () => {
-  test('holds what it was given and not told to drop, however often it goes around and grows', () => {
+describe('RecentLog', () => {
+  test('retains the right entries as it wraps around and grows', () => {
     fc.assert(
       fc.property(fc.array(change, { minLength: 8, maxLength: 24 }), (changes) => {
         const model = new Model();
@@ -118,7 +118,7 @@ describe('the recent log', () => {
     );
   });
 
-  test('is empty again after an entry that nobody will ask for', () => {
+  test('is empty after pass()', () => {
     const log = new RecentLog(limits);
     log.append({ zxid: 5, origin: undefined, membership: undefined }, new Reader().reset(Buffer.from('five')));
     log.pass(6);

@@ -6,7 +6,7 @@ import { type TestMember, TestNetwork } from './network.ts';
 import { type HostObserver, type TestHost, zxidText } from './test-host.ts';
 
 const number = fc.nat({ max: 1000 });
-const happening = fc.oneof(
+const step = fc.oneof(
   { weight: 60, arbitrary: fc.record({ do: fc.constant('take' as const), which: number, times: fc.nat({ max: 12 }) }) },
   { weight: 10, arbitrary: fc.record({ do: fc.constant('propose' as const), which: number }) },
   {
@@ -29,9 +29,9 @@ const happening = fc.oneof(
   { weight: 2, arbitrary: fc.record({ do: fc.constant('heal' as const) }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constant('fail' as const), which: number }) },
 );
-type Happening = typeof happening extends fc.Arbitrary<infer T> ? T : never;
+type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
-/** The one order of commits, and who led which epoch. */
+/** The global commit order, and the leader of each epoch. */
 class Ledger implements HostObserver {
   readonly order: number[] = [];
   readonly #payloads = new Map<number, string>();
@@ -52,7 +52,7 @@ class Ledger implements HostObserver {
     this.#leaders.set(epoch, host);
   }
 
-  /** What a member serves is the beginning of the order, without gaps. */
+  /** A serving member's state must be a gapless prefix of the commit order. */
   check({ serving, state, applied }: TestHost): void {
     if (serving === undefined) return;
     const zxids = [...state.keys()].filter((zxid) => zxid <= applied).sort((a, b) => a - b);
@@ -60,7 +60,7 @@ class Ledger implements HostObserver {
   }
 }
 
-/** An ensemble to which things happen. */
+/** An ensemble under random faults. */
 class Trial {
   readonly #network: TestNetwork;
   readonly #members: readonly TestMember[];
@@ -77,7 +77,7 @@ class Trial {
     for (const member of this.#members) this.#network.start(member);
   }
 
-  play(what: Happening): void {
+  play(what: Step): void {
     const network = this.#network;
     switch (what.do) {
       case 'take':
@@ -119,7 +119,7 @@ class Trial {
     for (const { host } of this.#members) this.#ledger.check(host);
   }
 
-  /** Ends all trouble: then there is a leader, it commits, and everybody has everything that was ever committed. */
+  /** Heals all faults, then checks that a leader commits and that every member has every committed entry. */
   conclude(): void {
     const network = this.#network;
     network.partition([this.#members.map(({ id }) => id)]);
@@ -135,7 +135,7 @@ class Trial {
   }
 
   #take(which: number): void {
-    picked(this.#network.chances(), which)?.take();
+    picked(this.#network.possibleEvents(), which)?.take();
   }
 
   #propose(which: number): 'proposed' | 'nobody leads' {
@@ -164,7 +164,7 @@ function picked<T>(items: readonly T[], which: number): T | undefined {
   return items.length === 0 ? undefined : items[which % items.length];
 }
 
-/** A journal whose log begins after a snapshot of what was applied when it ended: taken only if the log went so far. */
+/** Compacts the journal to a snapshot of the applied state, if the log reaches that far. */
 function compact({ disk, host }: TestMember): void {
   if (host.serving === undefined || host.applied <= disk.snapshot.zxid) return;
   if (host.applied > (disk.log.at(-1)?.zxid ?? 0)) return;
@@ -174,7 +174,7 @@ function compact({ disk, host }: TestMember): void {
 
 const runs = Number(process.env.REEVE_ZAB_RUNS ?? 15);
 
-describe('whatever is lost, late, cut or crashed', () => {
+describe('Zab safety under message loss, delay, partitions and crashes', () => {
   test.each([
     [3, 0],
     [3, 1],
@@ -184,7 +184,7 @@ describe('whatever is lost, late, cut or crashed', () => {
     '%i participants and %i observers commit one order, lose nothing and find a leader again',
     (participants, observers) => {
       fc.assert(
-        fc.property(fc.array(happening, { minLength: 40, maxLength: 160, size: 'max' }), (happenings) => {
+        fc.property(fc.array(step, { minLength: 40, maxLength: 160, size: 'max' }), (happenings) => {
           const trial = new Trial(participants, observers);
           for (const what of happenings) trial.play(what);
           trial.conclude();

@@ -8,7 +8,7 @@ import { zxidText } from './test-host.ts';
 export class Stage {
   #network = new TestNetwork({ version: 0, members: [] });
 
-  /** Does what a command says, and tells what was seen. */
+  /** Runs a command and returns its output. */
   perform({ name, args, input }: ScenarioCommand): string {
     const words = [...args.keys()];
     switch (name) {
@@ -80,7 +80,7 @@ export class Stage {
   #ensemble(args: ReadonlyMap<string, string>, input: readonly string[]): string {
     const members = [...args].filter(([, value]) => value === '').map(([word]) => word);
     const options = [...args].filter(([, value]) => value !== '').map(([key, value]) => [key, Number(value)]);
-    this.#network = new TestNetwork(membershipOf(members), Object.fromEntries(options));
+    this.#network = new TestNetwork(parseMembership(members), Object.fromEntries(options));
     for (const line of input) {
       const [id = '', epoch = '', ...entries] = line.split(' ');
       const { disk } = this.#member(id);
@@ -116,11 +116,11 @@ export class Stage {
 }
 
 function membershipIn(args: ReadonlyMap<string, string>): Membership {
-  return membershipOf((args.get('members') ?? '').split(' '));
+  return parseMembership((args.get('members') ?? '').split(' '));
 }
 
-/** `1 2 3o`: an observer has an o behind its number. */
-function membershipOf(words: readonly string[]): Membership {
+/** Parses `1 2 3o`, where the suffix `o` marks an observer. */
+function parseMembership(words: readonly string[]): Membership {
   const members = words.map((word): EnsembleMember => {
     const id = Number.parseInt(word, 10);
     return { id, role: word.endsWith('o') ? 'observer' : 'participant', place: `member${id}:2888:3888` };
@@ -153,7 +153,7 @@ function diskOf({ id, disk }: TestMember): string {
   return `${id} epochs=${epochs?.acceptedEpoch}/${epochs?.currentEpoch} snapshot=${zxidText(snapshot.zxid)} log=${entries} pending=${pending.length}`;
 }
 
-/** Turns what is applied into a snapshot, so that it is not in the log of the next start. */
+/** Snapshots the applied state, so that the next start does not find it in the log. */
 function compact({ disk, host }: TestMember): void {
   invariant(host.applied > 0, 'something was applied');
   disk.snapshot = { zxid: host.applied, state: new Map(host.state) };

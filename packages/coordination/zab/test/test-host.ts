@@ -1,16 +1,16 @@
 import { Reader, Writer } from '@reeve/wire';
 import type { Entry, Membership, SnapshotSource, Zab, ZabHost } from '@reeve/zab';
 
-/** What begins a snapshot: its zxid. */
+/** The first slice of a snapshot holds its zxid. */
 const HEAD = 'head';
 
-/** Sees what every host is told. */
+/** Observes the callbacks of every host. */
 export interface HostObserver {
   applied(host: TestHost, zxid: number, payload: string): void;
   led(host: TestHost, epoch: number): void;
 }
 
-/** A host whose state is the list of what was committed, and which tells what it was told. */
+/** A host whose state is the list of committed entries, and which records its callbacks. */
 export class TestHost implements ZabHost {
   readonly told: string[] = [];
   readonly confirmedTokens: number[] = [];
@@ -70,7 +70,7 @@ export class TestHost implements ZabHost {
     this.secret = reader.string();
   }
 
-  /** Live, as a real one: what is committed while slices are taken may be in them. */
+  /** Fuzzy like a real snapshot: entries committed while it is read may be included. */
   snapshot(): SnapshotSource {
     const writer = new Writer();
     const { state, applied } = this;
@@ -128,7 +128,7 @@ export class TestHost implements ZabHost {
   }
 }
 
-/** A zxid as `epoch.counter`. */
+/** Formats a zxid as `epoch.counter`. */
 export function zxidText(zxid: number): string {
   return `${Math.floor(zxid / 2 ** 32)}.${zxid % 2 ** 32}`;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { AuditNote } from '@reeve/replica';
 import { CREATE_FLAGS, NO_SESSION, OPEN_ACL } from '@reeve/wire';
-import { TestReplica } from './world.ts';
+import { TestReplica } from './test-replica.ts';
 
 const znode = (path: string, flags: number = CREATE_FLAGS.persistent) => ({
   path,

@@ -3,7 +3,7 @@ import { describe, expect, test } from '@jest/globals';
 import type { ReplicaOptions, SaslOptions } from '@reeve/replica';
 import { CREATE_FLAGS, saslAnswer, saslDirectives, saslProof } from '@reeve/wire';
 import type { TestClient } from './test-client.ts';
-import { TestReplica, type Turn } from './world.ts';
+import { TestReplica, type Turn } from './test-replica.ts';
 
 const md5 = (bytes: Buffer): Buffer => createHash('md5').update(bytes).digest();
 const passwords = new Map([

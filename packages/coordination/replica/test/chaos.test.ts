@@ -3,7 +3,7 @@ import { type Entry, Replica } from '@reeve/replica';
 import { CREATE_FLAGS, OPEN_ACL, type OpName, opName, type RequestOf } from '@reeve/wire';
 import fc from 'fast-check';
 import type { Arrival, TestClient } from './test-client.ts';
-import { TestReplica, type Turn, testOptions } from './world.ts';
+import { TestReplica, type Turn, testOptions } from './test-replica.ts';
 
 type Asked = { readonly op: OpName; readonly request: RequestOf<OpName> };
 

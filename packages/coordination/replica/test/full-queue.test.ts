@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { OPEN_ACL } from '@reeve/wire';
-import { TestEnsemble, type TestMember } from './party.ts';
+import { TestEnsemble, type TestMember } from './test-ensemble.ts';
 
 const persistent = (path: string) => ({ path, data: Buffer.from('x'), acl: OPEN_ACL, flags: 0 });
 

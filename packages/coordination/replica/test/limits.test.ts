@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { OPEN_ACL } from '@reeve/wire';
-import { TestReplica } from './world.ts';
+import { TestReplica } from './test-replica.ts';
 
 const anybody = { acl: OPEN_ACL, flags: 0 };
 

@@ -3,7 +3,7 @@ import { Replica } from '@reeve/replica';
 import { encodeTxn } from '@reeve/tree';
 import { CREATE_FLAGS, NO_SESSION, OPEN_ACL, type OpName, sessionIdOf, Writer } from '@reeve/wire';
 import type { TestClient } from './test-client.ts';
-import { TestReplica, testOptions } from './world.ts';
+import { TestReplica, testOptions } from './test-replica.ts';
 
 const persistent = (path: string): { path: string; data: Buffer; acl: typeof OPEN_ACL; flags: number } => ({
   path,

@@ -5,7 +5,7 @@ import { playScenario, type ScenarioCommand, scenariosIn } from '@reeve/testkit'
 import type { Stat } from '@reeve/wire';
 import { requestOf } from './script.ts';
 import { type Arrival, brief, type TestClient } from './test-client.ts';
-import { TestReplica, type Turn } from './world.ts';
+import { TestReplica, type Turn } from './test-replica.ts';
 
 /** The state of one scenario file, with named clients. */
 class Stage {
@@ -144,7 +144,7 @@ const directory = join(import.meta.dirname, 'testdata');
 /** Options by scenario title prefix. */
 const options = {
   restricted: { timeToLive: 'refused', x509: 'refused', sasl: 'refused', superDigest: undefined },
-  unbound: { accessLists: 'skipped', reconfiguration: 'unimplemented' },
+  skip: { accessLists: 'skipped', reconfiguration: 'unimplemented' },
 } as const;
 
 describe('Replica', () => {

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import { decodeTxn, type Txn } from '@reeve/tree';
 import { CREATE_FLAGS, NO_SESSION, OPEN_ACL, Reader } from '@reeve/wire';
 import type { TestClient } from './test-client.ts';
-import { TestReplica, type Turn } from './world.ts';
+import { TestReplica, type Turn } from './test-replica.ts';
 
 const MANY = 2500;
 const reader = new Reader();

@@ -2,7 +2,7 @@ import { type Entry, Replica, type ReplicaOptions } from '@reeve/replica';
 import { type OpName, type RequestOf, type SessionId, Writer } from '@reeve/wire';
 import { type LinkId, type MemberId, writeSlice, writeSnapshotEnd, ZAB_DEFAULTS, type ZabOptions } from '@reeve/zab';
 import { type Arrival, TestClient } from './test-client.ts';
-import { testOptions } from './world.ts';
+import { testOptions } from './test-replica.ts';
 
 /** Maximum number of rounds for the ensemble to become idle. */
 const ROUNDS_MAX = 500;

@@ -27,11 +27,11 @@ export class TestEnsemble {
   readonly closed = new Set<TestClient>();
   #numbers = 0;
 
-  constructor(size: number, options: Partial<ReplicaOptions> = {}, proposals: Partial<ZabOptions> = {}) {
+  constructor(size: number, options: Partial<ReplicaOptions> = {}, zabOptions: Partial<ZabOptions> = {}) {
     const members = Array.from({ length: size }, (_, at) => ({ id: at + 1, role: 'participant', place: '' }) as const);
     this.members = members.map(({ id }) => {
       const firstSessionId = `0${id}00000000000001` as SessionId;
-      const zab = { ...ZAB_DEFAULTS, ...proposals, id, membership: { version: 0, members }, epochs: undefined };
+      const zab = { ...ZAB_DEFAULTS, ...zabOptions, id, membership: { version: 0, members }, epochs: undefined };
       const own = { reconfiguration: 'offered', readPlace, firstSessionId, zab } as const;
       const replica = new Replica({ ...testOptions, ...own, ...options });
       return { id, replica, log: [], dialling: undefined, links: new Map(), phase: 'up' };

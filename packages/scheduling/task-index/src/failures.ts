@@ -4,36 +4,36 @@ import { DenseNumbers } from './dense-numbers.ts';
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import { type Place, PlaceCounts } from './place-counts.ts';
-import { cellsOf, inCells, rowsOf } from './row-filter.ts';
+import { cellMask, inCells, selectRows } from './row-filter.ts';
 import { RowSample, sharedTags } from './shared-tags.ts';
 import { STATE_NUMBERS, STATES, type TaskKind } from './task-row.ts';
 
-/** Tasks that did not succeed for one cause. */
+/** The unsuccessful tasks of one handler or command with one cause. */
 export interface FailureGroup {
   readonly cause: Cause;
-  /** The handler, or the program of commands. */
+  /** The handler, or the command's program. */
   readonly work: Pick<TaskKind, 'handler' | 'command'>;
-  /** How many have ended so. */
+  /** Number of tasks that finished with this error. */
   readonly tasks: number;
-  /** How many had this error and will be tried again. */
+  /** Number of tasks that hit this error and will be retried. */
   readonly again: number;
-  /** When the first and the last of them ended; missing while none has. */
+  /** The first and last finish times. Absent if no task has finished. */
   readonly firstAt?: number;
   readonly lastAt?: number;
   readonly latest: TaskId;
-  /** What nearly all of them share, and the successes of the same handler do not. */
+  /** Attributes that nearly all these failures share, and the handler's successes do not. */
   readonly common: Place & { readonly tag?: string };
-  /** How many ended in each twenty-fourth of the time asked for, the oldest first. */
+  /** Finished tasks in each of 24 equal intervals of the queried period, oldest first. */
   readonly timeline: readonly number[];
 }
 
-/** In these states the error of a task is a failure. */
+/** The states in which a task's error counts as a failure. */
 const FAILING = Uint8Array.from(STATES, (state) => Number(state !== 'succeeded' && state !== 'cancelled'));
 const GROUPS_MAX = 200;
-const PARTS = 24;
+const TIMELINE_INTERVALS = 24;
 
 interface Tally {
-  /** The number of the handler or program. */
+  /** The number assigned to the handler or program. */
   readonly work: number;
   readonly cells: number[];
   tasks: number;
@@ -45,32 +45,32 @@ interface Tally {
   readonly timeline: number[];
 }
 
-/** Which failures are asked for. */
+/** A query for failures. */
 export interface FailuresAsked {
   readonly since: number;
   readonly now: number;
   readonly filter?: IndexFilter;
 }
 
-/** Why tasks did not succeed since a time, the most frequent cause first. */
-export function failuresSince(rows: IndexRows, asked: FailuresAsked): readonly FailureGroup[] {
-  const works = worksOf(rows);
-  const { tallies, counted } = tallyOf(rows, asked, works);
+/** Groups the failures since a given time by cause, most frequent first. */
+export function failuresSince(rows: IndexRows, query: FailuresAsked): readonly FailureGroup[] {
+  const works = numberWorks(rows);
+  const { tallies, counted } = tallyFailures(rows, query, works);
   if (tallies.length === 0) return [];
   const successes = successesByWork(rows, new Set(tallies.map(({ work }) => work)), works);
   const tags = sharedTags(rows, tallies, works);
   return tallies.map((tally, at) => {
     const failures = new PlaceCounts(rows, tally.cells, counted);
     const tag = tags[at];
-    return groupOf(rows, tally, {
+    return toGroup(rows, tally, {
       ...failures.apartFrom(successes.get(tally.work)),
       ...(tag !== undefined && { tag }),
     });
   });
 }
 
-/** The largest groups, and how many tasks of each cell are in them. */
-function tallyOf(
+/** Returns the largest groups, and the number of matching tasks per cell. */
+function tallyFailures(
   rows: IndexRows,
   { since, now, filter = {} }: FailuresAsked,
   works: Uint16Array,
@@ -100,23 +100,23 @@ function tallyOf(
       counted[number] = (counted[number] as number) + 1;
       const tally = tallies[ofCell[number] as number] as Tally;
       tally.sample.add(row);
-      if (hasEnded) addEnd(tally, { row, endedAt, part: ((endedAt - since) * PARTS) / spanMs });
-      else addAgain(tally, row);
+      if (hasEnded) addFinished(tally, { row, endedAt, part: ((endedAt - since) * TIMELINE_INTERVALS) / spanMs });
+      else addRetrying(tally, row);
     }
   };
   const failing = cells.fitting({ state: FAILING, cause: rows.causes.fitting(() => true) });
-  for (const block of rowsOf(rows, filter).where(inCells(rows, failing)).oldestFirst()) add(block);
+  for (const block of selectRows(rows, filter).where(inCells(rows, failing)).oldestFirst()) add(block);
   return { tallies: tallies.sort((a, b) => b.tasks + b.again - a.tasks - a.again).slice(0, GROUPS_MAX), counted };
 }
 
-function addAgain(tally: Tally, row: number): void {
+function addRetrying(tally: Tally, row: number): void {
   tally.again += 1;
   if (tally.tasks === 0) tally.latest = row;
 }
 
-function addEnd(tally: Tally, { row, endedAt, part }: { row: number; endedAt: number; part: number }): void {
+function addFinished(tally: Tally, { row, endedAt, part }: { row: number; endedAt: number; part: number }): void {
   tally.tasks += 1;
-  const place = Math.min(PARTS - 1, Math.max(0, Math.floor(part)));
+  const place = Math.min(TIMELINE_INTERVALS - 1, Math.max(0, Math.floor(part)));
   tally.timeline[place] = (tally.timeline[place] as number) + 1;
   tally.firstAt = Math.min(tally.firstAt, endedAt);
   if (endedAt < tally.lastAt) return;
@@ -125,12 +125,12 @@ function addEnd(tally: Tally, { row, endedAt, part }: { row: number; endedAt: nu
 }
 
 function emptyTally(work: number): Tally {
-  const [timeline, sample] = [new Array<number>(PARTS).fill(0), new RowSample()];
+  const [timeline, sample] = [new Array<number>(TIMELINE_INTERVALS).fill(0), new RowSample()];
   const firstAt = Number.POSITIVE_INFINITY;
   return { work, cells: [], tasks: 0, again: 0, firstAt, lastAt: 0, latest: 0, sample, timeline };
 }
 
-function groupOf(rows: IndexRows, tally: Tally, common: FailureGroup['common']): FailureGroup {
+function toGroup(rows: IndexRows, tally: Tally, common: FailureGroup['common']): FailureGroup {
   const { cause, kind } = rows.valuesAt(tally.latest);
   const { handler, command } = kind ?? {};
   return {
@@ -145,8 +145,8 @@ function groupOf(rows: IndexRows, tally: Tally, common: FailureGroup['common']):
   };
 }
 
-/** Of each kind the number of its handler or program, the same for the same. */
-function worksOf({ kinds }: IndexRows): Uint16Array {
+/** Maps each kind to a number that identifies its handler or program. */
+function numberWorks({ kinds }: IndexRows): Uint16Array {
   const names = new Map<string, number>();
   return Uint16Array.from({ length: kinds.size }, (_, number) => {
     const { handler, command } = kinds.at(number) ?? {};
@@ -157,16 +157,16 @@ function worksOf({ kinds }: IndexRows): Uint16Array {
   });
 }
 
-/** Where the successes of some handlers ran. */
+/** Counts where the successes of the given handlers ran. */
 function successesByWork(
   rows: IndexRows,
-  asked: ReadonlySet<number>,
+  query: ReadonlySet<number>,
   works: Uint16Array,
 ): ReadonlyMap<number, PlaceCounts> {
   const { cells } = rows;
-  const ofWork = new Map([...asked].map((work) => [work, [] as number[]]));
+  const ofWork = new Map([...query].map((work) => [work, [] as number[]]));
   const ofKind = Array.from(works, (work) => ofWork.get(work));
-  for (const cell of cells.among(cellsOf(rows, { state: ['succeeded'] })))
+  for (const cell of cells.among(cellMask(rows, { state: ['succeeded'] })))
     ofKind[cells.kind[cell] as number]?.push(cell);
   const found = [...ofWork].filter(([, succeeded]) => succeeded.length > 0);
   return new Map(found.map(([work, succeeded]) => [work, new PlaceCounts(rows, succeeded, cells.tasks)]));

@@ -1,11 +1,11 @@
 import type { TaskId } from '@reeve/tasks';
 
-/** A task id is 128 bits: so many numbers of 32. */
+/** A 128-bit task id is stored as four 32-bit words. */
 export const WORDS = 4;
-/** The first 48 bits are milliseconds. */
+/** The first 48 bits are a timestamp in milliseconds. */
 const LOW_TIME_BITS = 65_536;
 
-/** Where the hexadecimal digits of each word are in the text of an id, around the hyphens. */
+/** Parses a task id into words, skipping the hyphens. */
 export function writeWords(taskId: TaskId, words: Uint32Array, at: number): void {
   words[at] = hex(taskId, 0, 8);
   words[at + 1] = hex(taskId, 9, 13) * LOW_TIME_BITS + hex(taskId, 14, 18);
@@ -22,19 +22,19 @@ function hex(text: string, from: number, to: number): number {
   return value;
 }
 
-/** The text of an id. */
+/** Formats the words as a task id. */
 export function readWords(words: Uint32Array, at: number): TaskId {
   const text = [0, 1, 2, 3].map((i) => (words[at + i] as number).toString(16).padStart(8, '0')).join('');
   const parts = [text.slice(0, 8), text.slice(8, 12), text.slice(12, 16), text.slice(16, 20), text.slice(20)];
   return parts.join('-') as TaskId;
 }
 
-/** When an id was made, milliseconds since the epoch. */
-export function timeOfWords(words: Uint32Array, at: number): number {
+/** Returns an id's timestamp in milliseconds since the epoch. */
+export function readTimestamp(words: Uint32Array, at: number): number {
   return (words[at] as number) * LOW_TIME_BITS + ((words[at + 1] as number) >>> 16);
 }
 
-/** Below 0 when the first id is the older one. */
+/** Compares two ids. Negative if the first is older. */
 export function compareWords(a: Uint32Array, atA: number, b: Uint32Array, atB: number): number {
   for (let i = 0; i < WORDS; i += 1) {
     const difference = (a[atA + i] as number) - (b[atB + i] as number);

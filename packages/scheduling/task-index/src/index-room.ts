@@ -3,17 +3,17 @@ import type { IndexRows } from './index-rows.ts';
 import type { TaskCells } from './task-cells.ts';
 import { STATE_NUMBERS, STATES } from './task-row.ts';
 
-/** A million take some 100 MB. */
+/** A million tasks take about 100 MB. */
 const TASKS_MAX = 5_000_000;
-/** So much is given up at once: to find the oldest costs a look at all. */
-const GIVEN_UP_SHARE = 0.02;
-/** So much of the room is left to tasks that have ended: failures are seen however many tasks wait. */
+/** Eviction works in batches, because finding the oldest tasks takes a full scan. */
+const EVICTION_SHARE = 0.02;
+/** The share reserved for finished tasks, so that failures stay visible under any backlog. */
 const ENDED_SHARE = 0.1;
 
-/** How many tasks an index holds, and which it leaves out beyond. */
-export class IndexRoom {
+/** Enforces the capacity of an index, and tracks what was evicted. */
+export class IndexCapacity {
   readonly #tasksMax: number;
-  /** Some tasks that were submitted until then are left out: of those that have ended, and of those that wait. */
+  /** The latest submission time among the evicted finished tasks, and among the evicted waiting tasks. */
   #endedUntil = 0;
   #waitingUntil = 0;
 
@@ -21,10 +21,10 @@ export class IndexRoom {
     this.#tasksMax = tasksMax;
   }
 
-  /** The rows to give up before one more task comes: the oldest that have ended, then the oldest that wait. */
-  toGiveUp(rows: IndexRows): readonly number[] {
+  /** Returns the rows to evict before adding a task: the oldest finished tasks first, then the oldest waiting ones. */
+  selectEvictions(rows: IndexRows): readonly number[] {
     if (rows.tasks < this.#tasksMax) return [];
-    const wanted = Math.ceil(this.#tasksMax * GIVEN_UP_SHARE);
+    const wanted = Math.ceil(this.#tasksMax * EVICTION_SHARE);
     const [ended, waiting]: [number[], number[]] = [[], []];
     let spare = endedTasks(rows.cells) - Math.floor(this.#tasksMax * ENDED_SHARE);
     for (const row of rows.oldestFirst()) {
@@ -41,24 +41,24 @@ export class IndexRoom {
     return [...ended, ...waiting];
   }
 
-  /** Whether there was no room for tasks that have ended and were submitted at this time. */
-  leavesOut(submittedAt: number): boolean {
+  /** Whether finished tasks submitted at this time have been evicted. */
+  isEvicted(submittedAt: number): boolean {
     return submittedAt <= this.#endedUntil;
   }
 
-  /** All tasks are about to be told anew. */
+  /** Clears the eviction marks before all tasks are listed again. */
   reset(): void {
     this.#endedUntil = 0;
     this.#waitingUntil = 0;
   }
 
-  /** Of the tasks that a filter asks for, all are there that were submitted since then; `undefined`: simply all. */
+  /** Returns the submission time from which the matches of a filter are complete, or `undefined` if all are present. */
   completeTo({ state, since = 0 }: IndexFilter): number | undefined {
-    const asksFor = (has: (number: number) => boolean) =>
+    const includesState = (has: (number: number) => boolean) =>
       state === undefined || state.some((name) => has(STATE_NUMBERS[name]));
     const until = Math.max(
-      asksFor((number) => number > STATE_NUMBERS.running) ? this.#endedUntil : 0,
-      asksFor((number) => number === STATE_NUMBERS.waiting) ? this.#waitingUntil : 0,
+      includesState((number) => number > STATE_NUMBERS.running) ? this.#endedUntil : 0,
+      includesState((number) => number === STATE_NUMBERS.waiting) ? this.#waitingUntil : 0,
     );
     return until === 0 || since > until ? undefined : until + 1;
   }

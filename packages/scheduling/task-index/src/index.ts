@@ -1,4 +1,4 @@
-/** All tasks in memory, a few dozen bytes each: pages, counts and groups without asking anybody. */
+/** A compact in-memory index of all tasks. Answers page, count and group queries without reading the coordinator. */
 export * from './cause.ts';
 export * from './failures.ts';
 export * from './index-filter.ts';

@@ -1,30 +1,29 @@
-/** So many different values a column of 16 bits can name; 0 is left for none. */
+/** The number of values that a 16-bit column can reference. 0 means none. */
 const VALUES_MAX = 65_535;
 
-/** Gives each different value a small number, so that a column of numbers can stand for them. */
+/** Interns values as small integers, so that a numeric column can reference them. */
 export class Interned<T> {
   readonly #numbers = new Map<string, number>();
   readonly #values: (T | undefined)[] = [undefined];
   readonly #keyOf: (value: T) => string;
   readonly #other: T;
 
-  /** @param other stands for all that come when there is no number left */
+  /** @param other replaces all new values once the table is full */
   constructor(keyOf: (value: T) => string, other: T) {
     this.#keyOf = keyOf;
     this.#other = other;
   }
 
-  /** One more than the greatest number that was given. */
+  /** One more than the highest number assigned. */
   get size(): number {
     return this.#values.length;
   }
 
-  /** Whether no number is left for a new value. */
   get isFull(): boolean {
     return this.#values.length >= VALUES_MAX;
   }
 
-  /** The number of a value; the same for equal ones. */
+  /** Interns a value. Equal values get the same number. */
   numberOf(value: T): number {
     const key = this.#keyOf(value);
     const known = this.#numbers.get(key);
@@ -36,22 +35,22 @@ export class Interned<T> {
     return number;
   }
 
-  /** Words the value of a number in another way: its key is the same. */
-  reword(number: number, value: T): void {
+  /** Replaces a value with another that has the same key. */
+  replace(number: number, value: T): void {
     this.#values[number] = value;
   }
 
-  /** The value of a number; none for 0. */
+  /** Returns the value for a number, or undefined for 0. */
   at(number: number): T | undefined {
     return this.#values[number];
   }
 
-  /** For each number, whether its value fits. */
+  /** Returns a mask with 1 for each number whose value matches. */
   fitting(fits: (value: T) => boolean): Uint8Array {
     return Uint8Array.from(this.#values, (value) => (value !== undefined && fits(value) ? 1 : 0));
   }
 
-  /** Forgets all that `used` does not name. Gives the new number of each old one. */
+  /** Drops the values not marked in `used`. Returns the mapping from old to new numbers. */
   keepOnly(used: Uint8Array): Uint16Array {
     const values = this.#values.slice();
     const moved = new Uint16Array(values.length);

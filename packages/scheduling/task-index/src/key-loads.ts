@@ -1,22 +1,22 @@
 import { type IndexRows, OTHER_KEYS } from './index-rows.ts';
 import { STATE_NUMBERS } from './task-row.ts';
 
-/** How many open tasks name a key. */
+/** The unfinished tasks with one concurrency key. */
 export interface KeyLoad {
   readonly key: string;
   readonly running: number;
-  /** They wait, and could start but for their keys. */
+  /** Waiting tasks that are due. */
   readonly ready: number;
 }
 
-/** The keys of all open tasks. */
+/** The load on every concurrency key. */
 export interface KeyLoads {
   readonly keys: readonly KeyLoad[];
-  /** Open tasks whose keys are too many to be told apart. */
+  /** Unfinished tasks whose keys did not fit into the key table. */
   readonly uncounted: number;
 }
 
-/** Looks at each task once: some milliseconds for a million, and nothing where none names keys. */
+/** Counts tasks per key in one scan: a few milliseconds per million tasks, and skipped if no task has keys. */
 export function keyLoadsOf(rows: IndexRows, now: number): KeyLoads {
   const { size } = rows.keys;
   const [running, ready] = [new Uint32Array(size), new Uint32Array(size)];
@@ -41,7 +41,7 @@ export function keyLoadsOf(rows: IndexRows, now: number): KeyLoads {
   return { keys: [...loads.values()], uncounted };
 }
 
-/** Counts by the number of their keys. */
+/** Counts tasks by interned key list. */
 function countInto(
   { running, ready }: { readonly running: Uint32Array; readonly ready: Uint32Array },
   rows: IndexRows,

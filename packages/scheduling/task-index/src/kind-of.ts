@@ -1,11 +1,11 @@
 import { programName, type TaskSpec } from '@reeve/tasks';
 import type { TaskKind } from './task-row.ts';
 
-/** A name that is longer says no more. */
+/** Longer names are truncated. */
 const NAME_MAX = 128;
 
-/** What a task has in common with many others. */
-export function kindOf({ work, queue, repeat, on, memoryMb, schedule, retry }: TaskSpec): TaskKind {
+/** Extracts the attributes that many tasks share. */
+export function extractKind({ work, queue, repeat, on, memoryMb, schedule, retry }: TaskSpec): TaskKind {
   return {
     queue,
     ...(work.kind === 'handler'

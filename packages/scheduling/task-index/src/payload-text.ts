@@ -1,25 +1,25 @@
 import type { TaskSpec } from '@reeve/tasks';
 
-/** So much of each task is searched, characters. */
+/** Number of characters of each payload that are searchable. */
 export const PAYLOAD_TEXT_MAX = 1_024;
 
 /**
- * What goes into a task, as a text to search in: the names and values of a payload in their order, or the words of a command.
- * Without quotes and brackets nobody has to know how it is written down.
+ * Returns a task's search text: the payload's keys and values in order, or the command's words. Quotes and brackets are
+ * omitted, so searches do not depend on JSON syntax.
  */
-export function textOfWork({ work }: Pick<TaskSpec, 'work'>): string {
+export function payloadSearchText({ work }: Pick<TaskSpec, 'work'>): string {
   const words: string[] = [];
   if (work.kind === 'handler') addWords(words, work.payload, PAYLOAD_TEXT_MAX);
   else addWords(words, [work.shell, work.argv], PAYLOAD_TEXT_MAX);
   return searchable(words.join(' ').slice(0, PAYLOAD_TEXT_MAX));
 }
 
-/** Large and small letters are the same. */
+/** Normalizes text for case-insensitive search. */
 export function searchable(text: string): string {
   return text.toLowerCase();
 }
 
-/** Adds the words of a value as long as there is room. Gives how many characters are left. */
+/** Appends a value's words up to `room` characters. Returns the room left. */
 function addWords(words: string[], value: unknown, room: number): number {
   if (value === null || value === undefined || room <= 0) return room;
   if (typeof value !== 'object') {

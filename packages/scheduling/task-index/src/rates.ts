@@ -1,39 +1,39 @@
-/** What is counted of the tasks of a queue. */
+/** The events counted per queue. */
 export type RateOf = 'submitted' | 'succeeded' | 'failed';
 
 const SLOT_MS = 10_000;
-/** An hour. */
+/** One hour. */
 const SLOTS = 360;
-/** The rate of now is that of the last minute. */
+/** The current rate is averaged over the last minute. */
 const RECENT_SLOTS = 6;
-const SLOTS_OF_MINUTE = 6;
-/** Queues beyond are counted together. */
+const SLOTS_PER_MINUTE = 6;
+/** Further queues are counted together. */
 const QUEUES_MAX = 1_000;
 const OTHERS = '(others)';
 
-/** How many tasks came and ended in the last hour, by queue. */
+/** Counts submitted and finished tasks per queue over the last hour. */
 export class Rates {
   readonly #queues = new Map<string, Readonly<Record<RateOf, Ring>>>();
 
-  /** @param at when it happened, milliseconds since the epoch; what is older than an hour is not counted */
+  /** @param at the event time in milliseconds since the epoch; events older than an hour are not counted */
   note(queue: string, what: RateOf, at: number): void {
-    this.#ringsOf(queue)[what].add(Math.floor(at / SLOT_MS));
+    this.#ensureRings(queue)[what].add(Math.floor(at / SLOT_MS));
   }
 
-  /** How many a second, over the last minute; of all queues unless one is given. */
+  /** Returns the rate per second over the last minute, for one queue or all. */
   perSecond(what: RateOf, now: number, queue?: string): number {
     const last = Math.floor(now / SLOT_MS) - 1;
     const count = this.#rings(what, queue).reduce((sum, ring) => sum + ring.sum(last - RECENT_SLOTS + 1, last), 0);
     return (count * 1_000) / (RECENT_SLOTS * SLOT_MS);
   }
 
-  /** How many in each of the last 60 minutes, the oldest first. */
+  /** Returns the count for each of the last 60 minutes, oldest first. */
   perMinute(what: RateOf, now: number, queue?: string): readonly number[] {
     const last = Math.floor(now / SLOT_MS);
     const rings = this.#rings(what, queue);
-    return Array.from({ length: SLOTS / SLOTS_OF_MINUTE }, (_, minute) => {
-      const from = last - SLOTS + 1 + minute * SLOTS_OF_MINUTE;
-      return rings.reduce((sum, ring) => sum + ring.sum(from, from + SLOTS_OF_MINUTE - 1), 0);
+    return Array.from({ length: SLOTS / SLOTS_PER_MINUTE }, (_, minute) => {
+      const from = last - SLOTS + 1 + minute * SLOTS_PER_MINUTE;
+      return rings.reduce((sum, ring) => sum + ring.sum(from, from + SLOTS_PER_MINUTE - 1), 0);
     });
   }
 
@@ -43,17 +43,17 @@ export class Rates {
     return rings === undefined ? [] : [rings[what]];
   }
 
-  #ringsOf(queue: string): Readonly<Record<RateOf, Ring>> {
+  #ensureRings(queue: string): Readonly<Record<RateOf, Ring>> {
     const known = this.#queues.get(queue);
     if (known !== undefined) return known;
-    if (this.#queues.size >= QUEUES_MAX && queue !== OTHERS) return this.#ringsOf(OTHERS);
+    if (this.#queues.size >= QUEUES_MAX && queue !== OTHERS) return this.#ensureRings(OTHERS);
     const rings = { submitted: new Ring(), succeeded: new Ring(), failed: new Ring() };
     this.#queues.set(queue, rings);
     return rings;
   }
 }
 
-/** Counts by slots of time; a slot takes the place of the one an hour before. */
+/** A ring buffer of counts per time slot. Each slot overwrites the one from an hour earlier. */
 class Ring {
   readonly #counts = new Uint32Array(SLOTS);
   readonly #slots = new Float64Array(SLOTS);

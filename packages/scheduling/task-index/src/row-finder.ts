@@ -2,28 +2,28 @@ import { WORDS } from './id-words.ts';
 
 const SIZE_MIN = 4_096;
 
-/** Finds the row of an id: a table with open addressing, as a `Map` of a million texts takes 100 MB. */
+/** Maps ids to rows with open addressing. A `Map` of a million strings would take 100 MB. */
 export class RowFinder {
-  /** Row + 1; 0 where nothing is. */
+  /** Row + 1, or 0 for an empty slot. */
   #table = new Int32Array(SIZE_MIN);
   #used = 0;
 
-  /** The row whose id stands at `words[at]`; below 0 when there is none. */
+  /** Returns the row with the id at `words[at]`, or a negative number. */
   find(ids: Uint32Array, words: Uint32Array, at: number): number {
     const mask = this.#table.length - 1;
-    for (let slot = slotOf(words, at) & mask; ; slot = (slot + 1) & mask) {
+    for (let slot = hashId(words, at) & mask; ; slot = (slot + 1) & mask) {
       const row = (this.#table[slot] as number) - 1;
       if (row < 0 || isSame(ids, row * WORDS, words, at)) return row;
     }
   }
 
-  /** Adds a row that was not found. */
+  /** Adds a row that is not in the table. */
   add(ids: Uint32Array, row: number): void {
     if (this.#used * 2 >= this.#table.length) this.rebuild(ids, row);
     this.#put(ids, row);
   }
 
-  /** Starts anew, with the rows below `count`. */
+  /** Rebuilds the table from the rows below `count`. */
   rebuild(ids: Uint32Array, count: number): void {
     let size = SIZE_MIN;
     while (size < count * 3) size *= 2;
@@ -34,15 +34,15 @@ export class RowFinder {
 
   #put(ids: Uint32Array, row: number): void {
     const mask = this.#table.length - 1;
-    let slot = slotOf(ids, row * WORDS) & mask;
+    let slot = hashId(ids, row * WORDS) & mask;
     while (this.#table[slot] !== 0) slot = (slot + 1) & mask;
     this.#table[slot] = row + 1;
     this.#used += 1;
   }
 }
 
-/** The end of an id is random. */
-function slotOf(words: Uint32Array, at: number): number {
+/** Hashes the end of an id, which is random. */
+function hashId(words: Uint32Array, at: number): number {
   return ((words[at + 3] as number) ^ Math.imul(words[at + 2] as number, 0x9e3779b1)) >>> 0;
 }
 

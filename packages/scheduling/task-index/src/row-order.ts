@@ -1,13 +1,13 @@
 import { compareWords, WORDS } from './id-words.ts';
 
-/** A row that stands further from its place than this is not in the processor's cache when its turn comes. */
+/** A row further than this from its sorted position is likely a CPU cache miss in a scan. */
 const NEAR = 4_096;
 
-/** Rows in the order of their ids. New ones are mostly the newest, so that little has to move. */
+/** Keeps rows sorted by id. New rows are usually the newest, so few have to move. */
 export class RowOrder {
   #rows = new Uint32Array(1_024);
   #length = 0;
-  /** So many are in order; the others came since. */
+  /** The length of the sorted prefix. Later rows were added since. */
   #sorted = 0;
   #scattered = 0;
 
@@ -15,7 +15,7 @@ export class RowOrder {
     return this.#length;
   }
 
-  /** How many of the sorted rows were put far from the place that their number names. */
+  /** Number of sorted rows that are far from their storage position. */
   get scattered(): number {
     return this.#scattered;
   }
@@ -30,13 +30,13 @@ export class RowOrder {
     this.#length += 1;
   }
 
-  /** All rows, the oldest first. Valid until the next one is added. */
+  /** Returns all rows, oldest first. Valid until the next `add`. */
   sorted(ids: Uint32Array): Uint32Array {
     if (this.#sorted < this.#length) this.#merge(ids);
     return this.#rows.subarray(0, this.#length);
   }
 
-  /** The rows are renamed 0, 1, 2 … in their order. */
+  /** Renumbers the rows 0, 1, 2 … in sorted order. */
   renumber(length: number): void {
     this.#rows = new Uint32Array(Math.max(1_024, Math.ceil(length * 1.25)));
     for (let row = 0; row < length; row += 1) this.#rows[row] = row;
@@ -51,7 +51,7 @@ export class RowOrder {
     const fresh = rows.slice(this.#sorted, this.#length).sort(compare);
     let old = this.#sorted - 1;
     let to = this.#length - 1;
-    // From the end, until all that came is in its place.
+    // Merge from the end until all new rows are placed.
     for (let next = fresh.length - 1; next >= 0; to -= 1) {
       const row = fresh[next] as number;
       if (old >= 0 && compare(rows[old] as number, row) > 0) {

@@ -1,24 +1,24 @@
-/** So many rows are looked at together: they stay in the processor's cache from one test to the next. */
+/** Rows are tested in blocks that stay in the CPU cache from one test to the next. */
 const BLOCK_ROWS = 4_096;
 
-/** Moves the rows that pass to the beginning of a block, in their order, and gives that part of it. */
+/** Compacts the passing rows to the start of a block, in order, and returns that prefix. */
 export type RowTest = (block: Uint32Array) => Uint32Array;
 
 /**
- * The rows that pass some tests, a block at a time. Each test is a loop over a column and calls nothing: a function that is
- * called for each of a million rows would take ten times as long. A block is valid until the next one is taken.
+ * A vectorized scan: the rows that pass all tests, one block at a time. Each test is a tight loop over a column,
+ * because a function call per row would be ten times slower. A block is valid until the next is read.
  */
 export class RowSelection {
   readonly #order: Uint32Array;
   readonly #tests: readonly RowTest[];
 
-  /** @param order the rows that come into question, the oldest task first */
+  /** @param order the candidate rows, oldest first */
   constructor(order: Uint32Array, tests: readonly RowTest[]) {
     this.#order = order;
     this.#tests = tests;
   }
 
-  /** Those of them that pass another test. */
+  /** Returns a selection with one more test. */
   where(test: RowTest): RowSelection {
     return new RowSelection(this.#order, [test, ...this.#tests]);
   }
@@ -29,7 +29,7 @@ export class RowSelection {
       yield this.#passing(this.#order.subarray(from, from + BLOCK_ROWS), block);
   }
 
-  /** The newest of them, the newest first. */
+  /** Returns up to `limit` rows, newest first. */
   newest(limit: number): readonly number[] {
     const found: number[] = [];
     const block = new Uint32Array(Math.min(BLOCK_ROWS, this.#order.length));
@@ -52,18 +52,20 @@ export class RowSelection {
   }
 }
 
-/** Rows that lie side by side: from the one, to before the other. */
+/** A half-open range of rows. */
 export interface RowSpan {
   readonly from: number;
   readonly to: number;
 }
 
-/** All rows, for a look at them in any order. A function that is called for each span is compiled sooner than one long loop. */
-export function* spansOf(rows: number): Generator<RowSpan> {
+/**
+ * Splits all rows into spans for an unordered scan. V8 optimizes a function called per span sooner than one long loop.
+ */
+export function* splitIntoSpans(rows: number): Generator<RowSpan> {
   for (let from = 0; from < rows; from += BLOCK_ROWS) yield { from, to: Math.min(rows, from + BLOCK_ROWS) };
 }
 
-/** Passes rows by their number in a column. @param fitting 1 for each number that passes, 0 for all others */
+/** Passes the rows whose value in a column has a 1 in the mask `fitting`. */
 export function withValue(column: Uint8Array | Uint16Array | Uint32Array, fitting: Uint8Array): RowTest {
   return (block) => {
     let passed = 0;
@@ -76,7 +78,7 @@ export function withValue(column: Uint8Array | Uint16Array | Uint32Array, fittin
   };
 }
 
-/** Passes rows whose number in a column is from `least` to `most`. */
+/** Passes the rows whose value in a column is between `least` and `most`, inclusive. */
 export function withinRange(column: Float64Array, [least, most]: readonly [number, number]): RowTest {
   return (block) => {
     let passed = 0;
@@ -90,7 +92,7 @@ export function withinRange(column: Float64Array, [least, most]: readonly [numbe
   };
 }
 
-/** Passes rows that have a 1 there; the marks may end before the rows do. */
+/** Passes the rows marked with 1. `marks` may be shorter than the number of rows. */
 export function markedIn(marks: Uint8Array): RowTest {
   return (block) => {
     let passed = 0;

@@ -1,21 +1,21 @@
 import type { IndexRows } from './index-rows.ts';
-import { rowsOf } from './row-filter.ts';
-import { tagsOfText, textOfTag } from './tag-text.ts';
+import { selectRows } from './row-filter.ts';
+import { decodeTags, encodeTag } from './tag-text.ts';
 
-/** So much of a group makes a thing common. */
+/** An attribute is common to a group if at least this share of it has the attribute. */
 export const COMMON_SHARE = 0.95;
-/** What more of the successes share explains nothing. */
+/** An attribute explains nothing if at least this share of the successes has it too. */
 export const SUCCESS_SHARE = 0.5;
-/** So many tasks stand for all of a group, or twice as many. */
+/** A sample holds between this many rows and twice as many. */
 const SAMPLE = 32;
-/** Fewer have the same tag by chance. */
+/** Smaller groups may share a tag by coincidence. */
 const TASKS_MIN = 5;
 
-/** Some rows of many, spread evenly over them. */
+/** An evenly spaced sample of a stream of rows. */
 export class RowSample {
   rows: readonly number[] = [];
   #seen = 0;
-  /** One of so many is taken: a power of two. */
+  /** The sampling interval, a power of two. */
   #step = 1;
 
   add(row: number): void {
@@ -29,46 +29,50 @@ export class RowSample {
   }
 }
 
-/** Failures that belong together, and the number of the handler or program that they are of. */
+/** A failure group's sample, and the number of its handler or program. */
 interface FailedRows {
   readonly sample: RowSample;
   readonly work: number;
 }
 
 /**
- * For each group the tag that nearly all of it have, and less than half of the successes of the same work: it may be the
- * reason. Some tasks of each are looked at.
+ * Returns, for each group, a tag that nearly all of its tasks have but under half of the same handler's successes do: a
+ * likely cause. Works on samples.
  */
 export function sharedTags(
   rows: IndexRows,
   groups: readonly FailedRows[],
   works: Uint16Array,
 ): readonly (string | undefined)[] {
-  const shareOf = (sample: RowSample | undefined, tag: string) => {
+  const tagShare = (sample: RowSample | undefined, tag: string) => {
     const having = sample?.rows.filter((row) => rows.tags.at(row)?.includes(tag)) ?? [];
     return having.length / (sample?.rows.length ?? 1);
   };
   const shared = groups.map(({ sample }) => {
     const [first = -1] = sample.rows;
-    const tags = sample.rows.length < TASKS_MIN ? {} : tagsOfText(rows.tags.at(first) ?? '');
-    return Object.entries(tags).filter(([name, value]) => shareOf(sample, textOfTag(name, value)) >= COMMON_SHARE);
+    const tags = sample.rows.length < TASKS_MIN ? {} : decodeTags(rows.tags.at(first) ?? '');
+    return Object.entries(tags).filter(([name, value]) => tagShare(sample, encodeTag(name, value)) >= COMMON_SHARE);
   });
   const asked = groups.filter((_, at) => (shared[at]?.length ?? 0) > 0).map(({ work }) => work);
-  const successes = asked.length === 0 ? new Map<number, RowSample>() : successesOf(rows, new Set(asked), works);
+  const successes = asked.length === 0 ? new Map<number, RowSample>() : sampleSuccesses(rows, new Set(asked), works);
   return groups.map(({ work }, at) => {
     const ofWork = successes.get(work);
-    const rare = shared[at]?.find(([name, value]) => shareOf(ofWork, textOfTag(name, value)) < SUCCESS_SHARE);
+    const rare = shared[at]?.find(([name, value]) => tagShare(ofWork, encodeTag(name, value)) < SUCCESS_SHARE);
     return rare === undefined || ofWork === undefined ? undefined : `${rare[0]}=${rare[1]}`;
   });
 }
 
-/** Successes of these works, of the time since when the tags of all are kept. */
-function successesOf(rows: IndexRows, asked: ReadonlySet<number>, works: Uint16Array): ReadonlyMap<number, RowSample> {
+/** Samples the successes of the given handlers, within the period for which all tags are retained. */
+function sampleSuccesses(
+  rows: IndexRows,
+  asked: ReadonlySet<number>,
+  works: Uint16Array,
+): ReadonlyMap<number, RowSample> {
   const { cell } = rows.columns;
   const { kind } = rows.cells;
   const ofWork = new Map([...asked].map((work) => [work, new RowSample()]));
   const samples = Array.from(works, (work) => ofWork.get(work));
-  const successes = rowsOf(rows, { state: ['succeeded'], since: rows.tags.missingUntil + 1 });
+  const successes = selectRows(rows, { state: ['succeeded'], since: rows.tags.missingUntil + 1 });
   const add = (block: Uint32Array) => {
     for (let at = 0; at < block.length; at += 1) {
       const row = block[at] as number;

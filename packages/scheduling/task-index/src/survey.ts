@@ -1,49 +1,49 @@
 import type { TaskId } from '@reeve/tasks';
-import { timeOfWords, WORDS } from './id-words.ts';
+import { readTimestamp, WORDS } from './id-words.ts';
 import type { IndexRows } from './index-rows.ts';
-import { cellsOf } from './row-filter.ts';
-import { type RowSpan, spansOf } from './row-selection.ts';
+import { cellMask } from './row-filter.ts';
+import { type RowSpan, splitIntoSpans } from './row-selection.ts';
 import { type IndexedState, STATE_NUMBERS, STATES, type TaskKind } from './task-row.ts';
 
-/** How many tasks there are in each state. */
+/** Number of tasks in each state. */
 export type StateCounts = Readonly<Record<IndexedState, number>>;
 
-/** Tasks of one kind that have not ended. */
+/** The unfinished tasks of one kind. */
 export interface OpenTasks {
   readonly kind: TaskKind;
-  /** They wait, and could start now. */
+  /** Waiting tasks that are due. */
   readonly ready: number;
-  /** Their time has not come. */
+  /** Waiting tasks that are not due yet. */
   readonly delayed: number;
   readonly running: number;
-  /** When the first of the ready ones could have started, milliseconds since the epoch. */
+  /** When the longest-waiting ready task became due, in milliseconds since the epoch. */
   readonly readySince?: number;
-  /** A task that is ready: the oldest. */
+  /** The oldest ready task. */
   readonly oldest?: TaskId;
 }
 
-/** What stands where. */
+/** A summary of all tasks. */
 export interface Survey {
   readonly counts: StateCounts;
   readonly open: readonly OpenTasks[];
 }
 
-/** Numbers by kind. */
+/** Arrays indexed by kind. */
 interface Tallies {
   readonly delayed: Uint32Array;
   readonly since: Float64Array;
   readonly oldest: Uint32Array;
 }
 
-/** The cells have the numbers. Each waiting task is looked at, as the time says whether it is ready. */
+/** Summarizes the index. Totals come from the cells, but telling ready from delayed tasks takes a scan. */
 export function surveyOf(rows: IndexRows, now: number): Survey {
   const { cells } = rows;
   const size = rows.kinds.size;
-  const waiting = cells.tasksBy('kind', cellsOf(rows, { state: ['waiting'] }));
-  const running = cells.tasksBy('kind', cellsOf(rows, { state: ['running'] }));
+  const waiting = cells.tasksBy('kind', cellMask(rows, { state: ['waiting'] }));
+  const running = cells.tasksBy('kind', cellMask(rows, { state: ['running'] }));
   const since = new Float64Array(size).fill(Number.POSITIVE_INFINITY);
   const tallies = { delayed: new Uint32Array(size), since, oldest: new Uint32Array(size) };
-  for (const span of spansOf(rows.length)) countInto(tallies, rows, { ...span, now });
+  for (const span of splitIntoSpans(rows.length)) countInto(tallies, rows, { ...span, now });
   const open: OpenTasks[] = [];
   for (let of = 1; of < size; of += 1) {
     const delayed = tallies.delayed[of] as number;
@@ -53,7 +53,7 @@ export function surveyOf(rows: IndexRows, now: number): Survey {
       counted.ready === 0 ? {} : { readySince: since[of] as number, oldest: rows.idOf(tallies.oldest[of] as number) };
     open.push({ kind: rows.kinds.at(of) as TaskKind, ...counted, ...first });
   }
-  return { counts: countsOf(cells.tasksBy('state')), open };
+  return { counts: toStateCounts(cells.tasksBy('state')), open };
 }
 
 function countInto(
@@ -71,14 +71,14 @@ function countInto(
       delayed[of] = (delayed[of] as number) + 1;
       continue;
     }
-    const readyAt = Math.max(timeOfWords(ids, row * WORDS), notBefore);
+    const readyAt = Math.max(readTimestamp(ids, row * WORDS), notBefore);
     if (readyAt >= (since[of] as number)) continue;
     since[of] = readyAt;
     oldest[of] = row;
   }
 }
 
-function countsOf(counts: Uint32Array): StateCounts {
+function toStateCounts(counts: Uint32Array): StateCounts {
   const states = STATES.filter((state) => state !== 'gone');
   return Object.fromEntries(states.map((state) => [state, counts[STATE_NUMBERS[state]]])) as unknown as StateCounts;
 }

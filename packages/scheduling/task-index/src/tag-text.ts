@@ -1,36 +1,36 @@
 import { isTag, TAGS_MAX, type Tags, type TaskSpec } from '@reeve/tasks';
 
-/** Stands around each part, and in none of them. */
-const EDGE = '\n';
-/** What stands before another task, by what that is to this one; no tag begins so. */
+/** Delimits the parts, and never occurs within one. */
+const DELIMITER = '\n';
+/** The prefix for each kind of link to another task. No tag starts with these. */
 const LINKS = { parent: '^', retryOf: '~' } as const satisfies Partial<Record<keyof TaskSpec, string>>;
 
-/** What another task can be to this one: the one that has submitted it, or that it repeats. */
+/** A link to another task: its parent, or the task that it retries. */
 export type TaskLink = keyof typeof LINKS;
 const LINK_NAMES = Object.keys(LINKS) as readonly TaskLink[];
 
-/** What a task is found by as one text: its tags, and other tasks that it names. Empty where it has nothing of it. */
-export function textOfTags(spec: Pick<TaskSpec, 'tags' | TaskLink>): string {
-  // Whoever writes records by hand may write others than tags.
+/** Encodes a task's tags and links as one search text, which is empty if it has none. */
+export function encodeTags(spec: Pick<TaskSpec, 'tags' | TaskLink>): string {
+  // Records written by other clients may contain invalid tags.
   const all = Object.entries(spec.tags ?? {}).filter(([name, value]) => isTag(name, value));
   const texts = all.slice(0, TAGS_MAX).map(([name, value]) => `${name}=${value}`);
   for (const link of LINK_NAMES) if (spec[link] !== undefined) texts.push(`${LINKS[link]}${spec[link]}`);
-  return texts.length === 0 ? '' : `${EDGE}${texts.join(EDGE)}${EDGE}`;
+  return texts.length === 0 ? '' : `${DELIMITER}${texts.join(DELIMITER)}${DELIMITER}`;
 }
 
-/** What such a text has in it where there is this tag. */
-export function textOfTag(name: string, value: string): string {
-  return `${EDGE}${name}=${value}${EDGE}`;
+/** Returns the substring that matches this tag. */
+export function encodeTag(name: string, value: string): string {
+  return `${DELIMITER}${name}=${value}${DELIMITER}`;
 }
 
-/** What it has in it where it names this task. */
-export function textOfLink(link: TaskLink, taskId: string): string {
-  return `${EDGE}${LINKS[link]}${taskId}${EDGE}`;
+/** Returns the substring that matches a link to this task. */
+export function encodeLink(link: TaskLink, taskId: string): string {
+  return `${DELIMITER}${LINKS[link]}${taskId}${DELIMITER}`;
 }
 
-/** The tags of such a text. */
-export function tagsOfText(text: string): Tags {
+/** Decodes the tags from a search text. */
+export function decodeTags(text: string): Tags {
   const isTagText = (one: string) => one !== '' && !LINK_NAMES.some((link) => one.startsWith(LINKS[link]));
-  const texts = text.split(EDGE).filter(isTagText);
+  const texts = text.split(DELIMITER).filter(isTagText);
   return Object.fromEntries(texts.map((one) => [one.slice(0, one.indexOf('=')), one.slice(one.indexOf('=') + 1)]));
 }

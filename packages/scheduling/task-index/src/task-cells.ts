@@ -1,27 +1,26 @@
 import type { Interned } from './interned.ts';
 import { STATE_NUMBERS } from './task-row.ts';
 
-/** What tasks are counted by. Each is a number: of a state, or in a table of the rows. */
+/** The dimensions by which tasks are counted. Each value is a state number or an interned number. */
 const DIMENSIONS = ['state', 'kind', 'worker', 'cause'] as const;
-/** One of them. */
+/** One dimension of a cell. */
 export type Dimension = (typeof DIMENSIONS)[number];
-/** What all tasks of a cell have. */
+/** The values that all tasks in a cell share. */
 export type Cell = Readonly<Record<Dimension, number>>;
 
-/** The cell of rows that have no task: all its numbers are 0, and nothing is counted in it. */
+/** The cell of deleted rows. All its values are 0, and it counts nothing. */
 export const NO_CELL = 0;
 
 const CELLS_MIN = 256;
-/** Empty cells are given to others where so many of all are empty; otherwise there is more room, by half. */
+/** When the table is full, empty cells are reused if at least this share is empty. Otherwise it grows by half. */
 const EMPTY_SHARE = 0.25;
 const GROWTH = 1.5;
-/** The numbers of a dimension are below. */
+/** An exclusive upper bound on the values of a dimension. */
 const VALUES = 65_536;
 
 /**
- * The combinations of state, kind, worker and cause that tasks have, and how many have each: the cells of a data cube. A
- * million tasks have some hundreds or thousands. What is asked of these four is decided for each cell, and a task takes one
- * look-up.
+ * A data cube: each combination of state, kind, worker and cause, with its task count. A million tasks have hundreds or
+ * thousands of cells. Filters on these dimensions are evaluated per cell, so each task costs one lookup.
  */
 export class TaskCells {
   state = new Uint16Array(CELLS_MIN);
@@ -32,7 +31,7 @@ export class TaskCells {
   readonly #numbers = new Map<number, number>();
   #free: number[] = [];
 
-  /** All cells are below. */
+  /** An exclusive upper bound on cell numbers. */
   get size(): number {
     return this.tasks.length;
   }
@@ -46,7 +45,7 @@ export class TaskCells {
     };
   }
 
-  /** A task of a cell gets other numbers. Gives the cell that it is in then. */
+  /** Moves one task to the cell with the changed values, and returns that cell. */
   move(from: number, change: Partial<Cell>): number {
     const {
       state = this.state[from] as number,
@@ -57,12 +56,12 @@ export class TaskCells {
     if (from !== NO_CELL) this.tasks[from] = (this.tasks[from] as number) - 1;
     if (state === STATE_NUMBERS.gone) return NO_CELL;
     const cell = { state, kind, worker, cause };
-    const to = this.#numbers.get(keyOf(cell)) ?? this.#add(cell);
+    const to = this.#numbers.get(packCell(cell)) ?? this.#add(cell);
     this.tasks[to] = (this.tasks[to] as number) + 1;
     return to;
   }
 
-  /** 1 for each cell that fits. @param fitting of some dimensions, 1 for each number that fits */
+  /** Returns a mask with 1 for each matching cell. @param fitting a mask of matching values per dimension */
   fitting(fitting: Partial<Readonly<Record<Dimension, Uint8Array | undefined>>>): Uint8Array {
     const marks = new Uint8Array(this.size).fill(1, NO_CELL + 1);
     for (const dimension of DIMENSIONS) {
@@ -74,7 +73,7 @@ export class TaskCells {
     return marks;
   }
 
-  /** Those of some cells that have tasks. @param marks 1 for each of them */
+  /** Returns the non-empty cells among those masked with 1. */
   among(marks: Uint8Array): Uint32Array {
     const { tasks } = this;
     const cells = new Uint32Array(marks.length);
@@ -86,7 +85,7 @@ export class TaskCells {
     return cells.subarray(0, found);
   }
 
-  /** How many tasks have each number of a dimension. @param marks 1 for each cell that counts */
+  /** Counts tasks by the values of a dimension. @param marks a mask of the cells to include */
   tasksBy(dimension: Dimension, marks: Uint8Array = this.fitting({})): Uint32Array {
     const { tasks, [dimension]: column } = this;
     const counts = new Uint32Array(VALUES);
@@ -97,7 +96,7 @@ export class TaskCells {
     return counts;
   }
 
-  /** Makes the tables of some dimensions forget what no task has, and takes over their new numbers. */
+  /** Drops unused values from the given tables, and adopts their new numbers. */
   renumber(tables: Partial<Readonly<Record<Dimension, Pick<Interned<unknown>, 'keepOnly'>>>>): void {
     for (const dimension of DIMENSIONS) {
       const moved = tables[dimension]?.keepOnly(Uint8Array.from(this.tasksBy(dimension), Math.sign));
@@ -110,7 +109,7 @@ export class TaskCells {
     if (this.#free.length === 0) this.#makeRoom();
     const number = this.#free.pop() as number;
     for (const dimension of DIMENSIONS) this[dimension][number] = cell[dimension];
-    this.#numbers.set(keyOf(cell), number);
+    this.#numbers.set(packCell(cell), number);
     return number;
   }
 
@@ -128,13 +127,13 @@ export class TaskCells {
     this.#free = [];
     for (let cell = this.size - 1; cell > NO_CELL; cell -= 1) {
       if (this.tasks[cell] === 0) this.#free.push(cell);
-      else this.#numbers.set(keyOf(this.at(cell)), cell);
+      else this.#numbers.set(packCell(this.at(cell)), cell);
     }
   }
 }
 
-/** 51 bits: a number holds them all. */
-function keyOf({ state, kind, worker, cause }: Cell): number {
+/** Packs a cell into 51 bits, which a double holds exactly. */
+function packCell({ state, kind, worker, cause }: Cell): number {
   return ((state * VALUES + kind) * VALUES + worker) * VALUES + cause;
 }
 

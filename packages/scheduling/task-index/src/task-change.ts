@@ -3,32 +3,32 @@ import type { IndexRows } from './index-rows.ts';
 import { type GroupKey, groupTasks, type TaskGroup } from './task-groups.ts';
 import type { IndexedState } from './task-row.ts';
 
-/** What can be done to many tasks. */
+/** The bulk operations. */
 export type Change = 'retry' | 'cancel' | 'move' | 'delete';
 
-/** What is to become of which tasks. */
+/** A bulk operation and the tasks it selects. */
 export interface ChangeChoice {
   readonly do: Change;
   readonly filter: IndexFilter;
-  /** Tasks that were submitted or have finished later are left alone, milliseconds since the epoch. */
+  /** Tasks submitted or finished after this time are skipped. Milliseconds since the epoch. */
   readonly upTo: number;
-  /** Retries those as well that may run only once. */
+  /** Also retries at-most-once tasks. */
   readonly once?: 'too' | undefined;
 }
 
-/** What a change is about, before it happens. */
+/** A preview of a bulk operation. */
 export interface ChangeCounts {
   readonly tasks: number;
-  /** Tasks that may run only once are retried only if asked for. */
+  /** At-most-once tasks are retried only on request. */
   readonly leftOut: { readonly once: number };
-  /** By handler or command, and queue; the largest group first. */
+  /** Grouped by handler or command, and queue. Largest first. */
   readonly by: readonly TaskGroup[];
 }
 
 const ENDED = ['succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
 
-/** What each change is about unless the filter names states, and what it is possible for. */
-const STATES_OF: Readonly<Record<Change, readonly IndexedState[]>> = {
+/** The states that each operation selects by default. `POSSIBLE` lists the states it can apply to. */
+const DEFAULT_STATES: Readonly<Record<Change, readonly IndexedState[]>> = {
   retry: ['failed', 'lost', 'expired'],
   cancel: ['waiting', 'running'],
   move: ['waiting'],
@@ -41,24 +41,24 @@ const POSSIBLE: Readonly<Record<Change, ReadonlySet<IndexedState>>> = {
   delete: new Set(ENDED),
 };
 
-/** The tasks that a change touches, as a filter. */
+/** Returns the filter for the tasks that an operation affects. */
 export function chosenBy({ do: what, filter, upTo, once }: ChangeChoice): IndexFilter {
-  const state = (filter.state ?? STATES_OF[what]).filter((one) => POSSIBLE[what].has(one));
-  const repeat = leavesOnce({ do: what, once }) ? { repeat: 'repeatable' as const } : {};
+  const state = (filter.state ?? DEFAULT_STATES[what]).filter((one) => POSSIBLE[what].has(one));
+  const repeat = skipsAtMostOnce({ do: what, once }) ? { repeat: 'repeatable' as const } : {};
   const later = what === 'retry' || what === 'delete' ? { finishedUntil: upTo } : {};
   const until = Math.min(filter.until ?? Number.POSITIVE_INFINITY, upTo + 1);
   return { ...filter, state, ...repeat, ...later, until };
 }
 
-function leavesOnce({ do: what, once }: Pick<ChangeChoice, 'do' | 'once'>): boolean {
+function skipsAtMostOnce({ do: what, once }: Pick<ChangeChoice, 'do' | 'once'>): boolean {
   return what === 'retry' && once === undefined;
 }
 
 const BY: readonly GroupKey[] = ['handler', 'command', 'queue'];
-/** Whoever looks sees some of them; beyond that the smallest are forgotten. */
+/** Only the largest groups are kept, since a preview shows few. */
 const GROUPS_MAX = 1_000;
 
-/** Counts what a change would touch, over as many indexes as its tasks lie in. */
+/** Counts the tasks that an operation would affect, across any number of indexes. */
 export class ChangeCount {
   readonly #choice: ChangeChoice;
   #groups = new Map<string, TaskGroup>();
@@ -69,17 +69,17 @@ export class ChangeCount {
     this.#choice = choice;
   }
 
-  /** Adds the tasks of an index that no other has. */
+  /** Adds the tasks of an index. The indexes must not overlap. */
   add(rows: IndexRows): this {
     const { groups, tasks } = groupTasks(rows, chosenBy(this.#choice), BY);
     this.#tasks += tasks;
     for (const group of groups) {
       const key = JSON.stringify([group.handler, group.command, group.queue]);
       const known = this.#groups.get(key);
-      this.#groups.set(key, known === undefined ? group : together(known, group));
+      this.#groups.set(key, known === undefined ? group : mergeGroups(known, group));
     }
     if (this.#groups.size > 2 * GROUPS_MAX) this.#groups = new Map(this.#largest());
-    if (leavesOnce(this.#choice)) {
+    if (skipsAtMostOnce(this.#choice)) {
       const all = chosenBy({ ...this.#choice, once: 'too' });
       this.#once += groupTasks(rows, { ...all, repeat: 'once' }, []).tasks;
     }
@@ -95,7 +95,7 @@ export class ChangeCount {
   }
 }
 
-function together(one: TaskGroup, other: TaskGroup): TaskGroup {
+function mergeGroups(one: TaskGroup, other: TaskGroup): TaskGroup {
   const { lastAt, latest } = one.lastAt > other.lastAt ? one : other;
   return { ...one, tasks: one.tasks + other.tasks, firstAt: Math.min(one.firstAt, other.firstAt), lastAt, latest };
 }

@@ -1,32 +1,32 @@
 import { WORDS } from './id-words.ts';
 
-/** How much room there is at first, rows. */
+/** The initial capacity in rows. */
 const ROWS_MIN = 1_024;
-/** Room grows by half: the last third of it may be empty, and while it grows both are there. */
+/** Up to a third of the capacity may be unused, and both copies exist while growing. */
 const GROWTH = 1.5;
-/** The columns that have one number for each row. */
+/** The columns with one number per row. */
 const NUMBER_COLUMNS = ['cell', 'unread', 'seen', 'suspect', 'attempts', 'keys', 'at', 'tookMs'] as const;
 
 type Column = TaskColumns['ids' | (typeof NUMBER_COLUMNS)[number]];
 
-/** One array for each thing that is known of tasks: 39 bytes for each of them. */
+/** One typed array per task attribute: 39 bytes per task. */
 export class TaskColumns {
   readonly capacity: number;
   readonly ids: Uint32Array;
-  /** Its state, kind, worker and cause, as one number. */
+  /** The cell number, which encodes state, kind, worker and cause. */
   readonly cell: Uint32Array;
-  /** What is still to be read of it, as bits. */
+  /** Bit flags for the records still to be read. */
   readonly unread: Uint8Array;
-  /** In which comparison with the coordinator it was last seen. */
+  /** The last comparison with the coordinator in which the task was seen. */
   readonly seen: Uint8Array;
-  /** 1 where it may have changed without notice, and is to be read again. */
+  /** 1 if the task may have changed unnoticed and must be read again. */
   readonly suspect: Uint8Array;
   readonly attempts: Uint16Array;
-  /** The keys that limit it, as long as it is open. */
+  /** The interned concurrency keys, while the task is unfinished. */
   readonly keys: Uint16Array;
-  /** When it may start, was started, or has ended: what its state says. */
+  /** The due, start or finish time, depending on the state. */
   readonly at: Float64Array;
-  /** How long the last attempt ran, milliseconds; below 0 when that is not known. */
+  /** The duration of the last attempt. Negative if unknown. */
   readonly tookMs: Float32Array;
 
   constructor(capacity: number = ROWS_MIN) {
@@ -42,15 +42,15 @@ export class TaskColumns {
     this.tookMs = new Float32Array(capacity);
   }
 
-  /** The same with more room. */
+  /** Returns a copy with more capacity. */
   grown(): TaskColumns {
     return this.#resized(Math.ceil(this.capacity * GROWTH));
   }
 
   /**
-   * Only these rows, in this order. They move within the columns, so that no second copy of all is made.
+   * Keeps only these rows, in this order. Reorders one column at a time, to avoid copying them all.
    *
-   * @param used so many rows there were
+   * @param used the previous number of rows
    */
   picked(rows: Uint32Array, used: number): TaskColumns {
     const moving = new Float64Array(rows.length);

@@ -4,53 +4,53 @@ import { DenseNumbers } from './dense-numbers.ts';
 import type { IndexFilter } from './index-filter.ts';
 import type { CellValues, IndexRows } from './index-rows.ts';
 import type { Interned } from './interned.ts';
-import { cellsOf, rowsOf } from './row-filter.ts';
+import { cellMask, selectRows } from './row-filter.ts';
 import { type IndexedState, STATES, type TaskKind } from './task-row.ts';
 
-/** By what tasks can be put together. */
+/** The attributes by which tasks can be grouped. */
 export const GROUP_KEYS = ['state', 'queue', 'handler', 'command', 'schedule', 'cause', 'worker', 'host'] as const;
-/** One of them. */
+/** An attribute to group by. */
 export type GroupKey = (typeof GROUP_KEYS)[number];
 
-/** Tasks that have the same. */
+/** Tasks with equal values for the group keys. */
 export interface TaskGroup extends Partial<Readonly<Record<Exclude<GroupKey, 'state'>, string>>> {
   readonly state?: IndexedState;
   /** The error behind `cause`. */
   readonly error?: Pick<Cause, 'code' | 'message'>;
   readonly tasks: number;
-  /** When the first and the last of them were submitted. */
+  /** The first and last submission times. */
   readonly firstAt: number;
   readonly lastAt: number;
   readonly latest: TaskId;
 }
 
-/** Groups, the largest first, and how many tasks there are in all. */
+/** The groups, largest first, and the total number of tasks. */
 export interface TaskGroups {
   readonly groups: readonly TaskGroup[];
   readonly tasks: number;
 }
 
-/** So many groups are told apart. */
+/** Maximum number of groups returned. */
 const GROUPS_MAX = 1_000;
 
-/** By the number of a group: how many tasks it has, and the rows of the oldest and the newest. */
+/** Indexed by group: its task count, and its oldest and newest rows. */
 interface Tallies {
   readonly tasks: Uint32Array;
   readonly first: Uint32Array;
   readonly last: Uint32Array;
-  /** The groups that have tasks, in the order of their oldest. */
+  /** The non-empty groups, ordered by their oldest task. */
   readonly found: number[];
 }
 
-/** Counts the tasks that fit, by one to three things. */
+/** Groups and counts the matching tasks by one to three keys. */
 export function groupTasks(rows: IndexRows, filter: IndexFilter, by: readonly GroupKey[]): TaskGroups {
-  const { ofCell, size } = groupsOfCells(rows, rows.cells.among(cellsOf(rows, filter)), by);
+  const { ofCell, size } = assignGroups(rows, rows.cells.among(cellMask(rows, filter)), by);
   const [tasks, first, last] = [new Uint32Array(size), new Uint32Array(size), new Uint32Array(size)];
   const tallies: Tallies = { tasks, first, last, found: [] };
   const groups = { cell: rows.columns.cell, ofCell };
-  for (const block of rowsOf(rows, filter).oldestFirst()) countInto(tallies, block, groups);
+  for (const block of selectRows(rows, filter).oldestFirst()) countInto(tallies, block, groups);
   return {
-    groups: largestOf(tallies).map((group) => groupOf(rows, { ...tallies, group }, by)),
+    groups: largestGroups(tallies).map((group) => toGroup(rows, { ...tallies, group }, by)),
     tasks: tasks.reduce((sum, count) => sum + count, 0),
   };
 }
@@ -72,14 +72,14 @@ function countInto(
   }
 }
 
-/** Of groups that are as large, that with the oldest task stays first: on each console the same. */
-function largestOf({ tasks, found }: Tallies): readonly number[] {
+/** Ties go to the group with the oldest task, so that every console shows the same order. */
+function largestGroups({ tasks, found }: Tallies): readonly number[] {
   const least = tasks.slice().sort().at(-GROUPS_MAX) ?? 0;
   const large = found.filter((group) => (tasks[group] as number) >= least);
   return large.sort((a, b) => (tasks[b] as number) - (tasks[a] as number)).slice(0, GROUPS_MAX);
 }
 
-function groupOf(rows: IndexRows, tallies: Tallies & { readonly group: number }, by: readonly GroupKey[]): TaskGroup {
+function toGroup(rows: IndexRows, tallies: Tallies & { readonly group: number }, by: readonly GroupKey[]): TaskGroup {
   const { group } = tallies;
   const last = tallies.last[group] as number;
   const all = rows.valuesAt(last);
@@ -102,16 +102,16 @@ function valueIn({ state, kind, worker, cause }: CellValues, key: GroupKey): str
   return key === 'host' ? worker?.host : kind?.[key];
 }
 
-/** Gives some cells the numbers of their groups, which are below `size`. */
-function groupsOfCells(
+/** Assigns each cell a group number below `size`. */
+function assignGroups(
   rows: IndexRows,
   cells: Uint32Array,
   by: readonly GroupKey[],
 ): { readonly ofCell: Uint32Array; readonly size: number } {
   const ofCell = new Uint32Array(rows.cells.size);
   let size = 1;
-  // Each dimension divides the groups of those before it.
-  for (const { column, values, size: parts } of numberingsOf(rows, by)) {
+  // Each dimension subdivides the groups so far.
+  for (const { column, values, size: parts } of buildNumberings(rows, by)) {
     const divided = new DenseNumbers(size * parts);
     for (let at = 0; at < cells.length; at += 1) {
       const cell = cells[at] as number;
@@ -122,28 +122,28 @@ function groupsOfCells(
   return { ofCell, size };
 }
 
-/** Gives each cell a number that stands for some of its values. */
+/** Maps the values of one cell column to group numbers. */
 interface Numbering extends Table {
   readonly column: Uint16Array;
 }
 
-/** What stands in one column is looked up together. */
-function numberingsOf(rows: IndexRows, by: readonly GroupKey[]): readonly Numbering[] {
+/** Keys stored in the same column share one lookup. */
+function buildNumberings(rows: IndexRows, by: readonly GroupKey[]): readonly Numbering[] {
   const { state, cause, kind, worker } = rows.cells;
   const ofKind = by.filter((key) => !['state', 'cause', 'worker', 'host'].includes(key));
   const ofWorker = by.filter((key) => key === 'worker' || key === 'host');
   return [
-    ...(by.includes('state') ? [{ column: state, ...eachItsOwn(STATES.length) }] : []),
-    ...(by.includes('cause') ? [{ column: cause, ...eachItsOwn(rows.causes.size) }] : []),
-    ...(ofKind.length > 0 ? [{ column: kind, ...tableOf(rows.kinds, ofKind as (keyof TaskKind)[]) }] : []),
-    ...(ofWorker.length > 0 ? [{ column: worker, ...tableOf(rows.workers, ofWorker.map(fieldOfWorker)) }] : []),
+    ...(by.includes('state') ? [{ column: state, ...identityTable(STATES.length) }] : []),
+    ...(by.includes('cause') ? [{ column: cause, ...identityTable(rows.causes.size) }] : []),
+    ...(ofKind.length > 0 ? [{ column: kind, ...numberByFields(rows.kinds, ofKind as (keyof TaskKind)[]) }] : []),
+    ...(ofWorker.length > 0 ? [{ column: worker, ...numberByFields(rows.workers, ofWorker.map(fieldOfWorker)) }] : []),
   ];
 }
 
 const fieldOfWorker = (key: GroupKey) => (key === 'worker' ? 'workerId' : 'host');
 
-/** For each value of a table a number that is the same where these fields are. */
-function tableOf<T extends object>(table: Interned<T>, fields: readonly (keyof T)[]): Table {
+/** Numbers a table's values, giving the same number to values that agree on `fields`. */
+function numberByFields<T extends object>(table: Interned<T>, fields: readonly (keyof T)[]): Table {
   const numbers = new Map<string, number>();
   const values = Uint16Array.from({ length: table.size }, (_, at) => {
     const value = table.at(at);
@@ -155,12 +155,12 @@ function tableOf<T extends object>(table: Interned<T>, fields: readonly (keyof T
   return { values, size: numbers.size };
 }
 
-function eachItsOwn(size: number): Table {
+function identityTable(size: number): Table {
   return { values: Uint16Array.from({ length: size }, (_, number) => number), size };
 }
 
 interface Table {
   readonly values: Uint16Array;
-  /** All values are below. */
+  /** An exclusive upper bound on the values. */
   readonly size: number;
 }

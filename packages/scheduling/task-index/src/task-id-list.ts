@@ -4,7 +4,7 @@ import { RowOrder } from './row-order.ts';
 
 const ROWS_MIN = 1_024;
 
-/** The ids of many tasks, 20 bytes each, the newest first. */
+/** A compact list of task ids, 20 bytes each, newest first. */
 export class TaskIdList {
   readonly #order = new RowOrder();
   #words = new Uint32Array(ROWS_MIN * WORDS);
@@ -24,7 +24,7 @@ export class TaskIdList {
     this.#order.add(this.#order.length);
   }
 
-  /** Some of them, by their places. */
+  /** Returns the ids at positions `start` to `end`, exclusive. */
   slice(start: number, end: number): readonly TaskId[] {
     const oldestFirst = this.#order.sorted(this.#words);
     const last = oldestFirst.length - start;

@@ -8,52 +8,52 @@ import {
   taskIdTime,
 } from '@reeve/tasks';
 import type { IndexFilter } from './index-filter.ts';
-import { IndexRoom } from './index-room.ts';
+import { IndexCapacity } from './index-room.ts';
 import { IndexRows } from './index-rows.ts';
-import { kindOf } from './kind-of.ts';
+import { extractKind } from './kind-of.ts';
 import { Rates } from './rates.ts';
-import { rowsOf } from './row-filter.ts';
+import { selectRows } from './row-filter.ts';
 import { type IndexedState, type IndexedTask, STATE_NUMBERS, STATES, type WorkerPlace } from './task-row.ts';
 import { UnreadRows, type UnreadTask } from './unread-rows.ts';
 
 const ATTEMPTS_MAX = 65_535;
 const COMPARISONS = 255;
-/** Of so many workers the release is remembered, also when they are gone. */
+/** Maximum number of workers whose release is remembered, including departed ones. */
 const RELEASES_MAX = 20_000;
 
-/** A page of tasks, the newest first. */
+/** A page of tasks, newest first. */
 export interface IndexPage {
   readonly tasks: readonly IndexedTask[];
-  /** Where the next page begins; none when this was the last. */
+  /** The cursor for the next page. Absent on the last page. */
   readonly next?: TaskId;
 }
 
 /**
- * All tasks, some 50 bytes each. It is told what happens, in any order that ends with the truth, and says what is still to
- * be read. Time is what it is given.
+ * An in-memory index of all tasks, about 50 bytes each. The caller feeds it events in any order, as long as the last
+ * one reflects the current state, and reads the records that it reports as unread. It has no clock of its own.
  */
 export class TaskIndex {
   readonly rows = new IndexRows();
   readonly rates = new Rates();
-  readonly #room: IndexRoom;
+  readonly #capacity: IndexCapacity;
   readonly #unread = new UnreadRows(this.rows);
-  /** Grows with each change. */
+  /** Incremented on every change. */
   version = 0;
   #comparison = 0;
-  /** 1 for the number of each bucket that is compared. */
+  /** A mask of the buckets in the current comparison. */
   #compared = bucketTable([]);
 
-  /** @param tasksMax beyond so many, the oldest that have ended are left out */
+  /** @param tasksMax the capacity, beyond which the oldest finished tasks are evicted */
   constructor({ tasksMax }: { readonly tasksMax?: number | undefined } = {}) {
-    this.#room = new IndexRoom(tasksMax);
+    this.#capacity = new IndexCapacity(tasksMax);
   }
 
-  /** How many tasks there are. */
+  /** Number of tasks. */
   get size(): number {
     return this.rows.tasks;
   }
 
-  /** How many tasks have something that is not read yet. */
+  /** Number of tasks with unread records. */
   get unreadTasks(): number {
     return this.#unread.count;
   }
@@ -62,42 +62,42 @@ export class TaskIndex {
     return this.stateOf(taskId) !== undefined;
   }
 
-  /** Where a task stands, as far as this index knows. */
+  /** Returns a task's last known state. */
   stateOf(taskId: TaskId): IndexedState | undefined {
     const row = this.rows.find(taskId);
     const state = row < 0 ? 'gone' : (STATES[this.rows.stateAt(row)] ?? 'gone');
     return state === 'gone' ? undefined : state;
   }
 
-  /** It is there. */
+  /** Records that a task exists. */
   submitted(taskId: TaskId): void {
-    this.#rowOf(taskId);
+    this.#touchRow(taskId);
   }
 
-  /** A worker has it. */
+  /** Records that a task was assigned to a worker. */
   assigned(taskId: TaskId, worker: WorkerPlace, since: number): void {
-    const row = this.#rowOf(taskId);
+    const row = this.#touchRow(taskId);
     this.rows.change(row, { state: STATE_NUMBERS.running, worker: this.rows.workerOf(worker) });
     this.rows.columns.at[row] = since;
   }
 
-  /** Its worker has it no more, and it has not ended: it waits for another attempt. */
+  /** Records that a task left its worker unfinished, and waits for another attempt. */
   released(taskId: TaskId): void {
-    const row = this.#rowOf(taskId);
+    const row = this.#touchRow(taskId);
     this.rows.change(row, { state: STATE_NUMBERS.waiting });
     this.rows.columns.at[row] = 0;
     this.#unread.add(row, 'retry');
   }
 
-  /** Earlier attempts have left something behind. */
+  /** Records that a task has a retry record. */
   triedBefore(taskId: TaskId): void {
     const row = this.rows.find(taskId);
     if (row >= 0 && this.rows.stateAt(row) === STATE_NUMBERS.waiting) this.#unread.add(row, 'retry');
   }
 
-  /** It has no final status any more: it runs again, or is about to be forgotten. */
+  /** Records that a task's final status was deleted: it runs again, or is about to be removed. */
   reopened(taskId: TaskId): void {
-    const row = this.#rowOf(taskId);
+    const row = this.#touchRow(taskId);
     const { columns } = this.rows;
     this.rows.change(row, { state: STATE_NUMBERS.waiting, cause: 0 });
     columns.at[row] = 0;
@@ -105,23 +105,23 @@ export class TaskIndex {
     this.#unread.add(row, 'spec');
   }
 
-  /** What is asked of it has changed, such as its queue or its time. */
+  /** Records that a task's spec changed, for example its queue or due time. */
   rewritten(taskId: TaskId): void {
     const row = this.rows.find(taskId);
     if (row >= 0 && this.rows.stateAt(row) !== STATE_NUMBERS.gone) this.#readAgain(row);
   }
 
-  /** It has ended, and how is still to be read. */
+  /** Records that a task has finished, with a status that is still to be read. */
   endedSomehow(taskId: TaskId): void {
-    if (this.#room.leavesOut(taskIdTime(taskId)) && !this.has(taskId)) return;
-    const row = this.#rowOf(taskId);
+    if (this.#capacity.isEvicted(taskIdTime(taskId)) && !this.has(taskId)) return;
+    const row = this.#touchRow(taskId);
     if (!this.#hasEnded(row)) this.#unread.add(row, 'status');
   }
 
   ended(taskId: TaskId, status: TaskStatus): void {
-    const row = this.#rowOf(taskId);
+    const row = this.#touchRow(taskId);
     const { columns } = this.rows;
-    const isNews = !this.#hasEnded(row);
+    const isNew = !this.#hasEnded(row);
     const { outcome, startedAt, finishedAt, attempts, error } = status;
     const cause = error === undefined ? 0 : this.rows.causeOf(error);
     this.rows.change(row, { state: STATE_NUMBERS[outcome], worker: this.rows.workerOf(status), cause });
@@ -130,33 +130,33 @@ export class TaskIndex {
     columns.attempts[row] = Math.min(attempts, ATTEMPTS_MAX);
     this.rows.dropKeys(row);
     this.#unread.keepOnly(row, 'spec');
-    if (isNews) this.#countEnd(row);
+    if (isNew) this.#countEnd(row);
   }
 
-  /** How it ended, as it was read; what has happened meanwhile counts more. */
+  /** Applies a status that was read, unless a newer event arrived meanwhile. */
   learnStatus(taskId: TaskId, status: TaskStatus): void {
     const row = this.rows.find(taskId);
     if (row >= 0 && this.#unread.isTaken(row)) this.ended(taskId, status);
   }
 
-  /** What was asked; `undefined`: there is no such task any more. */
+  /** Applies a spec that was read. `undefined` means that the task no longer exists. */
   learnSpec(taskId: TaskId, spec: TaskSpec | undefined): void {
     const row = this.rows.find(taskId);
     if (row < 0 || this.rows.stateAt(row) === STATE_NUMBERS.gone) return;
     this.version += 1;
     if (spec === undefined) return this.#remove(row);
     const { columns, kinds } = this.rows;
-    const isNews = this.rows.valuesAt(row).kind === undefined;
-    this.rows.change(row, { kind: kinds.numberOf(kindOf(spec)) });
+    const isNew = this.rows.valuesAt(row).kind === undefined;
+    this.rows.change(row, { kind: kinds.numberOf(extractKind(spec)) });
     this.rows.learnTexts(row, spec);
     if (!this.#hasEnded(row)) this.rows.learnKeys(row, spec);
     if (this.rows.stateAt(row) === STATE_NUMBERS.waiting) columns.at[row] = spec.notBefore;
-    if (!isNews) return;
+    if (!isNew) return;
     this.rates.note(spec.queue, 'submitted', this.rows.timeOf(row));
     if (this.#hasEnded(row)) this.#countEnd(row);
   }
 
-  /** What earlier attempts left behind, where there is anything. */
+  /** Applies a retry record that was read, if there is one. */
   learnRetry(taskId: TaskId, record: RetryRecord | undefined): void {
     const row = this.rows.find(taskId);
     if (row < 0 || !this.#unread.isTaken(row) || record === undefined || this.#hasEnded(row)) return;
@@ -170,7 +170,7 @@ export class TaskIndex {
     if (last !== undefined) this.rows.change(row, { worker: this.rows.workerOf(last) });
   }
 
-  /** Which release a worker runs: failures are compared by it. */
+  /** Records a worker's release, by which failures are compared. */
   learnRelease(workerId: string, release: string): void {
     const { releases } = this.rows;
     releases.set(workerId, release);
@@ -178,13 +178,13 @@ export class TaskIndex {
     if (releases.size > RELEASES_MAX) releases.delete(oldest);
   }
 
-  /** Takes tasks of which something is to be read, the newest first. */
+  /** Takes the tasks with unread records, newest first. */
   takeUnread(limit: number): readonly UnreadTask[] {
-    this.rows.tidy();
+    this.rows.compact();
     return this.#unread.take(limit);
   }
 
-  /** They could not be read. */
+  /** Returns tasks to the unread set after a failed read. */
   putBack(tasks: readonly UnreadTask[]): void {
     for (const { taskId, parts } of tasks) {
       const row = this.rows.find(taskId);
@@ -193,14 +193,16 @@ export class TaskIndex {
     }
   }
 
-  /** All tasks of these buckets that are not seen between this and `endComparison` are gone. */
+  /** Starts a mark-and-sweep of these buckets. `endComparison` removes the tasks not seen until then. */
   startComparison(names: readonly string[] = buckets): void {
     this.#comparison = (this.#comparison % COMPARISONS) + 1;
     this.#compared = bucketTable(names);
-    if (names.length === BUCKETS) this.#room.reset();
+    if (names.length === BUCKETS) this.#capacity.reset();
   }
 
-  /** Takes a task for seen where it is known to be so, as nearly all are in a comparison, and says whether it is. */
+  /**
+   * Marks a task as seen if the listing agrees with its known state, as it nearly always does. Returns whether it did.
+   */
   confirm(taskId: TaskId, listedAs: 'open' | 'ended'): boolean {
     const row = this.rows.find(taskId);
     if (row < 0 || this.rows.stateAt(row) === STATE_NUMBERS.gone) return false;
@@ -216,12 +218,12 @@ export class TaskIndex {
       if (this.#compared[rows.bucketAt(row)] === 0) seen[row] = this.#comparison;
       else if (seen[row] !== this.#comparison && rows.stateAt(row) !== STATE_NUMBERS.gone) this.#remove(row);
     }
-    rows.tidy();
+    rows.compact();
   }
 
   /**
-   * News were missed that no comparison of names shows: any open task may have been moved, and in these buckets one that
-   * had ended may have run again. They stay as they are known until `recheck` comes to them.
+   * Flags tasks after missed events that a listing cannot reveal: any open task may have been moved, and a finished
+   * task in these buckets may have run again. They keep their known state until `recheck` reaches them.
    */
   suspect(rerunIn: readonly string[]): void {
     const { rows } = this;
@@ -234,7 +236,7 @@ export class TaskIndex {
     }
   }
 
-  /** Makes some of the suspect tasks unread, the newer ones first, and says how many. */
+  /** Marks up to `limit` suspect tasks as unread, newer ones first, and returns the count. */
   recheck(limit: number): number {
     const { suspect } = this.rows.columns;
     let count = 0;
@@ -246,7 +248,7 @@ export class TaskIndex {
     return count;
   }
 
-  /** The tasks that a worker has, as far as this index knows. */
+  /** Returns the tasks known to be running. */
   running(): readonly TaskId[] {
     return this.ids({ state: ['running'] });
   }
@@ -255,37 +257,37 @@ export class TaskIndex {
     return this.has(taskId) ? this.rows.taskAt(this.rows.find(taskId)) : undefined;
   }
 
-  /** A page of the tasks that fit, the newest first. @param before only those that are older than this one */
+  /** Returns a page of matching tasks, newest first. @param before restricts the page to tasks older than this one */
   page(
     filter: IndexFilter,
     { limit, before }: { readonly limit: number; readonly before?: TaskId | undefined },
   ): IndexPage {
-    const found = rowsOf(this.rows, filter, before).newest(limit + 1);
+    const found = selectRows(this.rows, filter, before).newest(limit + 1);
     const tasks = found.slice(0, limit).map((row) => this.rows.taskAt(row));
     return found.length > limit ? { tasks, next: (tasks.at(-1) as IndexedTask).taskId } : { tasks };
   }
 
-  /** The ids of the tasks that fit, the newest first. */
+  /** Returns the ids of the matching tasks, newest first. */
   ids(filter: IndexFilter, limit: number = Number.POSITIVE_INFINITY): readonly TaskId[] {
-    return rowsOf(this.rows, filter)
+    return selectRows(this.rows, filter)
       .newest(limit)
       .map((row) => this.rows.idOf(row));
   }
 
   /**
-   * Of the tasks that fit, all are there that were submitted since then, milliseconds since the epoch. `undefined`: simply
-   * all; of the others there was no room for some.
+   * Returns the submission time from which the matches of a filter are complete; some earlier ones were evicted.
+   * `undefined` means that all are present.
    */
   completeTo(filter: IndexFilter): number | undefined {
-    return this.#room.completeTo(filter);
+    return this.#capacity.completeTo(filter);
   }
 
-  /** How many tasks fit. */
+  /** Counts the matching tasks. */
   count(filter: IndexFilter): number {
-    return rowsOf(this.rows, filter).count();
+    return selectRows(this.rows, filter).count();
   }
 
-  #rowOf(taskId: TaskId): number {
+  #touchRow(taskId: TaskId): number {
     this.version += 1;
     this.#makeRoom();
     const { row, how } = this.rows.findOrAdd(taskId);
@@ -295,7 +297,7 @@ export class TaskIndex {
     return row;
   }
 
-  /** The time of a next attempt counts more than the one that was asked for: it is read with it, and told behind it. */
+  /** A retry's due time overrides the spec's, so the retry record is read with the spec and applied after it. */
   #readAgain(row: number): void {
     this.#unread.add(row, 'spec');
     if (this.#hasEnded(row)) this.#unread.add(row, 'status');
@@ -303,11 +305,11 @@ export class TaskIndex {
   }
 
   #makeRoom(): void {
-    const rows = this.#room.toGiveUp(this.rows);
+    const rows = this.#capacity.selectEvictions(this.rows);
     if (rows.length === 0) return;
     for (const row of rows) this.#remove(row);
-    // While all are compared, nobody else does: there may be many more than there is room for.
-    this.rows.tidy();
+    // Nothing else compacts during a full comparison, which may list far more tasks than fit.
+    this.rows.compact();
   }
 
   #remove(row: number): void {
@@ -321,7 +323,7 @@ export class TaskIndex {
 
   #countEnd(row: number): void {
     const { state, kind } = this.rows.valuesAt(row);
-    // Counted when it is known of which queue it is.
+    // Counted later, once the task's queue is known.
     if (kind === undefined || state === 'cancelled') return;
     const what = state === 'succeeded' ? 'succeeded' : 'failed';
     this.rates.note(kind.queue, what, this.rows.columns.at[row] as number);

@@ -1,51 +1,51 @@
 import type { Tags, TaskId, TaskSpec } from '@reeve/tasks';
 
-/** The states of a task as numbers; 0: there is no such task any more. */
+/** Task states, indexed by number. 0 marks a deleted row. */
 export const STATES = ['gone', 'waiting', 'running', 'succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
-/** The state of a task that is there. */
+/** The state of an existing task. */
 export type IndexedState = Exclude<(typeof STATES)[number], 'gone'>;
 
-/** The number of a state. */
+/** Maps each state to its number. */
 export const STATE_NUMBERS = Object.fromEntries(STATES.map((state, number) => [state, number])) as Readonly<
   Record<(typeof STATES)[number], number>
 >;
 
-/** What many tasks have in common: what runs, where it waits, and what its worker must offer. */
+/** The attributes that many tasks share: what runs, its queue, and its worker requirements. */
 export interface TaskKind extends Pick<TaskSpec, 'queue' | 'repeat' | 'on' | 'memoryMb'> {
-  /** The handler; missing for a command. */
+  /** Absent for a command. */
   readonly handler?: string;
-  /** The program of a command. */
+  /** The command's program. */
   readonly command?: string;
-  /** The schedule that submits them. */
+  /** The schedule that submitted the task. */
   readonly schedule?: string;
   readonly attemptsMax: number;
 }
 
-/** Where an attempt ran. */
+/** The worker that ran an attempt. */
 export interface WorkerPlace {
   readonly workerId: string;
   readonly host?: string;
-  /** Its label `release`, as the end of an attempt has told it. */
+  /** Its `release` label, as recorded when an attempt finished. */
   readonly release?: string;
 }
 
-/** What is known of one task without asking for it. */
+/** The indexed data of one task. */
 export interface IndexedTask {
   readonly taskId: TaskId;
   readonly state: IndexedState;
-  /** When its id was made, milliseconds since the epoch. */
+  /** The timestamp of its id, in milliseconds since the epoch. */
   readonly submittedAt: number;
-  /** Missing until it was read. */
+  /** Absent until the spec has been read. */
   readonly kind?: TaskKind;
   readonly tags?: Tags;
-  /** The worker that has it, or had it last. */
+  /** Its current or last worker. */
   readonly worker?: WorkerPlace;
-  /** How many attempts were started, as far as that is known. */
+  /** Number of attempts known to have started. */
   readonly attempts: number;
-  /** While it waits: it starts no earlier. */
+  /** The earliest start time of a waiting task. */
   readonly notBefore?: number;
   readonly startedAt?: number;
   readonly finishedAt?: number;
-  /** Why the last attempt did not succeed. */
+  /** Why the last attempt failed. */
   readonly cause?: { readonly id: string; readonly code: string; readonly message: string };
 }

@@ -1,17 +1,17 @@
 import type { TextChunk } from './text-chunk.ts';
 
-/** The rows that have one of some parts in their texts. Asked again, it looks only at what has come since. */
+/** An incremental search for any of several substrings. A repeated call scans only the texts added since. */
 export class TextMatches {
   readonly #parts: readonly Buffer[];
   #marks = new Uint8Array(0);
-  /** How far each chunk was searched. */
+  /** The offset up to which each chunk was searched. */
   readonly #searched = new WeakMap<TextChunk, number>();
 
   constructor(parts: readonly string[]) {
     this.#parts = parts.map((part) => Buffer.from(part, 'utf8'));
   }
 
-  /** 1 for each row that has one. @param rows all rows with a text are below */
+  /** Returns a mask with 1 for each matching row. @param rows an exclusive upper bound on rows with a text */
   marks(chunks: readonly TextChunk[], rows: number): Uint8Array {
     if (rows > this.#marks.length) {
       const larger = new Uint8Array(rows);
@@ -25,7 +25,7 @@ export class TextMatches {
     return this.#marks;
   }
 
-  /** The task of this row is gone. */
+  /** Clears the mark of a removed row. */
   forget(row: number): void {
     if (row < this.#marks.length) this.#marks[row] = 0;
   }

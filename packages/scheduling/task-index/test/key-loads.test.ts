@@ -16,8 +16,8 @@ function specWith(keys: readonly string[], more: Partial<TaskSpec> = {}): TaskSp
 
 const ENDED = { outcome: 'succeeded', attempts: 1, finishedAt: NOW } as const;
 
-describe('the keys of open tasks', () => {
-  test('are counted while they wait and run, and not once they have ended or before they are due', () => {
+describe('concurrency key loads', () => {
+  test('count ready and running tasks, but not finished or delayed ones', () => {
     const index = new TaskIndex();
     const learn = (number: number, ...spec: Parameters<typeof specWith>) => {
       index.submitted(idOf(number));
@@ -36,13 +36,13 @@ describe('the keys of open tasks', () => {
       { key: 'customer:1', running: 1, ready: 1 },
     ]);
     expect(index.count({ key: ['customer:1', 'customer:2'] })).toBe(3);
-    // Run again: what is asked of it is read anew.
+    // A rerun task's spec is read again.
     index.reopened(idOf(4));
     index.learnSpec(idOf(4), specWith(['customer:2']));
     expect(sorted().at(-1)).toEqual({ key: 'customer:2', running: 0, ready: 1 });
   });
 
-  test('have room for others when their tasks have ended', () => {
+  test('reuse the key table slots of finished tasks', () => {
     const index = new TaskIndex();
     const open = (number: number) => {
       index.submitted(idOf(number));

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals';
 import { SPEC_DEFAULTS, type Work } from '@reeve/tasks';
-import { PAYLOAD_TEXT_MAX, textOfWork } from '../src/payload-text.ts';
+import { PAYLOAD_TEXT_MAX, payloadSearchText } from '../src/payload-text.ts';
 
 const handler = (payload: unknown): Work => ({ kind: 'handler', handler: 'resize', payload });
-const textOf = (work: Work) => textOfWork({ ...SPEC_DEFAULTS, work });
+const textOf = (work: Work) => payloadSearchText({ ...SPEC_DEFAULTS, work });
 
 test.each<[Work, string]>([
   [
@@ -15,11 +15,11 @@ test.each<[Work, string]>([
   [handler([]), ''],
   [{ kind: 'command', argv: ['convert', 'A.png'], env: { TOKEN: 'secret' } }, 'convert a.png'],
   [{ kind: 'command', argv: ['/tmp'], shell: 'ls "$0" | wc' }, 'ls "$0" | wc /tmp'],
-])('what is searched of %j is "%s"', (work, text) => {
+])('the search text of %j is "%s"', (work, text) => {
   expect(textOf(work)).toBe(text);
 });
 
-test('only the beginning of a payload is searched', () => {
+test('only the start of a payload is searchable', () => {
   const long = Array.from({ length: 10_000 }, () => 'word');
   for (const payload of [long, long.join(' '), { [long.join(' ')]: long }]) {
     const text = textOf(handler(payload));

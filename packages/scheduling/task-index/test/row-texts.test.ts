@@ -6,12 +6,12 @@ import { CHUNK_BYTES, TEXT_BYTES_MAX } from '../src/text-chunk.ts';
 const ROWS = 40;
 const PARTS = ['a', 'b', 'ab', 'ba', 'ä', '\u0000'];
 
-/** The rows that are found by a text. */
+/** Returns the rows that match a search. */
 function found(texts: RowTexts, part: string, rows = ROWS): readonly number[] {
   return [...texts.having([part])(Uint32Array.from({ length: rows }, (_, row) => row))];
 }
 
-describe('texts of rows', () => {
+describe('RowTexts', () => {
   const deed = fc.oneof(
     fc.record({ row: fc.nat(ROWS - 1), text: fc.stringMatching(/^[abä]{0,6}$/) }),
     fc.record({ gone: fc.nat(ROWS - 1) }),
@@ -19,7 +19,7 @@ describe('texts of rows', () => {
     fc.constant('renumbered' as const),
   );
 
-  test('are found as in a plain list, whatever comes and goes', () => {
+  test('matches a naive list under random adds and removes', () => {
     fc.assert(
       fc.property(fc.array(deed, { maxLength: 100 }), (deeds) => {
         const texts = new RowTexts(CHUNK_BYTES);
@@ -45,7 +45,7 @@ describe('texts of rows', () => {
     );
   });
 
-  test('are found among thousands, far apart and side by side, short and longer than a page', () => {
+  test('finds sparse and adjacent matches among thousands of short and long texts', () => {
     const text = fc.record({
       gap: fc.oneof(fc.nat(8), fc.nat(1_500)),
       end: fc.constantFrom('', '', '', '', 'ab', 'ba'),
@@ -67,7 +67,7 @@ describe('texts of rows', () => {
 
   const large = (text: string) => text.padEnd(TEXT_BYTES_MAX, '.');
 
-  test('of the oldest tasks give way where there is no room for all, and it is known since when they are whole', () => {
+  test('evicts the oldest texts when full, and reports from when it is complete', () => {
     const texts = new RowTexts(2 * CHUNK_BYTES);
     const rows = 200;
     for (let row = 0; row < rows; row += 1) texts.add(row, large(`task ${row}.`), 1_000 + row);
@@ -77,7 +77,7 @@ describe('texts of rows', () => {
     expect([texts.at(last), texts.at(last + 1)?.slice(0, 9)]).toEqual([undefined, `task ${last + 1}.`.slice(0, 9)]);
   });
 
-  test('that are read from the newest to the oldest end where there is no more room', () => {
+  test('stops storing when filled from newest to oldest', () => {
     const texts = new RowTexts(2 * CHUNK_BYTES);
     const rows = 200;
     for (let row = 0; row < rows; row += 1) texts.add(row, large('task'), 1_000 - row);
@@ -87,7 +87,7 @@ describe('texts of rows', () => {
     expect(found(texts, 'task', rows + 1).at(-1)).toBe(rows);
   });
 
-  test('stay whole when they move up by less than their length', () => {
+  test('keeps texts intact when compaction moves them by less than their length', () => {
     const texts = new RowTexts(CHUNK_BYTES);
     const all = ['a', 'a text that is longer than the gap', 'and the one behind it'];
     for (const [row, text] of all.entries()) texts.add(row, text, 1);
@@ -96,7 +96,7 @@ describe('texts of rows', () => {
     expect([texts.at(0), texts.at(1), texts.at(2)]).toEqual([all[2], all[1], undefined]);
   });
 
-  test('of tasks that are gone make room for others', () => {
+  test('reuses the space of removed texts', () => {
     const texts = new RowTexts(2 * CHUNK_BYTES);
     for (let row = 0; row < 1_000; row += 1) {
       texts.add(row, large('task'), 1_000 + row);

@@ -10,8 +10,8 @@ const NOW = 1_766_000_000_000;
 
 const idOf = (number: number): TaskId => newTaskId(NOW + number, new Uint8Array(10));
 
-describe('cells', () => {
-  test('stay few while tasks go from one worker to the next', () => {
+describe('TaskCells', () => {
+  test('does not grow while tasks move between workers', () => {
     const cells = new TaskCells();
     const { size } = cells;
     const stays = cells.move(NO_CELL, { state: STATE_NUMBERS.failed, kind: 3, cause: 2 });
@@ -24,7 +24,7 @@ describe('cells', () => {
     ]);
   });
 
-  test('tell the greatest numbers apart', () => {
+  test('distinguishes the largest values', () => {
     const cells = new TaskCells();
     const greatest = { state: STATE_NUMBERS.expired, kind: 65_535, worker: 65_535, cause: 65_535 };
     const all = [greatest, { ...greatest, cause: 65_534 }, greatest].map((cell) => cells.move(NO_CELL, cell));
@@ -32,23 +32,27 @@ describe('cells', () => {
   });
 });
 
-test.each([100, 2 ** 32])('keys below %d are numbered in the order in which they come', (keys) => {
+test.each([100, 2 ** 32])('DenseNumbers numbers keys below %d in order of appearance', (keys) => {
   const numbers = new DenseNumbers(keys);
   expect([keys - 1, 0, keys - 1, 7, 0].map((key) => numbers.numberOf(key))).toEqual([0, 1, 0, 2, 1]);
   expect(numbers.size).toBe(3);
 });
 
-describe('the counts of an index', () => {
-  type Plain = Partial<Record<GroupKey, string | undefined>>;
+describe('index counts', () => {
+  type ModelTask = Partial<Record<GroupKey, string | undefined>>;
   const deed = fc.record({
     task: fc.nat(599),
     what: fc.constantFrom('learnt', 'assigned', 'released', 'succeeded', 'failed', 'reopened', 'forgotten'),
     value: fc.nat(300),
   });
-  type Deed = typeof deed extends fc.Arbitrary<infer T> ? T : never;
+  type Action = typeof deed extends fc.Arbitrary<infer T> ? T : never;
 
-  /** Does it to the index, and gives what a plain list has of the task then. */
-  function perform(index: TaskIndex, before: Plain | undefined, { task, what, value }: Deed): Plain | undefined {
+  /** Applies an action to the index, and returns the task's state in the naive model. */
+  function perform(
+    index: TaskIndex,
+    before: ModelTask | undefined,
+    { task, what, value }: Action,
+  ): ModelTask | undefined {
     const taskId = idOf(task);
     const place = { workerId: `w${value}`, host: `h${value % 3}` };
     const there = { worker: place.workerId, host: place.host };
@@ -73,7 +77,7 @@ describe('the counts of an index', () => {
     return { ...before, ...there, state: what, cause: error && index.get(taskId)?.cause?.id };
   }
 
-  /** So many tasks come and go that the rows are tidied, and all that they name gets other numbers. */
+  /** Adds and removes enough tasks to trigger compaction, which renumbers every interned value. */
   function churn(index: TaskIndex): void {
     for (let task = 1_000; task < 11_000; task += 1) index.submitted(idOf(task));
     for (let task = 1_000; task < 11_000; task += 1) index.learnSpec(idOf(task), undefined);
@@ -81,7 +85,7 @@ describe('the counts of an index', () => {
     expect(index.rows.length).toBe(index.size);
   }
 
-  function groupsOf(list: ReadonlyMap<number, Plain>, by: readonly GroupKey[]) {
+  function groupsOf(list: ReadonlyMap<number, ModelTask>, by: readonly GroupKey[]) {
     const groups = new Map<string, { tasks: number; firstAt: number; latest: TaskId }>();
     for (const [task, plain] of [...list].sort(([a], [b]) => a - b)) {
       const values = Object.fromEntries(by.flatMap((key) => (plain[key] === undefined ? [] : [[key, plain[key]]])));
@@ -91,19 +95,19 @@ describe('the counts of an index', () => {
     return [...groups.values()].sort((a, b) => b.tasks - a.tasks);
   }
 
-  test('are those of a plain list, whatever happens to the tasks', () => {
+  test('match a naive list under random events', () => {
     const deeds = fc.array(deed, { minLength: 1_000, maxLength: 1_500 });
     const keys = fc.array(fc.shuffledSubarray([...GROUP_KEYS], { maxLength: 3 }), { minLength: 8, maxLength: 8 });
     const agrees = fc.property(deeds, deeds, keys, (earlier, later, groupings) => {
       const index = new TaskIndex();
-      const list = new Map<number, Plain>();
+      const list = new Map<number, ModelTask>();
       for (const [at, one] of [...earlier, ...later].entries()) {
         if (at === earlier.length) churn(index);
         const plain = perform(index, list.get(one.task), one);
         if (plain === undefined) list.delete(one.task);
         else list.set(one.task, plain);
       }
-      const count = (fits: (plain: Plain) => boolean) => [...list.values()].filter(fits).length;
+      const count = (fits: (plain: ModelTask) => boolean) => [...list.values()].filter(fits).length;
       const inState = (wanted: string) => count(({ state }) => state === wanted);
       for (const by of groupings)
         expect(groupTasks(index.rows, {}, by)).toMatchObject({ tasks: list.size, groups: groupsOf(list, by) });

@@ -27,7 +27,7 @@ interface Made {
   readonly state: IndexedState;
   readonly handler?: string;
   readonly repeat?: TaskSpec['repeat'];
-  /** When it was submitted, and ended. */
+  /** The submission and finish time. */
   readonly at?: number;
 }
 
@@ -41,7 +41,7 @@ function add(index: TaskIndex, { state, handler = 'resize', repeat = 'repeatable
   return taskId;
 }
 
-describe('a change of many tasks', () => {
+describe('bulk operations', () => {
   const index = new TaskIndex();
   for (const state of STATES) add(index, { state });
 
@@ -54,17 +54,17 @@ describe('a change of many tasks', () => {
       ['succeeded', 'failed', 'cancelled', 'lost', 'expired'],
       ['succeeded', 'failed', 'cancelled', 'lost', 'expired'],
     ],
-  ])('%s is about tasks that are %s, and possible for those that are %s', (what, unasked, possible) => {
+  ])('%s selects %s tasks by default, and can apply to %s', (what, defaults, possible) => {
     const statesOf = (state?: readonly IndexedState[]) =>
       index
         .ids(chosenBy({ do: what, filter: { state }, upTo: NOW }))
         .map((taskId) => index.stateOf(taskId))
         .toSorted();
-    expect(statesOf()).toEqual([...unasked].toSorted());
+    expect(statesOf()).toEqual([...defaults].toSorted());
     expect(statesOf(STATES)).toEqual([...possible].toSorted());
   });
 
-  test('leaves alone what was submitted or has failed later, and what may run only once', () => {
+  test('skip tasks submitted or failed later, and at-most-once tasks', () => {
     const some = new TaskIndex();
     const first = add(some, { state: 'failed' });
     const once = add(some, { state: 'failed', repeat: 'once' });
@@ -77,7 +77,7 @@ describe('a change of many tasks', () => {
     expect(new ChangeCount(all).add(some.rows).counts).toMatchObject({ tasks: 2, leftOut: { once: 0 } });
   });
 
-  test('passes over tasks that others have changed since they were chosen', () => {
+  test('skip tasks that changed after they were selected', () => {
     const some = new TaskIndex();
     const [stays, again, gone] = [1, 2, 3].map(() => add(some, { state: 'failed' })) as [TaskId, TaskId, TaskId];
     const chosen = chosenBy({ do: 'retry', filter: {}, upTo: NOW });
@@ -86,7 +86,7 @@ describe('a change of many tasks', () => {
     expect(stillFitting(some.rows, chosen, [stays, again, gone])).toEqual([stays]);
   });
 
-  test('counts the same, in however many indexes its tasks lie', () => {
+  test('count the same across any number of indexes', () => {
     const task = fc.record({
       state: fc.constantFrom(...STATES),
       handler: fc.constantFrom('resize', 'index', 'mail'),
@@ -104,7 +104,7 @@ describe('a change of many tasks', () => {
         }
         const apart = new ChangeCount(choice);
         for (const part of parts) apart.add(part.rows);
-        // Ids differ, as do groups of one size and time in their order.
+        // Ignore ids, and the order of groups with equal size and time.
         const comparable = ({ counts: { by, ...counts } }: ChangeCount) => [
           counts,
           by.map(({ latest: _, ...group }) => JSON.stringify(group)).toSorted(),
@@ -116,7 +116,7 @@ describe('a change of many tasks', () => {
   });
 });
 
-test('a list of ids gives the newest first, in whatever order they came and however many there are', () => {
+test('TaskIdList returns the newest first, for any size and insertion order', () => {
   const ids = Array.from({ length: 5_000 }, (_, at) => newId(NOW + ((at * 7_919) % 5_000)));
   const list = new TaskIdList();
   expect(list.slice(0, 10)).toEqual([]);

@@ -5,7 +5,7 @@ import { causeOf, failuresSince, groupTasks, surveyOf, TaskIndex } from '../src/
 
 const NOW = 1_766_000_000_000;
 
-/** The id of a task that was made `at` and is told apart by a number. */
+/** Returns a distinct task id with the timestamp `at`. */
 function idOf(number: number, at = NOW): TaskId {
   const random = new Uint8Array(10);
   new DataView(random.buffer).setUint32(6, number);
@@ -23,19 +23,19 @@ function endOf(outcome: TaskStatus['outcome'], more: Partial<TaskStatus> = {}): 
 const failed = (message: string, more: Partial<TaskStatus> = {}) =>
   endOf('failed', { error: { code: 'handler_failed', message }, ...more });
 
-describe('an index of tasks', () => {
+describe('TaskIndex', () => {
   const deed = fc.record({
     task: fc.nat(40),
     what: fc.constantFrom('submitted', 'assigned', 'released', 'ended', 'reopened', 'forgotten', 'asked'),
   });
 
-  test('agrees with a plain list, whatever happens in whatever order', () => {
+  test('matches a naive list under events in any order', () => {
     fc.assert(
       fc.property(fc.array(deed, { maxLength: 200 }), (deeds) => {
         const index = new TaskIndex();
         const states = new Map<TaskId, string>();
         for (const { task, what } of deeds) {
-          // Ids of one millisecond and of several, in no order.
+          // Ids with equal and different timestamps, unordered.
           const taskId = idOf(task, NOW + (task % 5));
           if (what === 'submitted') {
             index.submitted(taskId);
@@ -62,7 +62,7 @@ describe('an index of tasks', () => {
     );
   });
 
-  test('gives pages that a new task cannot shift', () => {
+  test('keeps pages stable when a task is added', () => {
     const index = new TaskIndex();
     for (let at = 0; at < 5; at += 1) index.submitted(idOf(at, NOW + at));
     const first = index.page({}, { limit: 2 });
@@ -77,7 +77,7 @@ describe('an index of tasks', () => {
     expect(third.next).toBeUndefined();
   });
 
-  test('says what is still to be read, the newest first, until it is read', () => {
+  test('reports unread records, newest first, until they are read', () => {
     const index = new TaskIndex();
     const [old, recent] = [idOf(1, NOW), idOf(2, NOW + 1)];
     index.submitted(old);
@@ -93,7 +93,7 @@ describe('an index of tasks', () => {
     expect(index.unreadTasks).toBe(0);
   });
 
-  test('gives the newest that are unread, wherever the last reading has ended', () => {
+  test('takes the newest unread tasks wherever the last scan stopped', () => {
     const step = fc.oneof(
       fc.record({ changed: fc.nat(30) }),
       fc.record({ gone: fc.nat(30) }),
@@ -122,7 +122,7 @@ describe('an index of tasks', () => {
     );
   });
 
-  test('believes the news more than what was read before them', () => {
+  test('prefers an event over a read that started before it', () => {
     const index = new TaskIndex();
     const [reopened, ended] = [idOf(1), idOf(2)];
     for (const taskId of [reopened, ended]) index.endedSomehow(taskId);
@@ -132,7 +132,7 @@ describe('an index of tasks', () => {
     expect([reopened, ended].map((taskId) => index.stateOf(taskId))).toEqual(['waiting', 'failed']);
   });
 
-  test('forgets what a comparison did not see', () => {
+  test('removes tasks that a comparison did not see', () => {
     const index = new TaskIndex();
     const [stays, goes, comes] = [idOf(1), idOf(2), idOf(3)];
     index.submitted(stays);
@@ -144,7 +144,7 @@ describe('an index of tasks', () => {
     expect([stays, goes, comes].map((taskId) => index.has(taskId))).toEqual([true, false, true]);
   });
 
-  test('forgets nothing of a bucket that is not compared, however often others are', () => {
+  test('keeps the tasks of an uncompared bucket through any number of comparisons', () => {
     const index = new TaskIndex();
     const [compared, other] = [idOf(1), idOf(2)];
     for (const taskId of [compared, other]) index.submitted(taskId);
@@ -153,12 +153,12 @@ describe('an index of tasks', () => {
       index.endComparison();
       return [index.has(compared), index.has(other)];
     };
-    // So many that the number of the comparison comes round.
+    // Enough rounds for the comparison counter to wrap around.
     for (let round = 0; round < 254; round += 1) expect(compare(compared)).toEqual([false, true]);
     expect(compare(other)).toEqual([false, false]);
   });
 
-  test('reads again what may have changed unseen, bit by bit, and shows it as it was until then', () => {
+  test('rereads suspect tasks incrementally, and shows their old state meanwhile', () => {
     const index = new TaskIndex();
     const [waits, rerun, ended] = [idOf(1), idOf(2), idOf(3)];
     index.submitted(waits);
@@ -173,7 +173,7 @@ describe('an index of tasks', () => {
     ]);
   });
 
-  test('gives up the room of tasks that are gone, and still finds the others', () => {
+  test('compacts deleted rows and still finds the others', () => {
     const index = new TaskIndex();
     const ids = Array.from({ length: 20_000 }, (_, at) => idOf(at, NOW + at));
     for (const taskId of ids) {
@@ -201,7 +201,7 @@ describe('an index of tasks', () => {
   });
 });
 
-describe('an index with room for 50 tasks', () => {
+describe('an index with capacity for 50 tasks', () => {
   const make = (count: number, endedBefore: number) => {
     const index = new TaskIndex({ tasksMax: 50 });
     for (let at = 0; at < count; at += 1) {
@@ -214,7 +214,7 @@ describe('an index with room for 50 tasks', () => {
   const placesOf = (index: TaskIndex) =>
     index.page({}, { limit: 100 }).tasks.map(({ submittedAt }) => submittedAt - NOW);
 
-  test('leaves out those that ended and are the oldest, and says since when it has all', () => {
+  test('evicts the oldest finished tasks, and reports from when it is complete', () => {
     const index = make(60, 40);
     expect(placesOf(index)).toEqual(Array.from({ length: 50 }, (_, at) => 59 - at));
     expect(index.completeTo({})).toBe(NOW + 10);
@@ -223,14 +223,14 @@ describe('an index with room for 50 tasks', () => {
     expect(index.completeTo({ since: NOW + 10 })).toBeUndefined();
   });
 
-  test('keeps some that have ended, however many wait', () => {
+  test('keeps some finished tasks under any backlog', () => {
     const index = make(80, 20);
     expect(index.count({ state: ['failed'] })).toBe(5);
     expect(index.size).toBe(50);
     expect(index.completeTo({ state: ['waiting'] })).toBe(NOW + 35);
   });
 
-  test('takes in no more when all are compared, but a task that runs again', () => {
+  test('does not readmit evicted tasks in a comparison, unless they run again', () => {
     const index = make(60, 60);
     const [old, again] = [idOf(3, NOW + 3), idOf(4, NOW + 4)];
     index.startComparison();
@@ -242,7 +242,7 @@ describe('an index with room for 50 tasks', () => {
     expect(index.completeTo({})).toBeGreaterThan(NOW + 4);
   });
 
-  test('says that it has all as soon as a comparison finds no more than that', () => {
+  test('is complete again once a comparison finds few enough tasks', () => {
     const index = make(60, 60);
     index.startComparison();
     for (let at = 30; at < 60; at += 1) index.endedSomehow(idOf(at, NOW + at));
@@ -251,14 +251,14 @@ describe('an index with room for 50 tasks', () => {
   });
 });
 
-test('an index takes no more memory, however many tasks it is told of that it has no room for', () => {
+test('memory stays bounded however many tasks exceed the capacity', () => {
   const index = new TaskIndex({ tasksMax: 20_000 });
   index.startComparison();
   for (let at = 0; at < 100_000; at += 1) index.endedSomehow(idOf(at, NOW + at));
   expect([index.size <= 20_000, index.rows.oldestFirst().length < 40_000]).toEqual([true, true]);
 });
 
-test('an index that follows for long gives up the room of tasks that are gone', () => {
+test('a long-running index reclaims the rows of deleted tasks', () => {
   const index = new TaskIndex();
   for (let at = 0; at < 30_000; at += 1) {
     const taskId = idOf(at, NOW + at);
@@ -271,7 +271,7 @@ test('an index that follows for long gives up the room of tasks that are gone', 
   expect(index.rows.oldestFirst().length).toBeLessThan(20_000);
 });
 
-describe('an index of many tasks that were listed in no order', () => {
+describe('a large index filled in random order', () => {
   const index = new TaskIndex();
   const numbers = Array.from({ length: 30_000 }, (_, at) => at);
   const taskOf = (number: number) => idOf(number, NOW + number);
@@ -286,11 +286,11 @@ describe('an index of many tasks that were listed in no order', () => {
   }
   index.endComparison();
 
-  test('has them side by side, by age', () => {
+  test('stores rows contiguously by age', () => {
     expect([...index.rows.oldestFirst()]).toEqual(numbers);
   });
 
-  test('finds them page by page, each once', () => {
+  test('returns each match once across pages', () => {
     const filter = { state: ['failed'] as const, tag: { customer: ['4', '5'] } };
     const found: TaskId[] = [];
     for (
@@ -316,14 +316,14 @@ describe('an index of many tasks that were listed in no order', () => {
     expect([tasks, groups[0]]).toEqual([numbers.length, expect.objectContaining(expected)]);
   });
 
-  test('says what the failures of a handler have in common', () => {
+  test("reports what a handler's failures have in common", () => {
     const groups = failuresSince(index.rows, { since: NOW - 1, now: NOW + 1, filter: { handler: ['h5'] } });
     const tasks = numbers.filter((number) => hasFailed(number) && number % 700 === 5).length;
     expect(groups.map(({ tasks, common }) => ({ tasks, common }))).toEqual([{ tasks, common: { host: 'h7' } }]);
   });
 });
 
-describe('a filter', () => {
+describe('filters', () => {
   const index = new TaskIndex();
   const add = (number: number, spec: TaskSpec, status?: TaskStatus) => {
     const taskId = idOf(number, NOW + number);
@@ -372,13 +372,13 @@ describe('a filter', () => {
     expect(index.count(filter)).toBe(expected.length);
   });
 
-  test('takes the tasks that another one names for no tags of it', () => {
+  test('do not report task links as tags', () => {
     index.learnSpec(idOf(0, NOW), specOf('resize', { queue: 'images', parent: idOf(9), retryOf: idOf(8) }));
     const tags = [3, 0].map((number) => index.get(idOf(number, NOW + number))?.tags);
     expect(tags).toEqual([{ customer: '421', region: 'eu' }, undefined]);
   });
 
-  test('groups what it finds', () => {
+  test('apply to groups', () => {
     const { groups, tasks } = groupTasks(index.rows, {}, ['handler', 'state']);
     expect(tasks).toBe(4);
     expect(groups.map(({ handler, state, tasks: count }) => [handler, state, count])).toEqual([
@@ -389,7 +389,7 @@ describe('a filter', () => {
   });
 });
 
-test('causes leave out what differs from task to task', () => {
+test('causes mask the parts that vary between tasks', () => {
   const id = (message: string) => causeOf({ code: 'handler_failed', message }).id;
   expect(id('ENOSPC: no space, write /tmp/a/1.png at 03:12')).toBe(id('ENOSPC: no space, write /srv/b/2.jpg at 17:01'));
   expect(id(`task ${idOf(1)} is late`)).toBe(id(`task ${idOf(2)} is late`));
@@ -397,7 +397,7 @@ test('causes leave out what differs from task to task', () => {
   expect(id('no such user')).not.toBe(id('no such host'));
 });
 
-test('a cause is told in the words of its tasks, as long as all say the same', () => {
+test('a cause keeps the exact message until two errors differ', () => {
   const index = new TaskIndex();
   const messageAfter = (number: number, message: string) => {
     index.ended(idOf(number), failed(message));
@@ -411,8 +411,8 @@ test('a cause is told in the words of its tasks, as long as all say the same', (
   expect(messageAfter(4, 'timed out after 30 s')).toBe('timed out after # s');
 });
 
-test.each(['by what it ran', 'by the worker'])(
-  'failures are put together by cause, with what sets them apart, the release told %s',
+test.each(['from the result', 'from the worker'])(
+  'failures are grouped by cause with their common attributes (release known %s)',
   (released) => {
     const index = new TaskIndex();
     const end = (number: number, status: TaskStatus) => {
@@ -424,11 +424,11 @@ test.each(['by what it ran', 'by the worker'])(
       index.learnSpec(taskId, specOf('resize'));
     };
     const place = { workerId: 'w7', host: 'h7' };
-    // A worker of an earlier version leaves no release with what it ran.
-    const told = released === 'by what it ran' ? { ...place, release: '4f2a' } : place;
+    // An older worker does not record its release in results.
+    const told = released === 'from the result' ? { ...place, release: '4f2a' } : place;
     for (let at = 0; at < 40; at += 1) end(at, failed(`no space: ${at}`, told));
     for (let at = 40; at < 80; at += 1) end(at, endOf('succeeded', { workerId: 'w8', host: 'h8', release: '91bc' }));
-    if (released === 'by the worker') index.learnRelease('w7', '4f2a');
+    if (released === 'from the worker') index.learnRelease('w7', '4f2a');
     const again = idOf(99);
     index.submitted(again);
     index.learnSpec(again, specOf('resize', { retry: { attemptsMax: 3, backoffMs: 1, backoffMaxMs: 1 } }));
@@ -451,7 +451,7 @@ test.each(['by what it ran', 'by the worker'])(
   },
 );
 
-test('a survey tells what could start from what is not due', () => {
+test('a survey separates ready from delayed tasks', () => {
   const index = new TaskIndex();
   const [ready, delayed, running] = [idOf(1), idOf(2), idOf(3)];
   for (const taskId of [ready, delayed, running]) index.submitted(taskId);
@@ -464,7 +464,7 @@ test('a survey tells what could start from what is not due', () => {
   expect(surveyOf(index.rows, NOW + 1)).toMatchObject({ counts: { waiting: 2, running: 1 }, open: [open] });
 });
 
-test('rates count each task once, in the time when it happened', () => {
+test('rates count each task once, at the time of the event', () => {
   const index = new TaskIndex();
   const taskId = idOf(1, NOW - 60_000);
   index.ended(taskId, endOf('succeeded', { finishedAt: NOW - 20_000 }));
@@ -487,7 +487,7 @@ test('a task takes less than 100 bytes', () => {
   }
   const columns = Object.values(index.rows.columns);
   const bytes = columns.reduce((sum, column) => sum + (typeof column === 'number' ? 0 : column.byteLength), 0);
-  // Beside the columns, its place in the order takes 6 and the way to find it 12 to 24.
+  // Besides the columns, the sort order takes 6 bytes and the hash table 12 to 24.
   expect(bytes / tasks + 30).toBeLessThan(100);
   expect(groupTasks(index.rows, {}, ['handler', 'cause'])).toMatchObject({ tasks, groups: { length: 50 } });
 });

@@ -7,12 +7,12 @@ import {
   type TaskStatus,
   taskIdTime,
 } from '@reeve/tasks';
+import { IndexCapacity } from './index-capacity.ts';
 import type { IndexFilter } from './index-filter.ts';
-import { IndexCapacity } from './index-room.ts';
 import { IndexRows } from './index-rows.ts';
-import { extractKind } from './kind-of.ts';
 import { Rates } from './rates.ts';
 import { selectRows } from './row-filter.ts';
+import { extractKind } from './task-kind.ts';
 import { type IndexedState, type IndexedTask, STATE_NUMBERS, STATES, type WorkerPlace } from './task-row.ts';
 import { UnreadRows, type UnreadTask } from './unread-rows.ts';
 

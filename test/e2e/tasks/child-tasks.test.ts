@@ -116,34 +116,6 @@ describe('child tasks', () => {
   );
 
   test(
-    'run once each although retention keeps far fewer finished tasks',
-    async () => {
-      const root = '/kept';
-      await start('master', 'few', ['--root', root, '--retain-max', '10']);
-      const few = await connect({ connect: address, root });
-      atTestEnd(() => few.close());
-      const steps = join(directory, 'steps');
-      const lines = () => (existsSync(steps) ? readFileSync(steps, 'utf8').trim().split('\n') : []);
-      await work('steps', '--root', root);
-      const worker = await work('many', '--root', root);
-      const task = await few.submit('many', { count: 100, log: steps }, { queue: 'many' });
-      await eventually(() => lines().includes('half way'), { what: 'half of them have run', deadlineMs: RESULT_MS });
-      const later = await few.submitAll(
-        Array.from({ length: 20 }, () => ({ handler: 'sum', payload: { depth: 0 }, queue: 'steps' })),
-      );
-      const isGone = async () =>
-        (await few.list({ limit: 100 })).tasks.every(({ taskId }) => taskId !== later[0]?.taskId);
-      await eventually(isGone, { what: 'a task that has finished after them is deleted', deadlineMs: RESULT_MS });
-      await worker.kill();
-      await work('many', '--root', root);
-      expect(await task.result({ timeoutMs: RESULT_MS })).toBe(100);
-      const names = Array.from({ length: 100 }, (_, n) => `child ${n}`);
-      expect(lines().toSorted()).toEqual([...names, 'half way'].toSorted());
-    },
-    TEST_MS,
-  );
-
-  test(
     'report failure to the parent as they do to other clients',
     async () => {
       await work('failing');

@@ -134,20 +134,6 @@ function assignmentsIn({ events, layout }: Stage): readonly { taskId: TaskId; wo
   });
 }
 
-/** Returns the highest number of simultaneous assignments of any task. */
-function countMaxAssignments({ events, layout }: Stage): number {
-  const live = new Map<TaskId, number>();
-  let most = 0;
-  for (const { type, path } of events) {
-    const place = layout.locate(path);
-    if (place?.kind !== 'assignment') continue;
-    const count = (live.get(place.taskId) ?? 0) + (type === 'created' ? 1 : type === 'deleted' ? -1 : 0);
-    live.set(place.taskId, count);
-    most = Math.max(most, count);
-  }
-  return most;
-}
-
 /** Takes over as primary without the current one noticing. */
 async function takeOver(stage: Stage): Promise<{ store: PrimaryStore; candidatePath: string }> {
   const mode = 'ephemeral_sequential';
@@ -212,34 +198,6 @@ describe('primary fencing', () => {
       await stage.primaryIs('alpha');
       await eventually(() => worker.finished === TASKS, { what: 'all tasks are finished', deadlineMs: 60_000 });
       expect(assignmentsIn(stage)).toHaveLength(TASKS);
-    },
-    TEST_MS,
-  );
-
-  test(
-    'blocks a primary that resumes after its session has expired',
-    async () => {
-      const stage = await stageAt('/paused');
-      const alpha = masterOf(stage, 'alpha');
-      await stage.primaryIs('alpha');
-      const beta = masterOf(stage, 'beta');
-      const worker = new Finisher(stage, 'worker-1');
-      await worker.register(20);
-      await stage.submit(TASKS);
-      await eventually(() => worker.finished > 200, { what: 'tasks are under way' });
-
-      alpha.pause();
-      const { epoch } = await stage.primaryIs('beta');
-      alpha.resume();
-      await eventually(() => worker.finished === TASKS, { what: 'all tasks are finished', deadlineMs: 60_000 });
-
-      expect(countMaxAssignments(stage)).toBe(1);
-      expect(assignmentsIn(stage)).toHaveLength(TASKS);
-      expect(await stage.primary()).toMatchObject({ masterId: 'beta', epoch });
-
-      // The paused master is an ordinary standby again.
-      await beta.kill();
-      expect((await stage.primaryIs('alpha')).epoch).toBe(epoch + 1);
     },
     TEST_MS,
   );

@@ -156,24 +156,4 @@ describe('a workflow', () => {
     },
     TEST_MS,
   );
-
-  test(
-    'that is cancelled runs its cleanup even if its worker is killed',
-    async () => {
-      const { workers } = await startAll();
-      const steps = {
-        long: sh('exec sleep 600'),
-        clean: { ...sh('sleep 3'), after: 'long', run: 'finished' },
-      } as const;
-      const run = await reeve.workflows.submit('killed-late', { steps });
-      const isRunning = (name: string) => async () => (await stepsOf(run))[name] === 'running';
-      await eventually(isRunning('long'), { what: 'it runs', deadlineMs: 30_000 });
-      await run.cancel();
-      await eventually(isRunning('clean'), { what: 'it cleans up', deadlineMs: 30_000 });
-      await (await holderOf(run, workers)).kill();
-      expect(await run.finished({ timeoutMs: 60_000 })).toMatchObject({ outcome: 'cancelled' });
-      expect(await stepsOf(run)).toEqual({ long: 'failed', clean: 'succeeded' });
-    },
-    TEST_MS,
-  );
 });

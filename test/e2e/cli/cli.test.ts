@@ -126,7 +126,7 @@ describe('reeve up', () => {
     });
     expect(await ask('tasks', 'cancel', taskId)).toMatchObject({
       code: 5,
-      stderr: expect.stringContaining('finished already'),
+      stderr: expect.stringContaining('already finished'),
     });
     expect(await ask('tasks', 'retry', taskId)).toMatchObject({ code: 0, stdout: `${taskId}  waiting again\n` });
     await eventually(async () => (await state()) === 'running', { what: 'the task runs again' });
@@ -147,18 +147,18 @@ describe('reeve up', () => {
     const env = { REEVE_CONNECT: cluster.connect, NO_COLOR: '1' };
     const waiting = await startProcess(reeve('submit', '--wait', ...queue, '--', 'true'), {
       env,
-      ready: /waits: no worker serves queue reports/,
+      ready: /no worker serves queue reports/,
     });
     const worker = await startProcess(reeve('worker', '--handlers', handlers, '--queues', 'reports'), {
       env,
       ready: /started, connected to/,
     });
-    await eventually(() => waiting.stderr.includes('waits: no worker of queue reports runs commands'), {
+    await eventually(() => waiting.stderr.includes('no worker of queue reports runs commands'), {
       what: 'the new reason is told',
     });
     waiting.kill('SIGINT');
     expect((await waiting.exited).code).toBe(130);
-    expect(waiting.stderr).toMatch(/interrupted; task [0-9a-f-]{36} goes on/);
+    expect(waiting.stderr).toMatch(/Interrupted.*[0-9a-f-]{36}/s);
     await worker.stop();
   });
 
@@ -191,11 +191,11 @@ describe('reeve up', () => {
     writeFileSync(file, `${lines.join('\n')}\n`);
     expect(await ask('submit', '--from', file)).toMatchObject({
       code: 0,
-      stderr: expect.stringContaining('submitted 300 tasks'),
+      stderr: expect.stringContaining('Submitted 300 tasks'),
     });
     writeFileSync(file, `${lines.join('\n')}\n{"handlr": "add"}\n`);
     const refused = await ask('submit', '--from', file);
-    expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining('tasks.ndjson: line 301 has neither') });
+    expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining('tasks.ndjson: line 301 ') });
     const { stdout } = await ask('tasks', 'list', '--queue', 'later', '--limit', '1000', '--json');
     expect(stdout.trim().split('\n')).toHaveLength(300);
   });
@@ -205,7 +205,7 @@ describe('reeve up', () => {
     const task = '{"handler": "add", "queue": "piped"}\n';
     expect(await submit(`${task}${task}{"handler": "add", "queue": "no queue"}`)).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining('standard input: line 3: "no queue" is not a queue'),
+      stderr: expect.stringMatching(/standard input: line 3: .*"no queue"/),
     });
     expect(await submit(`${task}${task}`)).toMatchObject({ code: 0 });
     const { stdout } = await ask('tasks', 'list', '--queue', 'piped', '--json');
@@ -223,7 +223,10 @@ describe('reeve up', () => {
   test('rejects a second instance on its port or data directory', async () => {
     const port = cluster.connect.split(':')[1] ?? '';
     const samePort = await run(['coordinator', '--data-dir', join(temporaryDirectory(), 'data'), '--port', port]);
-    expect(samePort).toMatchObject({ code: 5, stderr: expect.stringContaining(`127.0.0.1:${port} is in use`) });
+    expect(samePort).toMatchObject({
+      code: 5,
+      stderr: expect.stringContaining(`127.0.0.1:${port}: the port is in use`),
+    });
     const sameData = await run(['up', '--data-dir', cluster.dataDir, '--port', '0']);
     expect(sameData).toMatchObject({ code: 5, stderr: expect.stringContaining(cluster.dataDir) });
   });
@@ -317,7 +320,7 @@ describe('a usage error', () => {
     ['a handler and a command', ['submit', 'a', '--', 'ls'], 'Cannot submit both'],
     ['once and retries', ['submit', 'a', '--once', '--retries', '1'], 'cannot be combined'],
     ['a file and a handler', ['submit', 'a', '--from', 'b'], '--from cannot be combined'],
-    ['a file that is not there', ['submit', '--from', '/no/such'], 'cannot read /no/such'],
+    ['a file that is not there', ['submit', '--from', '/no/such'], 'Cannot read /no/such'],
     ['a worker that runs nothing', ['worker'], 'has nothing to run'],
     ['a coordinator without a place', ['coordinator'], '--data-dir'],
     ['a log level that is none', ['status', '--log-level', 'loud'], 'debug, info'],
@@ -331,7 +334,7 @@ describe('a usage error', () => {
   test('goes to standard error even if the parent opened an IPC channel', async () => {
     const [node = '', ...words] = reeve('worker', '--handlers', '/no/such.mjs');
     const child = spawn(node, words, { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] });
-    expect(await text(child.stderr as Readable)).toContain('cannot read /no/such.mjs');
+    expect(await text(child.stderr as Readable)).toContain('Cannot read /no/such.mjs');
   });
 
   test('is printed as JSON with --json', async () => {

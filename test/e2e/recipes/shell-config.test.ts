@@ -115,7 +115,7 @@ describe('reeve config', () => {
     await done(['set', 'billing/max=1']);
     const one = await startProcess(reeve('config', 'watch', 'billing', '--id', 'one', '--label', 'zone=a'), {
       env: envAt(),
-      ready: /watching .*: ready/,
+      ready: /Watching .*: ready/,
     });
     const two = await startProcess(reeve('config', 'watch', '--id', 'two'), { env: envAt() });
     await eventually(async () => (await config('rollout', 'followers')).stdout.includes('two'), {

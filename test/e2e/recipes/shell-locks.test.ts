@@ -70,7 +70,7 @@ describe('reeve lock', () => {
     expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining('No command to run') });
     expect(unknown).toMatchObject({ code: 127, stderr: expect.stringContaining('Cannot run "no-such-command"') });
     expect(notRun).toMatchObject({ code: 126 });
-    expect(wrong).toMatchObject({ code: 2, stderr: expect.stringContaining('"a/b" is not a name') });
+    expect(wrong).toMatchObject({ code: 2, stderr: expect.stringContaining('Invalid name "a/b"') });
     await stands(0, `locks/${name}`);
   });
 

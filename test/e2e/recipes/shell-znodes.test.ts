@@ -187,7 +187,7 @@ describe('a tree of znodes', () => {
     await witness.create(`${root}/gone-with-its-session`, null, { mode: 'ephemeral' });
     expect(await znode(['export', root, '--out', file])).toMatchObject({
       code: 0,
-      stderr: '6 znodes exported, 1 ephemeral znode left out\n',
+      stderr: '6 znodes exported, 1 ephemeral znode skipped\n',
     });
     const copy = `${root}/copy/of`;
     const dry = await znode(['import', file, '--into', copy, '--dry-run']);
@@ -208,7 +208,10 @@ describe('a tree of znodes', () => {
     await witness.setData(`${root}/a/1`, bytes('changed'));
     await witness.delete(`${root}/b`);
     const refused = await znode(['import', file]);
-    expect(refused).toMatchObject({ code: 5, stderr: expect.stringContaining(`different: ${root}/a/1\n`) });
+    expect(refused).toMatchObject({
+      code: 5,
+      stderr: expect.stringContaining(`differ from the export: ${root}/a/1\n`),
+    });
     expect(await witness.exists(`${root}/b`)).toBeUndefined();
     expect((await znode(['import', file, '--conflicts', 'skip'])).stdout).toContain(
       '1 created, 0 overwritten, 3 unchanged, 1 skipped',
@@ -230,7 +233,7 @@ describe('a tree of znodes', () => {
     await witness.setAcl(`${root}/kept`, acl);
     const partly = await znode(['delete', '-r', root]);
     expect(partly).toMatchObject({ code: 5, stdout: `${root}  4 znodes deleted\n` });
-    expect(partly.stderr).toContain(`${root}/kept/below is still there: no_auth`);
+    expect(partly.stderr).toContain(`Failed to delete ${root}/kept/below: no_auth`);
     expect(await witness.getChildren(root)).toEqual(['kept']);
   }, 60_000);
 });

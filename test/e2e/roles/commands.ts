@@ -159,7 +159,7 @@ const CONFIGURATION: readonly CommandRow[] = [
   ['config get', ALL, 'max'],
   ['config list', ALL],
   ['config history', ALL, 'max'],
-  ['config watch', ALL, 'max', { until: /watching/ }],
+  ['config watch', ALL, 'max', { until: /Watching/ }],
   ['config exec', ALL, 'max --once -- true'],
   ['config set', 'o', 'max=7'],
   ['config rollback', 'o', 'max'],
@@ -190,7 +190,7 @@ const ZNODES: readonly CommandRow[] = [
   ['znode set', 'swo', '/reeve/locks/known-{role} text'],
   ['znode delete', 'swo', '/reeve/locks/known-{role}'],
   ['znode delete', 'swo', '/reeve/locks/tree-{role} --recursive'],
-  ['znode watch', ALL, '/reeve/locks', { until: /Following/ }],
+  ['znode watch', ALL, '/reeve/locks', { until: /Watching/ }],
   ['znode export', ALL, '/reeve/locks'],
   ['znode import', 'swo', '{files}/znodes --into /reeve/locks/imported-{role}'],
 ];

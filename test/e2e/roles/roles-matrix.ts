@@ -116,7 +116,7 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
       const words = ['service', 'register', 'web', '--address', '10.0.0.7:80', '--connect', address];
       await startProcess(reeve(...words, '--auth', authOf('worker')), { ready: /registered/ });
       const watching = ['config', 'watch', '--id', 'a-worker', '--connect', address, '--auth', authOf('worker')];
-      await startProcess(reeve(...watching), { ready: /watching/ });
+      await startProcess(reeve(...watching), { ready: /Watching/ });
       const followers = () => client.getChildren('/reeve/config/followers');
       await eventually(async () => (await followers()).some((name) => name.startsWith('a-worker~')), {
         what: 'it says that it follows',

@@ -76,7 +76,7 @@ test.each([
   [['--on', 'zone'], 'NAME=VALUE'],
   [['--on', 'zone=a', '--on', 'zone=b'], 'zone=a is already set'],
   [['--memory', 'much'], 'Invalid memory size "much"'],
-  [['--memory', '0'], '"0" is not between 1M and 1048576M'],
+  [['--memory', '0'], '"0" must be between 1M and 1048576M'],
 ])('submit %j is rejected: %s', async (options, message) => {
   const { code, stderr } = await run('submit', ...options, '--', 'true');
   expect(stderr).toContain(message);

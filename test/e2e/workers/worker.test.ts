@@ -299,5 +299,5 @@ test('a module that fails to load is reported before the worker registers', asyn
     reeve('worker', '--connect', coordinator.address, '--handlers', '/no/such/file.mjs'),
   );
   expect((await worker.exited).code).not.toBe(0);
-  expect(worker.stderr).toMatch(/cannot read \/no\/such\/file\.mjs/);
+  expect(worker.stderr).toMatch(/Cannot read \/no\/such\/file\.mjs/);
 });

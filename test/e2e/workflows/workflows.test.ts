@@ -123,7 +123,7 @@ describe('a workflow', () => {
       expect([again[0] === before, again[1] === behind]).toEqual([true, false]);
       await expect(reeve.workflows.retry(run.taskId, { from: 'forth' })).rejects.toMatchObject({
         message: 'Unknown step "forth".',
-        facts: { advice: 'Its steps are first, second, third, undo.' },
+        facts: { advice: 'Available steps: first, second, third, undo.' },
       });
     },
     TEST_MS,

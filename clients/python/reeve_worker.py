@@ -129,7 +129,7 @@ class Reeve:
             status = 502
         if status >= 500:
             self._fail_over(index)
-        raise ReeveError(status, answer if received and isinstance(answer, dict) else {"detail": f"HTTP {response.status}"})
+        raise ReeveError(status, answer if answer and isinstance(answer, dict) else {"detail": f"HTTP {response.status}"})
 
     def _fail_over(self, index: int) -> None:
         if self._index == index:  # Otherwise another thread has already switched.
@@ -271,7 +271,8 @@ class Worker:
             log.info("worker %s is registered", received["workerId"])
             with ThreadPoolExecutor(CALLS_MAX) as calls:
                 try:
-                    self._poll_loop(calls, f"/workers/{received['workerId']}", told["lease"], sent + received["leaseMs"] / 1000)
+                    until = sent + received["leaseMs"] / 1000
+                    self._poll_loop(calls, f"/workers/{received['workerId']}", received["lease"], until)
                 finally:  # The lease is gone. Stop the running tasks without waiting for the polls in flight.
                     for task in self._tasks.values():
                         task.stopped.set()

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Overview, TaskGroupsAnswer, TaskPage } from '@reeve/console/answers';
+import type { Overview, TaskGroups, TaskPage } from '@reeve/console/answers';
 import { connect, type TaskRequest } from '@reeve/sdk';
 import { eventually } from '@reeve/testkit';
 import { Fleet, type ServedConsole } from './fleet.ts';
@@ -134,7 +134,7 @@ async function freezeConsole(fleet: Fleet, served: ServedConsole, say: Say): Pro
   });
   const backAt = performance.now();
   const isRight = async () => {
-    const { tasks, reading } = await ask<TaskGroupsAnswer>(served, '/tasks/groups?queue=unseen');
+    const { tasks, reading } = await ask<TaskGroups>(served, '/tasks/groups?queue=unseen');
     return tasks === UNSEEN && reading === undefined;
   };
   await eventually(isRight, { what: 'the console shows what it has missed', deadlineMs: DEADLINE_MS });

@@ -1,4 +1,4 @@
-import { askMember, type MemberView, placesOf } from '@reeve/console/ensemble';
+import { type MemberView, parseAddresses, queryMember } from '@reeve/console/ensemble';
 import { clientTls } from './input/tls-files.ts';
 import type { Settings } from './settings.ts';
 
@@ -12,7 +12,7 @@ export interface Diagnosis {
 /** Queries the coordinators to explain a failed connection. `reason` is the error of the last attempt. */
 export async function diagnoseConnection({ connect, tls }: Target, reason: string): Promise<Diagnosis> {
   const secured = clientTls(tls).tls;
-  const members = await Promise.all(placesOf(connect).map((place) => askMember(place, secured)));
+  const members = await Promise.all(parseAddresses(connect).map((place) => queryMember(place, secured)));
   return diagnose(connect, { members, reason });
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import { ensembleView, type MemberView, memberView, placesOf } from '@reeve/console/ensemble';
+import { ensembleView, type MemberView, memberView, parseAddresses } from '@reeve/console/ensemble';
 import { formatEnsemble } from '../src/commands/coordinator/status-command.ts';
 import { colorsFor } from '../src/output/colors.ts';
 
@@ -89,7 +89,7 @@ describe('ensembleView()', () => {
 
 describe('connect strings', () => {
   test('default to port 2181', () => {
-    expect(placesOf('a:1,b , [::1]:3/reeve')).toEqual([
+    expect(parseAddresses('a:1,b , [::1]:3/reeve')).toEqual([
       { host: 'a', port: 1 },
       { host: 'b', port: 2181 },
       { host: '::1', port: 3 },

@@ -119,7 +119,7 @@ describe('the HTTP API', () => {
       },
     });
     expect(paths['/api/v1/tasks/{id}']).toMatchObject({
-      put: { responses: { 200: { description: 'it was there already' }, 201: { description: 'done' } } },
+      put: { responses: { 200: { description: 'Already exists' }, 201: { description: 'Created' } } },
     });
   });
 });
@@ -314,10 +314,10 @@ describe('a backfill', () => {
   });
 
   test.each<[string, object, RegExp]>([
-    ['more ticks than it may have', { ...day, until: '2027-12-31', from: '2020-01-01' }, /more than 10000 ticks/],
-    ['a time without an end after its beginning', { ...day, until: '2025-12-31' }, /not after its beginning/],
-    ['what is no time', { ...day, from: 'last week' }, /write 2026-12-31/],
-    ['a time that is not over', { from: Date.now(), until: Date.now() + 7_200_000 }, /is not over yet/],
+    ['too many runs', { ...day, until: '2027-12-31', from: '2020-01-01' }, /more than 10000/],
+    ['an empty range', { ...day, until: '2025-12-31' }, /after its start/],
+    ['an invalid time', { ...day, from: 'last week' }, /2026-12-31/],
+    ['a range in the future', { from: Date.now(), until: Date.now() + 7_200_000 }, /in the future/],
   ])('is rejected for %s, even as a dry run', async (_, body, detail) => {
     const refused = { status: 400, detail: expect.stringMatching(detail) };
     expect(await backfill({ ...body, dryRun: true })).toMatchObject(refused);

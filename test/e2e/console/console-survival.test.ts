@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, jest, test } from '@jest/globals';
 import { sleep } from '@reeve/base/timers';
-import type { ChangeProgress, Overview, TaskGroupsAnswer } from '@reeve/console/answers';
+import type { ChangeProgress, Overview, TaskGroups } from '@reeve/console/answers';
 import { atTestEnd, type Engine, eventually, startReeveCoordinator, temporaryDirectory } from '@reeve/testkit';
 import { browserPath, startBrowser } from '../browser.ts';
 import { startConsole, type TestConsole } from '../console-stage.ts';
@@ -42,7 +42,7 @@ beforeAll(async () => {
 async function failed(count: number): Promise<void> {
   // The change below filters by handler, which the console knows only after reading the specs.
   const isSo = async () => {
-    const { tasks, reading } = await it.ask<TaskGroupsAnswer>('/tasks/groups?state=failed&handler=work');
+    const { tasks, reading } = await it.ask<TaskGroups>('/tasks/groups?state=failed&handler=work');
     return tasks === count && reading === undefined;
   };
   await eventually(isSo, { what: `${count} tasks have failed`, deadlineMs: 120_000 });
@@ -104,7 +104,7 @@ describe('a bulk retry survives', () => {
       const endedAt = Date.now();
       await page.getByText(/^The coordinator is unreachable/).waitFor({ state: 'detached', timeout: RIGHT_AGAIN_MS });
       const { taskId } = await it.ask<{ taskId: string }>('/tasks', { handler: 'nobody', queue: 'nowhere' });
-      const isKnown = async () => (await it.ask<TaskGroupsAnswer>(`/tasks/groups?queue=nowhere`)).groups.length > 0;
+      const isKnown = async () => (await it.ask<TaskGroups>(`/tasks/groups?queue=nowhere`)).groups.length > 0;
       await eventually(isKnown, { what: `the console knows ${taskId}`, deadlineMs: RIGHT_AGAIN_MS });
       expect(Date.now() - endedAt).toBeLessThan(RIGHT_AGAIN_MS);
     }

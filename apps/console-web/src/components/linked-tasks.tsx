@@ -1,4 +1,4 @@
-import type { TaskGroupsAnswer } from '@reeve/console/answers';
+import type { TaskGroups } from '@reeve/console/answers';
 import { tasksHref, toQuery } from '../data/address.ts';
 import { useQuery } from '../data/use-query.ts';
 import { numberText } from './format.ts';
@@ -8,7 +8,7 @@ export type RelatedTasksFilter = { readonly parent: string } | { readonly retryO
 
 /** Returns a link to the matching tasks with counts by state, or `undefined` when there are none. */
 export function useLinkedTasks(filter: RelatedTasksFilter) {
-  const { data } = useQuery<TaskGroupsAnswer>(`/tasks/groups?by=state&${toQuery(filter)}`);
+  const { data } = useQuery<TaskGroups>(`/tasks/groups?by=state&${toQuery(filter)}`);
   if (data === undefined || data.tasks === 0) return undefined;
   const states = data.groups.map(({ state, tasks }) => `${numberText(tasks)} ${state}`);
   return <a href={tasksHref(filter)}>{states.join(', ')}</a>;

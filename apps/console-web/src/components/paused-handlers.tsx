@@ -1,4 +1,4 @@
-import type { HandlerSummary, TaskGroupsAnswer } from '@reeve/console/answers';
+import type { HandlerSummary, TaskGroups } from '@reeve/console/answers';
 import { tasksHref } from '../data/address.ts';
 import { changeHandler } from '../data/handler-changes.ts';
 import { useQuery } from '../data/use-query.ts';
@@ -28,7 +28,7 @@ export function PauseHandlerButton({ handler, onConfirm }: Props) {
 
 export function PauseHandlerDialog({ handler, onClose }: { readonly handler: string; readonly onClose: () => void }) {
   const filter = `handler=${encodeURIComponent(handler)}`;
-  const { data } = useQuery<TaskGroupsAnswer>(`/tasks/groups?by=state&state=waiting&state=running&${filter}`);
+  const { data } = useQuery<TaskGroups>(`/tasks/groups?by=state&state=waiting&state=running&${filter}`);
   const countOf = (state: string) => data?.groups.find((group) => group.state === state)?.tasks ?? 0;
   const [waiting, running] = [countOf('waiting'), countOf('running')];
   return (

@@ -1,4 +1,4 @@
-import type { TaskGroupsAnswer } from '@reeve/console/answers';
+import type { TaskGroups } from '@reeve/console/answers';
 import { useState } from 'preact/hooks';
 import { type Filter, isFilterName, navigate, tasksHref, toQuery } from '../data/address.ts';
 import { request } from '../data/api.ts';
@@ -33,7 +33,7 @@ export function Search() {
           id="find"
           name="find"
           type="search"
-          placeholder="Search: id, name, customer=42…"
+          placeholder="Search: id, name, tag"
           aria-label="Search by task id, handler, queue, schedule, worker, tag or payload"
           aria-describedby="found"
           autocomplete="off"
@@ -62,7 +62,7 @@ async function search(text: string): Promise<string | undefined> {
   const withTags = filter && mapNames(filter, (name) => (isFilterName(name) ? name : `tag.${name}`));
   if (withTags !== undefined && (await countTasks(withTags)) > 0) return tasksHref(withTags);
   for (const name of SEARCHED_FIELDS) {
-    const { groups } = await request<TaskGroupsAnswer>(`/tasks/groups?by=${name}`);
+    const { groups } = await request<TaskGroups>(`/tasks/groups?by=${name}`);
     const values = groups.map((group) => group[name]).filter((value) => value !== undefined);
     const exact = values.filter((value) => value === text);
     const found = exact.length > 0 ? exact : values.filter((value) => value.toLowerCase().includes(text.toLowerCase()));
@@ -86,5 +86,5 @@ function mapNames(filter: Filter, nameOf: (name: string) => string): Filter {
 }
 
 async function countTasks(filter: Filter): Promise<number> {
-  return (await request<TaskGroupsAnswer>(`/tasks/groups?${toQuery(filter)}`)).tasks;
+  return (await request<TaskGroups>(`/tasks/groups?${toQuery(filter)}`)).tasks;
 }

@@ -1,4 +1,4 @@
-import type { HostSettings, TaskGroupsAnswer } from '@reeve/console/answers';
+import type { HostSettings, TaskGroups } from '@reeve/console/answers';
 import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
 import { useState } from 'preact/hooks';
 import { Coordinators } from '../components/coordinators.tsx';
@@ -26,10 +26,8 @@ export function MachinesPage() {
   const { data: masters } = useQuery<{ readonly masters: readonly MasterSummary[] }>('/masters');
   const { data: fleets } = useQuery<{ readonly hosts: readonly KnownHost[] }>('/fleets');
   const [draining, setDraining] = useState<Draining>();
-  const { data: running } = useQuery<TaskGroupsAnswer>('/tasks/groups?state=running&by=worker,handler,command');
-  const { data: failed } = useQuery<TaskGroupsAnswer>(
-    '/tasks/groups?state=failed&state=lost&finishedSince=24h&by=host',
-  );
+  const { data: running } = useQuery<TaskGroups>('/tasks/groups?state=running&by=worker,handler,command');
+  const { data: failed } = useQuery<TaskGroups>('/tasks/groups?state=failed&state=lost&finishedSince=24h&by=host');
   if (data === undefined) return loadError ? <p class="refusal">{loadError.message}</p> : <Loading />;
   const hosts = groupByHost(data.workers, fleets?.hosts ?? []);
   const confirmDrain = ({ host, busy }: Host) =>
@@ -115,7 +113,7 @@ function describeDrainImpact(host: string, hosts: readonly Host[], known: readon
 
 interface HostProps {
   readonly host: Host;
-  readonly running: TaskGroupsAnswer['groups'];
+  readonly running: TaskGroups['groups'];
   readonly failed: number;
   readonly onDrain: () => void;
 }

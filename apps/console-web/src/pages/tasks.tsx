@@ -1,4 +1,4 @@
-import type { TaskGroupsAnswer, TaskPage } from '@reeve/console/answers';
+import type { TaskGroups, TaskPage } from '@reeve/console/answers';
 import { parseTime } from '@reeve/console/moment';
 import { useRef, useState } from 'preact/hooks';
 import { pendingChange } from '../components/change-dialog.tsx';
@@ -28,7 +28,7 @@ export function TasksPage() {
   const words = `${toQuery(filter)}`;
   const path = `/tasks?${words}&limit=${PAGE}${before ? `&before=${encodeURIComponent(before)}` : ''}`;
   const { data, loadError, reload } = useQuery<TaskPage>(path);
-  const { data: groups } = useQuery<TaskGroupsAnswer>(`/tasks/groups?by=state&${words}`);
+  const { data: groups } = useQuery<TaskGroups>(`/tasks/groups?by=state&${words}`);
   const { page, newer, show } = useStableRows(path, data);
   const { selected, toggle, clearSelection } = useSelection(path);
   return (

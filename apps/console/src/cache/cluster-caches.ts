@@ -11,7 +11,7 @@ import {
 import { keyLoadsOf, type TaskIndex } from '@reeve/task-index';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
-import { askMember, placesOf } from '../ensemble/query-member.ts';
+import { parseAddresses, queryMember } from '../ensemble/query-member.ts';
 import { CachedValue } from './cached-value.ts';
 import { summarizeLimitedKeys } from './limited-keys.ts';
 
@@ -95,7 +95,9 @@ export class ClusterCaches {
       keepWarm: true,
       ageMsMax: AGE_MS_MAX.coordinators,
       read: async () => {
-        const view = ensembleView(await Promise.all(placesOf(connect).map((address) => askMember(address, tls))));
+        const view = ensembleView(
+          await Promise.all(parseAddresses(connect).map((address) => queryMember(address, tls))),
+        );
         since = view.status === 'whole' ? undefined : (since ?? Date.now());
         return { ...view, ...(since !== undefined && { since }) };
       },

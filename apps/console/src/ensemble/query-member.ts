@@ -16,7 +16,7 @@ export interface ClientAddress {
 }
 
 /** Parses the addresses in a connect string. */
-export function placesOf(connectString: string): ClientAddress[] {
+export function parseAddresses(connectString: string): ClientAddress[] {
   const [hosts = ''] = connectString.split('/');
   return hosts.split(',').map((text) => {
     const [, bracketed, plain, port] = /^(?:\[([^\]]+)\]|([^:]*))(?::(\d+))?$/.exec(text.trim()) ?? [];
@@ -25,7 +25,7 @@ export function placesOf(connectString: string): ClientAddress[] {
 }
 
 /** Queries a member with the four-letter words `srvr` and, where it is allowed, `mntr`. */
-export async function askMember(target: ClientAddress, tls: ClientTls | undefined): Promise<MemberView> {
+export async function queryMember(target: ClientAddress, tls: ClientTls | undefined): Promise<MemberView> {
   const address = `${target.host.includes(':') ? `[${target.host}]` : target.host}:${target.port}`;
   const ask = (word: string) => sendWord(word, target, tls);
   const [srvr, mntr] = await Promise.all([ask('srvr'), ask('mntr')]);

@@ -1,5 +1,11 @@
 import { sleep } from '@reeve/base/timers';
-import { askMember, type EnsembleView, ensembleView, type MemberStatus, placesOf } from '@reeve/console/ensemble';
+import {
+  type EnsembleView,
+  ensembleView,
+  type MemberStatus,
+  parseAddresses,
+  queryMember,
+} from '@reeve/console/ensemble';
 import type { Command } from 'commander';
 import type { Context } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
@@ -46,7 +52,7 @@ interface RawStatus {
 async function showStatus({ settings, output, signal }: Context, { wait = 0 }: RawStatus): Promise<ExitCode> {
   const { tls } = clientTls(settings.tls);
   const poll = async () =>
-    ensembleView(await Promise.all(placesOf(settings.connect).map((place) => askMember(place, tls))));
+    ensembleView(await Promise.all(parseAddresses(settings.connect).map((place) => queryMember(place, tls))));
   const giveUpAt = performance.now() + wait;
   let view = await poll();
   while (view.status !== 'whole' && performance.now() < giveUpAt) {

@@ -108,7 +108,7 @@ const group = z
 export const taskGroups = z
   .object({ groups: z.array(group), tasks: count, ...loading, ...searchRange })
   .meta({ id: 'TaskGroups' });
-export type TaskGroupsAnswer = z.infer<typeof taskGroups>;
+export type TaskGroups = z.infer<typeof taskGroups>;
 
 const failureCause = z
   .object({

@@ -65,7 +65,7 @@ export class Member {
       if (/"role"|registered/.test(this.output)) return true;
       throw new Error(`it has said: ${this.output.slice(-4_000)}`);
     };
-    await eventually(takesPart, { what: `${this.name} takes part`, deadlineMs: 30_000 });
+    await eventually(takesPart, { what: `${this.name} is ready`, deadlineMs: 30_000 });
   }
 
   async kill(): Promise<void> {

@@ -44,13 +44,13 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     expect((await client.getData(`${path}/empty`)).data).toEqual(Buffer.alloc(0));
   });
 
-  test('says the path that the sequence number has made', async () => {
+  test('returns the path of a sequential znode', async () => {
     const path = await freshRoot();
     expect(await client.create(`${path}/s-`, null, { mode: 'persistent_sequential' })).toBe(`${path}/s-0000000000`);
     expect(await client.create(`${path}/`, null, { mode: 'ephemeral_sequential' })).toBe(`${path}/0000000001`);
   });
 
-  test('refusals have a code, an outcome, the operation and the path', async () => {
+  test('errors carry a code, an outcome, the operation and the path', async () => {
     const path = await freshRoot();
     const refusals: [Promise<unknown>, string, string][] = [
       [client.create(path, null), 'node_exists', 'create'],
@@ -70,7 +70,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     ['/ends/', 'must not end with /'],
     ['/a//b', 'must not contain an empty segment'],
     ['/a/../b', 'must not contain a relative segment'],
-  ])('refuses the path %s before it is sent', async (path, why) => {
+  ])('rejects the path %s before sending it', async (path, why) => {
     await expect(client.getData(path)).rejects.toMatchObject({
       code: 'invalid_argument',
       message: expect.stringContaining(why),
@@ -78,7 +78,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     await expect(client.multi([{ op: 'check', path }])).rejects.toMatchObject({ code: 'invalid_argument' });
   });
 
-  test('a transaction writes everything and answers for each part', async () => {
+  test('a transaction applies every operation and returns each result', async () => {
     const path = await freshRoot();
     const results = await client.multi([
       { op: 'create', path: `${path}/a`, data: Buffer.from('1') },
@@ -97,7 +97,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     expect(await client.getChildren(path)).toEqual(['s-0000000001']);
   });
 
-  test('a transaction that fails names the part that failed and writes nothing', async () => {
+  test('a failed transaction names the failed operation and writes nothing', async () => {
     const path = await freshRoot();
     const parts = [
       { op: 'create', path: `${path}/a` },
@@ -115,7 +115,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     expect(await client.multi([])).toEqual([]);
   });
 
-  test('a batch of reads goes on after one that fails', async () => {
+  test('a batch of reads continues after one fails', async () => {
     const path = await freshRoot();
     await client.create(`${path}/a`, Buffer.from('1'));
     expect(
@@ -131,7 +131,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     ]);
   });
 
-  test('containers and znodes with a time to live are reaped', async () => {
+  test('containers and TTL znodes are deleted automatically', async () => {
     const path = await freshRoot();
     await client.create(`${path}/container`, null, { mode: 'container' });
     await client.create(`${path}/container/child`, null);
@@ -140,7 +140,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     await eventually(async () => (await client.getChildren(path)).length === 0, { what: 'both are reaped' });
   });
 
-  test('ephemerals are listed, and go when their session is closed', async () => {
+  test('ephemerals are listed, and are deleted when their session closes', async () => {
     const path = await freshRoot();
     const owner = await open();
     await owner.create(`${path}/e`, null, { mode: 'ephemeral' });
@@ -176,7 +176,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     expect([...(await client.getChildren(path))].sort()).toEqual(['e', 'inside', 'm']);
   });
 
-  test('only who presents the right identity may read what an ACL protects', async () => {
+  test('only the right identity can read a znode that an ACL protects', async () => {
     const path = await freshRoot();
     const owner = await open();
     await owner.addAuth('digest', Buffer.from('bob:secret'));
@@ -189,7 +189,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     expect(String((await client.getData(`${path}/private`)).data)).toBe('x');
   });
 
-  test('a refused identity ends the client', async () => {
+  test('failed authentication closes the client', async () => {
     const stranger = await open();
     const asked = stranger.addAuth('no-such-scheme', Buffer.from('x'));
     await expect(asked).rejects.toMatchObject({ code: 'auth_failed' });
@@ -197,7 +197,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     await expect(stranger.getChildren('/')).rejects.toMatchObject({ code: 'auth_failed' });
   });
 
-  test('a request above the limit of the server is refused here and harms no other', async () => {
+  test("a request above the server's size limit is rejected locally, without affecting others", async () => {
     const path = await freshRoot();
     const tooLarge = client.create(`${path}/large`, Buffer.alloc(1_100_000));
     const fine = client.create(`${path}/small`, Buffer.alloc(900_000));
@@ -206,7 +206,7 @@ describe.each(engineKinds)('a client of $name', ({ start }) => {
     expect((await client.getData(`${path}/small`)).data?.length).toBe(900_000);
   });
 
-  test('requests made together are answered in their order', async () => {
+  test('pipelined requests are answered in order', async () => {
     const path = await freshRoot();
     const order: number[] = [];
     const creates = Array.from({ length: 3_000 }, (_, i) =>

@@ -12,7 +12,7 @@ describe.each(engineKinds)('watches of $name', ({ start }) => {
   let told: string[];
   const tell = ({ type, path }: WatchedEvent) => told.push(`${type} ${path.slice(root.length)}`);
   const toldIs = (...events: string[]) =>
-    eventually(() => events.join() === told.join(), { what: `told: ${events}` }).catch(() =>
+    eventually(() => events.join() === told.join(), { what: `events: ${events}` }).catch(() =>
       expect(told).toEqual(events),
     );
 

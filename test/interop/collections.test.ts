@@ -173,7 +173,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       const { version } = value.value;
       await witness.setData(`${root}/value`, bytes('other'));
       expect(await value.compareAndSet(bytes('mine'), { version })).toBe(false);
-      await eventually(() => events.length === 1, { what: 'the change is told' });
+      await eventually(() => events.length === 1, { what: 'the change is reported' });
       expect(String(value.value.data)).toBe('other');
       expect(await value.compareAndSet(bytes('mine'), { version: value.value.version })).toBe(true);
       expect(events.map((event) => event.kind === 'changed' && String(event.value.data))).toEqual(['other', 'mine']);
@@ -191,7 +191,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await eventually(() => value.state === 'stale', { what: 'it is stale' });
       await witness.setData(`${root}/value`, bytes('2'));
       await proxy.accept();
-      await eventually(() => events.length === 2, { what: 'the change is told' });
+      await eventually(() => events.length === 2, { what: 'the change is reported' });
       expect([value.state, String(value.value.data)]).toEqual(['following', '2']);
     });
 
@@ -319,7 +319,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       proxy.stall('to_client');
       const entering = one.enter();
       await loseAnswer(async () => (await tree(`${root}/race`)).length === 1, 'it is there');
-      await eventually(() => proxy.accepted > 1, { what: 'it is in touch again' });
+      await eventually(() => proxy.accepted > 1, { what: 'it has reconnected' });
       const other = member(witness, 2);
       await Promise.all([entering, other.enter()]);
       expect(await tree(`${root}/race`)).toHaveLength(3);
@@ -382,13 +382,13 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       for (const [i, client] of clients.entries()) {
         const queue = queueOf(client);
         queue.take().then((item) => got.push(`${i} ${textOf(item)}`));
-        await eventually(async () => (await queue.stats()).takers === i + 1, { what: 'it stands in line' });
+        await eventually(async () => (await queue.stats()).takers === i + 1, { what: 'it is queued' });
       }
       const queue = queueOf(witness);
       for (const [i, text] of ['a', 'b', 'c'].entries()) {
         await queue.put(bytes(text));
         await eventually(() => got.length === i + 1, { what: 'it is taken' });
-        await eventually(async () => (await queue.stats()).takers === 2 - i, { what: 'who has it has left the line' });
+        await eventually(async () => (await queue.stats()).takers === 2 - i, { what: 'the holder has left the queue' });
       }
       expect(got).toEqual(['0 a', '1 b', '2 c']);
     });
@@ -455,7 +455,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       expect(await entries()).toHaveLength(2);
       proxy.stall('to_client');
       const ending = queue.take().then((item) => item.done().then(() => item));
-      await eventually(() => proxy.accepted > 1, { what: 'it is in touch' });
+      await eventually(() => proxy.accepted > 1, { what: 'it is connected' });
       proxy.resume();
       await ending;
       const item = await queue.take();
@@ -511,9 +511,9 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await expect(strict.put(bytes('c'))).rejects.toMatchObject({ code: 'full' });
       await expect(patient.put(bytes('c'), { timeoutMs: 50 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
       const waiting = patient.put(bytes('d'));
-      await eventually(async () => (await strict.stats()).putters === 1, { what: 'it stands in line' });
+      await eventually(async () => (await strict.stats()).putters === 1, { what: 'it is queued' });
       const last = third.put(bytes('e'));
-      await eventually(async () => (await strict.stats()).putters === 2, { what: 'both stand in line' });
+      await eventually(async () => (await strict.stats()).putters === 2, { what: 'both are queued' });
       await (await strict.take()).done();
       await waiting;
       expect(await entries()).toHaveLength(2);
@@ -551,7 +551,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await queue.putMany([bytes('a')]);
       const item = await queue.take();
       const waiting = queue.take();
-      await eventually(async () => (await queue.stats()).takers === 1, { what: 'it stands in line' });
+      await eventually(async () => (await queue.stats()).takers === 1, { what: 'it is queued' });
       const refused = expect(waiting).rejects.toMatchObject({ code: 'stopped' });
       await queue.stop();
       await refused;
@@ -570,7 +570,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       await queue.put(bytes('a'));
       await (await queue.take()).done();
       const waiting = queue.take();
-      await eventually(async () => (await queue.stats()).takers === 1, { what: 'it stands in line' });
+      await eventually(async () => (await queue.stats()).takers === 1, { what: 'it is queued' });
       for (const name of ['entries', 'taken']) await witness.delete(`${root}/queue/${name}`);
       await queueOf(witness).put(bytes('b'));
       await (await waiting).done();
@@ -621,7 +621,7 @@ describe.each(engineKinds)('on $name', ({ start }) => {
       const client = await open(engine.address);
       const queue = queueOf(client);
       const waiting = queue.take();
-      await eventually(async () => (await queueOf(witness).stats()).takers === 1, { what: 'it stands in line' });
+      await eventually(async () => (await queueOf(witness).stats()).takers === 1, { what: 'it is queued' });
       const ended = expect(waiting).rejects.toMatchObject({ code: 'session_over' });
       await client.close();
       await ended;

@@ -305,7 +305,9 @@ describe.each(engineKinds)('configuration on $name', ({ start }) => {
         what: 'two of six have it',
       });
       await rollouts.advance('billing', { share: 0.5 });
-      await eventually(() => values(followers).filter((value) => value === 2).length > 0, { what: 'a share has it' });
+      await eventually(() => values(followers).filter((value) => value === 2).length > 0, {
+        what: 'a shared holder has the lock',
+      });
       const { revision } = await publisher.publish({ set: { 'billing/else': 1 } });
       const version = await rollouts.complete('billing/max');
       await become(followers, [2, 2, 2, 2, 2, 2]);

@@ -78,12 +78,12 @@ describe.each(Object.values(serviceKinds))('discovery under random faults on $na
     picker.events.subscribe(({ kind }) => turns.push(kind));
     const leader = await service.leader();
     await leader.kill();
-    await eventually(() => turns.includes('stale'), { what: 'the picker is out of touch' });
+    await eventually(() => turns.includes('stale'), { what: 'the picker is disconnected' });
     expect(picker.pick()?.id).toBe('a');
     await leader.start();
     await eventually(() => picker.state === 'ready' && picker.pick()?.id === 'a', { what: 'it is known again' });
     await registration.update({ weight: 7 });
-    await eventually(() => picker.instances.get('a')?.weight === 7, { what: 'what it says now is known' });
+    await eventually(() => picker.instances.get('a')?.weight === 7, { what: 'its new data is seen' });
     await Promise.all([registration.stop(), picker.stop()]);
   }, 60_000);
 

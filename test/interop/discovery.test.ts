@@ -78,7 +78,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
   }
 
   const toldIs = (all: readonly string[], ...expected: readonly string[]) =>
-    eventually(() => expect(all).toEqual(expected) === undefined, { what: `told: ${expected}` });
+    eventually(() => expect(all).toEqual(expected) === undefined, { what: `events: ${expected}` });
 
   async function view(source: Client | Sessions): Promise<{ view: ServiceView; all: string[] }> {
     const followed = new ServiceView(source, { root, service: 'api' });
@@ -258,7 +258,7 @@ describe.each(engineKinds)('discovery on $name', ({ start }) => {
       expect(all.sort()).toEqual(['+a', '?odd', 'ready']);
       expect([...seen.instances.keys(), ...seen.broken.keys()]).toEqual(['a', 'odd']);
       await witness.setData(`${root}/api/odd`, Buffer.from('{"address": "h"}'));
-      await eventually(() => seen.instances.has('odd'), { what: 'the mended one is seen' });
+      await eventually(() => seen.instances.has('odd'), { what: 'the repaired instance is seen' });
       expect(seen.broken.size).toBe(0);
       const listing = await readService(witness, { root, service: 'api' });
       expect(listing.instances.map(({ id }) => id)).toEqual(['a', 'odd']);

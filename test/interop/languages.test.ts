@@ -121,7 +121,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     await eventually(areKept, { what: 'all states are kept', deadlineMs: 60_000 });
     // Stored checkpoints are not resent, so the worker sends only heartbeats.
     await eventually(() => (sizes.at(-1) ?? 0) < 200_000, {
-      what: 'it says no state any more',
+      what: 'it sends no more checkpoints',
       deadlineMs: 30_000,
     });
     expect(Math.max(...sizes)).toBeLessThan(1024 * 1024);
@@ -158,7 +158,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     const sum = await reeve.submit('add', { a: 1, b: 2 }, { queue });
     expect(await sum.result()).toBe(3);
     const turns = await eventually(() => turnsAt(second.port, second.key), {
-      what: 'its turns go there',
+      what: 'it polls that console',
       deadlineMs: 30_000,
     });
     // The first console's late requests must not take the worker back.

@@ -41,7 +41,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
 
   const lineIs = (count: number, under = path) =>
     eventually(async () => (await childrenIn(witness, under)).length === count, {
-      what: `${count} stand in line`,
+      what: `${count} contenders are queued`,
     });
 
   const isPending = async (work: Promise<unknown>) =>
@@ -149,7 +149,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       const [, waiter] = await mutexOf(witness).participants();
       await witness.setData(waiter?.path as string, Buffer.from('__REVOKE__'));
       expect(await mutexOf(witness).askToRevoke()).toBe(1);
-      await eventually(() => told.length > 0, { what: 'the holder is told' });
+      await eventually(() => told.length > 0, { what: 'the holder is notified' });
       expect([told, lease.revocation]).toEqual([[{ kind: 'revocation_asked' }], 'asked']);
       await lease.release();
       const second = await goesTo(next);
@@ -164,7 +164,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       await expect(failing).rejects.toThrow(RangeError);
       const lost = mutex.run(async ({ path: znode, signal }) => {
         await witness.delete(znode);
-        await eventually(() => signal.aborted, { what: 'the work is told' });
+        await eventually(() => signal.aborted, { what: 'the callback is notified' });
       });
       await expect(lost).rejects.toMatchObject({ code: 'lost' });
       await (await mutex.acquire({ timeoutMs: 0 })).release();
@@ -184,7 +184,7 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       const next = handOver(lease);
       await lineIs(2);
       await proxy.refuse();
-      await eventually(() => lease.signal.aborted, { what: 'the loss is told' });
+      await eventually(() => lease.signal.aborted, { what: 'the loss is reported' });
       expect([lease.state, told]).toEqual(['lost', [{ kind: 'lost', reason: 'session_suspended' }]]);
       const second = await goesTo(next);
       expect(second.fence).toBeGreaterThan(lease.fence);
@@ -207,7 +207,9 @@ describe.each(engineKinds)('locks on $name', ({ start }) => {
       const lease = await mutexOf(client).acquire();
       const before = proxy.accepted;
       proxy.cut();
-      await eventually(() => proxy.accepted > before && client.state === 'connected', { what: 'another is there' });
+      await eventually(() => proxy.accepted > before && client.state === 'connected', {
+        what: 'a replacement appears',
+      });
       await client.sync(path);
       expect(lease.state).toBe('held');
       await lease.release();

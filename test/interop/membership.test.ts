@@ -75,7 +75,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       await witness.delete(one.path);
       await eventually(() => told.length === 3, { what: 'it has joined again' });
       expect(told).toEqual(['w1 joined: hello', 'w1 left', 'w1 joined: hello']);
-      await eventually(() => one.state === 'joined', { what: 'it knows' });
+      await eventually(() => one.state === 'joined', { what: 'it notices' });
       expect(own).toEqual(['joined', 'removed', 'joined']);
       await group.stop();
     });
@@ -143,7 +143,7 @@ describe.each(engineKinds)('membership on $name', ({ start }) => {
       await witness.delete(kept.path);
       await updating;
       const says = async () => String((await witness.getData(kept.path)).data);
-      await eventually(async () => (await says()) === '2', { what: 'it is back and says what it was told last' });
+      await eventually(async () => (await says()) === '2', { what: 'it is recreated with its latest data' });
       await kept.stop();
       expect(await witness.exists(kept.path)).toBeUndefined();
       await expect(client.removeWatches(kept.path, 'any')).rejects.toMatchObject({ code: 'no_watcher' });

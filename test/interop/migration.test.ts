@@ -34,7 +34,7 @@ function migrate(from: EngineProcess, to: EngineProcess, ...words: readonly stri
   return run('migrate', '--from', from.address, '--to', to.address, ...words);
 }
 
-/** A client that may do everything. */
+/** Connects as the superuser. */
 async function client(engine: EngineProcess): Promise<Client> {
   const auth = [{ scheme: 'digest', auth: Buffer.from('super:test') }];
   const opened = await connect({ servers: engine.address, auth });
@@ -59,7 +59,7 @@ async function fill(at: Client): Promise<void> {
   await at.create('/app/mine', null, { mode: 'ephemeral' });
 }
 
-/** The znodes with a lifetime of their own, as the files of a Reeve show them. */
+/** Lists the container and TTL znodes in a Reeve coordinator's files. */
 async function lifetimes(target: EngineProcess): Promise<readonly string[]> {
   const { stdout } = await run('coordinator', 'inspect', '--data-dir', target.dataDirectory, '--tree', '--json');
   const items = stdout
@@ -88,13 +88,13 @@ describe.each([
     await fill(atSource);
   }, 90_000);
 
-  test('refuses access lists whose digests it is not shown', async () => {
+  test('rejects ACLs whose digests it cannot read', async () => {
     const { code, stderr } = await migrate(source, target, '--dry-run', '--all-persistent');
     expect(code).toBe(5);
     expect(stderr).toMatch(/source masks the digests in the ACL of \/app\/guarded.*--from-auth/);
   });
 
-  test("says what it cannot know without the source's files, and changes nothing in a rehearsal", async () => {
+  test("warns about metadata that needs the source's files, and changes nothing in a dry run", async () => {
     const { code, stdout, stderr } = await migrate(source, target, ...superUser, '--dry-run');
     expect(code).toBe(1);
     expect(stderr).toMatch(/20 znodes were copied as persistent, .*--from-data-dir/);
@@ -102,7 +102,7 @@ describe.each([
     expect(await atTarget.exists('/app')).toBeUndefined();
   });
 
-  test('brings data, access lists, kinds of znodes and sequence counters over', async () => {
+  test('copies data, ACLs, znode types and sequence counters', async () => {
     const words = [...superUser, '--from-data-dir', source.dataDirectory, '--verify', '--json'];
     const { code, stdout, stderr } = await migrate(source, target, ...words);
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
@@ -113,7 +113,7 @@ describe.each([
     expect(report).toMatchObject({ created: 20, containers: 1, ttls: 1, ephemerals: 1, outcome: 'equal' });
     expect(comparison).toMatchObject({ kind: 'comparison', znodes: 21, differences: [] });
     expect((await atTarget.getData('/app/null')).data).toBeNull();
-    // Compared by hand: toEqual goes byte by byte, and no ping is sent meanwhile.
+    // toEqual compares byte by byte, which would block pings for too long.
     expect((await atTarget.getData('/app/large')).data?.equals(Buffer.alloc(700_000, 7))).toBe(true);
     expect((await atTarget.getAcl('/app/guarded')).acl).toEqual(DIGEST_ACL);
     expect((await atTarget.getData('/app/Zürich')).data?.toString()).toBe('ü');
@@ -122,7 +122,7 @@ describe.each([
     expect(await atTarget.create('/app/queue/n-', null, next)).toBe('/app/queue/n-0000000012');
   });
 
-  test('tells the target which znodes are containers and which have a time to live', async () => {
+  test('preserves containers and TTLs', async () => {
     if (from === 'Apache ZooKeeper') {
       expect(await lifetimes(target)).toEqual(['/app/container container', `/app/ttl ttl ${400 * DAY}`]);
       return;
@@ -132,7 +132,7 @@ describe.each([
     await eventually(isReaped, { what: 'the container goes with its last child' });
   });
 
-  test('leaves a target alone that holds something, and makes it equal when told to', async () => {
+  test('rejects a non-empty target unless it is told to overwrite it', async () => {
     const words = [...superUser, '--from-data-dir', source.dataDirectory];
     const refused = await migrate(source, target, ...words);
     expect(refused.code).toBe(5);
@@ -142,7 +142,7 @@ describe.each([
     await atTarget.setData('/app', Buffer.from('other'));
     await atSource.setAcl('/app/empty', DIGEST_ACL);
     const { code, stdout } = await migrate(source, target, ...words, '--continue', '--verify');
-    // What was created and deleted at the target went too far: a sequence counter cannot be set back.
+    // Creates and deletes advanced the target's sequence counter, which cannot be set back.
     expect({ code, differences: stdout.match(/^(data|acl|missing|extra) .*$/gm) }).toEqual({
       code: 1,
       differences: null,
@@ -153,7 +153,7 @@ describe.each([
     expect((await atTarget.getAcl('/app/empty')).acl).toEqual(DIGEST_ACL);
   });
 
-  test('brings quotas over when told to, and nothing else of what the server keeps', async () => {
+  test('copies quotas on request, but no other system znodes', async () => {
     const quota = '/zookeeper/quota/app';
     await atSource.create(quota, null);
     await atSource.create(`${quota}/zookeeper_limits`, Buffer.from('count=900,bytes=-1'));
@@ -161,7 +161,7 @@ describe.each([
     const words = [...superUser, '--from-data-dir', source.dataDirectory, '--continue', '--quotas'];
     expect((await migrate(source, target, ...words)).stdout).toMatch(/ 3 created /);
     expect((await atTarget.getData(`${quota}/zookeeper_limits`)).data?.toString()).toBe('count=900,bytes=-1');
-    // The target counts for itself what is used.
+    // The target computes its own usage.
     const used = (await atTarget.getData(`${quota}/zookeeper_stats`)).data?.toString();
     expect(used).toMatch(/^count=(?!0,)\d+,bytes=(?!0$)\d+$/);
     expect((await migrate(source, target, ...words)).stdout).toMatch(
@@ -169,7 +169,7 @@ describe.each([
     );
   });
 
-  test('brings 50,000 znodes over while they are being changed', async () => {
+  test('copies 50,000 znodes while they are being modified', async () => {
     await atSource.create('/many', null);
     const patient = { timeoutMs: 60_000 };
     await Promise.all(
@@ -188,7 +188,7 @@ describe.each([
     const words = [...superUser, '--path', '/many', '--from-data-dir', source.dataDirectory, '--json'];
     const copying = migrate(source, target, ...words);
     const begun = async () => ((await atTarget.exists('/many'))?.numChildren ?? 0) > 1_000;
-    await eventually(begun, { what: 'the copy is under way', deadlineMs: 60_000 });
+    await eventually(begun, { what: 'the copy has started', deadlineMs: 60_000 });
     writing = false;
     await changing;
     const { code, stdout } = await copying;

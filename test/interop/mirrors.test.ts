@@ -50,7 +50,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
   };
 
   const toldIs = (...expected: string[]) =>
-    eventually(() => expect(told).toEqual(expected) === undefined, { what: `told: ${expected}`, deadlineMs: 5_000 });
+    eventually(() => expect(told).toEqual(expected) === undefined, { what: `events: ${expected}`, deadlineMs: 5_000 });
 
   async function follow(client: Client, depth = 2): Promise<TreeMirror> {
     const mirror = new TreeMirror(client, { root, depth });
@@ -153,7 +153,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       expect([...told].sort()).toEqual(['+/b/3', '+/c', '+/c/4', '-/a', '-/a/1', 'ready', 'stale']);
       expect(told.indexOf('-/a/1')).toBeLessThan(told.indexOf('-/a'));
       await witness.create(`${root}/c/5`, null);
-      await eventually(() => told.at(-1) === '+/c/5', { what: 'it follows on' });
+      await eventually(() => told.at(-1) === '+/c/5', { what: 'it keeps following' });
     });
 
     test('converges while the connection is cut at random', async () => {
@@ -168,7 +168,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       proxy.cut();
       const there = (await contents(witness, root)).map((line) => line.replace(/=.*/, '')).sort();
       const same = () => expect([...mirror.paths()].sort()).toEqual(there);
-      await eventually(() => mirror.state === 'ready' && same() === undefined, { what: 'the mirror is right' });
+      await eventually(() => mirror.state === 'ready' && same() === undefined, { what: 'the mirror has converged' });
       expect(proxy.accepted).toBeGreaterThan(3);
     });
 
@@ -260,7 +260,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
       proxy.cut();
       const there = await contents(witness, root);
       const same = () => expect(mirrored(mirror)).toEqual(there);
-      await eventually(() => mirror.state === 'ready' && same() === undefined, { what: 'the mirror is right' });
+      await eventually(() => mirror.state === 'ready' && same() === undefined, { what: 'the mirror has converged' });
       expect(proxy.accepted).toBeGreaterThan(3);
     });
 
@@ -313,7 +313,7 @@ describe.each(engineKinds)('mirrors on $name', ({ start }) => {
     await witness.create(`${root}/b`, bytes('3'));
     await eventually(() => data.names.has('b') && names.names.has('b'), { what: 'both see the new child' });
     proxy.cut();
-    await eventually(() => told.at(-1) === 'ready' && told.includes('stale'), { what: 'it is right again' });
+    await eventually(() => told.at(-1) === 'ready' && told.includes('stale'), { what: 'it has caught up' });
     await witness.setData(root, bytes('the parent is no child'));
     await witness.delete(`${root}/b`);
     await eventually(() => !data.names.has('b'), { what: 'the child is gone' });

@@ -20,7 +20,7 @@ describe.each(enginesForForeignClients)('locks shared by several libraries on $n
   /** Waits until the lock has `many` contenders. The server may have removed an empty container. */
   async function stand({ below = '' }: Line, path: string, many: number): Promise<void> {
     const inLine = async () => (await here.witness.exists(`${path}${below}`))?.numChildren ?? 0;
-    await eventually(async () => (await inLine()) === many, { what: `${many} stand in line` });
+    await eventually(async () => (await inLine()) === many, { what: `${many} contenders are queued` });
   }
 
   /** Starts an acquire that must block, and returns its state. */

@@ -134,7 +134,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
     const path = here.freshPath;
     const says = async (text: string) => {
       const is = async () => String((await here.witness.getData(path)).data) === text;
-      await eventually(is, { what: `it says ${text}` });
+      await eventually(is, { what: `it prints ${text}` });
     };
     const theirs = await here.company.curator.open('node', path, { data: 'theirs' });
     await theirs.ask('start');
@@ -159,7 +159,9 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
     await holder.ask('acquire');
     const other = await here.company[asking].open('mutex', path);
     await other.ask('revoke');
-    await eventually(async () => (await holder.ask('asked')) === 1, { what: 'the holder is asked' });
+    await eventually(async () => (await holder.ask('asked')) === 1, {
+      what: 'the holder receives the revocation request',
+    });
     await holder.ask('release');
   });
 
@@ -303,7 +305,7 @@ describe.each(enginesForForeignClients)('znodes shared by several libraries on $
         const all = (await theirs.ask('list', { name: 'api' })) as { id: string; enabled: boolean }[];
         return all.filter((one) => one.enabled).map(({ id }) => id);
       };
-      await eventually(async () => (await enabled()).join() === 'theirs', { what: 'Curator passes it over' });
+      await eventually(async () => (await enabled()).join() === 'theirs', { what: 'Curator skips the instance' });
     });
 
     test.each([

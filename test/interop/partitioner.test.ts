@@ -94,7 +94,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
     await first.start();
     await isSplit([first], 12);
     const second = await join(await open(engine.address), 'm2');
-    await eventually(() => revoked.length === 6, { what: 'half of the names are asked back' });
+    await eventually(() => revoked.length === 6, { what: 'half of the names are revoked' });
     expect(owned([first, second])).toEqual([12, 0]);
     expect(revoked.every(({ state, revoked }) => state === 'held' && revoked.aborted)).toBe(true);
     await revoked[0]?.release();
@@ -121,7 +121,7 @@ describe.each(engineKinds)('a partition on $name', ({ start }) => {
     const here = await join(await open(engine.address), 'here');
     await isSplit([away, here], 6, 6);
     await proxy.refuse();
-    await eventually(() => away.shares.size === 0, { what: 'the one out of touch has let go' });
+    await eventually(() => away.shares.size === 0, { what: 'the disconnected member has released its names' });
     await isSplit([here], 12);
     expect(overlaps).toEqual([]);
     await proxy.accept();

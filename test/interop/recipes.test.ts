@@ -103,7 +103,9 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
       await leads(election);
       const before = proxy.accepted;
       proxy.cut();
-      await eventually(() => proxy.accepted > before && client.state === 'connected', { what: 'another is there' });
+      await eventually(() => proxy.accepted > before && client.state === 'connected', {
+        what: 'a replacement appears',
+      });
       await client.sync(root);
       expect([election.state, events.length]).toEqual(['leading', 1]);
     });
@@ -143,7 +145,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
       proxy.stall('to_client');
       const starting = election.start();
       const stands = async () => (await witness.getChildren(`${root}/masters`)).length > 0;
-      await eventually(stands, { what: 'the candidate stands' });
+      await eventually(stands, { what: 'the candidate is registered' });
       proxy.cut();
       proxy.resume();
       await starting;
@@ -157,7 +159,7 @@ describe.each(engineKinds)('recipes on $name', ({ start }) => {
       await deleted.election.start();
       await leads(deleted.election);
       await witness.delete(deleted.election.candidate?.path ?? '');
-      await eventually(() => deleted.events.length === 2, { what: 'the loss is told' });
+      await eventually(() => deleted.events.length === 2, { what: 'the loss is reported' });
       expect(deleted.events[1]).toEqual({ kind: 'lost', reason: 'removed' });
       const closed = stand(client, 'b');
       await closed.election.start();

@@ -39,7 +39,7 @@ function newIds(count: number): TaskId[] {
   return Array.from({ length: count }, () => newTaskId(Date.now(), crypto.getRandomValues(new Uint8Array(10))));
 }
 
-describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
+describe.each(engineKinds)('the task store on $name', ({ start }) => {
   let engine: Engine;
   let client: Client;
   let layout: Layout;
@@ -96,8 +96,8 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
 
   const final = (taskId: TaskId): Completion => ({ kind: 'final', taskId, status: succeeded });
 
-  describe('the folders', () => {
-    test('are made by many masters at once, and left as they are afterwards', async () => {
+  describe('the directories', () => {
+    test('can be created by several masters at once, idempotently', async () => {
       layout = new Layout(`/tasks-store/many/deep-${engine.port}`);
       await Promise.all([1, 2, 3].map(async () => initialise(await open(), layout)));
       expect(await client.getChildren(layout.root)).toHaveLength(13);
@@ -108,7 +108,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
   });
 
   describe('submitting', () => {
-    test('happens once for each id, however often it is repeated', async () => {
+    test('is idempotent per id', async () => {
       await freshRoot();
       const ids = newIds(40);
       const tasks = ids.map((taskId) => ({ taskId, spec: specOf() }));
@@ -118,19 +118,19 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect((await store.readSpecs(ids)).every(({ kind }) => kind === 'found')).toBe(true);
     });
 
-    test('takes more tasks than one write holds', async () => {
+    test('splits tasks across several transactions', async () => {
       await freshRoot();
       const ids = await submitted(1_200);
       expect(await client.getAllChildrenNumber(layout.tasks)).toBe(256 + ids.length);
     });
 
-    test('is refused where no master has made the folders', async () => {
+    test('is rejected before a master has created the directories', async () => {
       const nowhere = new TaskStore(client, new Layout('/tasks-store/nowhere'));
       const [taskId = '' as TaskId] = newIds(1);
       await expect(nowhere.submit([{ taskId, spec: specOf() }])).rejects.toMatchObject({ code: 'not_initialised' });
     });
 
-    test('is refused for an id that would lie in no bucket', async () => {
+    test('is rejected for an id that maps to no bucket', async () => {
       await freshRoot();
       const taskId = 'my-task' as TaskId;
       const invalid = { code: 'task_id_invalid', facts: { taskId } };
@@ -138,7 +138,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(await store.describe(taskId)).toBeUndefined();
     });
 
-    test('is refused as a whole when a specification is too large', async () => {
+    test('is rejected as a whole when a spec is too large', async () => {
       await freshRoot();
       const [small = '' as TaskId, large = '' as TaskId] = newIds(2);
       const payload = 'x'.repeat(RECORD_BYTES_MAX);
@@ -153,7 +153,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
   });
 
   describe('an attempt', () => {
-    test('is read with what it asks and its fencing token', async () => {
+    test('is read with its spec and fencing token', async () => {
       await freshRoot();
       const { worker, ids } = await assigned(1);
       expect(await worker.assigned()).toEqual(ids);
@@ -163,7 +163,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(task?.spec).toMatchObject({ kind: 'found', value: specOf() });
     });
 
-    test('ends once: an assignment that was taken away keeps its worker from writing anything', async () => {
+    test('finishes once: a worker whose assignment was revoked cannot write', async () => {
       await freshRoot();
       const { worker, ids } = await assigned(5);
       const taken = ids[2] as TaskId;
@@ -174,7 +174,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(await store.describe(ids[0] as TaskId)).toMatchObject({ state: 'succeeded', status: succeeded });
     });
 
-    test('shows what has come of it before its assignment goes, so a mirror never takes it for waiting', async () => {
+    test('writes its outcome before deleting its assignment, so a mirror never sees the task as waiting', async () => {
       await freshRoot();
       const { worker, ids } = await assigned(20);
       const phases: string[] = [];
@@ -191,7 +191,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       await watch.close();
     });
 
-    test('leaves a retry record when it failed, a first or a further one, and waits again', async () => {
+    test('writes a retry record after each failure, and waits again', async () => {
       await freshRoot();
       const { primary, worker, ids } = await assigned(1);
       const taskId = ids[0] as TaskId;
@@ -204,7 +204,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       }
     });
 
-    test('writes its retry record where none was expected, and where one was', async () => {
+    test('writes its retry record whether or not one was expected', async () => {
       await freshRoot();
       const { worker, ids } = await assigned(2);
       const [a, b] = ids as [TaskId, TaskId];
@@ -218,7 +218,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(await store.describe(b)).toMatchObject({ state: 'waiting', retry: { attempts: 2 } });
     });
 
-    test('fails when its result is too large to be kept', async () => {
+    test('fails when its result is too large to store', async () => {
       await freshRoot();
       const { worker, ids } = await assigned(1);
       const taskId = ids[0] as TaskId;
@@ -237,7 +237,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       });
     });
 
-    test('that was never started can be handed back, more than once', async () => {
+    test('that never started can be requeued repeatedly', async () => {
       await freshRoot();
       const { worker, ids } = await assigned(3);
       await worker.handBack(ids.slice(1));
@@ -248,7 +248,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
   });
 
   describe('a primary', () => {
-    test('raises the epoch, and all writes of an earlier one are refused', async () => {
+    test('raises the epoch, which fences all writes of earlier primaries', async () => {
       await freshRoot();
       const first = await takeOver('first');
       const second = await takeOver('second');
@@ -265,7 +265,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(await store.describe(taskId)).toMatchObject({ state: 'waiting' });
     });
 
-    test('takes over only while its candidate is there', async () => {
+    test('takes over only while its candidate znode exists', async () => {
       await freshRoot();
       const candidatePath = `${layout.masters}/candidate-gone`;
       const record = { masterId: 'm', host: 'h', pid: 1, since: 1 };
@@ -275,7 +275,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect((await client.exists(layout.primary))?.version).toBe(0);
     });
 
-    test('assigns all but those whose worker is gone or who are assigned already', async () => {
+    test('skips tasks that are already assigned or whose worker is gone', async () => {
       await freshRoot();
       const { primary, ids } = await assigned(1);
       const [a, b] = (await submitted(2)) as [TaskId, TaskId];
@@ -289,7 +289,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(await store.describe(b)).toMatchObject({ state: 'running', assignment: { workerId: 'w', attempt: 1 } });
     });
 
-    test('moves what a lost worker had: the repeatable waits again, what runs once is lost and says why', async () => {
+    test("requeues a lost worker's tasks, and marks at-most-once tasks as lost", async () => {
       await freshRoot();
       const { primary, worker, ids } = await assigned(2);
       const [a, b] = ids as [TaskId, TaskId];
@@ -303,7 +303,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(await worker.finish(ids.map(final))).toEqual(['taken', 'taken']);
     });
 
-    test('relays the wish to cancel to the worker, once', async () => {
+    test('forwards a cancel request to the worker once', async () => {
       await freshRoot();
       const { primary, worker, ids } = await assigned(1);
       await changes.cancel(ids);
@@ -316,7 +316,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(await store.describe(ids[0] as TaskId)).toMatchObject({ state: 'running', cancel: 'requested' });
     });
 
-    test('ends a waiting task with its wish to cancel', async () => {
+    test('finishes a waiting task that has a cancel request', async () => {
       await freshRoot();
       const primary = await takeOver();
       const ids = await submitted(2);
@@ -327,7 +327,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(await client.getChildren(`${layout.cancels}/${ids[0]?.slice(-2)}`)).toEqual([]);
     });
 
-    test('sweeps finished tasks with all that is left of them, and leaves those that were redriven meanwhile', async () => {
+    test('deletes finished tasks with all their records, except those retried meanwhile', async () => {
       await freshRoot();
       const { primary, worker, ids } = await assigned(2);
       await worker.finish(ids.map(final));
@@ -344,7 +344,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(await client.exists(layout.status(ids[1] as TaskId))).toBeUndefined();
     });
 
-    test('removes the folder of a worker that is gone, unless something is in it', async () => {
+    test("deletes a departed worker's directory only if it is empty", async () => {
       await freshRoot();
       const { primary } = await assigned(1);
       await registered('empty');
@@ -363,7 +363,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       return { taskId, outcome };
     }
 
-    test('is taken, replaced until a worker has the task, taken over when that is finished, and tidied up', async () => {
+    test('is taken, can be replaced until its task is assigned, is reused after it finishes, and is cleaned up', async () => {
       await freshRoot();
       const primary = await takeOver();
       const worker = await registered();
@@ -385,14 +385,14 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
     });
   });
 
-  describe('a redrive', () => {
+  describe('a manual retry', () => {
     const code = async (promise: Promise<void>) =>
       promise.then(
         () => 'done',
         (error: TaskStoreError) => error.code,
       );
 
-    test('makes a finished task wait again from its first attempt, and refuses any other', async () => {
+    test('restarts a finished task from its first attempt, and rejects an unfinished one', async () => {
       await freshRoot();
       const { worker, ids } = await assigned(2);
       const [a, b] = ids as [TaskId, TaskId];
@@ -407,7 +407,7 @@ describe.each(engineKinds)('tasks as znodes of $name', ({ start }) => {
       expect(await code(changes.redrive(newIds(1)[0] as TaskId))).toBe('task_unknown');
     });
 
-    test('succeeds although the primary removes what is left of earlier attempts at the same moment', async () => {
+    test('succeeds while the primary concurrently deletes records of earlier attempts', async () => {
       await freshRoot();
       const { worker, ids } = await assigned(1);
       const [taskId] = ids as [TaskId];

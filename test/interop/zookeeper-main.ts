@@ -43,7 +43,7 @@ export class ZooKeeperMain {
 
   /** Waits for a watch event, written as `NodeCreated /path`. */
   async hear(event: string): Promise<void> {
-    await this.#running.until(() => this.#events.includes(event), { deadlineMs: 10_000, what: `${event} is heard` });
+    await this.#running.until(() => this.#events.includes(event), { deadlineMs: 10_000, what: `${event} is received` });
     this.#events.splice(this.#events.indexOf(event), 1);
   }
 

@@ -213,7 +213,7 @@ class Upgrade {
       const asked = new TestProcess(reeveCommand(['coordinator', 'status', '-c', cluster.connect], build), {});
       return (await asked.exited).code === 0;
     };
-    await eventually(isWhole, { what: `the ensemble is whole, says ${build.name}`, deadlineMs: WHOLE_DEADLINE_MS });
+    await eventually(isWhole, { what: `${build.name} reports a healthy ensemble`, deadlineMs: WHOLE_DEADLINE_MS });
   }
 
   async #exchange(): Promise<void> {

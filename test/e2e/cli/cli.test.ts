@@ -56,7 +56,7 @@ async function listProcesses({
 test('two instances of reeve up that start together each get a console port', async () => {
   const boxes = await Promise.all([startBox(), startBox()]);
   const links = () => boxes.flatMap(({ process }) => /Web console: (\S+)/.exec(process.stdout)?.[1] ?? []);
-  await eventually(() => new Set(links()).size === boxes.length, { what: 'each says where its console is' });
+  await eventually(() => new Set(links()).size === boxes.length, { what: 'each prints its console URL' });
   await Promise.all(boxes.map(({ process }) => process.stop(20_000)));
 }, 120_000);
 
@@ -154,7 +154,7 @@ describe('reeve up', () => {
       ready: /started, connected to/,
     });
     await eventually(() => waiting.stderr.includes('no worker of queue reports runs commands'), {
-      what: 'the new reason is told',
+      what: 'the new reason is printed',
     });
     waiting.kill('SIGINT');
     expect((await waiting.exited).code).toBe(130);

@@ -80,7 +80,7 @@ describe('settings that change at run time', () => {
   }
 
   const workers = (fits: (worker: WorkerSummary) => boolean) =>
-    eventually(async () => (await sdk.workers()).some(fits), { what: 'the worker says so', deadlineMs: 10_000 });
+    eventually(async () => (await sdk.workers()).some(fits), { what: 'the worker logs it', deadlineMs: 10_000 });
 
   test('a queue limit applies as soon as it is set', async () => {
     await startPlatform();
@@ -162,7 +162,7 @@ describe('settings that change at run time', () => {
     await runs(3);
     for (const name of ['a', 'b', 'c']) release(name);
     await runs(0);
-    await eventually(() => worker.output.includes('task succeeded'), { what: 'the log says more' });
+    await eventually(() => worker.output.includes('task succeeded'), { what: 'the log is more verbose' });
     await config('delete', '-r', 'workers');
     await workers(({ record }) => record?.slots === 6 && record.queues.join() === 'default,builds');
   }, 60_000);
@@ -179,7 +179,7 @@ describe('settings that change at run time', () => {
     }
     for (const member of [master, worker]) {
       await eventually(() => member.output.includes('keeping the previous ones'), {
-        what: `the ${member.role} tells it`,
+        what: `the ${member.role} reports it`,
       });
     }
     for (const name of ['a', 'b']) await block(name, 'builds');

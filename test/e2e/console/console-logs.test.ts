@@ -45,7 +45,7 @@ describe('task logs', () => {
       retries: 1,
       backoffMs: 1,
     });
-    await eventually(async () => (await logOf(taskId)).text === 'begins\n', { what: 'it says what is there' });
+    await eventually(async () => (await logOf(taskId)).text === 'begins\n', { what: 'it prints its initial listing' });
     expect((await logOf(taskId)).place).toBe('1 0 7 running');
     // Once the response has begun, the first attempt is fixed, so the next one may start at any time.
     const headers = { authorization: `Bearer ${it.key}` };

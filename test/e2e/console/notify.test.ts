@@ -201,7 +201,7 @@ test('a new problem is reported to a target by only one of several consoles', as
   const { url, received } = await startReceiver();
   await run('notify', 'add', 'ops', url, '--when', 'problems');
   expect(await run('notify', 'list')).toContain(url);
-  await eventually(() => received.length > 0, { what: 'it is told', deadlineMs: 20_000 });
+  await eventually(() => received.length > 0, { what: 'the event arrives', deadlineMs: 20_000 });
   expect(received.map(({ event }) => event)).toMatchObject([{ type: 'problems.changed', data: { ended: [] } }]);
   expect(received[0]?.event.text).toContain('no worker serves queue forgotten');
   await run('notify', 'remove', 'ops');

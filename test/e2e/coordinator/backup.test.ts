@@ -1,21 +1,18 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, describe, expect, jest, test } from '@jest/globals';
+import { beforeAll, describe, expect, test } from '@jest/globals';
 import { type Client, connect } from '@reeve/client';
 import { atTestEnd, eventually, startFaultProxy, startProcess, TestProcess, temporaryDirectory } from '@reeve/testkit';
 import { reeve } from '../fleet.ts';
 
-// Each test starts several processes.
-jest.setTimeout(60_000);
-
-/** What a command that has ended has said. */
-interface Ended {
+/** The exit code and output of a command. */
+interface CommandResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-async function coordinator(...words: readonly string[]): Promise<Ended> {
+async function coordinator(...words: readonly string[]): Promise<CommandResult> {
   const child = new TestProcess(reeve('coordinator', ...words), { env: { NO_COLOR: '1' } });
   const { code } = await child.exited;
   return { code, stdout: child.stdout, stderr: child.stderr };
@@ -46,8 +43,8 @@ interface Acknowledged {
 
 const KEYS = 64;
 
-/** Sets data, many at a time, until the server is gone; remembers every answer. */
-async function hammer(writer: Client): Promise<readonly Acknowledged[]> {
+/** Writes concurrently until the server is gone, and returns the acknowledged writes. */
+async function writeUntilDisconnected(writer: Client): Promise<readonly Acknowledged[]> {
   const acknowledged: Acknowledged[] = [];
   const lane = async (_: unknown, key: number) => {
     const path = `/k${key}`;
@@ -63,16 +60,16 @@ async function hammer(writer: Client): Promise<readonly Acknowledged[]> {
 }
 
 describe('a backup of a coordinator under load', () => {
-  test('holds every write that was acknowledged up to its zxid, and is restored after a kill', async () => {
+  test('contains every write acknowledged up to its zxid, and can be restored after a kill', async () => {
     const directory = temporaryDirectory();
     const data = join(directory, 'data');
     const config = join(directory, 'zoo.cfg');
-    // Small files and many snapshots: they come and go while they are read.
+    // Small log files and frequent snapshots make files appear and disappear during the backup.
     const lines = ['tickTime=500', 'clientPort=0', `dataDir=${data}`, 'snapCount=2000', 'preAllocSize=64'];
     writeFileSync(config, [...lines, 'autopurge.snapRetainCount=3', 'clientPortAddress=127.0.0.1', ''].join('\n'));
     const served = await startProcess(reeve('coordinator', '--config', config), { ready: /listening on/ });
     const writer = await client(/listening on (\S+),/.exec(served.stdout)?.[1] ?? '');
-    const hammering = hammer(writer);
+    const hammering = writeUntilDisconnected(writer);
     await eventually(() => readdirSync(data).some((name) => /^snapshot\.[0-9a-f]+$/.test(name)), {
       what: 'a snapshot is there',
       deadlineMs: 30_000,
@@ -83,7 +80,7 @@ describe('a backup of a coordinator under load', () => {
     }
     served.kill('SIGKILL');
     await served.exited;
-    // Nobody answers any more: what waits for an answer is given up.
+    // The server is gone, so closing fails the pending requests.
     await writer.close();
     const acknowledged = await hammering;
     for (const [i, file] of files.entries()) await expectRestored(file, join(directory, `restored-${i}`), acknowledged);
@@ -113,7 +110,7 @@ async function expectRestored(file: string, directory: string, acknowledged: rea
 async function expectSequenceGoesOn(reader: Client): Promise<void> {
   const last = (await reader.getChildren('/')).filter((name) => name.startsWith('log-')).length - 1;
   const next = await reader.create('/log-', null, { mode: 'persistent_sequential' });
-  // Creates of keys count as well: no number comes twice.
+  // Other creates also advance the counter. No sequence number may repeat.
   expect(Number(next.slice('/log-'.length))).toBeGreaterThan(last);
 }
 
@@ -138,7 +135,7 @@ describe('a restored coordinator', () => {
     await process.exited;
   });
 
-  test('has access lists, kinds of znodes and sessions, and gives those their time to come back', async () => {
+  test('keeps ACLs, znode types and sessions, and gives the sessions time to reconnect', async () => {
     const data = join(directory, 'again');
     expect(await coordinator('restore', '--from', file, '--data-dir', data)).toMatchObject({ code: 0 });
     const tree = await coordinator('inspect', '--data-dir', data, '--tree', '--path', '/container', '--json');
@@ -148,14 +145,14 @@ describe('a restored coordinator', () => {
     expect((await reader.exists('/e'))?.ephemeralOwner).toBe(owner.sessionId);
     await expect(reader.getData('/guarded')).rejects.toMatchObject({ code: 'no_auth' });
     await eventually(async () => (await reader.exists('/e')) === undefined, {
-      what: 'the session of the dead expires',
+      what: 'the dead client session expires',
       deadlineMs: 20_000,
     });
     await reader.close();
     await process.stop();
   });
 
-  test('is not restored over anything that is there', async () => {
+  test('is not restored over existing data', async () => {
     const refused = await coordinator('restore', '--from', file, '--data-dir', directory);
     expect(refused).toMatchObject({ code: 5, stdout: '' });
     expect(refused.stderr).toMatch(/is not empty \(it contains .*\)\. Restore into an empty or new directory/);
@@ -176,7 +173,7 @@ describe('a restored coordinator', () => {
 });
 
 describe('reeve coordinator inspect', () => {
-  test('shows where a log is damaged, and that start-up would fail it', async () => {
+  test('locates damage in a log, and reports that start-up would fail', async () => {
     const data = join(temporaryDirectory(), 'data');
     const { process, servers } = await serve('--data-dir', data);
     const writer = await client(servers);
@@ -198,7 +195,7 @@ describe('reeve coordinator inspect', () => {
 });
 
 describe('reeve migrate between two coordinators', () => {
-  test('makes the target equal to the source, and says so when compared', async () => {
+  test('makes the target equal to the source, and verifies it', async () => {
     const directory = temporaryDirectory();
     const source = await serve('--data-dir', join(directory, 'a'));
     const target = await serve('--data-dir', join(directory, 'b'));
@@ -217,7 +214,7 @@ describe('reeve migrate between two coordinators', () => {
     expect(await reader.getChildren('/a')).toEqual(['b']);
   });
 
-  test('that stops half-way says so, and goes on where it is repeated', async () => {
+  test('reports an interrupted copy, and resumes when repeated', async () => {
     const directory = temporaryDirectory();
     const source = await serve('--data-dir', join(directory, 'a'));
     const target = await serve('--data-dir', join(directory, 'b'));
@@ -225,13 +222,13 @@ describe('reeve migrate between two coordinators', () => {
     await writer.create('/many', null);
     await Promise.all(Array.from({ length: 20_000 }, (_, i) => writer.create(`/many/${i}`, Buffer.from(`of ${i}`))));
     const words = ['migrate', '--from', source.servers, '--all-persistent'];
-    // A copy takes long enough to be met half-way.
+    // The delay makes the copy slow enough to interrupt.
     const slow = await startFaultProxy(Number(target.servers.split(':')[1]));
     slow.delay(300);
     const copying = new TestProcess(reeve(...words, '--to', slow.address), { env: { NO_COLOR: '1' } });
     const reader = await client(target.servers);
     const begun = async () => ((await reader.exists('/many'))?.numChildren ?? 0) > 500;
-    await eventually(begun, { what: 'the copy is under way' });
+    await eventually(begun, { what: 'the copy has started' });
     target.process.kill('SIGKILL');
     expect(await copying.exited).toEqual({ code: 5, signal: null });
     expect(copying.stderr).toMatch(/^reeve: .*[Tt]he target.*Resume with --continue\.$/m);

@@ -22,7 +22,7 @@ export function ensembleCases(start: (options: EnsembleOptions) => Promise<Ensem
         const modes = await Promise.all(ensemble.members.map(async (member) => (await member.standing())?.mode));
         return modes[3] === 'observer' && modes.toSorted().join() === 'follower,follower,leader,observer';
       };
-      await eventually(inPlace, { what: 'everybody has their place', deadlineMs: STEP_MS_MAX });
+      await eventually(inPlace, { what: 'all contenders are queued', deadlineMs: STEP_MS_MAX });
     },
     TEST_MS_MAX,
   );

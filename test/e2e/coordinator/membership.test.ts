@@ -72,7 +72,7 @@ async function described({ member }: Placed): Promise<string> {
 
 async function keepsInFile({ file, member }: Placed, description: string): Promise<void> {
   const isKept = () => readFileSync(file, 'utf8') === `${description.replace(/^version=/m, '#version=')}\n`;
-  await eventually(isKept, { what: `${member.name} keeps in its file who belongs to the ensemble` });
+  await eventually(isKept, { what: `${member.name} saves the new membership` });
 }
 
 describe('ensemble membership', () => {
@@ -136,7 +136,7 @@ describe('a rolling restart', () => {
       const before = writer.written;
       await member.stop();
       await member.start();
-      await eventually(() => writer.written > before, { what: 'writes go on' });
+      await eventually(() => writer.written > before, { what: 'writes continue' });
     }
     const { written, failures } = await writer.stop();
     expect(failures).toEqual([]);

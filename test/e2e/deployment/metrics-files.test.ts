@@ -128,7 +128,7 @@ describe('the alert rules and the dashboard', () => {
         missing = await missingNow();
         return missing.length === 0;
       },
-      { what: 'all is told', deadlineMs: 20_000 },
+      { what: 'all events arrive', deadlineMs: 20_000 },
     ).catch(() => undefined);
     expect(missing).toEqual([]);
     expect(queries.flatMap(([, query]) => metricsIn(query)).length).toBeGreaterThan(50);
@@ -144,7 +144,7 @@ describe('the alert rules and the dashboard', () => {
         empty = shown.flatMap(([title], at) => (answers[at]?.some(Number.isFinite) ? [] : [title]));
         return empty.length === 0;
       };
-      await eventually(areAllShown, { what: 'all is shown', deadlineMs: 60_000 }).catch(() => undefined);
+      await eventually(areAllShown, { what: 'the full output is shown', deadlineMs: 60_000 }).catch(() => undefined);
       expect(empty).toEqual([]);
     },
     120_000,

@@ -64,7 +64,7 @@ describe('masters and workers', () => {
       const told = await figures(master);
       return told.get('reeve_master_tasks_waiting{queue="nobody",state="delayed"}') === 1 ? told : undefined;
     };
-    const ofMaster = await eventually(waiting, { what: 'the primary has read what waits' });
+    const ofMaster = await eventually(waiting, { what: 'the primary has loaded the waiting tasks' });
     expect(Object.fromEntries(ofMaster)).toMatchObject({
       reeve_master_primary: 1,
       reeve_master_epoch: 1,
@@ -80,7 +80,7 @@ describe('masters and workers', () => {
     expect(ofMaster.get('reeve_queue_oldest_ready_seconds{namespace="default",queue="nobody"}')).toBeGreaterThan(0);
     const submitted = async () =>
       (await figures(master)).get('reeve_tasks_submitted_total{namespace="default",queue="nobody"}') === 2;
-    await eventually(submitted, { what: 'what was submitted is counted' });
+    await eventually(submitted, { what: 'the submitted tasks are counted' });
   }, 60_000);
 
   test('export only documented metrics', async () => {
@@ -121,7 +121,9 @@ describe('masters and workers', () => {
     expect(await both()).toEqual(['200 ok', '200 ok']);
     await engine.kill();
     const away = '503 not connected to a coordinator';
-    await eventually(async () => (await both()).join() === `${away},${away}`, { what: 'both say that they are away' });
+    await eventually(async () => (await both()).join() === `${away},${away}`, {
+      what: 'both report the disconnection',
+    });
     await engine.start();
     await eventually(async () => (await both()).join() === '200 ok,200 ok', { what: 'both are healthy again' });
   }, 60_000);

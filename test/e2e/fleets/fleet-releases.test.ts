@@ -89,7 +89,7 @@ test(
       await Promise.all(tasks.map((task) => task.finished()));
       return !applied.running;
     };
-    await eventually(isOver, { what: 'the roll is over', deadlineMs: TEST_MS });
+    await eventually(isOver, { what: 'the rollout has finished', deadlineMs: TEST_MS });
     expect((await applied.exited).code).toBe(1);
     expect(applied.stderr).toMatch(/of the first \d+ attempts on new workers failed/);
   },

@@ -32,7 +32,7 @@ test(
       accepting = Math.min(accepting, workers.filter(({ record }) => record?.phase === 'accepting').length);
       return !applied.running;
     };
-    await eventually(isOver, { what: 'the roll is over', deadlineMs: TEST_MS });
+    await eventually(isOver, { what: 'the rollout has finished', deadlineMs: TEST_MS });
     expect((await applied.exited).code).toBe(0);
     expect((await Promise.all(ends)).filter(({ outcome }) => outcome !== 'succeeded')).toEqual([]);
     const ledgers = [...readLedgers(directory).values()];

@@ -40,7 +40,7 @@ describe('reeve config', () => {
     return { code, stdout: child.stdout, stderr: child.stderr };
   }
 
-  /** Runs commands one after the other that must succeed. */
+  /** Runs commands in order. Each must succeed. */
   async function done(...lines: readonly (readonly string[])[]): Promise<void> {
     for (const words of lines) expect(await config(...words)).toMatchObject({ code: 0 });
   }
@@ -53,7 +53,7 @@ describe('reeve config', () => {
       deadlineMs: 15_000,
     });
 
-  test('sets, gets, lists and withdraws values, several at once', async () => {
+  test('sets, gets, lists and deletes several values at once', async () => {
     const set = ['set', 'billing/limits/max=5', 'billing/name=Jane Doe', 'billing/tags=["a"]', '-m', 'first'];
     expect(await config(...set)).toEqual({
       code: 0,
@@ -85,7 +85,7 @@ describe('reeve config', () => {
     expect(await config('get', 'billing/tags', '--default', 'none')).toMatchObject({ code: 0, stdout: 'none\n' });
   }, 60_000);
 
-  test('sets the keys of a file, below a key where asked', async () => {
+  test('sets the keys of a file, optionally below a prefix', async () => {
     writeFileSync(file('a.json'), JSON.stringify({ limits: { max: 5, min: 1 }, tags: ['x'] }));
     await done(['set', '--file', file('a.json'), '--under', 'billing', 'flags/new=true']);
     const { stdout } = await config('list', '--json');
@@ -96,7 +96,7 @@ describe('reeve config', () => {
     expect(keys).toEqual(['billing/limits/max', 'billing/limits/min', 'billing/tags', 'flags/new']);
   }, 60_000);
 
-  test('keeps a history and goes back in it; refuses what a schema or a version forbids', async () => {
+  test('keeps a history, rolls back, and enforces schemas and expected versions', async () => {
     await done(['set', 'billing/max=1', '-m', 'first', '--author', 'ada'], ['set', 'billing/max=2']);
     const { stdout } = await config('history', 'billing/max');
     expect(stdout).toMatch(/^VERSION +KEY .*\n +2 +billing\/max +2 .*\n +1 +billing\/max +1 +ada .* first\n$/);
@@ -111,7 +111,7 @@ describe('reeve config', () => {
     expect((await config('schema', 'list')).stdout).toBe('billing/max\nlimits\nqueues\nworkers\n');
   }, 60_000);
 
-  test('prints changes as they happen, and takes a roll-out from a label to everybody', async () => {
+  test('watches changes, and advances a rollout from a label to all followers', async () => {
     await done(['set', 'billing/max=1']);
     const one = await startProcess(reeve('config', 'watch', 'billing', '--id', 'one', '--label', 'zone=a'), {
       env: envAt(),
@@ -125,7 +125,7 @@ describe('reeve config', () => {
     await one.line(/billing\/max: 1 -> 2/);
     const halfway = async () => (await config('rollout', 'status', 'billing/max')).stdout;
     await eventually(async () => (await halfway()).includes('Applied by 1 of 1 targeted subscriber (2 in total)'), {
-      what: 'one of two has it',
+      what: 'one of the two holds it',
       deadlineMs: 15_000,
     });
     expect(two.stdout).toBe('');
@@ -135,7 +135,7 @@ describe('reeve config', () => {
     expect(await one.exited).toMatchObject({ code: 130 });
   }, 60_000);
 
-  test('exec runs a command on values, again when they change, and ends it with itself', async () => {
+  test('exec runs a command with the values, restarts it on a change, and stops it on exit', async () => {
     await done(['set', 'app/greeting=hello', 'app/limits={"max":5}']);
     const line =
       'trap "echo ended > $0; exit" TERM; echo "$APP_GREETING $APP_LIMITS" > "$0"; while :; do sleep 0.05; done';
@@ -152,7 +152,7 @@ describe('reeve config', () => {
     expect(await config('exec', 'nothing', '--', 'true')).toMatchObject({ code: 3 });
   }, 60_000);
 
-  test('exec renders a file, has it checked, and tells a daemon of it', async () => {
+  test('exec renders and checks a file, and signals a daemon', async () => {
     const port = await freePort();
     await done(['set', 'web/name=one', 'web/hosts=["a","b"]']);
     writeFileSync(
@@ -192,7 +192,7 @@ describe('reeve config', () => {
     await expect(ask()).rejects.toThrow();
   }, 60_000);
 
-  test('exec starts on what was last known while no coordinator answers, and catches up', async () => {
+  test('exec starts from its cache while the coordinator is unreachable, and catches up', async () => {
     await done(['set', 'app/n=1']);
     const known = ['--known', file('known')];
     expect(await config('exec', 'app', '--once', ...known, '--', 'true')).toMatchObject({ code: 0 });
@@ -218,7 +218,7 @@ describe('reeve config', () => {
     ['the schema of the platform', ['schema', 'delete', 'queues'], 'built in'],
     ['no stage', ['rollout', 'advance', 'a'], 'No rollout stage'],
   ])(
-    '%s is wrong usage',
+    '%s is a usage error',
     async (_what, words, message) => {
       expect(await config(...words)).toMatchObject({ code: 2, stderr: expect.stringContaining(message) });
     },

@@ -37,7 +37,7 @@ async function ended(child: TestProcess) {
 const said = (stdout: string) => expect.objectContaining({ stdout });
 const stands = (count: number, room: string) =>
   eventually(async () => (await childrenIn(witness, `/reeve/${room}`)).length === count, {
-    what: `${count} stand in line`,
+    what: `${count} contenders are queued`,
   });
 
 /** Signals only the `reeve` process, not its children, as service managers do. */

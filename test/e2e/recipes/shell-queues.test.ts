@@ -99,7 +99,7 @@ describe('reeve queue', () => {
     const worker = begin(['queue', 'take', '--follow', 'mails', '--', '/bin/sh', '-c', 'cat; echo; exec sleep 600']);
     await eventually(async () => (await stats()).takers === 1, { what: 'it waits' });
     await run(['queue', 'put', 'mails', 'x']);
-    await eventually(() => worker.stdout === 'x\n', { what: 'it is at work' });
+    await eventually(() => worker.stdout === 'x\n', { what: 'it is running' });
     expect((await run(['queue', 'ls', 'mails'])).stdout).toMatch(/entry-100-0000000000 {2}taken/);
     worker.kill('SIGINT');
     expect((await worker.exited).code).toBe(130);
@@ -110,7 +110,7 @@ describe('reeve queue', () => {
     await run(['queue', 'put', 'mails', 'x']);
     const words = ['queue', 'take', '--session-timeout', '2s', 'mails', '--', '/bin/sh', '-c', 'cat; exec sleep 600'];
     const worker = begin(words);
-    await eventually(() => worker.stdout === 'x', { what: 'it is at work' });
+    await eventually(() => worker.stdout === 'x', { what: 'it is running' });
     worker.kill('SIGKILL');
     expect(await run(['queue', 'take', '--timeout', '15s', 'mails'])).toMatchObject({ code: 0, stdout: 'x\n' });
   });

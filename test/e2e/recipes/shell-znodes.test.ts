@@ -256,7 +256,9 @@ test('watching workers reports those that join, change and leave', async () => {
   await ensurePath(witness, '/reeve/workers');
   await witness.create(path, encodeWorker(record));
   const printedEvents = (count: number) =>
-    eventually(() => json(following.stdout).length === count && json(following.stdout), { what: `${count} are told` });
+    eventually(() => json(following.stdout).length === count && json(following.stdout), {
+      what: `${count} events are printed`,
+    });
   await printedEvents(2);
   await witness.setData(path, encodeWorker({ ...record, phase: 'draining' }));
   await printedEvents(3);
@@ -282,9 +284,9 @@ describe('znode watch', () => {
     await witness.create(`${root}/before`, null);
     const watching = await follow('--count', '3');
     await witness.create(`${root}/a`, bytes('1'));
-    await eventually(() => printedEvents(watching).length === 2, { what: 'the creation is told' });
+    await eventually(() => printedEvents(watching).length === 2, { what: 'the creation is reported' });
     await witness.setData(`${root}/a`, bytes('2'));
-    await eventually(() => printedEvents(watching).length === 3, { what: 'the write is told' });
+    await eventually(() => printedEvents(watching).length === 3, { what: 'the write is reported' });
     await witness.delete(`${root}/a`);
     expect((await watching.exited).code).toBe(0);
     expect(printedEvents(watching)).toEqual([
@@ -298,7 +300,7 @@ describe('znode watch', () => {
   test('continues after a coordinator crash, and stops on Ctrl-C', async () => {
     const watching = await follow();
     await engine.kill();
-    await eventually(() => printedEvents(watching).at(-1) === 'stale', { what: 'it is known that nobody is in touch' });
+    await eventually(() => printedEvents(watching).at(-1) === 'stale', { what: 'the disconnection is detected' });
     await engine.start();
     await eventually(() => printedEvents(watching).at(-1) === 'ready', {
       what: 'it follows again',
@@ -306,7 +308,7 @@ describe('znode watch', () => {
     });
     await eventually(() => witness.state === 'connected', { what: 'the witness is back' });
     await witness.create(`${root}/after`, null);
-    await eventually(() => printedEvents(watching).at(-1) === `created ${root}/after`, { what: 'it is told' });
+    await eventually(() => printedEvents(watching).at(-1) === `created ${root}/after`, { what: 'the event arrives' });
     watching.kill('SIGINT');
     expect((await watching.exited).code).toBe(130);
   }, 60_000);

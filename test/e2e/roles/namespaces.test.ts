@@ -128,7 +128,10 @@ test('20 namespaces keep running while one of three masters is killed and anothe
   atTestEnd(async () => void (await Promise.all(masters.map((master) => master.kill()))));
   const reeve = await connect({ connect: coordinator.address });
   atTestEnd(() => reeve.close());
-  await eventually(async () => (await reeve.masters()).length === 3, { what: 'all masters stand', deadlineMs: 30_000 });
+  await eventually(async () => (await reeve.masters()).length === 3, {
+    what: 'all masters join the election',
+    deadlineMs: 30_000,
+  });
   for (const name of names) await reeve.namespaces.create(name);
   const shares = async () => {
     const leads = (await reeve.status()).namespaces ?? [];
@@ -136,7 +139,10 @@ test('20 namespaces keep running while one of three masters is killed and anothe
     const leaders = new Set(leads.map(({ primary }) => primary));
     return isWhole && leaders.size === 3;
   };
-  await eventually(shares, { what: 'each leads some, and stands by for all others', deadlineMs: 30_000 });
+  await eventually(shares, {
+    what: 'each master is primary for some namespaces and standby for the rest',
+    deadlineMs: 30_000,
+  });
 
   const teams = await Promise.all(names.map((name) => Team.open(name)));
   const over = new AbortController();

@@ -119,7 +119,7 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
       await startProcess(reeve(...watching), { ready: /Watching/ });
       const followers = () => client.getChildren('/reeve/config/followers');
       await eventually(async () => (await followers()).some((name) => name.startsWith('a-worker~')), {
-        what: 'it says that it follows',
+        what: 'it registers as a follower',
       });
       expect(await new AccessStore(client, '/reeve').openness(100_000)).toMatchObject({ open: 0 });
     },

@@ -81,7 +81,7 @@ describe('a bulk change from the CLI', () => {
     const words = ['cancel', '--queue', 'slow', '--yes', '--reason', 'not needed'];
     const broken = begin(...words, '--per-second', '10', '--log-level', 'debug');
     await eventually(async () => (await countOf('cancelled', 'slow')) > 0, {
-      what: 'it has begun',
+      what: 'it has started',
       deadlineMs: 40_000,
     });
     broken.kill('SIGINT');
@@ -90,7 +90,10 @@ describe('a bulk change from the CLI', () => {
     expect(Number(done)).toBeGreaterThan(0);
     const whole = await give(...words, '--json');
     expect(lastOf(whole.stdout)).toMatchObject({ done: 60 - Number(done), tasks: 60 - Number(done) });
-    await eventually(async () => (await countOf('cancelled', 'slow')) === 60, { what: 'all are', deadlineMs: 40_000 });
+    await eventually(async () => (await countOf('cancelled', 'slow')) === 60, {
+      what: 'all match',
+      deadlineMs: 40_000,
+    });
   });
 
   test('skips tasks that arrived after the count', async () => {

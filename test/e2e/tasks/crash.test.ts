@@ -44,7 +44,7 @@ describe('after kill -9, without waiting for the session to expire,', () => {
     const watcher = () => first.helpers('crash-watcher').at(0);
     const killed = watcher() as number;
     process.kill(killed, 'SIGKILL');
-    await eventually(() => ![undefined, killed].includes(watcher()), { what: 'another watches over it' });
+    await eventually(() => ![undefined, killed].includes(watcher()), { what: 'a new crash watcher starts' });
     await first.kill();
     await eventually(() => leads('m2'), { what: 'm2 leads', deadlineMs: SOON_MS });
   }, 60_000);
@@ -56,7 +56,7 @@ describe('after kill -9, without waiting for the session to expire,', () => {
     const directory = temporaryDirectory();
     const line = 'touch begun; until [ -e release ]; do sleep 0.1; done; echo "$REEVE_ATTEMPT" >> ended';
     const task = await reeve.submitCommand(['sh', '-c', line], { cwd: directory });
-    await eventually(() => existsSync(join(directory, 'begun')), { what: 'it has begun' });
+    await eventually(() => existsSync(join(directory, 'begun')), { what: 'it has started' });
     await start('worker', 'w2', '--commands');
     await first.kill();
     const moved = async () => (await task.describe()).assignment?.workerId.startsWith('w2');

@@ -176,7 +176,7 @@ describe('primary fencing', () => {
       const worker = new Finisher(stage, 'worker-1');
       await worker.register(20);
       await stage.submit(TASKS / 2);
-      await eventually(() => worker.finished > 200, { what: 'tasks are under way' });
+      await eventually(() => worker.finished > 200, { what: 'tasks are running' });
 
       const { candidatePath } = await takeOver(stage);
       const { zxid } = await stage.primaryIs('usurper');
@@ -186,7 +186,7 @@ describe('primary fencing', () => {
       await eventually(
         async () => (await stage.client.getChildren(stage.layout.masters)).every(isBehind(candidatePath)),
         {
-          what: 'alpha has stood down',
+          what: 'alpha steps down',
         },
       );
       await worker.settled();

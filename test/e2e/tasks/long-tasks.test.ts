@@ -76,7 +76,7 @@ test(
     );
     const path = new Layout().checkpoint(task.taskId);
     const isTidy = async () => (await client.exists(path)) === undefined;
-    await eventually(isTidy, { what: 'the primary has removed what was saved', deadlineMs: 20_000 });
+    await eventually(isTidy, { what: 'the primary has deleted the checkpoint', deadlineMs: 20_000 });
   },
   TEST_MS,
 );
@@ -138,7 +138,10 @@ test(
     const task = await session.submitCommand(['sh', '-c', line], options);
     const words = ['tasks', 'logs', task.taskId, '--follow', '--connect', coordinator.address];
     const follower = new TestProcess(reeve(...words), {});
-    await eventually(() => follower.stdout === 'attempt 1\n', { what: 'it says what is there', deadlineMs: 20_000 });
+    await eventually(() => follower.stdout === 'attempt 1\n', {
+      what: 'it prints its initial listing',
+      deadlineMs: 20_000,
+    });
     expect(await logsOf(task.taskId)).toBe('attempt 1\n');
     writeFileSync(until, '');
     expect(await follower.exited).toMatchObject({ code: 0 });

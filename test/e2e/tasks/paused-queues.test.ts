@@ -117,7 +117,7 @@ describe('a paused queue', () => {
     expect(await paused()).toMatchObject([{ queue: 'images', paused: { by: expect.stringMatching(/^test-/) } }]);
     await page.getByRole('button', { name: 'Resume queue images' }).press('Enter');
     await page.getByRole('button', { name: 'Pause queue images' }).waitFor();
-    await eventually(async () => (await paused()).length === 0, { what: 'it goes on' });
+    await eventually(async () => (await paused()).length === 0, { what: 'it continues' });
     await page.getByText('Queue images resumed.').waitFor();
     await page.getByRole('button', { name: 'Undo' }).press('Enter');
     await page.getByText(/^Paused by test-\S+ since .*: a bad release$/).waitFor();

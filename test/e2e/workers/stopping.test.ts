@@ -33,7 +33,10 @@ describe.each([
       const started = startedBy(box.pid);
       return started.length < processes ? undefined : started;
     };
-    return { box, started: await eventually(all, { what: 'so many processes are there', deadlineMs: 30_000 }) };
+    return {
+      box,
+      started: await eventually(all, { what: 'the expected number of processes run', deadlineMs: 30_000 }),
+    };
   };
 
   test('stops at once on Ctrl-C and leaves nothing behind', async () => {

@@ -116,7 +116,7 @@ describe('attempt outcomes', () => {
     await stage.notes('occupant');
     const taskId = await stage.handle(workerId, 'wait', 'waiting');
     const isBack = async () => !(await stage.isAssigned(workerId, taskId));
-    await eventually(isBack, { what: 'the assignment is handed back' });
+    await eventually(isBack, { what: 'the assignment is requeued' });
     expect(await stage.hasStatus(taskId)).toBe(false);
   });
 });
@@ -240,7 +240,7 @@ describe('worker shutdown', () => {
       process.kill(Number(pid), 'SIGTERM');
       stage.process.kill('SIGTERM');
       const isBack = async () => !(await stage.isAssigned(workerId, waiting));
-      await eventually(isBack, { what: 'the unstarted assignment is handed back' });
+      await eventually(isBack, { what: 'the unstarted assignment is requeued' });
       const late = await stage.handle(workerId, 'wait', 'late');
       const isLateBack = async () => !(await stage.isAssigned(workerId, late));
       await eventually(isLateBack, { what: 'so is one that comes during the drain' });
@@ -283,7 +283,7 @@ describe('worker shutdown', () => {
       await stage.notes('repeatable');
       stage.process.kill('SIGTERM');
       const isLeft = async () => !(await stage.isAssigned(workerId, repeatable));
-      await eventually(isLeft, { what: 'the other one is left to others, at once' });
+      await eventually(isLeft, { what: 'the other task is requeued at once' });
       expect(await stage.isAssigned(workerId, once)).toBe(true);
       stage.release('once');
       expect(await stage.process.exited).toMatchObject({ code: 0 });

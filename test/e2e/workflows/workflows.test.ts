@@ -71,7 +71,7 @@ describe('a workflow', () => {
       };
       await eventually(done(5), { what: 'some are done', deadlineMs: 30_000 });
       await (await holderOf(run, workers)).kill();
-      await eventually(done(15), { what: 'others go on', deadlineMs: 30_000 });
+      await eventually(done(15), { what: 'the others continue', deadlineMs: 30_000 });
       const { primary } = await reeve
         .masters()
         .then((all) => ({ primary: all.find(({ role }) => role === 'primary') }));
@@ -143,7 +143,7 @@ describe('a workflow', () => {
       const holder = await holderOf(run, workers);
       await holder.stop();
       await eventually(async () => (await holderOf(run, workers)) !== holder, {
-        what: 'another has it',
+        what: 'another holder acquires it',
         deadlineMs: 30_000,
       });
       await eventually(async () => (await stepsOf(run)).long === 'running', {

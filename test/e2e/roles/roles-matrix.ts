@@ -59,7 +59,9 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
     'a task that submits children reports that its worker lacks the role',
     async () => {
       const { error } = await (await submitter().submit('sum', { depth: 1 })).finished();
-      expect(error?.message).toBe('its worker may not do that for it: this needs the role master or submitter');
+      expect(error?.message).toBe(
+        'The worker is not authorized to do this for the task: this needs the role master or submitter',
+      );
     },
     TEST_MS,
   );

@@ -1,4 +1,4 @@
-/** What a process needs that follows all tasks, beside what programs are offered. */
+/** Internal API for Reeve's own processes that track all tasks. */
 
 export {
   limitKeys,

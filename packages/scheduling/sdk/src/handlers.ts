@@ -1,3 +1,3 @@
-/** What a module of handlers needs, and what runs them: without the session of a submitter, so a runner starts fast. */
+/** The API for handler modules. It does not import the client, so runner processes start fast. */
 export * from './handlers/handler.ts';
 export * from './handlers/schema.ts';

@@ -1,4 +1,6 @@
-/** What lets handlers submit tasks through their worker: without a client, so that runners start fast. */
+/**
+ * The parts of the SDK that runner processes need for child tasks. It does not import the client, so they start fast.
+ */
 export type { ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './children/child-request.ts';
 export { waitForTask } from './handlers/current-task.ts';
 export type { ChildOptions, SubmitChild } from './handlers/handler.ts';

@@ -1,4 +1,4 @@
-/** Submit, follow and handle tasks from a program. */
+/** The SDK for submitting, tracking and handling tasks. */
 export { type Schedule, type TickCounts, type TickOutcome, type TicksRequest, ticksBetween } from '@reeve/schedules';
 export type { BoundsChange, TaskDescription } from '@reeve/task-store';
 export type {

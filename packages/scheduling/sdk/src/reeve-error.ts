@@ -1,71 +1,71 @@
 import { CodedError } from '@reeve/base';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 
-/** What can go wrong with an operation of the SDK. */
+/** The `code` of a `ReeveError`. */
 export type ReeveErrorCode =
-  /** What was asked for is not a legal task; nothing was submitted. */
+  /** The task is invalid. Nothing was submitted. */
   | 'invalid_task'
-  /** What was asked for is not a legal schedule; nothing was written. */
+  /** The schedule is invalid. Nothing was written. */
   | 'invalid_schedule'
-  /** There is no schedule of this name. */
+  /** The schedule does not exist. */
   | 'schedule_unknown'
-  /** An option of the SDK is not legal. */
+  /** An argument or option is invalid. */
   | 'invalid_argument'
-  /** There is no task with this id. */
+  /** The task does not exist. */
   | 'task_unknown'
-  /** The id was given to another task before. */
+  /** A different task already has this id. */
   | 'task_exists'
-  /** The unique key is taken by the task `facts.taskId`, and the submit was to be refused then. */
+  /** The task `facts.taskId` holds the deduplication key, and `unique.then` is `refuse`. */
   | 'task_duplicate'
-  /** The unique key of the task is taken by another that is not finished, so it cannot be run again. */
+  /** The task cannot be retried, because an unfinished task holds its deduplication key. */
   | 'key_taken'
-  /** The task has a final status, so it cannot be cancelled. */
+  /** The task has already finished, so it cannot be cancelled or started. */
   | 'task_finished'
-  /** The task has no final status, so it cannot be run again. */
+  /** The task has not finished, so it cannot be retried. */
   | 'task_not_finished'
   /** A task waits for another one that cannot finish before it: itself, or a task with the same serial key. */
   | 'task_deadlock'
-  /** The final status of an awaited task is not `succeeded`; `facts.status` has it. */
+  /** The awaited task did not succeed. `facts.status` has its final status. */
   | 'task_failed'
   | 'task_cancelled'
   | 'task_lost'
   | 'task_expired'
-  /** There is no namespace of this name. */
+  /** The namespace does not exist. */
   | 'namespace_unknown'
-  /** Somebody deletes the namespace, or began to. */
+  /** The namespace is being deleted. */
   | 'namespace_deleting'
-  /** The namespace has as many unfinished tasks, bytes or workers as it may. */
+  /** The namespace has reached its quota of tasks, bytes or workers. */
   | 'namespace_full'
-  /** The namespace cannot be deleted: a task of it waits or runs, or a worker serves it. */
+  /** The namespace cannot be deleted, because it has unfinished tasks or workers. */
   | 'namespace_busy'
-  /** No master has ever run below this root. */
+  /** No master has ever run under this root. */
   | 'not_initialised'
-  /** The coordinator refused, by `facts.reason`; or a record is not readable. */
+  /** The coordinator rejected the request, or a record is unreadable. See `facts.reason`. */
   | 'refused'
-  /** No coordinator answered. */
+  /** No coordinator is reachable. */
   | 'unreachable'
-  /** The deadline passed. */
+  /** The operation timed out. */
   | 'deadline_exceeded'
-  /** The caller's AbortSignal fired. */
+  /** The caller aborted the operation. */
   | 'aborted'
   /** `close()` was called. */
   | 'closed'
-  /** Changes came faster than they were read. */
+  /** A watch received changes faster than they were consumed. */
   | 'watch_overflow';
 
-/** Facts of a failed operation. */
+/** The structured details of a `ReeveError`. */
 export interface ReeveFacts {
   readonly code: ReeveErrorCode;
   readonly taskId?: TaskId;
-  /** The final status, for the codes that are about one. */
+  /** The final status of the task, if relevant. */
   readonly status?: TaskStatus;
-  /** Where it was tried, for `unreachable`. */
+  /** The connect string, for `unreachable`. */
   readonly connect?: string;
-  /** The coordination core's own code, for `refused`. */
+  /** The underlying error code, for `refused`. */
   readonly reason?: string;
-  /** How to mend it, in one sentence. */
+  /** How to fix the problem. */
   readonly advice?: string;
 }
 
-/** Every failure of the SDK: `code` and `facts` for programs, the message for people. */
+/** The error type of the SDK. Match on `code` and `facts`; the message may change between releases. */
 export class ReeveError extends CodedError<ReeveFacts> {}

@@ -32,43 +32,40 @@ import { ChangeFeed, type WatchOptions } from './watch/change-feed.ts';
 import type { TaskChange } from './watch/task-changes.ts';
 import { Workflows } from './workflows/workflows.ts';
 
-/** Where Reeve is, and how patient to be. */
+/** Options for `connect`. */
 export interface ConnectOptions {
   /**
-   * Coordinators (or another ZooKeeper-protocol service): `host:port[,host:port…][/chroot]`. Unless given: what the
-   * environment says in `REEVE_CONNECT`, else 127.0.0.1:2181.
+   * The coordinators, or any ZooKeeper-compatible service: `host:port[,host:port…][/chroot]`. Defaults to
+   * `REEVE_CONNECT`, then 127.0.0.1:2181.
    */
   readonly connect?: string | undefined;
-  /** The znode under which the platform lives. Unless given: what the environment says in `REEVE_ROOT`, else `/reeve`. */
+  /** The root znode of the cluster. Defaults to `REEVE_ROOT`, then `/reeve`. */
   readonly root?: string | undefined;
-  /**
-   * The namespace to work in: its tasks, workers and schedules are its own. Unless given: what the environment says in
-   * `REEVE_NAMESPACE`, else `default`.
-   */
+  /** The namespace to use. Defaults to `REEVE_NAMESPACE`, then `default`. */
   readonly namespace?: string | undefined;
-  /** Milliseconds until `connect` rejects with `unreachable`; also the session time-out that is asked for. 5000. */
+  /** Milliseconds until `connect` rejects with `unreachable`; also the requested session timeout. Defaults to 5000. */
   readonly connectTimeoutMs?: number | undefined;
-  /** The deadline of an operation that names none, milliseconds; 30000 unless given. */
+  /** The default timeout of operations in milliseconds. Defaults to 30000. */
   readonly timeoutMs?: number | undefined;
-  /** Identities to present, where the coordinator asks for them. */
+  /** Credentials for the coordinator. */
   readonly auth?: readonly AuthInfo[] | undefined;
-  /** Connects with TLS, to the secure port of the coordinators; plainly unless given. */
+  /** Connects to the coordinators' secure port with TLS. By default the connection is unencrypted. */
   readonly tls?: ClientTls | undefined;
-  /** Where to report what happens below; nowhere unless given. */
+  /** Receives the client's log messages. By default nothing is logged. */
   readonly logger?: Logger | undefined;
 }
 
-/** A connection to Reeve: submit tasks, follow them, look around. Made by `connect`. */
+/** A connection to Reeve for submitting, tracking and querying tasks. Create it with `connect`. */
 export class Reeve {
   readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #submitter: Submitter;
   readonly #handles: HandleContext;
-  /** What submits tasks at its times. */
+  /** Manages cron and interval schedules. */
   readonly schedules: Schedules;
-  /** What submits tasks one after the other, as each depends on others. */
+  /** Submits and inspects workflows: tasks with dependencies between them. */
   readonly workflows: Workflows;
-  /** The namespaces of the platform, whichever this connection works in. */
+  /** Manages all namespaces, regardless of the one that this connection uses. */
   readonly namespaces: Namespaces;
 
   constructor(link: ReconnectingClient, layout: Layout, ownTask: string | undefined) {
@@ -94,8 +91,8 @@ export class Reeve {
   }
 
   /**
-   * Submits a task for a handler, by reference (payload and result are then typed, and the payload is checked here) or
-   * by name. Once it resolves, the task will be done whatever crashes.
+   * Enqueues a task. Pass the handler itself to have the payload validated and both payload and result typed, or pass
+   * its name. Once the promise resolves, the task is stored durably.
    *
    * @example
    * const task = await reeve.submit(resize, { file: 'a.png', width: 200 });
@@ -113,17 +110,17 @@ export class Reeve {
     { signal, ...options }: SubmitHandlerOptions = {},
   ): Promise<TaskHandle> {
     const name = typeof handler === 'string' ? handler : await checkedName(handler, payload);
-    return this.#submitted({ ...options, handler: name, payload }, signal);
+    return this.#submitOne({ ...options, handler: name, payload }, signal);
   }
 
-  /** Submits a task that runs a command, without a shell unless `options.shell` gives a line for one. */
+  /** Enqueues a task that runs a command. It uses no shell unless `options.shell` is set. */
   submitCommand(argv: readonly string[], { signal, ...options }: SubmitCommandOptions = {}): Promise<TaskHandle> {
-    return this.#submitted({ ...options, argv }, signal);
+    return this.#submitOne({ ...options, argv }, signal);
   }
 
   /**
-   * Submits any number of tasks in batches, several at a time; memory stays bounded by the batches under way. Yields the
-   * handles of each batch, in order, once it is acknowledged; nothing is submitted unless this is iterated.
+   * Enqueues any number of tasks in pipelined batches, with bounded memory. Yields the handles of each acknowledged
+   * batch in order. Nothing is submitted unless the result is iterated.
    *
    * @example
    * for await (const handles of reeve.submitMany(requests)) bar.increment(handles.length);
@@ -133,23 +130,25 @@ export class Reeve {
     options: SubmitManyOptions = {},
   ): AsyncGenerator<readonly TaskHandle[]> {
     for await (const placed of this.#submitter.submitMany(requests, options)) {
-      yield placed.map((place) => this.#handleOf(place));
+      yield placed.map((place) => this.#toHandle(place));
     }
   }
 
-  /** Submits all of an array (see `submitMany`) and gives their handles, in order. */
+  /** Like `submitMany`, but resolves with all handles in order. */
   async submitAll(requests: Iterable<TaskRequest>, options: SubmitManyOptions = {}): Promise<readonly TaskHandle[]> {
     const handles: TaskHandle[] = [];
     for await (const some of this.submitMany(requests, options)) handles.push(...some);
     return handles;
   }
 
-  /** The task of this id, whether it exists or not. Throws `invalid_task` when `taskId` cannot be one. */
+  /**
+   * Returns a handle for a task id, without checking that the task exists. Throws `invalid_task` for a malformed id.
+   */
   task(taskId: string): TaskHandle {
     return new SubmittedTask(taskIdOf(taskId), this.#handles);
   }
 
-  /** One page of tasks, the newest first. */
+  /** Returns one page of tasks, newest first. */
   list({ signal, timeoutMs, ...query }: ListOptions & CallOptions = {}): Promise<TaskPage> {
     return this.#link.run((client, request) => new TaskLister(client, this.#layout, request).page(query), {
       signal,
@@ -157,36 +156,36 @@ export class Reeve {
     });
   }
 
-  /** The changes of all tasks, or of some, from now on. Ends with `signal`. */
+  /** Streams the state changes of all tasks or of `taskIds`, until `signal` is aborted. */
   watch(options: WatchOptions = {}): AsyncGenerator<TaskChange> {
     return new ChangeFeed(this.#link, this.#layout, options).read();
   }
 
-  /** The workers that live. */
+  /** Lists the connected workers. */
   workers(options?: CallOptions): Promise<readonly WorkerSummary[]> {
     return this.#link.run((client, request) => new MembershipReader(client, this.#layout, request).workers(), options);
   }
 
-  /** The masters that live: the primary, and its backups. */
+  /** Lists the primary and standby masters. */
   masters(options?: CallOptions): Promise<readonly MasterSummary[]> {
     return this.#link.run((client, request) => new MembershipReader(client, this.#layout, request).masters(), options);
   }
 
-  /** Reeve at a glance: who decides, who works, what waits and why. */
+  /** Returns the cluster status: the primary, workers, task counts, and why tasks are waiting. */
   status(options?: CallOptions): Promise<Overview> {
     return this.#link.run((client, request) => new OverviewReader(client, this.#layout, request).read(), options);
   }
 
-  /** Ends the session. Whatever is still waited for rejects with `closed`. Idempotent. */
+  /** Closes the connection. Pending operations reject with `closed`. Idempotent. */
   close(): Promise<void> {
     return this.#link.close();
   }
 
-  async #submitted(request: TaskRequest, signal: AbortSignal | undefined): Promise<TaskHandle> {
-    return this.#handleOf(await this.#submitter.submit(request, { signal }));
+  async #submitOne(request: TaskRequest, signal: AbortSignal | undefined): Promise<TaskHandle> {
+    return this.#toHandle(await this.#submitter.submit(request, { signal }));
   }
 
-  #handleOf({ taskId, how }: Placed): TaskHandle {
+  #toHandle({ taskId, how }: Placed): TaskHandle {
     return new SubmittedTask(taskId, this.#handles, how);
   }
 }
@@ -195,14 +194,14 @@ const CONNECT_TIMEOUT_MS = 5_000;
 const TIMEOUT_MS = 30_000;
 
 /**
- * Connects to Reeve, to the place that the commands of this shell use too. Rejects with `unreachable` when no coordinator
- * answers in time, and with `namespace_unknown` when there is no such namespace.
+ * Connects to Reeve. By default it reads the same environment variables for the address and namespace as the CLI.
+ * Rejects with `unreachable` if no coordinator responds in time, or with `namespace_unknown`.
  *
  * @example
  * const reeve = await connect({ connect: '127.0.0.1:2181' });
  */
 export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
-  requireOptions(options, "Write connect({ connect: '127.0.0.1:2181' }).");
+  requireOptions(options, "Example: connect({ connect: '127.0.0.1:2181' }).");
   const { connect: servers, root } = resolveTarget(options);
   const sessionTimeoutMs = options.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
   const { auth = [], tls, logger = silent, timeoutMs = TIMEOUT_MS } = options;
@@ -221,7 +220,7 @@ export async function connect(options: ConnectOptions = {}): Promise<Reeve> {
   return new Reeve(link, layout, process.env.REEVE_TASK_ID);
 }
 
-/** Whoever mistypes a name is to learn it here, not from a task that nobody runs. */
+/** Fails on connect for a mistyped namespace, instead of accepting tasks that never run. */
 async function requireNamespace(link: ReconnectingClient, layout: Layout, namespace: string): Promise<void> {
   const place = namespaceAt(layout.root);
   if (namespace === NAMESPACE_DEFAULT || place === undefined) return;

@@ -1,4 +1,4 @@
-/** What checks a request before anything is submitted, without the rest of the SDK: commands start sooner. */
+/** Request validation without the rest of the SDK, which keeps CLI start-up fast. */
 
 export { resolveOptions } from './options/resolve-options.ts';
 export { checkSchedules } from './schedules/schedule-apply.ts';

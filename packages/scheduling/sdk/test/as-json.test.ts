@@ -8,8 +8,8 @@ interface Tree {
   readonly branches: readonly Tree[];
 }
 
-// The compiler checks it: a type that is not as it should be does not take `true`.
-test('the type of a result is what JSON leaves of it', () => {
+// Checked by the compiler: `true` is not assignable if the types differ.
+test('AsJson models a JSON round trip', () => {
   const dates: Same<AsJson<{ at: Date; all: Date[] }>, { at: string; all: string[] }> = true;
   const methods: Same<AsJson<{ a: 1; run(): void }>, { a: 1 }> = true;
   const gaps: Same<AsJson<(number | undefined)[]>, (number | null)[]> = true;
@@ -18,21 +18,21 @@ test('the type of a result is what JSON leaves of it', () => {
   expect([dates, methods, gaps, nothing, anything]).not.toContain(false);
 });
 
-test('what JSON keeps is as it was', () => {
+test('AsJson keeps JSON values unchanged', () => {
   const plain: Same<AsJson<{ a?: number; readonly b: 'x' | null }>, { a?: number; readonly b: 'x' | null }> = true;
   const pair: Same<AsJson<[number, string]>, [number, string]> = true;
   const recursive = (tree: AsJson<Tree>): Tree => tree;
   expect([plain, pair, typeof recursive]).not.toContain(false);
 });
 
-test('who submits a task for a handler gets what JSON leaves, and who calls it what it returns', () => {
+test('a submitted handler has the JSON result type, and a direct call has the original one', () => {
   const dated = handler({ name: 'dated', run: async (_: { id: number }) => ({ at: new Date(0) }) });
   const submitted = async (reeve: Reeve): Promise<string> => {
     const task: TaskHandle<{ at: string }> = await reeve.submit(dated, { id: 1 });
     return (await task.result()).at;
   };
   const called = async (): Promise<Date> => (await dated.run({ id: 1 }, {} as never)).at;
-  // Written by programs before there was a difference.
+  // Applications written before AsJson must still compile.
   const declared: NamedHandler<{ id: number }, { id: number }, { at: Date }> = dated;
   const generic = async <I, P, R>(reeve: Reeve, one: NamedHandler<I, P, R>, payload: I): Promise<R> =>
     (await reeve.submit(one, payload)).result();

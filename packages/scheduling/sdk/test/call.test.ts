@@ -5,7 +5,7 @@ import { Call } from '../src/connection/call.ts';
 const never = new Promise<string>(() => undefined);
 const open = new AbortController().signal;
 
-test('an operation keeps nothing of what it has waited for, however long it lasts', async () => {
+test('Call does not retain the values that it has waited for', async () => {
   const call = new Call({}, open);
   const waitOnce = async () => new WeakRef((await call.until(Promise.resolve({}))) as object);
   const waited = [await waitOnce(), await waitOnce()];

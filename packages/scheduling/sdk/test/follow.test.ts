@@ -11,15 +11,15 @@ beforeAll(async () => {
   reeve = await stage.reeve();
 });
 
-describe('waiting for a task', () => {
-  test('gives the result of one that succeeds later', async () => {
+describe('result() and finished()', () => {
+  test('resolve when the task succeeds later', async () => {
     const task = await reeve.submit('resize');
     const result = task.result();
     await stage.finish([task.taskId], { result: { bytes: 12 } });
     expect(await result).toEqual({ bytes: 12 });
   });
 
-  test('gives the result of one that has succeeded already', async () => {
+  test('resolve when the task has already succeeded', async () => {
     const task = await reeve.submit('resize');
     await stage.finish([task.taskId], { result: 7 });
     expect(await task.result()).toBe(7);
@@ -33,13 +33,13 @@ describe('waiting for a task', () => {
       await stage.finish([task.taskId], { outcome, error });
       await expect(task.result()).rejects.toMatchObject({
         code: `task_${outcome}`,
-        message: `task ${task.taskId} ended ${outcome}: no such file`,
+        message: expect.stringMatching(`^Task ${task.taskId} .*${outcome}: no such file$`),
         facts: { status: { outcome, error } },
       });
     },
   );
 
-  test('ends with its deadline, and with its signal', async () => {
+  test('reject on timeout and on abort', async () => {
     const task = await reeve.submit('resize');
     await expect(task.finished({ timeoutMs: 20 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
     const abort = new AbortController();
@@ -48,7 +48,7 @@ describe('waiting for a task', () => {
     await expect(waiting).rejects.toMatchObject({ code: 'aborted' });
   });
 
-  test('gives a result that came while the process was held up, whatever the deadline', async () => {
+  test('return a result that arrived during an event loop stall, despite the timeout', async () => {
     const task = await reeve.submit('resize');
     const result = task.result({ timeoutMs: 200 });
     const finishing = stage.finish([task.taskId], { result: 7 });
@@ -60,12 +60,12 @@ describe('waiting for a task', () => {
   test.each<[string, object]>([
     ['a time with a unit', { timeoutMs: '5s' }],
     ['a controller instead of its signal', { signal: new AbortController() }],
-  ])('with %s is refused', async (_what, options) => {
+  ])('reject %s', async (_what, options) => {
     const waiting = reeve.task(newTaskId()).finished(options);
     await expect(waiting).rejects.toMatchObject({ code: 'invalid_argument' });
   });
 
-  test('can be given up and begun again', async () => {
+  test('can be aborted and called again', async () => {
     const task = await reeve.submit('resize');
     await expect(task.finished({ timeoutMs: 20 })).rejects.toMatchObject({ code: 'deadline_exceeded' });
     const waiting = task.finished();
@@ -73,7 +73,7 @@ describe('waiting for a task', () => {
     expect((await waiting).outcome).toBe('succeeded');
   });
 
-  test('for hundreds at once gives each its own result', async () => {
+  test('give each of hundreds of concurrent waits its own result', async () => {
     const requests = Array.from({ length: 300 }, (_, payload) => ({ handler: 'count', payload }));
     const tasks = await reeve.submitAll(requests);
     const before = tasks.slice(0, 100);
@@ -86,7 +86,7 @@ describe('waiting for a task', () => {
     expect(await results).toEqual(tasks.map((task, at) => (at < 100 ? 'early' : task.taskId)));
   });
 
-  test('is over when the connection is closed', async () => {
+  test('reject when the connection is closed', async () => {
     const other = await stage.reeve();
     const task = await other.submit('resize');
     const waiting = Promise.allSettled(Array.from({ length: 20 }, () => task.finished()));
@@ -96,7 +96,7 @@ describe('waiting for a task', () => {
 });
 
 describe('a lost connection', () => {
-  test('does not keep results away that came meanwhile, whether one task is awaited or many', async () => {
+  test('does not lose results that arrive meanwhile, for one wait or many', async () => {
     const proxy = await startFaultProxy(stage.port);
     const far = await stage.reeve({ connect: proxy.address });
     const tasks = await far.submitAll(Array.from({ length: 30 }, () => ({ handler: 'count' })));
@@ -107,7 +107,7 @@ describe('a lost connection', () => {
     expect((await finished).every(({ outcome }) => outcome === 'succeeded')).toBe(true);
   });
 
-  test('for longer than the session lasts is survived with a new session', async () => {
+  test('that outlasts the session is recovered with a new session', async () => {
     const proxy = await startFaultProxy(stage.port);
     const far = await stage.reeve({ connect: proxy.address, connectTimeoutMs: 300 });
     const tasks = await far.submitAll(Array.from({ length: 30 }, () => ({ handler: 'count' })));
@@ -125,8 +125,8 @@ describe('a lost connection', () => {
   });
 });
 
-describe('watching', () => {
-  test('tells each change of a task in order, with what came of it', async () => {
+describe('watch()', () => {
+  test('reports each change of a task in order, with its outcome', async () => {
     const abort = new AbortController();
     const taskId = newTaskId();
     const seen: TaskChange[] = [];
@@ -162,7 +162,7 @@ describe('watching', () => {
   test.each([
     ['one id', (taskId: TaskId) => taskId],
     ['a list', (taskId: TaskId) => [taskId]],
-  ])('%s of a finished task tells that, and what comes afterwards once', async (_what, taskIdsOf) => {
+  ])('%s reports an already finished task, and each later change once', async (_what, taskIdsOf) => {
     const { taskId } = await reeve.submit('resize');
     await stage.finish([taskId], { result: 7 });
     const seen: string[] = [];
@@ -175,7 +175,7 @@ describe('watching', () => {
     expect(seen).toEqual(['armed', '7', 'waiting', '8']);
   });
 
-  test('what is no task id is refused', () => {
+  test('rejects an invalid task id', () => {
     expect(() => reeve.watch({ taskIds: ['x' as TaskId] })).toThrow(expect.objectContaining({ code: 'invalid_task' }));
   });
 });

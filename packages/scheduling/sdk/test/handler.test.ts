@@ -8,25 +8,25 @@ const resize = handler({
   run: ({ file, width }) => ({ file, width }),
 });
 
-describe('a handler', () => {
-  test('is known by its own name, or by the name of its export', () => {
+describe('handlersOf()', () => {
+  test("uses the handler's name, or else the export name", () => {
     const plain = handler({ run: () => 1 });
     expect([...handlersOf({ resized: resize, plain }).keys()]).toEqual(['resize', 'plain']);
   });
 
-  test('may be a plain exported function; anything else that a module exports is not one', () => {
+  test('accepts exported functions and ignores other exports', () => {
     const module = { shout: (text: unknown) => String(text).toUpperCase(), limit: 3, tree: {}, nothing: null };
     const found = handlersOf(module);
     expect([...found.keys()]).toEqual(['shout']);
     expect(isHandler(found.get('shout'))).toBe(true);
   });
 
-  test('counts as a default export only when it names itself', () => {
+  test('accepts a default export only if it has a name', () => {
     expect([...handlersOf({ default: handler({ run: () => 1 }) }).keys()]).toEqual([]);
     expect([...handlersOf({ default: resize }).keys()]).toEqual(['resize']);
   });
 
-  test('may be the only function of a module, which is its default export, if it has a name', () => {
+  test('accepts a named default function if it is the only handler', () => {
     const shout = (text: unknown) => String(text).toUpperCase();
     expect([...handlersOf({ default: shout }).keys()]).toEqual(['shout']);
     expect([...handlersOf({ default: shout, resize }).keys()]).toEqual(['resize']);
@@ -40,24 +40,24 @@ describe('a handler', () => {
     ]).toEqual([]);
   });
 
-  test('without anything to run is refused', () => {
+  test('handler() rejects a definition without run', () => {
     for (const parts of [{ name: 'resize' }, () => 1, undefined])
       expect(() => handler(parts as never)).toThrow(expect.objectContaining({ code: 'invalid_argument' }));
   });
 });
 
-describe('checking a payload', () => {
-  test('gives what the schema makes of it', async () => {
+describe('check()', () => {
+  test('returns the parsed value', async () => {
     expect(await check(resize.payload, { file: 'a.png' })).toEqual({ ok: true, value: { file: 'a.png', width: 100 } });
   });
 
-  test('names each place that is wrong in one line', async () => {
+  test('lists all validation errors on one line', async () => {
     const checked = await check(resize.payload, { width: 'wide' });
     expect(checked).toMatchObject({ ok: false });
     expect(checked.ok ? '' : checked.message).toMatch(/^file: .+; width: .+$/);
   });
 
-  test('without a schema takes the value as it is', async () => {
+  test('returns the value unchanged without a schema', async () => {
     expect(await check(undefined, 7)).toEqual({ ok: true, value: 7 });
   });
 });

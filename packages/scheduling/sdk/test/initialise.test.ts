@@ -7,7 +7,7 @@ import { Stage } from './stage.ts';
 
 const stage = await Stage.open();
 
-/** The number of the latest transaction, which is this one. */
+/** Makes a write and returns its zxid, which is the latest one. */
 const zxid = async () => Number((await stage.client.setData('/reeve', null)).mzxid);
 
 test.each([
@@ -16,17 +16,20 @@ test.each([
     'where one was interrupted in the middle',
     ['/b', '/b/root', '/b/root/tasks', '/b/root/tasks/00', '/b/root/tasks/80'],
   ],
-])('of many that begin at once, one makes the folders, and the others cost next to nothing: %s', async (_, before) => {
-  const layout = new Layout(before.length === 0 ? '/a' : '/b/root');
-  for (const path of before) await stage.client.create(path, null);
-  const open = () => connect({ servers: `127.0.0.1:${stage.port}` });
-  const clients = await Promise.all(Array.from({ length: 8 }, open));
-  atTestEnd(async () => void (await Promise.all(clients.map((client) => client.close()))));
-  const start = await zxid();
-  await Promise.all(clients.map((client) => initialise(client, layout)));
-  expect((await zxid()) - start).toBeLessThan(4 * clients.length);
-  for (const folder of [...BUCKET_FOLDERS, 'uniques'] as const) {
-    expect((await stage.client.getChildren(layout[folder])).toSorted()).toEqual(buckets);
-  }
-  expect(await stage.client.exists(layout.primary)).toBeDefined();
-});
+])(
+  'of concurrent initialisations, one creates the znodes and the others write almost nothing: %s',
+  async (_, before) => {
+    const layout = new Layout(before.length === 0 ? '/a' : '/b/root');
+    for (const path of before) await stage.client.create(path, null);
+    const open = () => connect({ servers: `127.0.0.1:${stage.port}` });
+    const clients = await Promise.all(Array.from({ length: 8 }, open));
+    atTestEnd(async () => void (await Promise.all(clients.map((client) => client.close()))));
+    const start = await zxid();
+    await Promise.all(clients.map((client) => initialise(client, layout)));
+    expect((await zxid()) - start).toBeLessThan(4 * clients.length);
+    for (const folder of [...BUCKET_FOLDERS, 'uniques'] as const) {
+      expect((await stage.client.getChildren(layout[folder])).toSorted()).toEqual(buckets);
+    }
+    expect(await stage.client.exists(layout.primary)).toBeDefined();
+  },
+);

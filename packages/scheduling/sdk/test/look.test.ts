@@ -17,12 +17,12 @@ beforeAll(async () => {
 
 const idsOf = (some: readonly { readonly taskId: string }[]) => some.map(({ taskId }) => taskId);
 
-describe('while nothing runs', () => {
-  test('a task waits because no master decides', async () => {
+describe('without a master', () => {
+  test('describe() reports that there is no primary', async () => {
     expect(await tasks[0]?.describe()).toMatchObject({ state: 'waiting', reason: { code: 'no_primary' } });
   });
 
-  test('the overview counts what waits, by queue', async () => {
+  test('status() counts waiting tasks by queue', async () => {
     expect(await reeve.status()).toMatchObject({
       masters: 0,
       workers: 0,
@@ -37,8 +37,8 @@ describe('while nothing runs', () => {
   });
 });
 
-describe('a list', () => {
-  test('gives the newest first, page by page', async () => {
+describe('list()', () => {
+  test('pages through tasks, newest first', async () => {
     const newest = idsOf(tasks).reverse();
     const first = await reeve.list({ limit: 5 });
     expect(idsOf(first.tasks)).toEqual(newest.slice(0, 5));
@@ -49,12 +49,12 @@ describe('a list', () => {
     expect(third.next).toBeUndefined();
   });
 
-  test('can be of one queue', async () => {
+  test('filters by queue', async () => {
     const { tasks: found } = await reeve.list({ queue: 'images' });
     expect(idsOf(found)).toEqual(idsOf(tasks.filter((_, at) => at % 2 === 1)).reverse());
   });
 
-  test.each([0, 1_001, 1.5])('of %p tasks is refused', async (limit) => {
+  test.each([0, 1_001, 1.5])('rejects the limit %p', async (limit) => {
     await expect(reeve.list({ limit })).rejects.toMatchObject({ code: 'invalid_argument' });
   });
 });
@@ -68,12 +68,12 @@ describe('with a primary and a worker', () => {
     await stage.finish([tasks[finished]?.taskId as never], { outcome: 'failed' });
   });
 
-  test('the fleet is listed with roles, and how busy it is', async () => {
+  test('masters() and workers() report roles and load', async () => {
     expect(await reeve.masters()).toMatchObject([{ masterId: 'm1', role: 'primary', host: 'box', pid: 8 }]);
     expect(await reeve.workers()).toMatchObject([{ workerId: 'w1', assigned: 1, record: { slots: 2 } }]);
   });
 
-  test('each task says where it stands', async () => {
+  test('describe() reports the state of each task', async () => {
     expect(await tasks[running]?.describe()).toMatchObject({
       state: 'running',
       assignment: { workerId: 'w1', attempt: 1 },
@@ -82,14 +82,14 @@ describe('with a primary and a worker', () => {
     expect(await tasks[waiting]?.describe()).toMatchObject({ state: 'waiting', reason: { code: 'queue_not_served' } });
   });
 
-  test('a list can be of one state', async () => {
+  test('list() filters by state', async () => {
     expect(idsOf((await reeve.list({ state: 'running' })).tasks)).toEqual([tasks[running]?.taskId]);
     expect(idsOf((await reeve.list({ state: 'failed' })).tasks)).toEqual([tasks[finished]?.taskId]);
     expect((await reeve.list({ state: 'succeeded' })).tasks).toEqual([]);
     expect((await reeve.list({ state: 'waiting' })).tasks).toHaveLength(10);
   });
 
-  test('the overview says who decides, what runs, and why the others wait', async () => {
+  test('status() reports the primary, running tasks and waiting reasons', async () => {
     expect(await reeve.status()).toMatchObject({
       primary: { masterId: 'm1', epoch: 1 },
       workers: 1,
@@ -102,7 +102,7 @@ describe('with a primary and a worker', () => {
     });
   });
 
-  test('a worker that is gone counts nowhere, before anybody has taken its tasks', async () => {
+  test('a lost worker is not counted, even before its tasks are reassigned', async () => {
     await stage.client.delete(stage.layout.worker('w1'));
     expect(await reeve.status()).toMatchObject({ workers: 0, slots: 0, tasks: { waiting: 11, running: 0 } });
     expect(await tasks[running]?.describe()).toMatchObject({ state: 'waiting', reason: { code: 'no_worker' } });
@@ -110,7 +110,7 @@ describe('with a primary and a worker', () => {
   });
 });
 
-describe('the reasons of an overview', () => {
+describe('the waiting reasons of status()', () => {
   let other: Stage;
   let there: Reeve;
 
@@ -121,7 +121,7 @@ describe('the reasons of an overview', () => {
     await other.addWorker('w1');
   });
 
-  test('are told apart, and counted over all tasks', async () => {
+  test('are grouped and counted over all tasks', async () => {
     const requests = Array.from({ length: 300 }, (_, at) => ({ handler: at % 3 === 0 ? 'print' : 'scan' }));
     await there.submitAll(requests);
     await there.submitAll([3, 2, 1].map((days) => ({ handler: 'resize', delayMs: days * 86_400_000 })));
@@ -129,13 +129,13 @@ describe('the reasons of an overview', () => {
     expect(reasons).toMatchObject([
       { code: 'handler_not_loaded', message: 'no worker of queue default has handler scan', tasks: 200 },
       { code: 'handler_not_loaded', message: 'no worker of queue default has handler print', tasks: 100 },
-      { code: 'not_due', message: expect.stringMatching(/^not due yet; the first of them: it starts at /), tasks: 3 },
+      { code: 'not_due', message: expect.stringMatching(/^not due yet; earliest: it starts at /), tasks: 3 },
     ]);
     const tomorrow = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
     expect(reasons[2]?.message).toContain(tomorrow);
   });
 
-  test('are those of all that waits, however much is finished', async () => {
+  test('cover all waiting tasks, however many have finished', async () => {
     const many = await Stage.open();
     const client = await many.reeve();
     const finished = await client.submitAll(Array.from({ length: 12_000 }, () => ({ handler: 'resize' })));
@@ -155,7 +155,7 @@ describe('the reasons of an overview', () => {
     });
   });
 
-  test('come with the workers that are gone and left tasks behind', async () => {
+  test('include lost workers that still have tasks', async () => {
     expect(await there.status()).not.toHaveProperty('lostWorkers');
     const task = await there.submit('resize');
     await other.client.create(other.layout.assignmentsOf('w0'), null);
@@ -164,8 +164,8 @@ describe('the reasons of an overview', () => {
   });
 });
 
-describe('changing a task', () => {
-  test('that nobody knows is refused', async () => {
+describe('cancel() and retry()', () => {
+  test('reject an unknown task', async () => {
     const task = reeve.task(newTaskId());
     await expect(task.describe()).rejects.toMatchObject({ code: 'task_unknown' });
     await expect(task.cancel()).rejects.toMatchObject({ code: 'task_unknown' });
@@ -173,7 +173,7 @@ describe('changing a task', () => {
     expect(() => reeve.task('x')).toThrow('"x" is not a task id');
   });
 
-  test('cancelling leaves a wish, and is refused when it is finished', async () => {
+  test('cancel() records a request, and rejects a finished task', async () => {
     const task = await reeve.submit('resize');
     await task.cancel();
     await task.cancel();
@@ -182,7 +182,7 @@ describe('changing a task', () => {
     await expect(task.cancel()).rejects.toMatchObject({ code: 'task_finished' });
   });
 
-  test('retrying makes a finished task wait again, and is refused before', async () => {
+  test('retry() requeues a finished task, and rejects an unfinished one', async () => {
     const task = await reeve.submit('resize');
     await expect(task.retry()).rejects.toMatchObject({ code: 'task_not_finished' });
     await stage.finish([task.taskId], { outcome: 'lost' });

@@ -6,7 +6,7 @@ import { MatchingTasks } from '../src/query/matching-tasks.ts';
 import { Stage } from './stage.ts';
 
 let reeve: Reeve;
-/** It has failed once, on a worker that is gone, and waits for its next attempt; another task was never tried. */
+/** Creates one task that awaits a retry after failing on a lost worker, and one without attempts. */
 let again: string;
 
 beforeAll(async () => {
@@ -27,7 +27,7 @@ test.each<[IndexFilter, number]>([
   [{ host: ['h7'] }, 1],
   [{ release: ['4f2a'] }, 1],
   [{ release: ['91bc'] }, 0],
-])('tasks that wait are chosen by where they were tried: %j finds %i', async (conditions, count) => {
+])('MatchingTasks filters waiting tasks by past attempts: %j finds %i', async (conditions, count) => {
   const filter: IndexFilter = { state: ['waiting'], ...conditions };
   const found: string[] = [];
   for await (const index of new MatchingTasks(reeve, filter).all(new AbortController().signal))

@@ -20,8 +20,8 @@ async function finish(layout: Layout, taskId: string): Promise<void> {
   await stage.client.create(layout.status(taskId as TaskId), data);
 }
 
-describe('a namespace', () => {
-  test('is a root with a name, which takes tasks at once, and is made once', async () => {
+describe('namespaces', () => {
+  test('create() is idempotent, and the namespace accepts tasks immediately', async () => {
     const reeve = await stage.reeve();
     const created = await reeve.namespaces.create('images');
     expect(created).toEqual({
@@ -44,7 +44,7 @@ describe('a namespace', () => {
     expect((await images.namespaces.list()).map(({ name }) => name)).toEqual(['default', 'images']);
   });
 
-  test('that does not exist is refused, with the names of those that do and the way to make it', async () => {
+  test('connect() rejects an unknown namespace, listing the existing ones', async () => {
     const reeve = await stage.reeve();
     await reeve.namespaces.create('audio');
     const refusal = { code: 'namespace_unknown', message: expect.stringMatching(/only default, audio.*create adio/s) };
@@ -55,7 +55,7 @@ describe('a namespace', () => {
     await expect(stage.reeve({ namespace: '..' })).rejects.toMatchObject({ code: 'invalid_argument' });
   });
 
-  test('is that of the environment, unless the program names one', async () => {
+  test('connect() defaults to REEVE_NAMESPACE', async () => {
     const reeve = await stage.reeve();
     await reeve.namespaces.create('of-the-shell');
     process.env.REEVE_NAMESPACE = 'of-the-shell';
@@ -71,14 +71,14 @@ describe('a namespace', () => {
 });
 
 describe('roles', () => {
-  test('are those of the default one, also where whoever made the namespace was interrupted', async () => {
+  test('are inherited from the default namespace, even after an interrupted create()', async () => {
     const auth = [{ scheme: 'digest', auth: Buffer.from('root:secret') }];
     const client = await openClient({ servers: `127.0.0.1:${stage.port}`, auth });
     atTestEnd(() => client.close());
     const root = '/closed';
     await initialise(client, new Layout(root));
     const access = new AccessStore(client, root);
-    // Its masters are operators: there is nobody with the role master.
+    // No identity has the master role, so the masters run as operators.
     await access.grant('operator', [`digest:root:${createHash('sha1').update('root:secret').digest('base64')}`]);
     await access.apply();
     await new NamespaceStore(client, root).create('half');
@@ -91,8 +91,8 @@ describe('roles', () => {
   });
 });
 
-describe('bounds', () => {
-  test('are kept with the namespace, one by one, and refuse tasks while it is full', async () => {
+describe('quotas', () => {
+  test('are set individually, and reject tasks while the namespace is full', async () => {
     const reeve = await stage.reeve();
     await reeve.namespaces.create('small');
     await reeve.namespaces.limit('small', { tasks: 2, bytes: 10_000_000, workers: 5 });
@@ -112,8 +112,8 @@ describe('bounds', () => {
   });
 });
 
-describe('deleting a namespace', () => {
-  test('takes its name twice, waits for its tasks, and leaves nothing', async () => {
+describe('namespaces.delete()', () => {
+  test('requires confirmation and finished tasks, and removes everything', async () => {
     const reeve = await stage.reeve();
     await reeve.namespaces.create('old');
     const old = await stage.reeve({ namespace: 'old' });
@@ -123,7 +123,7 @@ describe('deleting a namespace', () => {
     });
     await expect(reeve.namespaces.delete('old', { confirm: 'old' })).rejects.toMatchObject({
       code: 'namespace_busy',
-      message: expect.stringContaining('40 tasks'),
+      message: expect.stringContaining('40 unfinished tasks'),
     });
     const layout = new Layout('/reeve/namespaces/old');
     for (const { taskId } of handles) await finish(layout, taskId);
@@ -137,7 +137,7 @@ describe('deleting a namespace', () => {
     });
   });
 
-  test('waits for its workers, and what others make there afterwards is no namespace', async () => {
+  test('requires stopped workers, and znodes created afterwards do not revive the namespace', async () => {
     const reeve = await stage.reeve();
     await reeve.namespaces.create('served');
     const layout = new Layout('/reeve/namespaces/served');
@@ -155,7 +155,7 @@ describe('deleting a namespace', () => {
     await (await stage.reeve({ namespace: 'served' })).submit('resize');
   });
 
-  test('goes on where it was interrupted, and lets nobody in meanwhile', async () => {
+  test('resumes after an interruption, and rejects connections in between', async () => {
     const reeve = await stage.reeve();
     await reeve.namespaces.create('half');
     const layout = new Layout('/reeve/namespaces/half');
@@ -167,7 +167,7 @@ describe('deleting a namespace', () => {
     expect(await stage.client.exists(layout.root)).toBeUndefined();
   });
 
-  test('that meets a task which came in the last moment leaves it, and all that it needs', async () => {
+  test('keeps a concurrently submitted task and restores the namespace', async () => {
     const reeve = await stage.reeve();
     await reeve.namespaces.create('late');
     const late = await stage.reeve({ namespace: 'late' });

@@ -20,7 +20,7 @@ beforeAll(async () => {
   );
 });
 
-/** Submits a task as the attempt of another would. */
+/** Submits a task from within the attempt of a parent. */
 async function submitIn(parent: TaskHandle | undefined, options: SubmitHandlerOptions = {}): Promise<TaskHandle> {
   setCurrentTaskProvider(() => parent?.taskId);
   const task = await reeve.submit('resize', null, options);
@@ -28,13 +28,13 @@ async function submitIn(parent: TaskHandle | undefined, options: SubmitHandlerOp
   return task;
 }
 
-test('a task knows which one has submitted it', async () => {
+test('a child task records its parent', async () => {
   const child = await submitIn(parents[0]);
   expect((await child.describe()).spec.parent).toBe(parents[0]?.taskId);
   expect((await parents[0]?.describe())?.spec).not.toHaveProperty('parent');
 });
 
-test('where every slot is held by a task that has submitted one that waits, that is the reason, and not before', async () => {
+test('slots_held_by_parents is reported only when every slot is held by a parent of a waiting task', async () => {
   const first = await submitIn(parents[0]);
   expect(await first.describe()).toMatchObject({ reason: { code: 'slots_busy' } });
   const last = await submitIn(parents[1]);
@@ -43,12 +43,12 @@ test('where every slot is held by a task that has submitted one that waits, that
   expect(await reeve.status()).toMatchObject({ reasons: [{ ...reason, tasks: 3 }] });
 });
 
-test('one id, submitted by an attempt and then by the next program, is one task', async () => {
+test('an id submitted by a handler and then by an application is one task', async () => {
   const { taskId } = await submitIn(parents[0]);
   await expect(reeve.submit('resize', null, { id: taskId })).resolves.toMatchObject({ taskId });
 });
 
-test('a task has the tags of the one that has submitted it, beside its own', async () => {
+test('a child task inherits the tags of its parent', async () => {
   const { spec, taskId } = await (await submitIn(parents[0], { tags: { step: 'one', size: 'small' } })).describe();
   expect(spec.tags).toEqual({ customer: '42', size: 'small', step: 'one' });
   const { tasks } = await reeve.list({ tags: { customer: '42', step: 'one' } });

@@ -5,7 +5,7 @@ import { encodePrimary, encodeStatus, encodeWorker, Layout, type TaskId, type Ta
 import { atTestEnd, fourLetterWord, temporaryDirectory } from '@reeve/testkit';
 import { type ConnectOptions, connect, type Reeve } from '../src/index.ts';
 
-/** A real coordinator, and a client that does by hand what masters and workers would do. */
+/** A real coordinator, and a client that stands in for masters and workers. */
 export class Stage {
   readonly port: number;
   readonly client: Client;
@@ -31,20 +31,20 @@ export class Stage {
     return stage;
   }
 
-  /** A connection of the SDK that ends with the test file. */
+  /** Opens an SDK connection that is closed after the test file. */
   async reeve(options: ConnectOptions = {}): Promise<Reeve> {
     const reeve = await connect({ connect: `127.0.0.1:${this.port}`, ...options });
     atTestEnd(() => reeve.close());
     return reeve;
   }
 
-  /** Ends tasks, as their workers would. */
+  /** Finishes tasks as a worker would. */
   async finish(taskIds: readonly TaskId[], status: Partial<TaskStatus> = {}): Promise<void> {
     const data = encodeStatus({ outcome: 'succeeded', attempts: 1, finishedAt: 2_000, startedAt: 1_000, ...status });
     await this.client.multi(taskIds.map((taskId) => ({ op: 'create', path: this.layout.status(taskId), data })));
   }
 
-  /** A worker appears, with the tasks that are assigned to it. */
+  /** Registers a worker with these assigned tasks. */
   async addWorker(workerId: string, taskIds: readonly TaskId[] = []): Promise<void> {
     const record = encodeWorker({
       host: 'box',
@@ -68,19 +68,19 @@ export class Stage {
     await this.client.create(this.layout.assignment(workerId, taskId), assignment);
   }
 
-  /** A master appears, and is primary. */
+  /** Registers a master as the primary. */
   async addPrimary(masterId: string): Promise<void> {
     const record = encodePrimary({ masterId, host: 'box', pid: 8, since: 1_000 });
     await this.client.create(`${this.layout.masters}/candidate-`, record, { mode: 'ephemeral_sequential' });
     await this.client.setData(this.layout.primary, record);
   }
 
-  /** The coordinator goes away. */
+  /** Stops the coordinator. */
   async halt(): Promise<void> {
     await this.#coordinator.stop();
   }
 
-  /** How many sessions the coordinator has. */
+  /** The number of sessions on the coordinator. */
   async sessions(): Promise<number> {
     const [, count] = /^zk_global_sessions\s+(\d+)/m.exec(await fourLetterWord(this.port, 'mntr')) ?? [];
     return Number(count);

@@ -20,7 +20,7 @@ const resize = handler({
   run: ({ file }) => ({ file, bytes: 1 }),
 });
 
-/** So many arrays, each in the one before. */
+/** Builds nested arrays of this depth. */
 function nested(levels: number): unknown {
   return JSON.parse('['.repeat(levels) + ']'.repeat(levels)) as unknown;
 }
@@ -28,8 +28,8 @@ function nested(levels: number): unknown {
 const circular: { self?: unknown } = {};
 circular.self = circular;
 
-describe('submitting', () => {
-  test('a task by its handler stores what was asked, with every default', async () => {
+describe('submit()', () => {
+  test('stores the spec of a handler task with its defaults', async () => {
     const task: TaskHandle<{ file: string; bytes: number }> = await reeve.submit(resize, { file: 'a.png' });
     const { spec, state } = await task.describe();
     expect(state).toBe('waiting');
@@ -43,7 +43,7 @@ describe('submitting', () => {
     });
   });
 
-  test('a task with options stores them', async () => {
+  test('stores the options', async () => {
     const options = { queue: 'images', priority: 5, timeoutMs: 100, retries: 3, backoffMs: 10, delayMs: 60_000 };
     const { spec } = await (await reeve.submit('resize', null, options)).describe();
     expect(spec).toMatchObject({
@@ -52,7 +52,7 @@ describe('submitting', () => {
       timeoutMs: 100,
       retry: { attemptsMax: 4, backoffMs: 10 },
     });
-    // By the clock of the coordinator, which takes it a moment later.
+    // The coordinator's clock sets the time slightly later.
     expect(spec.notBefore - spec.submittedAt).toBeGreaterThanOrEqual(60_000);
     expect(spec.notBefore - spec.submittedAt).toBeLessThan(90_000);
   });
@@ -61,12 +61,12 @@ describe('submitting', () => {
     [{}, 60_000],
     [{ backoffMs: 600_000 }, 600_000],
     [{ backoffMs: 600_000, backoffMaxMs: 1_000 }, 1_000],
-  ])('%j waits for a retry at most %d ms', async (options, backoffMaxMs) => {
+  ])('with %j caps the backoff at %d ms', async (options, backoffMaxMs) => {
     const { spec } = await (await reeve.submit('resize', null, { retries: 1, ...options })).describe();
     expect(spec.retry).toMatchObject({ backoffMaxMs });
   });
 
-  test('a task stores labels in one order, so that those that ask for the same wait together', async () => {
+  test('sorts labels, so that tasks with equal requirements are grouped', async () => {
     const { spec } = await (
       await reeve.submit('resize', null, { on: { zone: 'a', disk: 'ssd' }, memoryMb: 512 })
     ).describe();
@@ -74,7 +74,7 @@ describe('submitting', () => {
     expect(spec.memoryMb).toBe(512);
   });
 
-  test('a task stores its tags in one order, so that the same tags are the same task', async () => {
+  test('sorts tags, so that their order does not change the spec', async () => {
     const id = newTaskId();
     const submit = (tags: Record<string, string>) => reeve.submit('resize', null, { id, tags });
     const { spec } = await (await submit({ region: 'eu', customer: '42' })).describe();
@@ -83,7 +83,7 @@ describe('submitting', () => {
     await expect(submit({ customer: '43' })).rejects.toMatchObject({ code: 'task_exists' });
   });
 
-  test('a task says which one it repeats, and that is part of what is asked', async () => {
+  test('stores retryOf as part of the spec', async () => {
     const id = newTaskId();
     const { taskId } = await reeve.submit('resize', { width: 200 });
     const submit = (retryOf?: string) => reeve.submit('resize', null, { id, ...(retryOf && { retryOf }) });
@@ -93,7 +93,7 @@ describe('submitting', () => {
     await expect(submit(id)).rejects.toMatchObject({ code: 'invalid_task', message: 'a task cannot repeat itself' });
   });
 
-  test('a task that somebody has moved to another queue is still the one that is submitted again', async () => {
+  test('recognizes a resubmitted task that was moved to another queue', async () => {
     const id = newTaskId();
     const submit = (payload: number) => reeve.submit('resize', payload, { id, queue: 'images', delayMs: 3_600_000 });
     await (await submit(1)).start();
@@ -105,7 +105,7 @@ describe('submitting', () => {
     }
   });
 
-  test('a command stores its words, directory and variables', async () => {
+  test('stores the arguments, directory and environment of a command', async () => {
     const task = await reeve.submitCommand(['ls', '-l'], { cwd: '/tmp', env: { A: '1' }, repeat: 'once' });
     const { spec } = await task.describe();
     expect(spec).toMatchObject({
@@ -114,7 +114,7 @@ describe('submitting', () => {
     });
   });
 
-  test('a payload that does not fit its handler is refused before anything is sent', async () => {
+  test('rejects an invalid payload before sending anything', async () => {
     // @ts-expect-error: the type of the payload follows from the schema.
     const submitting = reeve.submit(resize, { file: 7 });
     await expect(submitting).rejects.toMatchObject({
@@ -128,14 +128,14 @@ describe('submitting', () => {
     ['100,000 levels', nested(100_000), 'more than 1000 levels deep'],
     ['itself', circular, 'circular'],
     ['a BigInt', 1n, 'BigInt'],
-  ])('a payload with %s is refused', async (_what, payload, message) => {
+  ])('rejects a payload with %s', async (_what, payload, message) => {
     await expect(reeve.submit('a', payload)).rejects.toMatchObject({
       code: 'invalid_task',
       message: expect.stringContaining(message),
     });
   });
 
-  test('a payload with 1,000 levels is stored', async () => {
+  test('accepts a payload with 1,000 levels', async () => {
     const payload = nested(1_000);
     expect((await (await reeve.submit('a', payload)).describe()).spec.work).toEqual({
       kind: 'handler',
@@ -147,15 +147,15 @@ describe('submitting', () => {
   test.each<[TaskRequest, string]>([
     [{ handler: '' }, 'the name of the handler is empty'],
     [{ handler: 'a', queue: 'no spaces' }, '"no spaces" is not a queue'],
-    [{ handler: 'a', priority: 1_001 }, 'priority is 1001'],
-    [{ handler: 'a', timeoutMs: -1 }, 'timeoutMs is -1'],
-    [{ handler: 'a', delayMs: Number.NaN }, 'delayMs is NaN'],
-    [{ handler: 'a', delayMs: 8.7e15 }, 'delayMs is 8700000000000000'],
-    [{ handler: 'a', retries: 1.5 }, 'retries is 1.5'],
+    [{ handler: 'a', priority: 1_001 }, '`priority` must be an integer'],
+    [{ handler: 'a', timeoutMs: -1 }, '`timeoutMs` must be an integer'],
+    [{ handler: 'a', delayMs: Number.NaN }, '`delayMs` must be an integer'],
+    [{ handler: 'a', delayMs: 8.7e15 }, '`delayMs` must be an integer'],
+    [{ handler: 'a', retries: 1.5 }, '`retries` must be an integer'],
     [{ handler: 'a', retries: 1, repeat: 'once' }, 'runs once cannot have retries'],
     [{ handler: 'a', keys: ['customer'] }, '"customer" is not a key'],
     [{ handler: 'a', keys: ['a:1', 'a:2', 'a:3', 'a:4', 'a:5'] }, 'at most 4 keys'],
-    [{ handler: 'a', memoryMb: 0 }, 'memoryMb is 0'],
+    [{ handler: 'a', memoryMb: 0 }, '`memoryMb` must be an integer'],
     [{ handler: 'a', tags: { 'no spaces': 'x' } }, '"no spaces" is "x", and no tag'],
     [{ handler: 'a', tags: { customer: '' } }, '"customer" is "", and no tag'],
     [{ handler: 'a', tags: { customer: 'x'.repeat(257) } }, 'and no tag'],
@@ -171,7 +171,7 @@ describe('submitting', () => {
     [{ handler: 'a', retryOf: 'x' }, '"x" is not a task id'],
     [{ handler: 'a', retryOf: null as never }, '"null" is not a task id'],
     [{ handler: 'a', payload: 'x'.repeat(300_000) }, 'submit the address of a large payload'],
-  ])('%j is refused: %s', async (request, message) => {
+  ])('rejects %j', async (request, message) => {
     await expect(reeve.submitAll([request])).rejects.toMatchObject({
       code: 'invalid_task',
       message: expect.stringContaining(message),
@@ -187,7 +187,7 @@ describe('submitting', () => {
     ['shell: true', (sdk) => sdk.submitCommand(['a'], { shell: true as never }), 'shell: '],
     ['a directory that is none', (sdk) => sdk.submitCommand(['a'], { cwd: 7 as never }), 'cwd: '],
     ['another way to repeat', (sdk) => sdk.submitCommand(['a'], { repeat: 'Once' as never }), 'repeat: '],
-    ['a number as text', (sdk) => sdk.submit('a', 1, { priority: '5' as never }), 'priority is "5"'],
+    ['a number as text', (sdk) => sdk.submit('a', 1, { priority: '5' as never }), '`priority` must be an integer'],
     ['one key instead of a list', (sdk) => sdk.submit('a', 1, { keys: 'b' as never }), 'keys is "b"'],
     [
       'a label without a value',
@@ -196,28 +196,32 @@ describe('submitting', () => {
     ],
     ['labels in a map', (sdk) => sdk.submit('a', 1, { on: new Map([['zone', 'a']]) as never }), 'an object of labels'],
     ['a function as payload', (sdk) => sdk.submit('a', () => 1), 'a function cannot be the payload'],
-    ['a handler without a name', (sdk) => sdk.submit(handler({ run: () => 1 }) as never, 1), 'no handler with a name'],
-    ['no handler', (sdk) => sdk.submit(undefined as never), 'no handler with a name'],
+    [
+      'a handler without a name',
+      (sdk) => sdk.submit(handler({ run: () => 1 }) as never, 1),
+      'handler that has no name',
+    ],
+    ['no handler', (sdk) => sdk.submit(undefined as never), 'handler that has no name'],
     ['a name for a request', (sdk) => sdk.submitAll(['resize' as never]), '"resize" is no task'],
-  ])('%s, which types would not allow, is refused before anything is sent', async (_what, submit, message) => {
+  ])('rejects %s from a JavaScript caller before sending anything', async (_what, submit, message) => {
     await expect(submit(reeve)).rejects.toMatchObject({
       code: 'invalid_task',
       message: expect.stringContaining(message),
     });
   });
 
-  test('a variable that is undefined is not set', async () => {
+  test('omits undefined environment variables', async () => {
     const env = { A: '1', B: undefined } as unknown as Record<string, string>;
     const { spec } = await (await reeve.submitCommand(['ls'], { env })).describe();
     expect(spec.work).toMatchObject({ env: { A: '1' } });
   });
 
-  test('a payload that is too large is refused with advice', async () => {
+  test('rejects an oversized payload with advice', async () => {
     const submitting = reeve.submit('resize', 'x'.repeat(2_000_000));
     await expect(submitting).rejects.toMatchObject({ code: 'invalid_task', message: expect.stringContaining('bytes') });
   });
 
-  test('one id twice makes one task', async () => {
+  test('creates one task for a repeated id', async () => {
     const id = newTaskId();
     await reeve.submit('resize', { file: 'a' }, { id });
     await reeve.submit('resize', { file: 'a' }, { id });
@@ -225,7 +229,7 @@ describe('submitting', () => {
     expect(tasks.filter(({ taskId }) => taskId === id)).toHaveLength(1);
   });
 
-  test('the submit that has made a task knows it, also when the answer is lost', async () => {
+  test('reports that it created the task, even after a lost reply', async () => {
     const proxy = await startFaultProxy(stage.port);
     const far = await stage.reeve({ connect: proxy.address });
     await far.submit('resize');
@@ -240,7 +244,7 @@ describe('submitting', () => {
     expect([await submitting, again].map((task) => SubmittedTask.hasMade(task))).toEqual([true, false]);
   });
 
-  test('an id that another task has is refused', async () => {
+  test('rejects the id of a different task', async () => {
     const id = newTaskId();
     await reeve.submit('resize', { file: 'a' }, { id });
     await expect(reeve.submit('resize', { file: 'b' }, { id })).rejects.toMatchObject({
@@ -249,14 +253,14 @@ describe('submitting', () => {
     });
   });
 
-  test('below a root where no master has ever run is refused', async () => {
+  test('rejects a root under which no master has run', async () => {
     const elsewhere = await stage.reeve({ root: '/elsewhere' });
     await expect(elsewhere.submit('resize')).rejects.toMatchObject({ code: 'not_initialised' });
   });
 });
 
-describe('submitting many', () => {
-  test('gives the handles in the order of the requests, batch by batch', async () => {
+describe('submitMany()', () => {
+  test('yields the handles in request order, batch by batch', async () => {
     const requests = Array.from({ length: 25 }, (_, at) => ({ handler: 'count', payload: at }));
     const sizes: number[] = [];
     const taskIds: string[] = [];
@@ -271,7 +275,7 @@ describe('submitting many', () => {
     );
   });
 
-  test('submits all that came before a stream failed, and then fails as the stream did', async () => {
+  test('submits everything before a stream error, then rethrows it', async () => {
     async function* stream(): AsyncGenerator<TaskRequest> {
       for (let at = 0; at < 12; at += 1) yield { handler: 'count', payload: at };
       throw new TypeError('the source is broken');
@@ -284,7 +288,7 @@ describe('submitting many', () => {
     expect(submitted).toBe(12);
   });
 
-  test('asks the stream for no more than a few batches ahead', async () => {
+  test('reads only a few batches ahead', async () => {
     let asked = 0;
     function* stream(): Generator<TaskRequest> {
       for (; asked < 1_000; asked += 1) yield { handler: 'count' };
@@ -294,24 +298,24 @@ describe('submitting many', () => {
   });
 });
 
-test('giving up says what was waited for, and under which id to try again', async () => {
+test('reports the cause of a timeout and the id for a safe retry', async () => {
   const halted = await Stage.open();
   const patient = await halted.reeve({ timeoutMs: 300 });
   await halted.halt();
   const error = await patient.submit('resize').catch((reason: unknown) => reason);
   expect(error).toMatchObject({
     code: 'deadline_exceeded',
-    message: expect.stringContaining(`no coordinator serves at 127.0.0.1:${halted.port}`),
-    facts: { taskId: expect.any(String), advice: expect.stringContaining('without doing it twice') },
+    message: expect.stringContaining(`no coordinator is available at 127.0.0.1:${halted.port}`),
+    facts: { taskId: expect.any(String), advice: expect.stringContaining('without a duplicate') },
   });
 });
 
-describe('connecting', () => {
-  test('where nobody listens is refused with the address and what to do', async () => {
+describe('connect()', () => {
+  test('reports the address and advice if no coordinator is listening', async () => {
     const connecting = connect({ connect: '127.0.0.1:1', connectTimeoutMs: 300 });
     await expect(connecting).rejects.toMatchObject({
       code: 'unreachable',
-      message: 'no coordinator answers at 127.0.0.1:1',
+      message: 'Cannot reach a coordinator at 127.0.0.1:1.',
       facts: { advice: expect.stringContaining('reeve up') },
     });
   });
@@ -322,7 +326,7 @@ describe('connecting', () => {
     ['a list of addresses', { connect: ['127.0.0.1:2181'] }],
     ['a root that is no path', { root: 7 }],
     ['a time with a unit', { timeoutMs: '30s' }],
-  ])('with %s is refused', async (_what, options) => {
+  ])('rejects %s', async (_what, options) => {
     await expect(connect(options as never)).rejects.toMatchObject({ code: 'invalid_argument' });
   });
 });

@@ -51,6 +51,6 @@ test.each<[string, readonly Event[], readonly string[]]>([
     ],
     ['finished', 'waiting: redriven', 'assigned', 'waiting: released'],
   ],
-])('a task that %s is told of once', (_what, events, told) => {
+])('ChangeReader reports a task that %s once', (_what, events, told) => {
   expect(toldOf(events)).toEqual(told);
 });

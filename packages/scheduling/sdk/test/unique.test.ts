@@ -20,7 +20,7 @@ beforeAll(async () => {
   reeve = await stage.reeve();
 });
 
-/** A key that no other test has. */
+/** Returns a key that no other test uses. */
 function freshKey(): string {
   keys += 1;
   return `key-${keys}`;
@@ -35,8 +35,8 @@ function submit(unique: UniqueOptions, options: SubmitOptions = {}): ReturnType<
   return reeve.submit('sync', null, { ...options, unique });
 }
 
-describe('a task with a unique key', () => {
-  test('is joined by a later submit until it is finished', async () => {
+describe('a task with a deduplication key', () => {
+  test('is joined by later submits until it finishes', async () => {
     const key = freshKey();
     const first = await submit({ key });
     const second = await submit({ key });
@@ -49,13 +49,13 @@ describe('a task with a unique key', () => {
     expect(third.taskId).not.toBe(first.taskId);
   });
 
-  test('shows its key', async () => {
+  test('reports its key', async () => {
     const key = freshKey();
     const { spec } = await (await submit({ key, forMs: 5 })).describe();
     expect(spec.unique).toMatchObject({ key, forMs: 5 });
   });
 
-  test('has refused whoever asks for that', async () => {
+  test('rejects a duplicate with then: refuse', async () => {
     const key = freshKey();
     const { taskId } = await submit(refusing(key));
     await expect(submit(refusing(key))).rejects.toMatchObject({ code: 'task_duplicate', facts: { taskId } });
@@ -63,14 +63,14 @@ describe('a task with a unique key', () => {
     expect((await submit(refusing(key))).joined).toBe(false);
   });
 
-  test('blocks nobody once it is gone, whoever left the key behind', async () => {
+  test('does not block submits after it is deleted, even if its key remains', async () => {
     const key = freshKey();
     const { taskId } = await submit({ key });
     await stage.client.delete(stage.layout.task(taskId));
     expect((await submit({ key })).joined).toBe(false);
   });
 
-  test('is unique among the tasks of its handler, among commands, or among all', async () => {
+  test('is unique per handler, among commands, or among all tasks', async () => {
     const key = freshKey();
     const requests: readonly TaskRequest[] = [
       { handler: 'sync', unique: { key } },
@@ -84,7 +84,7 @@ describe('a task with a unique key', () => {
     expect(tasks.map(({ joined }) => joined)).toEqual([false, false, false, false, true, true]);
   });
 
-  test('keeps its key for as long as it is told, however soon it is finished', async () => {
+  test('holds its key for forMs even after it finishes', async () => {
     const key = freshKey();
     const first = await submit({ key, forMs: 3_600_000 });
     await stage.finish([first.taskId], { result: 'done' });
@@ -100,7 +100,7 @@ describe('a task with a unique key', () => {
     await expect(third.result()).rejects.toMatchObject({ code: 'task_unknown' });
   });
 
-  test('lets go of its key when a worker is given it, if it is unique among those that wait', async () => {
+  test('releases its key on assignment with while: waiting', async () => {
     const options = { key: freshKey(), while: 'waiting' } as const;
     const first = await submit(options);
     expect(await submit(options)).toMatchObject({ taskId: first.taskId, joined: true });
@@ -110,7 +110,7 @@ describe('a task with a unique key', () => {
     expect(await submit(options)).toMatchObject({ taskId: second.taskId, joined: true });
   });
 
-  test('gives way to one that replaces it, until a worker is given it', async () => {
+  test('can be replaced until it is assigned', async () => {
     const options = refusing(freshKey(), 'replace');
     const first = await submit(options);
     const second = await submit(options);
@@ -124,7 +124,7 @@ describe('a task with a unique key', () => {
     expect(await submit(options)).toMatchObject({ taskId: second.taskId, joined: true });
   });
 
-  test('that is run again gives way once more', async () => {
+  test('can be replaced again after a manual retry', async () => {
     const options = refusing(freshKey(), 'replace');
     const first = await submit(options);
     await give(first);
@@ -134,23 +134,23 @@ describe('a task with a unique key', () => {
     expect((await first.finished()).error?.code).toBe('replaced');
   });
 
-  test('may be named by its key alone, in any form of Unicode', async () => {
+  test('accepts a plain string key in any Unicode normalization form', async () => {
     const key = freshKey();
     const first = await reeve.submit('sync', null, { unique: `Zu\u0308rich ${key}` });
     expect(await reeve.submit('sync', null, { unique: `Z\u00fcrich ${key}` })).toMatchObject({ taskId: first.taskId });
   });
 
   test.each<[UniqueOptions, string]>([
-    [{ key: '' }, '"" is not a unique key'],
-    [{ key: 'a\tb' }, 'is not a unique key'],
-    [{ key: 'x'.repeat(513) }, 'a text of 513 characters is not a unique key'],
-    [{ key: 'a', scope: 'queue' as 'all' }, 'unique.scope is "queue", but must be one of handler, all'],
-    [refusing('a', 'drop' as 'refuse'), 'unique.then is "drop"'],
-    [{ key: 'a', forMs: -1 }, 'unique.forMs is -1'],
-    [{ key: 'a', while: 'running' as 'waiting' }, 'unique.while is "running"'],
-    [{ key: 'a', replaceWithinMs: 5 }, 'unique.replaceWithinMs is for tasks that replace others'],
-    [42 as unknown as UniqueOptions, 'unique is 42'],
-  ])('%j is refused: %s', async (unique, message) => {
+    [{ key: '' }, 'Invalid deduplication key ""'],
+    [{ key: 'a\tb' }, 'Invalid deduplication key'],
+    [{ key: 'x'.repeat(513) }, 'Invalid deduplication key'],
+    [{ key: 'a', scope: 'queue' as 'all' }, '`unique.scope` must be one of handler, all; got "queue"'],
+    [refusing('a', 'drop' as 'refuse'), '`unique.then` must be one of'],
+    [{ key: 'a', forMs: -1 }, '`unique.forMs` must be an integer'],
+    [{ key: 'a', while: 'running' as 'waiting' }, '`unique.while` must be one of'],
+    [{ key: 'a', replaceWithinMs: 5 }, 'applies only to tasks that replace others'],
+    [42 as unknown as UniqueOptions, '`unique` must be a string or an object'],
+  ])('rejects %j', async (unique, message) => {
     await expect(submit(unique)).rejects.toMatchObject({
       code: 'invalid_task',
       message: expect.stringContaining(message),
@@ -158,15 +158,15 @@ describe('a task with a unique key', () => {
   });
 });
 
-/** A worker is given the task, as the primary does it. */
+/** Assigns the task to a worker as the primary would. */
 async function give(task: Awaited<ReturnType<Reeve['submit']>>): Promise<void> {
   const { spec } = await task.describe();
   const { client, layout } = stage;
   await client.delete(layout.unstarted(spec.unique?.hash as string, task.taskId));
 }
 
-describe('one submit with a unique key', () => {
-  test('that is repeated under its id stays one task, also when that is finished and the key taken by another', async () => {
+describe('a submit with a deduplication key', () => {
+  test('is idempotent by id, even after the task has finished and another holds the key', async () => {
     const key = freshKey();
     const id = newTaskId();
     const first = await submit({ key }, { id });
@@ -177,15 +177,15 @@ describe('one submit with a unique key', () => {
     expect(await submit({ key }, { id: newTaskId() })).toMatchObject({ taskId: other.taskId, joined: true });
   });
 
-  test('under the id of another task is refused', async () => {
+  test('rejects the id of a different task', async () => {
     const id = newTaskId();
     await submit({ key: freshKey() }, { id });
     await expect(submit({ key: freshKey() }, { id })).rejects.toMatchObject({ code: 'task_exists' });
   });
 });
 
-describe('many tasks with unique keys', () => {
-  test('that name one key several times become one task', async () => {
+describe('a batch with deduplication keys', () => {
+  test('creates one task for a repeated key', async () => {
     const [a, b] = [freshKey(), freshKey()];
     const requests = [a, b, a, undefined, a, b, undefined].map((key) => ({
       handler: 'sync',
@@ -199,7 +199,7 @@ describe('many tasks with unique keys', () => {
     expect(new Set(ids).size).toBe(4);
   });
 
-  test('are refused with the first that is to be refused', async () => {
+  test('rejects with the first refused duplicate', async () => {
     const key = freshKey();
     const { taskId } = await submit({ key });
     const submitting = reeve.submitAll([{ handler: 'sync' }, { handler: 'sync', unique: refusing(key) }]);
@@ -207,8 +207,8 @@ describe('many tasks with unique keys', () => {
   });
 });
 
-describe('a finished task with a unique key', () => {
-  test('runs again and has its key then', async () => {
+describe('a finished task with a deduplication key', () => {
+  test('takes its key again when it is retried', async () => {
     const key = freshKey();
     const task = await submit({ key });
     await stage.finish([task.taskId]);
@@ -216,7 +216,7 @@ describe('a finished task with a unique key', () => {
     expect(await submit({ key })).toMatchObject({ taskId: task.taskId, joined: true });
   });
 
-  test('cannot run again while another has the key, but after that', async () => {
+  test('cannot be retried while another task holds the key', async () => {
     const key = freshKey();
     const task = await submit({ key });
     await stage.finish([task.taskId]);
@@ -229,13 +229,13 @@ describe('a finished task with a unique key', () => {
   });
 });
 
-test('a finished task that is run again just before its key is taken over keeps it', async () => {
+test('a task that is retried just before its key is taken over keeps the key', async () => {
   const key = freshKey();
   const first = await submit({ key });
   await stage.finish([first.taskId]);
   const { spec } = await first.describe();
   const task = { taskId: newTaskId(), spec: { ...spec, unique: spec.unique as UniqueKey } };
-  // The store has looked, and is about to write.
+  // The store has read the key and is about to write.
   const { client, layout } = stage;
   jest.spyOn(client, 'multi').mockImplementationOnce(async (parts) => {
     await first.retry();
@@ -246,7 +246,7 @@ test('a finished task that is run again just before its key is taken over keeps 
   expect(await store.submit([task])).toEqual([{ kind: 'taken', by: first.taskId }]);
 });
 
-test('where the masters are older, a unique key is refused with what to do, until one is newer; other tasks are not', async () => {
+test('with older masters, only deduplicated submits are rejected, until a master is upgraded', async () => {
   const { client, layout } = stage;
   const old = await stage.reeve({ root: '/old' });
   await client.create('/old', null);
@@ -264,8 +264,8 @@ test('where the masters are older, a unique key is refused with what to do, unti
   expect((await old.submit('sync', null, { unique: { key: 'a' } })).joined).toBe(false);
 });
 
-describe('many who submit one key at once, while its tasks finish and are run again', () => {
-  test('never make two that are unfinished, and always get a task', async () => {
+describe('concurrent submits of one key, while its tasks finish and are retried,', () => {
+  test('never create two unfinished tasks, and always get a task', async () => {
     const key = freshKey();
     const follower = await Unfinished.follow(stage);
     const clients = await Promise.all(Array.from({ length: 6 }, () => stage.reeve()));
@@ -289,12 +289,12 @@ describe('many who submit one key at once, while its tasks finish and are run ag
   });
 });
 
-/** The unfinished among the tasks that come from now on: exactly, as every change is seen in its order. */
+/** Tracks the unfinished tasks exactly, by observing every change in order. */
 class Unfinished {
   readonly #stage: Stage;
   readonly #tasks = new Set<TaskId>();
   readonly #known = new Set<TaskId>();
-  /** The most that there were at any moment. */
+  /** The peak count. */
   most = 0;
 
   private constructor(stage: Stage) {
@@ -307,7 +307,7 @@ class Unfinished {
     return unfinished;
   }
 
-  /** Ends whatever is unfinished, again and again, and does something else in between. */
+  /** Keeps finishing all unfinished tasks, and runs a callback in between. */
   async finishUntil(over: Promise<unknown>, between: () => Promise<void>): Promise<void> {
     let isOver = false;
     const ending = over.finally(() => {

@@ -3,44 +3,47 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { configPath, type Layout, PAUSABLE_BYTES_MAX, type QueuePause, toPauseKey } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
-/** Which queue is changed, and by whom. */
+/** The queue to change, and the author of the change. */
 export interface QueueChange extends RequestOptions {
   readonly queue: string;
   readonly by: string;
 }
 
-/** Whose tasks are held back. */
+/** A queue or a handler. */
 export type Pausable = { readonly queue: string } | { readonly handler: string };
 
-/** What is paused, or goes on, and who wants that. */
+/** The queue or handler to pause or resume, and the author of the change. */
 export interface PauseChange extends RequestOptions {
   readonly of: Pausable;
   readonly by: string;
 }
 
-/** Has masters assign nothing of a queue, or for a handler, any more; what runs goes on. Once more, it tells another reason. */
+/**
+ * Stops masters from assigning the tasks of a queue or handler. Running tasks continue. Pausing again updates the
+ * reason.
+ */
 export async function pauseTasks(
   client: Coordination,
   layout: Layout,
   { of, by, reason, ...request }: PauseChange & { readonly reason?: string | undefined },
 ): Promise<QueuePause> {
   const pause = { since: Date.now(), by, ...(reason !== undefined && { reason }) };
-  const publish = await publisherAt(client, layout, by);
+  const publish = await createPublisher(client, layout, by);
   const comment = reason === undefined ? {} : { comment: reason };
-  await publish({ set: { [pauseOf(of)]: pause } }, { ...comment, ...request });
+  await publish({ set: { [pauseKey(of)]: pause } }, { ...comment, ...request });
   return pause;
 }
 
-/** Lets them go on; says whether they were paused. */
+/** Resumes a queue or handler, and reports whether it was paused. */
 export async function resumeTasks(
   client: Coordination,
   layout: Layout,
   { of, ...change }: PauseChange,
 ): Promise<'resumed' | 'was not paused'> {
-  return (await remove(client, layout, { key: pauseOf(of), ...change })) === 'gone' ? 'resumed' : 'was not paused';
+  return (await remove(client, layout, { key: pauseKey(of), ...change })) ? 'resumed' : 'was not paused';
 }
 
-/** Limits how many tasks of a queue are assigned at the same time; what runs goes on. `none` takes the limit away. */
+/** Sets the concurrency limit of a queue; `none` removes it. Running tasks continue. */
 export async function limitQueue(
   client: Coordination,
   layout: Layout,
@@ -49,7 +52,7 @@ export async function limitQueue(
   await set(client, layout, { key: `queues/${queue}/limit`, value: limit, ...change });
 }
 
-/** Limits how many tasks are assigned at the same time that have the same key. @param setting of `settingOfLimit` */
+/** Sets a per-key concurrency limit. `setting` is the config key of the limit. */
 export async function limitKeys(
   client: Coordination,
   layout: Layout,
@@ -64,8 +67,8 @@ interface KeysLimit {
 }
 
 /**
- * Says how long a task of a queue may wait that could start, before people are told. `none`: as long as in any other queue.
- * It stands beside the settings of queues, so that masters of earlier releases still understand those.
+ * Sets the latency alert threshold of a queue; `none` restores the default. It is stored apart from the other queue
+ * settings, so that masters of earlier releases can still parse those.
  */
 export async function setQueueLateness(
   client: Coordination,
@@ -86,25 +89,21 @@ async function set(
 ): Promise<void> {
   if (value === 'none') return void (await remove(client, layout, change));
   const { key, by, ...request } = change;
-  await (await publisherAt(client, layout, by))({ set: { [key]: value } }, request);
+  await (await createPublisher(client, layout, by))({ set: { [key]: value } }, request);
 }
 
-async function remove(
-  client: Coordination,
-  layout: Layout,
-  { key, by, ...request }: KeyChange,
-): Promise<'gone' | 'was not there'> {
-  const publish = await publisherAt(client, layout, by);
+async function remove(client: Coordination, layout: Layout, { key, by, ...request }: KeyChange): Promise<boolean> {
+  const publish = await createPublisher(client, layout, by);
   try {
     await publish({ remove: [key] }, request);
-    return 'gone';
+    return true;
   } catch (error) {
-    if (codeOf(error) === 'key_unknown') return 'was not there';
+    if (codeOf(error) === 'key_unknown') return false;
     throw error;
   }
 }
 
-async function publisherAt(client: Coordination, layout: Layout, author: string) {
+async function createPublisher(client: Coordination, layout: Layout, author: string) {
   const { ConfigPublisher } = await import('@reeve/configuration');
   const publisher = new ConfigPublisher(client, { path: configPath(layout.root), author });
   return async (...change: Parameters<typeof publisher.publish>) => {
@@ -112,16 +111,16 @@ async function publisherAt(client: Coordination, layout: Layout, author: string)
       await publisher.publish(...change);
     } catch (error) {
       if (codeOf(error) !== 'key_invalid') throw error;
-      // A queue may have a name that no key has, such as "..".
+      // Some queue names, such as "..", are not valid config keys.
       throw new ReeveError({ code: 'invalid_argument' }, messageOf(error), { cause: error });
     }
   };
 }
 
 /** @throws ReeveError `invalid_argument` */
-function pauseOf(of: Pausable): string {
+function pauseKey(of: Pausable): string {
   if ('queue' in of) return `pauses/${of.queue}`;
   if (Buffer.byteLength(of.handler) <= PAUSABLE_BYTES_MAX) return toPauseKey(of.handler);
-  const message = `only a handler whose name has at most ${PAUSABLE_BYTES_MAX} bytes can be paused`;
+  const message = `Cannot pause a handler whose name is longer than ${PAUSABLE_BYTES_MAX} bytes.`;
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }

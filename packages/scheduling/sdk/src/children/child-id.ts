@@ -2,16 +2,16 @@ import { createHash } from 'node:crypto';
 import { newTaskId, type TaskId, taskIdTime } from '@reeve/tasks';
 import type { ChildMark } from './child-request.ts';
 
-/** The task whose attempt submits. */
+/** The task whose attempt submits a child. */
 export interface Parent {
   readonly taskId: TaskId;
-  /** How often it was run again after it had finished: each time it begins anew, with new children. */
+  /** The number of manual retries. Each one starts over with new children. */
   readonly redriven: number;
 }
 
 /**
- * The id of a child: the same whenever its parent asks for it, so that an attempt finds what an earlier one has submitted.
- * By its time it goes behind its parent, and before all that was submitted later.
+ * Derives the id of a child deterministically, so that a later attempt finds the children of an earlier one. It sorts
+ * after the parent and before tasks submitted later.
  */
 export function childId({ taskId, redriven }: Parent, mark: ChildMark): TaskId {
   const name = 'key' in mark ? `key ${mark.key}` : `nth ${mark.nth}`;
@@ -19,7 +19,7 @@ export function childId({ taskId, redriven }: Parent, mark: ChildMark): TaskId {
   return newTaskId(childTime(taskId), digest);
 }
 
-/** The time in the ids of a parent's children. */
+/** The timestamp in the ids of a parent's children. */
 export function childTime(parent: TaskId): number {
   return taskIdTime(parent) + 1;
 }

@@ -3,19 +3,19 @@ import type { ReeveFacts } from '../reeve-error.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
 import type { Placed } from '../submit/unique-submitter.ts';
 
-/** Which child of its parent a task is: the nth that is submitted, or the one with this key. */
+/** Identifies a child by submit order or by key. */
 export type ChildMark = { readonly nth: number } | { readonly key: string };
 
-/** What a handler asks of its worker about its children: data alone, as it may come from another process. */
+/** A handler's request to its worker about a child task. Plain data, because it may cross a process boundary. */
 export type ChildRequest =
-  /** Without a mark the request names an id. */
+  /** Without `mark`, the task has an explicit id. */
   | {
       readonly do: 'submit';
       readonly task: HandlerRequest;
       readonly mark?: ChildMark;
       readonly trace?: TraceContext;
     }
-  /** A step of a workflow: it may be a command. */
+  /** A workflow step, which may be a command. */
   | {
       readonly do: 'submit_step';
       readonly task: TaskRequest;
@@ -27,10 +27,10 @@ export type ChildRequest =
   | { readonly do: 'retry'; readonly taskId: TaskId; readonly by?: string }
   | { readonly do: 'cancel'; readonly taskId: TaskId; readonly by?: string; readonly reason?: string };
 
-/** What a submitted child came to, as for any other task. */
+/** The outcome of submitting a child. */
 export type ChildPlacement = Placed;
 
-/** What comes of a request: a value, none where there is nothing to say; or what the SDK would reject with. */
+/** The reply to a request: a value, or the error that the SDK would reject with. */
 export type ChildAnswer =
   | { readonly kind: 'done'; readonly value?: unknown }
   | { readonly kind: 'failed'; readonly facts: ReeveFacts; readonly message: string };

@@ -12,14 +12,14 @@ import type { ChildAnswer, ChildMark, ChildPlacement, ChildRequest } from './chi
 
 export { childId } from './child-id.ts';
 
-/** The deadline of a request, but for waits, milliseconds. */
+/** The timeout of requests other than waits. */
 const TIMEOUT_MS = 30_000;
 
-/** Where the tasks are, and a client that somebody else opens and closes. */
+/** The root znode, and a client that the caller opens and closes. */
 export interface ChildTasksOptions {
   readonly client: Coordination;
   readonly root: string;
-  /** The address of the client, for messages. */
+  /** The connect string, for error messages. */
   readonly connect: string;
 }
 
@@ -30,7 +30,7 @@ interface Submission {
   readonly schedule?: ScheduleTick;
 }
 
-/** Submits and follows tasks for handlers, through the session of their worker. */
+/** Submits and tracks child tasks for handlers, using the worker's session. */
 export class ChildTasks {
   readonly #link: ReconnectingClient;
   readonly #submitter: Submitter;
@@ -38,13 +38,13 @@ export class ChildTasks {
 
   constructor({ client, root, connect }: ChildTasksOptions) {
     const layout = new Layout(root);
-    const open = () => Promise.reject(new ReeveError({ code: 'closed' }, 'the worker has lost its session'));
+    const open = () => Promise.reject(new ReeveError({ code: 'closed' }, 'The worker lost its session.'));
     this.#link = new ReconnectingClient({ client, open, connect, root, timeoutMs: TIMEOUT_MS });
     this.#submitter = new Submitter(this.#link, layout, () => undefined);
     this.#handles = { link: this.#link, layout, finalStatuses: new FinalStatuses(this.#link, layout) };
   }
 
-  /** Does what a handler asks for; waits end with `signal`. Never rejects. */
+  /** Executes a handler's request. `signal` aborts waits. Never rejects. */
   async answer(parent: Parent, request: ChildRequest, signal: AbortSignal): Promise<ChildAnswer> {
     try {
       return { kind: 'done', value: await this.#do(parent, request, signal) };
@@ -54,7 +54,7 @@ export class ChildTasks {
     }
   }
 
-  /** Ends all waits. The client stays with its owner. */
+  /** Aborts all waits. Does not close the client. */
   async close(): Promise<void> {
     await this.#link.close();
   }
@@ -75,12 +75,12 @@ export class ChildTasks {
       case 'start':
         return this.#handle(request.taskId).start();
       case 'retry': {
-        const { taskId, do: _, ...wish } = request;
-        return this.#handle(taskId).retry(wish);
+        const { taskId, do: _, ...options } = request;
+        return this.#handle(taskId).retry(options);
       }
       case 'cancel': {
-        const { taskId, do: _, ...wish } = request;
-        return this.#handle(taskId).cancel(wish);
+        const { taskId, do: _, ...options } = request;
+        return this.#handle(taskId).cancel(options);
       }
       default:
         return unreachable(request);
@@ -101,9 +101,9 @@ export class ChildTasks {
   }
 }
 
-/** Whoever reads why a task failed has perhaps the role that its worker lacks. */
+/** Makes clear that it is the worker, not the submitter, that lacks a role. */
 function messageFor({ facts, message }: ReeveError): string {
-  return facts.reason === 'no_auth' ? `its worker may not do that for it: ${message}` : message;
+  return facts.reason === 'no_auth' ? `The worker is not authorized to do this for the task: ${message}` : message;
 }
 
 function isTaken(error: unknown): error is ReeveError {
@@ -111,7 +111,7 @@ function isTaken(error: unknown): error is ReeveError {
 }
 
 function outOfOrder(cause: ReeveError): ReeveError {
-  const advice = 'Give each child a childKey where their order or payloads differ from attempt to attempt.';
-  const message = `an earlier attempt has submitted something else as this child, ${cause.facts.taskId}`;
+  const advice = 'If the order or payloads of children can differ between attempts, give each child a `childKey`.';
+  const message = `An earlier attempt submitted a different task as this child (${cause.facts.taskId}).`;
   return new ReeveError({ ...cause.facts, advice }, message, { cause });
 }

@@ -3,36 +3,36 @@ import type { Layout, Tags, TaskId } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 
-/** So many parents are remembered: one that submits a task often submits more. */
+/** The cache size. A parent that submits one task often submits more. */
 const PARENTS_MAX = 100;
 
-/** The tags of tasks that submit others, which these inherit. */
+/** Caches the tags of parent tasks, which their children inherit. */
 export class ParentTags {
   readonly #link: ReconnectingClient;
   readonly #layout: Layout;
-  readonly #known = new Map<TaskId, Tags>();
+  readonly #cache = new Map<TaskId, Tags>();
 
   constructor(link: ReconnectingClient, layout: Layout) {
     this.#link = link;
     this.#layout = layout;
   }
 
-  /** None where the parent is gone, or may not be read: it is found without them. */
+  /** Returns no tags if the parent is missing or unreadable. */
   async of(parent: TaskId, options: CallOptions): Promise<Tags> {
-    const known = this.#known.get(parent);
+    const known = this.#cache.get(parent);
     if (known !== undefined) return known;
     const [spec] = await this.#link.run(
       (client, request) => new TaskStore(client, this.#layout).readSpecs([parent], request),
       options,
     );
-    // Another coordinator may know it already: the next child asks again.
+    // Do not cache a miss, because this server may be lagging.
     if (spec?.kind !== 'found') return {};
     const { tags = {} } = spec.value;
-    for (const oldest of this.#known.keys()) {
-      if (this.#known.size < PARENTS_MAX) break;
-      this.#known.delete(oldest);
+    for (const oldest of this.#cache.keys()) {
+      if (this.#cache.size < PARENTS_MAX) break;
+      this.#cache.delete(oldest);
     }
-    this.#known.set(parent, tags);
+    this.#cache.set(parent, tags);
     return tags;
   }
 }

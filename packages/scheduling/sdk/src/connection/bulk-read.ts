@@ -1,25 +1,23 @@
+import { chunk } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, RequestOptions } from '@reeve/client';
 
-/** Reads `parts` with as few requests as `perRequest` allows: the answers of one must fit into one reply. */
+/** Reads `parts` in batches of `perRequest`, chosen so that each reply stays below the size limit. */
 export async function bulkRead(
   client: Coordination,
   { parts, perRequest, request }: BulkRead,
 ): Promise<readonly ReadResult[]> {
   const results: ReadResult[] = [];
-  for (let start = 0; start < parts.length; start += perRequest) {
-    results.push(...(await client.multiRead(parts.slice(start, start + perRequest), request)));
-  }
+  for (const batch of chunk(parts, perRequest)) results.push(...(await client.multiRead(batch, request)));
   return results;
 }
 
-/** What to read, and how much of it at a time. */
 export interface BulkRead {
   readonly parts: readonly ReadPart[];
   readonly perRequest: number;
   readonly request: RequestOptions;
 }
 
-/** The names that a read answered; none where the folder is not there. */
+/** Returns the child names of a read, or none if the znode does not exist. */
 export function namesOf(result: ReadResult | undefined): readonly string[] {
   return result !== undefined && 'children' in result ? result.children : [];
 }

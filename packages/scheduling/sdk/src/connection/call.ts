@@ -5,27 +5,27 @@ import { type RequestOptions, waitPatiently } from '@reeve/client';
 import { ReeveError } from '../reeve-error.ts';
 import { requireMilliseconds, requireSignal } from '../submit/argument-checks.ts';
 
-/** How long an operation may take, and who may call it off. */
+/** The timeout and abort signal of an operation. */
 export interface CallOptions {
-  /** Fires to give up: the operation rejects with `aborted`. */
+  /** Aborts the operation, which then rejects with `aborted`. */
   readonly signal?: AbortSignal | undefined;
-  /** Milliseconds until it rejects with `deadline_exceeded`. */
+  /** The operation rejects with `deadline_exceeded` after this many milliseconds. */
   readonly timeoutMs?: number | undefined;
 }
 
-/** What kept an operation from being done: in words, and the error that said so. */
+/** The last failure of an operation, for its timeout message. */
 export interface Obstacle {
   readonly what: string;
   readonly cause: unknown;
 }
 
-/** Less is not worth a request: it takes about as long to notice that the time is up. */
+/** The minimum request timeout. Detecting the deadline takes about this long anyway. */
 const REQUEST_MS_MIN = 50;
 
 /**
- * One operation under way, and what ends it: its deadline, its caller, or `close()`.
+ * A running operation. It ends on its deadline, its abort signal or `close()`.
  *
- * The deadline is kept by a timer that is patient: what came while this process was held up is read first.
+ * If the event loop stalls past the deadline, pending replies are processed before the timeout fires.
  */
 export class Call {
   readonly #timeoutMs: number;
@@ -33,9 +33,9 @@ export class Call {
   readonly #caller: AbortSignal | undefined;
   readonly #closed: AbortSignal;
   readonly #release: readonly (() => void)[];
-  /** Ends each wait that is under way. */
+  /** The callbacks that end the current waits. */
   readonly #waits = new Set<() => void>();
-  #time: 'left' | 'up' = 'left';
+  #isExpired = false;
   #failure: ReeveError | undefined;
 
   constructor({ signal, timeoutMs = Number.POSITIVE_INFINITY }: CallOptions, closed: AbortSignal) {
@@ -49,7 +49,7 @@ export class Call {
       for (const end of this.#waits) end();
     };
     const expire = () => {
-      this.#time = 'up';
+      this.#isExpired = true;
       endWaits();
     };
     this.#release = [
@@ -58,7 +58,7 @@ export class Call {
     ];
   }
 
-  /** What a request of this operation is told. */
+  /** The options for the next request of this operation. */
   get request(): RequestOptions {
     const leftMs = Math.max(REQUEST_MS_MIN, this.#dueAt - performance.now());
     return {
@@ -67,19 +67,16 @@ export class Call {
     };
   }
 
-  /** Throws when the operation is over: closed, called off, or out of time; then with what was in its way. */
+  /** Throws if the operation was closed, aborted or has timed out. `obstacle` becomes the cause. */
   check(obstacle?: Obstacle): void {
     const options = obstacle === undefined ? {} : { cause: obstacle.cause };
-    if (this.#closed.aborted) throw new ReeveError({ code: 'closed' }, 'the connection to Reeve was closed', options);
-    if (this.#caller?.aborted === true) throw new ReeveError({ code: 'aborted' }, 'it was called off', options);
+    if (this.#closed.aborted) throw new ReeveError({ code: 'closed' }, 'The connection to Reeve was closed.', options);
+    if (this.#caller?.aborted === true)
+      throw new ReeveError({ code: 'aborted' }, 'The operation was aborted.', options);
     if (this.#failure !== undefined) throw this.#failure;
-    if (this.#time === 'left') return;
+    if (!this.#isExpired) return;
     const why = obstacle === undefined ? '' : `: ${obstacle.what}`;
-    throw new ReeveError(
-      { code: 'deadline_exceeded' },
-      `it did not happen within ${this.#timeoutMs} ms${why}`,
-      options,
-    );
+    throw new ReeveError({ code: 'deadline_exceeded' }, `Timed out after ${this.#timeoutMs} ms${why}`, options);
   }
 
   /** Ends the operation: its waits return, and `check` throws the error. */
@@ -89,14 +86,13 @@ export class Call {
   }
 
   /**
-   * What `promise` gives, or `undefined` when the operation is over first; `check` then throws. A race with one promise for the
-   * end of the operation would leave something on that each time, and a watch waits millions of times.
+   * Resolves with the promise's value, or with `undefined` if the operation ends first; `check` then throws. Racing
+   * against one shared promise would leak a reaction per wait, and a watch waits millions of times.
    */
   async until<T>(promise: Promise<T>): Promise<T | undefined> {
     const over = deferred<undefined>();
     const end = () => over.resolve(undefined);
-    if (this.#time === 'up' || this.#failure !== undefined || this.#closed.aborted || this.#caller?.aborted === true)
-      end();
+    if (this.#isExpired || this.#failure !== undefined || this.#closed.aborted || this.#caller?.aborted === true) end();
     this.#waits.add(end);
     try {
       return await Promise.race([promise, over.promise]);
@@ -105,7 +101,7 @@ export class Call {
     }
   }
 
-  /** Waits `ms`, or until the operation is over. */
+  /** Sleeps until `ms` have passed or the operation ends. */
   async pause(ms: number): Promise<void> {
     const { promise, resolve } = deferred();
     const timer = setTimeout(resolve, ms);
@@ -113,7 +109,7 @@ export class Call {
     clearTimeout(timer);
   }
 
-  /** Lets go of timer and signals; for the end of every operation. */
+  /** Releases the timer and the signal listeners. Call it at the end of every operation. */
   dispose(): void {
     for (const release of this.#release) release();
   }

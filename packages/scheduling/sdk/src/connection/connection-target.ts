@@ -2,7 +2,7 @@ import { isNamespaceName, NAMESPACE_DEFAULT, NAMESPACE_NAME_RULE, namespaceRoot 
 import { ReeveError } from '../reeve-error.ts';
 import { requireText, shown } from '../submit/argument-checks.ts';
 
-/** Where Reeve is, as far as a program says it. */
+/** The connection options that an application has set. */
 export interface ConnectionTarget {
   readonly connect?: string | undefined;
   readonly root?: string | undefined;
@@ -12,7 +12,10 @@ export interface ConnectionTarget {
 const CONNECT_DEFAULT = '127.0.0.1:2181';
 const ROOT_DEFAULT = '/reeve';
 
-/** Where Reeve is: what is given, else what the environment says, else this machine. @throws ReeveError `invalid_argument` */
+/**
+ * Resolves the connect string and root from the options, the environment and the defaults. @throws ReeveError
+ * `invalid_argument`
+ */
 export function resolveTarget(options: ConnectionTarget): { readonly connect: string; readonly root?: string } {
   requireText(options.connect, 'connect');
   requireText(options.root, 'root');
@@ -25,11 +28,11 @@ export function resolveTarget(options: ConnectionTarget): { readonly connect: st
   return { connect, ...(root === undefined ? {} : { root }) };
 }
 
-/** Which namespace is meant: the one that is given, else that of the environment. @throws ReeveError `invalid_argument` */
+/** Resolves the namespace from the options, the environment and the default. @throws ReeveError `invalid_argument` */
 export function resolveNamespace({ namespace }: ConnectionTarget): string {
-  // An empty variable is one that somebody has taken back.
+  // An empty variable counts as unset.
   const name: unknown = namespace ?? (process.env.REEVE_NAMESPACE || NAMESPACE_DEFAULT);
   if (isNamespaceName(name)) return name;
   const advice = `Use ${NAMESPACE_NAME_RULE}.`;
-  throw new ReeveError({ code: 'invalid_argument', advice }, `${shown(name)} is no name of a namespace`);
+  throw new ReeveError({ code: 'invalid_argument', advice }, `Invalid namespace name ${shown(name)}.`);
 }

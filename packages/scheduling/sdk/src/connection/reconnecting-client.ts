@@ -4,27 +4,23 @@ import { type GuardedOptions, RunGuard } from '@reeve/task-store';
 import { Call, type CallOptions, type Obstacle } from './call.ts';
 import { translateError } from './translate-error.ts';
 
-/** What a link is made of. */
 export interface ReconnectingClientOptions {
-  /** A client that somebody else closes; `open` is asked when it is gone. */
+  /** An existing client, which the caller closes. `open` is called once its session ends. */
   readonly client?: Coordination;
-  /** Makes a client; rejects with `unreachable` when no server answers in time. */
+  /** Opens a client. Rejects with `unreachable` if no server responds in time. */
   readonly open: () => Promise<Coordination>;
-  /** Where `open` connects to, for messages. */
+  /** The connect string, for error messages. */
   readonly connect: string;
-  /** The namespace, for messages. */
+  /** The root znode, for error messages. */
   readonly root?: string;
-  /** The deadline of an operation that names none, milliseconds. */
+  /** The default timeout of operations. */
   readonly timeoutMs: number;
 }
 
 const backoff: Backoff = { baseMs: 20, factor: 2, ceilingMs: 1_000, jitter: 0.5 };
 
-/**
- * What may be tried again: the connection or the session went, the server asks for patience, or a request took too long
- * for an operation that has time left.
- */
-const passing: ReadonlySet<string> = new Set([
+/** Retryable errors: a lost connection or session, throttling, or a request timeout before the operation's deadline. */
+const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'deadline_exceeded',
   'connection_loss',
   'session_expired',
@@ -39,8 +35,8 @@ const passing: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * A client that is made anew when its session is lost. The SDK owns no ephemerals, and each of its operations is
- * idempotent, so one that met the loss of a connection or of a session is simply tried again, until its deadline.
+ * A client that is replaced when its session expires. The SDK owns no ephemeral znodes and its operations are
+ * idempotent, so after a lost connection or session an operation is retried until its deadline.
  */
 export class ReconnectingClient {
   readonly #options: ReconnectingClientOptions;
@@ -53,7 +49,7 @@ export class ReconnectingClient {
     this.#client = options.client;
   }
 
-  /** Makes the first client, without a second try: a wrong address should be known at once. */
+  /** Opens the first client without retrying, so that a wrong address fails fast. */
   async open(): Promise<void> {
     try {
       await this.#live();
@@ -62,7 +58,7 @@ export class ReconnectingClient {
     }
   }
 
-  /** Runs `work` with a live client, again and again until it is answered or its deadline has passed. */
+  /** Runs `work` with a live client, and retries transient errors until the deadline. */
   async run<T>(
     work: (client: Coordination, options: RequestOptions, call: Call) => Promise<T>,
     options: CallOptions = {},
@@ -75,7 +71,7 @@ export class ReconnectingClient {
     }
   }
 
-  /** Like `run`, for a change of tasks: a repetition after a lost reply never applies to a later run. */
+  /** Like `run`, for changing tasks. A retry after a lost reply never applies to a later run of the task. */
   runGuarded<T>(
     work: (client: Coordination, options: GuardedOptions) => Promise<T>,
     options?: CallOptions,
@@ -84,7 +80,7 @@ export class ReconnectingClient {
     return this.run((client, request) => work(client, { ...request, guard }), options);
   }
 
-  /** Starts an operation of several steps; its owner disposes of it. */
+  /** Starts an operation with several steps. The caller must dispose of it. */
   call(options: CallOptions): Call {
     return new Call(options, this.#closing.signal);
   }
@@ -96,7 +92,7 @@ export class ReconnectingClient {
         call.check();
         return await work(await this.#live());
       } catch (error) {
-        if (!passing.has(codeOf(error) ?? '')) throw this.#final(error, call);
+        if (!TRANSIENT_CODES.has(codeOf(error) ?? '')) throw this.#toFinalError(error, call);
         await call.pause(backoffMs(backoff, failures, Math.random));
         call.check(this.#obstacle(error));
       }
@@ -109,8 +105,8 @@ export class ReconnectingClient {
     if (this.#options.client === undefined) await this.#client?.close();
   }
 
-  /** A request that the client gave up at the end of our operation failed because of that. */
-  #final(error: unknown, call: Call): unknown {
+  /** If the request was aborted because the operation ended, reports the reason for that instead. */
+  #toFinalError(error: unknown, call: Call): unknown {
     if (codeOf(error) === 'aborted') call.check(this.#obstacle(error));
     return translateError(error, this.#options.connect, this.#options.root);
   }
@@ -119,13 +115,13 @@ export class ReconnectingClient {
     const { connect } = this.#options;
     const cause = translateError(error, connect);
     if (codeOf(error) === 'not_read_only') {
-      return { what: `the coordinators at ${connect} take no writes; one may have no space on its disk`, cause };
+      return { what: `the coordinators at ${connect} are read-only; a disk may be full`, cause };
     }
     const isConnected = this.#client?.state === 'connected';
-    return { what: isConnected ? `${connect} has not answered` : `no coordinator serves at ${connect}`, cause };
+    return { what: isConnected ? `no response from ${connect}` : `no coordinator is available at ${connect}`, cause };
   }
 
-  /** The present client; one new client, however many operations have found the old one dead. */
+  /** Returns the current client. Concurrent operations share one reconnect. */
   async #live(): Promise<Coordination> {
     if (this.#client !== undefined && isLive(this.#client.state)) return this.#client;
     this.#opening ??= this.#renew().finally(() => {
@@ -142,7 +138,7 @@ export class ReconnectingClient {
   }
 }
 
-/** Whether a client in this state can serve, now or later. */
+/** Whether a client in this state is connected or can reconnect. */
 export function isLive(state: SessionState): boolean {
   return state === 'connecting' || state === 'connected' || state === 'suspended';
 }

@@ -1,7 +1,7 @@
 import type { Layout } from '@reeve/tasks';
 import type { ReconnectingClient } from './reconnecting-client.ts';
 
-/** What a connection to Reeve works through. */
+/** The internals of a connection. */
 export interface ReeveSession {
   readonly link: ReconnectingClient;
   readonly layout: Layout;
@@ -9,12 +9,12 @@ export interface ReeveSession {
 
 const sessions = new WeakMap<object, ReeveSession>();
 
-/** Keeps the session of a connection for processes of Reeve itself, which read more than programs do. */
+/** Registers the internals of a connection, for Reeve's own processes, which need more than the public API. */
 export function keepSession(reeve: object, session: ReeveSession): void {
   sessions.set(reeve, session);
 }
 
-/** The session of a connection that `connect` has made: who uses both has one session. */
+/** Returns the internals of a connection from `connect`, so that both share one session. */
 export function getSession(reeve: object): ReeveSession {
   return sessions.get(reeve) as ReeveSession;
 }

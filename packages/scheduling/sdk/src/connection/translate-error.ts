@@ -5,43 +5,48 @@ import { TaskStoreError } from '@reeve/task-store';
 import { RecordError } from '@reeve/tasks';
 import { ReeveError } from '../reeve-error.ts';
 
-/** What an operation of the SDK rejects with, for whatever went wrong below it. */
+/** Converts errors from the client and the store into `ReeveError`s. */
 export function translateError(error: unknown, connect: string, root = '/reeve'): unknown {
   const missing = missingRole(error, root);
-  if (missing !== undefined) return notAllowed(error, missing);
-  if (error instanceof TaskStoreError) return fromSchedule(error);
+  if (missing !== undefined) return notAuthorized(error, missing);
+  if (error instanceof TaskStoreError) return fromStore(error);
   if (error instanceof ClientError) return fromClient(error, connect);
-  if (error instanceof RecordError) return refused(error, 'Another release may have written it: use that, or a newer.');
+  if (error instanceof RecordError)
+    return refused(error, 'A different version of Reeve may have written it. Use that version or a newer one.');
   return error;
 }
 
-/** No coordinator answered, at any of these addresses. */
 function unreachable(connect: string, cause: ClientError): ReeveError {
-  const advice = adviceOn(cause.facts.reason ?? '');
-  return new ReeveError({ code: 'unreachable', connect, advice }, `no coordinator answers at ${connect}`, { cause });
+  const advice = adviceFor(cause.facts.reason ?? '');
+  return new ReeveError({ code: 'unreachable', connect, advice }, `Cannot reach a coordinator at ${connect}.`, {
+    cause,
+  });
 }
 
-function adviceOn(reason: string): string {
-  if (reason.startsWith('TLS')) return `One is there, but ${reason}.`;
+function adviceFor(reason: string): string {
+  if (reason.startsWith('TLS')) return `The server is reachable, but ${reason}.`;
   const [, name] = /\b(?:ENOTFOUND|EAI_AGAIN) (\S+)/.exec(reason) ?? [];
-  if (name !== undefined) return `No address is known for the name "${name}".`;
-  if (reason === 'the server closed the connection' || reason === 'the server has no leader yet') {
-    return 'One is there, but opens no session: it wants TLS, or has no quorum or no space on its disk; its log says which.';
+  if (name !== undefined) return `Cannot resolve host name "${name}".`;
+  if (/closed the connection|has no leader|ECONNRESET|EPIPE/.test(reason)) {
+    return (
+      'The server is reachable but opens no session. It may require TLS, have no quorum or disk space, or have ' +
+      'reached its connection limit (maxClientCnxns). Check its log.'
+    );
   }
-  return 'Start one with "reeve up", or say where it is with --connect or REEVE_CONNECT.';
+  return 'Start one with "reeve up", or set its address with the `connect` option or REEVE_CONNECT.';
 }
 
-function notLetIn(connect: string, cause: ClientError): ReeveError {
-  const advice = 'Say who you are with the option "auth", with --auth or REEVE_AUTH.';
-  const message = `the coordinator at ${connect} does not let you in: ${cause.facts.reason ?? cause.message}`;
+function authenticationFailed(connect: string, cause: ClientError): ReeveError {
+  const advice = 'Pass credentials with the `auth` option, or with --auth or REEVE_AUTH on the command line.';
+  const message = `Authentication with the coordinator at ${connect} failed: ${cause.facts.reason ?? cause.message}`;
   return new ReeveError({ code: 'refused', reason: cause.code, advice }, message, { cause });
 }
 
-function notAllowed(cause: unknown, { message, advice }: MissingRole): ReeveError {
+function notAuthorized(cause: unknown, { message, advice }: MissingRole): ReeveError {
   return new ReeveError({ code: 'refused', reason: 'no_auth', advice }, message, { cause });
 }
 
-function fromSchedule(error: TaskStoreError): ReeveError {
+function fromStore(error: TaskStoreError): ReeveError {
   const { facts } = error;
   switch (facts.code) {
     case 'task_unknown':
@@ -74,7 +79,7 @@ function fromClient(error: ClientError, connect: string): ReeveError {
     case 'unreachable':
       return unreachable(connect, error);
     case 'auth_failed':
-      return notLetIn(connect, error);
+      return authenticationFailed(connect, error);
     case 'aborted':
     case 'deadline_exceeded':
     case 'invalid_argument':

@@ -1,14 +1,13 @@
-/** What stays as it is, or is not there before as after. */
+/** Values that JSON preserves, and `undefined`. */
 type Scalar = string | number | boolean | null | ReturnType<() => void>;
 
-/** What JSON has no place for: such members are left out. */
+/** Property values that JSON omits. */
 type Omitted = ((...args: never[]) => unknown) | symbol;
 
 /**
- * The type of a value that has been through JSON: a `Date` is a string, methods are gone. What JSON keeps is as it was.
+ * The type of a value after a JSON round trip: a `Date` becomes a string, and methods are dropped.
  *
- * @example
- * AsJson<{ file: string; at: Date }> // { file: string; at: string }
+ * @example AsJson<{ file: string; at: Date }> // { file: string; at: string }
  */
 export type AsJson<Value> = unknown extends Value
   ? Value
@@ -28,5 +27,5 @@ export type AsJson<Value> = unknown extends Value
                 >;
               };
 
-/** In arrays, each has its place. */
+/** In arrays, omitted values become null. */
 type InArray<Value> = unknown extends Value ? Value : Value extends undefined | Omitted ? null : AsJson<Value>;

@@ -1,28 +1,30 @@
 import { isTaskId, type TaskId } from '@reeve/tasks';
 
-// Registered, so that a worker and the programs in it agree across two copies of this package.
+// Global symbols, so that two copies of this package in one process share the state.
 const KEY = Symbol.for('reeve.task');
 
 const WAITS = Symbol.for('reeve.task.waits');
 
-type Place = { [KEY]?: () => TaskId | undefined; [WAITS]?: () => () => void };
+type Globals = { [KEY]?: () => TaskId | undefined; [WAITS]?: () => () => void };
 
-/** Makes known in this process whose attempt the code that asks belongs to. */
+/** Sets the function that returns the task of the calling code. */
 export function setCurrentTaskProvider(current: () => TaskId | undefined): void {
-  (globalThis as Place)[KEY] = current;
+  (globalThis as Globals)[KEY] = current;
 }
 
-/** Has `onWait` called when an attempt begins to wait for another task; it gives what is called at the end. */
+/**
+ * Sets the listener for an attempt that starts waiting for another task. It returns a callback for the end of the wait.
+ */
 export function setWaitListener(onWait: () => () => void): void {
-  (globalThis as Place)[WAITS] = onWait;
+  (globalThis as Globals)[WAITS] = onWait;
 }
 
-/** Says that the attempt to which this code belongs waits for another task, until the returned function is called. */
+/** Marks the calling attempt as waiting for another task, until the returned function is called. */
 export function waitForTask(): () => void {
-  return (globalThis as Place)[WAITS]?.() ?? (() => {});
+  return (globalThis as Globals)[WAITS]?.() ?? (() => {});
 }
 
-/** The task whose attempt this code belongs to: that of a handler, or `ofProgram`, whose command has started this program. */
-export function currentTask(ofProgram = ''): TaskId | undefined {
-  return (globalThis as Place)[KEY]?.() ?? (isTaskId(ofProgram) ? ofProgram : undefined);
+/** Returns the task of the calling handler, or else `processTaskId`, the command task that started this process. */
+export function currentTask(processTaskId = ''): TaskId | undefined {
+  return (globalThis as Globals)[KEY]?.() ?? (isTaskId(processTaskId) ? processTaskId : undefined);
 }

@@ -5,36 +5,36 @@ import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import type { AsJson } from './as-json.ts';
 import type { Schema } from './schema.ts';
 
-/** What an attempt knows of itself. */
+/** Information about the current attempt. */
 export interface TaskContext {
   readonly taskId: TaskId;
   readonly queue: string;
-  /** Which attempt this is, counted from 1. */
+  /** The attempt number, starting at 1. */
   readonly attempt: number;
   readonly workerId: string;
   /**
-   * The fencing token of this attempt (the czxid of its assignment): it only grows from attempt to attempt. Hand it to
-   * whatever you write to, and let that refuse a smaller one than it has seen.
+   * The fencing token of this attempt, which increases with every attempt. Send it with each write to an external
+   * system, and reject writes that carry an older token.
    */
   readonly fence: number;
-  /** The tick of a schedule that the task is for; `at` is the moment that was meant. */
+  /** The schedule run that submitted the task. `at` is the scheduled time. */
   readonly schedule?: ScheduleTick | undefined;
-  /** What `save` was given last by an earlier attempt; undefined where there is nothing. */
+  /** The last checkpoint that an earlier attempt passed to `save`, if any. */
   readonly saved?: unknown;
-  /** Fires when the task was cancelled, its time is up, or the worker can no longer be sure that it still owns it. */
+  /** Aborted when the task is cancelled or times out, or when the worker may have lost ownership of it. */
   readonly signal: AbortSignal;
 }
 
-/** Options of a task that a handler submits. */
+/** Options for submitting a child task. */
 export interface ChildOptions extends SubmitHandlerOptions {
   /**
-   * What this child is to its parent, such as `'thumbnail'`: a later attempt that says it again gets the same task, whatever
-   * else it asks for. Unless given, children are known by the order in which they are submitted.
+   * An idempotency key within the parent, such as `'thumbnail'`. A later attempt that uses the same key gets the same
+   * task, even with a different payload. By default, children are identified by submit order.
    */
   readonly childKey?: string;
 }
 
-/** Submits a task for a handler, by reference or by name, as `reeve.submit` does. */
+/** Submits a child task by handler reference or name, like `reeve.submit`. */
 export interface SubmitChild {
   <Input, Payload, Result>(
     handler: NamedHandler<Input, Payload, Result>,
@@ -44,12 +44,11 @@ export interface SubmitChild {
   (handler: string, payload?: unknown, options?: ChildOptions): Promise<TaskHandle>;
 }
 
-/** What a handler is given: what its attempt knows of itself, and what it can do while it runs. */
+/** The second argument of a handler: information about the attempt, and functions to call while it runs. */
 export interface AttemptContext extends TaskContext {
   /**
-   * Saves a state for the next attempt, should there be one: JSON of at most 64 KiB, in place of what was saved before.
-   * Once it resolves, no crash loses it. Rejects with the code `state_invalid`, or with `attempt_over` when the task is no
-   * longer this attempt's.
+   * Saves a checkpoint for the next attempt: at most 64 KiB of JSON, replacing the previous one. It is durable once the
+   * promise resolves. Rejects with `state_invalid`, or with `attempt_over` if this attempt no longer owns the task.
    *
    * @example
    * for (let page = Number(saved ?? 0); page < pages; page += 1) {
@@ -59,16 +58,15 @@ export interface AttemptContext extends TaskContext {
    */
   readonly save: (state: unknown) => Promise<void>;
   /**
-   * Shows people how far the attempt is, from 0 to 1, with a few words: `progress(0.4, 'page 12 of 30')`. Cheap: call it as
-   * often as you like. Only the last one matters, and it may be lost.
+   * Reports progress from 0 to 1, with an optional note: `progress(0.4, 'page 12 of 30')`. Cheap enough to call often.
+   * Only the latest value is kept, on a best-effort basis.
    */
   readonly progress: (fraction: number, note?: string) => void;
-  /** Writes a line to the log of the attempt, as `console.log` does: `reeve tasks logs` shows it. */
+  /** Writes a line to the attempt's log, like `console.log`. `reeve tasks logs` shows it. */
   readonly log: (...values: readonly unknown[]) => void;
   /**
-   * Submits a task, as `reeve.submit` does, without a connection of its own. A later attempt that submits the same children
-   * in the same order finds those that are there, and what has come of them. While the handler waits for a result, it holds
-   * no slot.
+   * Submits a child task through the worker's connection. A later attempt that submits the same children in the same
+   * order gets the existing tasks and their results. A handler does not occupy a slot while it awaits a result.
    *
    * @example
    * const children = await Promise.all(files.map((file) => submit(resize, { file })));
@@ -77,32 +75,35 @@ export interface AttemptContext extends TaskContext {
   readonly submit: SubmitChild;
 }
 
-/** The parts of a handler, as given to `handler()`. */
+/** The definition of a handler, as passed to `handler()`. */
 export interface HandlerParts<Input, Payload, Result> {
-  /** What tasks call it by; the name of the export unless given. Needed to submit by the handler itself. */
+  /** The name that tasks refer to. Defaults to the export name. Required for submitting by reference. */
   readonly name?: string;
-  /** Checks (and may transform) the payload before the attempt runs; a task that does not fit fails at once. */
+  /** Validates and may transform the payload before each attempt. An invalid payload fails the task without retries. */
   readonly payload?: Schema<Input, Payload>;
-  /** Checks what `run` returned before it is recorded. */
+  /** Validates the return value of `run` before it is stored. */
   readonly result?: Schema<unknown, unknown>;
-  /** Gives each attempt a process of its own, in workers with `--concurrency` too: for code that computes, or may crash. */
+  /**
+   * Runs each attempt in a dedicated process, even with `--concurrency`. Use it for CPU-bound code or code that may
+   * crash.
+   */
   readonly isolate?: boolean;
-  /** The most attempts of it that one worker runs at the same time. */
+  /** The maximum number of concurrent attempts of this handler per worker. */
   readonly concurrency?: number;
-  /** Runs one attempt. What it returns is recorded as JSON; what it throws is recorded as the attempt's error. */
+  /** Runs one attempt. The return value is stored as JSON, and a thrown error fails the attempt. */
   run(payload: Payload, context: AttemptContext): Result | Promise<Result>;
 }
 
 /** A function that runs one attempt. */
 export type HandlerFunction<Payload = unknown, Result = unknown> = HandlerParts<Payload, Payload, Result>['run'];
 
-// Registered, so that handlers are known across two copies of this package.
+// A global symbol, so that two copies of this package recognize each other's handlers.
 const mark = Symbol.for('reeve.handler');
 
-/** User code that runs attempts; made by `handler()`. */
+/** A handler created by `handler()`. */
 export interface Handler<Input = unknown, Payload = unknown, Result = unknown>
   extends HandlerParts<Input, Payload, Result> {
-  /** A test may call it with what an attempt knows alone. */
+  /** Tests can call this with only a `TaskContext`. */
   run(payload: Payload, context: TaskContext): Result | Promise<Result>;
   readonly [mark]: true;
 }
@@ -111,18 +112,18 @@ interface Named {
   readonly name: string;
 }
 
-/** A handler that has a name of its own, so that it can be submitted by reference. */
+/** A handler with a name, which can be submitted by reference. */
 export type NamedHandler<Input, Payload, Result> = Handler<Input, Payload, Result> & Named;
 
 /**
- * What `handler()` makes of parts with a name. Whoever calls `run` gets what it returns; whoever submits a task for it gets
- * what JSON leaves of that.
+ * The type that `handler()` returns for a named handler. Calling `run` directly gives its return value; a submitted
+ * task gives that value after a JSON round trip.
  */
 export type DeclaredHandler<Input, Payload, Result> = Pick<Handler<Input, Payload, Result>, 'run'> &
   NamedHandler<Input, Payload, AsJson<Result>>;
 
 /**
- * Declares a handler; the types of payload and result follow from its parts.
+ * Declares a handler. The payload and result types are inferred.
  *
  * @example
  * export const resize = handler({
@@ -143,23 +144,22 @@ export function handler<Input, Payload, Result>(
 export function handler<Input, Payload, Result>(
   parts: HandlerParts<Input, Payload, Result>,
 ): Handler<Input, Payload, Result> {
-  // For callers without types: every attempt would fail.
+  // Fail early for JavaScript callers; otherwise every attempt would fail.
   if (typeof parts?.run !== 'function') {
-    const advice = "Write handler({ name: 'resize', run: async (payload) => … }).";
-    throw new ReeveError({ code: 'invalid_argument', advice }, 'a handler has no function "run"');
+    const advice = "Example: handler({ name: 'resize', run: async (payload) => … }).";
+    throw new ReeveError({ code: 'invalid_argument', advice }, 'A handler requires a `run` function.');
   }
   return { ...parts, [mark]: true };
 }
 
-/** Whether a value was made by `handler()`. */
+/** Whether a value was created by `handler()`. */
 export function isHandler(value: unknown): value is Handler {
   return typeof value === 'object' && value !== null && (value as Partial<Handler>)[mark] === true;
 }
 
 /**
- * The handlers of a loaded module, by name: each export made by `handler()` (by its `name`, else that of the export)
- * and each exported function (by the name of its export). `default` counts only when it names itself; a function does
- * so where there is no other handler.
+ * Collects the handlers of a module by name: exports created by `handler()` and exported functions. A default export
+ * counts only if it has a name of its own; a plain function also has to be the module's only handler.
  */
 export function handlersOf(module: Readonly<Record<string, unknown>>): ReadonlyMap<string, Handler> {
   const found = new Map<string, Handler>();
@@ -170,19 +170,18 @@ export function handlersOf(module: Readonly<Record<string, unknown>>): ReadonlyM
     if (name !== 'default') found.set(name, one);
   }
   const main = module.default;
-  // One without a name of its own is called "default", or nothing.
+  // An anonymous default export is named "default" or "".
   if (found.size > 0 || typeof main !== 'function' || main.name === '' || main.name === 'default') return found;
   return new Map([[main.name, handler({ run: main as HandlerFunction })]]);
 }
 
 /**
- * Throw this from a handler when trying again cannot help: the task ends `failed` at once, whatever its retry policy.
+ * Throw this from a handler to fail the task immediately, without retries.
  *
- * @example
- * throw new DoNotRetry(`there is no file ${file}`);
+ * @example throw new DoNotRetry(`File ${file} does not exist`);
  */
 export class DoNotRetry extends Error {
   override readonly name = 'DoNotRetry';
-  /** How a worker knows it, also across two copies of this package or the border of a process. */
+  /** Identifies the error across process boundaries and copies of this package. */
   readonly code = 'do_not_retry';
 }

@@ -1,17 +1,17 @@
-/** One thing that is wrong with a value, and where in it. */
+/** A validation error and its path. */
 export interface SchemaIssue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-/** What a schema says of a value. */
+/** The result of a schema's `validate`. */
 export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };
 
 /**
- * Any schema that follows the Standard Schema specification, version 1 (standardschema.dev): zod 4, valibot, arktype.
- * `Input` is what it accepts, `Output` what it makes of it.
+ * Any schema that implements Standard Schema version 1 (standardschema.dev), such as zod 4, valibot or arktype. `Input`
+ * is the accepted type and `Output` the parsed type.
  */
 export interface Schema<Input = unknown, Output = Input> {
   readonly '~standard': {
@@ -22,10 +22,10 @@ export interface Schema<Input = unknown, Output = Input> {
   };
 }
 
-/** What came of checking a value: the value as the schema makes it, or one line that names all that is wrong. */
+/** The parsed value, or one line that lists all validation errors. */
 export type Checked<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly message: string };
 
-/** Checks `value` against a schema; without one it is taken as it is. */
+/** Validates `value` against a schema. Without a schema, returns it unchanged. */
 export async function check<Input, T>(schema: Schema<Input, T> | undefined, value: unknown): Promise<Checked<T>> {
   if (schema === undefined) return { ok: true, value: value as T };
   const result = await schema['~standard'].validate(value);

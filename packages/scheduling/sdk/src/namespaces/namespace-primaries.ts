@@ -7,7 +7,7 @@ import type { NamespaceLead } from '../query/overview.ts';
 
 const READS_IN_FLIGHT = 16;
 
-/** Who leads each namespace below a root, and who stands by; nothing where the default one is alone. */
+/** Reads the primary and standbys of each namespace. Returns none if only the default namespace exists. */
 export async function readLeads(
   client: Coordination,
   root: string,
@@ -22,7 +22,7 @@ export async function readLeads(
   return names.flatMap((name) => found.get(name) ?? []);
 }
 
-/** Who leads one of them. */
+/** Reads the primary and standbys of one namespace. */
 export async function readLead(
   client: Coordination,
   place: { readonly root: string; readonly namespace: string },

@@ -16,8 +16,8 @@ import { ReeveError } from '../reeve-error.ts';
 import { namesIn, removed, removeTree } from './remove-tree.ts';
 
 /**
- * Deletes a namespace. First the folders into which tasks are submitted, each once all of its tasks are finished: so none is
- * ever deleted that somebody was promised. Then the rest. Each step may be repeated, and goes on after an interruption.
+ * Deletes a namespace. Each task bucket is deleted first, and only once all its tasks are finished, so that no
+ * acknowledged task is lost. Every step is idempotent, and an interrupted deletion can be resumed.
  */
 export class NamespaceRemoval {
   readonly #client: Coordination;
@@ -34,10 +34,10 @@ export class NamespaceRemoval {
     this.#name = place.namespace;
   }
 
-  /** Deletes it, or what an interrupted deletion has left. @throws ReeveError `namespace_busy` */
+  /** Deletes the namespace, or resumes an interrupted deletion. @throws ReeveError `namespace_busy` */
   async run(): Promise<void> {
     const found = await this.#store.read(this.#name);
-    // Gone by an earlier try whose answer was lost.
+    // An earlier attempt, whose reply was lost, already deleted it.
     if (found === undefined) return;
     if (found.record.phase !== 'deleting') await this.#close(found);
     for (const bucket of buckets) {
@@ -47,18 +47,18 @@ export class NamespaceRemoval {
     await this.#removeRest();
   }
 
-  /** Masters leave it from now on. */
+  /** Marks the namespace as being deleted, which makes masters leave it. */
   async #close(found: StoredNamespace): Promise<void> {
     const sizes = await readBucketSizes(this.#client, { layout: this.#layout, request: this.#request });
     const unfinished = sizes.reduce((sum, { asked, finished }) => sum + Math.max(0, asked - finished), 0);
-    if (unfinished > 0) throw this.#busy(unfinished);
+    if (unfinished > 0) throw this.#hasTasksError(unfinished);
     const workers = (await namesIn(this.#client, this.#layout.workers, this.#request)) ?? [];
-    if (workers.length > 0) throw this.#served(workers);
-    // Whoever was faster has done the same, or deleted it: then nothing is left to do.
+    if (workers.length > 0) throw this.#hasWorkersError(workers);
+    // A conflicting write comes from a concurrent deletion, so it needs no handling.
     await this.#store.write(found, { ...found.record, phase: 'deleting' });
   }
 
-  /** Deletes the finished tasks of a bucket, and the bucket. Says how many are not finished; then it stays. */
+  /** Deletes a bucket and its tasks if all are finished. Otherwise returns the number of unfinished ones. */
   async #removeTasks(bucket: string): Promise<number> {
     const folder = `${this.#layout.tasks}/${bucket}`;
     for (;;) {
@@ -67,7 +67,7 @@ export class NamespaceRemoval {
       const finished = new Set(statuses);
       const unfinished = asked.filter((taskId) => !finished.has(taskId));
       if (unfinished.length > 0) return unfinished.length;
-      // One that somebody runs again in this moment has no status any more.
+      // The check fails for a task that is being retried concurrently, because its status is gone.
       const partsOf = (taskId: (typeof asked)[number]) => [
         { op: 'check' as const, path: this.#layout.status(taskId) },
         { op: 'delete' as const, path: this.#layout.task(taskId) },
@@ -77,15 +77,17 @@ export class NamespaceRemoval {
     }
   }
 
-  /** A task came in the last moment: it is done like any other. */
+  /** Cancels the deletion because a task was submitted concurrently. */
   async #reopen(unfinished: number): Promise<never> {
     await addPlainFolders(this.#client, listRequiredFolders(this.#layout));
     const found = await this.#store.read(this.#name);
     if (found !== undefined) await this.#store.write(found, { ...found.record, ...IN_USE });
-    throw this.#busy(unfinished);
+    throw this.#hasTasksError(unfinished);
   }
 
-  /** The znode by which processes know that all folders are there goes with the root, as the last. */
+  /**
+   * Deletes the `primary` znode last, with the root, because it tells other processes that the namespace is complete.
+   */
   async #removeRest(): Promise<void> {
     const { root, primary } = this.#layout;
     await forgetBytes(this.#client, root);
@@ -108,19 +110,16 @@ export class NamespaceRemoval {
     }
   }
 
-  /** They would wait for ever for tasks of a namespace that is gone. */
-  #served(workers: readonly string[]): ReeveError {
+  /** Workers would wait forever for tasks in a deleted namespace. */
+  #hasWorkersError(workers: readonly string[]): ReeveError {
     const who = workers.length === 1 ? 'a worker' : `${workers.length} workers`;
-    const advice = `Stop them first: "reeve --namespace ${this.#name} workers" shows them.`;
-    return new ReeveError({ code: 'namespace_busy', advice }, `the namespace "${this.#name}" has ${who}`);
+    const advice = `Stop the workers first. List them with "reeve --namespace ${this.#name} workers".`;
+    return new ReeveError({ code: 'namespace_busy', advice }, `Namespace "${this.#name}" still has ${who}.`);
   }
 
-  #busy(unfinished: number): ReeveError {
-    const tasks = unfinished === 1 ? 'a task that is' : `${unfinished} tasks that are`;
-    const advice = `Wait for them, or cancel them: "reeve --namespace ${this.#name} tasks list" shows them.`;
-    return new ReeveError(
-      { code: 'namespace_busy', advice },
-      `the namespace "${this.#name}" has ${tasks} not finished`,
-    );
+  #hasTasksError(unfinished: number): ReeveError {
+    const tasks = unfinished === 1 ? '1 unfinished task' : `${unfinished} unfinished tasks`;
+    const advice = `Wait for them or cancel them. List them with "reeve --namespace ${this.#name} tasks list".`;
+    return new ReeveError({ code: 'namespace_busy', advice }, `Namespace "${this.#name}" still has ${tasks}.`);
   }
 }

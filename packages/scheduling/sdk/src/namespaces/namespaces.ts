@@ -26,36 +26,36 @@ import { shown } from '../submit/argument-checks.ts';
 import { readLead } from './namespace-primaries.ts';
 import { namesIn } from './remove-tree.ts';
 
-/** A namespace, and how it stands with it. */
+/** A namespace and its current state. */
 export interface NamespaceReport extends NamespaceLead {
-  /** The znode under which it lives: a root like `/reeve`. */
+  /** The root znode of the namespace. */
   readonly root: string;
-  /** `deleting`: somebody deletes it, or began to; deleting it again goes on. */
+  /** `deleting`: a deletion is running or was interrupted. Deleting it again resumes. */
   readonly phase: NamespaceRecord['phase'];
-  /** When it was made, milliseconds since the epoch; the default one is as old as the platform. */
+  /** The creation time in epoch milliseconds. Absent for the default namespace. */
   readonly createdAt?: number;
   readonly workers: number;
-  /** Tasks that wait or run. */
+  /** The number of waiting and running tasks. */
   readonly unfinished: number;
-  /** How much of what it may have; nothing is bounded unless told. */
+  /** The quotas of the namespace. Unlimited by default. */
   readonly bounds?: NamespaceBounds;
 }
 
-/** What `create` has done. */
+/** The result of `create`. */
 export interface CreatedNamespace extends NamespaceReport {
-  /** `unchanged`: it was there before. */
+  /** `unchanged`: the namespace already existed. */
   readonly result: 'created' | 'unchanged';
 }
 
-/** How a namespace is to be deleted. */
+/** Options for deleting a namespace. */
 export interface DeleteNamespaceOptions extends CallOptions {
-  /** Its name once more: whoever mixes up two of them loses all that one holds. */
+  /** The name of the namespace again, as a guard against deleting the wrong one. */
   readonly confirm: string;
 }
 
 const READS_IN_FLIGHT = 8;
 
-/** The namespaces of a Reeve: each has tasks, workers, schedules and all else of its own. Every call may be repeated. */
+/** Manages namespaces. Each has its own tasks, workers and schedules. All methods are idempotent. */
 export class Namespaces {
   readonly #link: ReconnectingClient;
   readonly #root: string;
@@ -66,7 +66,7 @@ export class Namespaces {
   }
 
   /**
-   * Makes a namespace. The same again changes nothing, so programs may say it at each start.
+   * Creates a namespace. Does nothing if it exists, so an application can call this on every start.
    *
    * @example
    * await reeve.namespaces.create('images');
@@ -83,46 +83,46 @@ export class Namespaces {
         await inheritRoles(client, { from: this.#root, to: this.#rootOf(name) }, request);
         await store.rolesInherited(name);
       }
-      const report = await this.#reportOf(client, stored, request);
+      const report = await this.#buildReport(client, stored, request);
       return { ...report, result: result === 'created' ? 'created' : 'unchanged' };
     }, options);
   }
 
-  /** All namespaces, the default one first. */
+  /** Lists all namespaces, starting with the default one. */
   async list(options?: CallOptions): Promise<readonly NamespaceReport[]> {
     return this.#link.run(async (client, request) => {
       const store = new NamespaceStore(client, this.#root, request);
       const names = await store.names();
       const found = new Map<string, NamespaceReport>();
       await eachLimited(names, READS_IN_FLIGHT, async (name) => {
-        const stored = await readable(store.read(name));
-        if (stored !== undefined) found.set(name, await this.#reportOf(client, stored, request));
+        const stored = await ifReadable(store.read(name));
+        if (stored !== undefined) found.set(name, await this.#buildReport(client, stored, request));
       });
       return names.flatMap((name) => found.get(name) ?? []);
     }, options);
   }
 
-  /** One namespace. Rejects with `namespace_unknown`. */
+  /** Returns one namespace. Rejects with `namespace_unknown`. */
   async get(name: string, options?: CallOptions): Promise<NamespaceReport> {
     checkName(name);
     return this.#link.run(async (client, request) => {
       const store = new NamespaceStore(client, this.#root, request);
-      return this.#reportOf(client, await store.known(name), request);
+      return this.#buildReport(client, await store.known(name), request);
     }, options);
   }
 
   /**
-   * Bounds how many tasks, bytes and workers a namespace may have. What is not named stays; `null` takes a bound away.
+   * Sets the quotas for tasks, bytes and workers. Omitted limits are unchanged, and `null` removes a limit.
    *
    * @example
    * await reeve.namespaces.limit('images', { tasks: 100_000, workers: 20 });
    */
   async limit(name: string, change: BoundsChange, options?: CallOptions): Promise<NamespaceReport> {
     checkName(name);
-    if (name === NAMESPACE_DEFAULT) throw illegal(`the namespace "${name}" is that of the platform, and has no bounds`);
+    if (name === NAMESPACE_DEFAULT) throw invalidArgument(`The "${name}" namespace cannot have limits.`);
     for (const [bound, max] of Object.entries(change)) {
       if (max === null || max === undefined || (Number.isSafeInteger(max) && max > 0)) continue;
-      throw illegal(`"${bound}" is ${shown(max)}, but must be a whole number above 0, or null`);
+      throw invalidArgument(`Invalid \`${bound}\` limit ${shown(max)}: expected a positive integer or null.`);
     }
     await this.#link.run(
       (client, request) => new NamespaceStore(client, this.#root, request).limit(name, change),
@@ -132,17 +132,17 @@ export class Namespaces {
   }
 
   /**
-   * Deletes a namespace with all that it holds, in batches; after an interruption, the same again goes on. Rejects with
-   * `namespace_busy` while a task of it waits or runs, or a worker serves it.
+   * Deletes a namespace and all its data. Calling it again resumes an interrupted deletion. Rejects with
+   * `namespace_busy` while it has unfinished tasks or workers.
    *
    * @example
    * await reeve.namespaces.delete('images', { confirm: 'images' });
    */
   async delete(name: string, { confirm, ...options }: DeleteNamespaceOptions): Promise<void> {
     checkName(name);
-    if (name === NAMESPACE_DEFAULT) throw illegal(`the namespace "${name}" is the root itself, and stays`);
+    if (name === NAMESPACE_DEFAULT) throw invalidArgument(`The "${name}" namespace cannot be deleted.`);
     if (confirm !== name) {
-      throw illegal(`"confirm" is ${shown(confirm)}, but must be the name of what is deleted: ${shown(name)}`);
+      throw invalidArgument(`\`confirm\` must be the namespace name ${shown(name)}; got ${shown(confirm)}.`);
     }
     const { NamespaceRemoval } = await import('./namespace-removal.ts');
     const call = this.#link.call(options);
@@ -159,7 +159,7 @@ export class Namespaces {
     return namespaceRoot({ root: this.#root, namespace });
   }
 
-  /** What masters add to a root of their own accord, so that nobody has to wait for one. */
+  /** Creates the znodes that a master would add, so that the namespace is usable before a master takes it over. */
   async #addFolders(client: Coordination, namespace: string): Promise<void> {
     const root = this.#rootOf(namespace);
     const [{ SchedulePaths }, { FleetPlaces }] = await Promise.all([
@@ -170,7 +170,7 @@ export class Namespaces {
     await addPlainFolders(client, new FleetPlaces(root).folders);
   }
 
-  async #reportOf(client: Coordination, stored: StoredNamespace, request: RequestOptions): Promise<NamespaceReport> {
+  async #buildReport(client: Coordination, stored: StoredNamespace, request: RequestOptions): Promise<NamespaceReport> {
     const { name, record, createdAt } = stored;
     const root = namespaceRoot({ root: this.#root, namespace: name });
     const layout = new Layout(root);
@@ -191,8 +191,8 @@ export class Namespaces {
   }
 }
 
-/** Somebody else's namespace is none of ours. */
-async function readable<T>(reading: Promise<T>): Promise<T | undefined> {
+/** Hides namespaces that the caller may not read. */
+async function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;
   } catch (error) {
@@ -201,11 +201,12 @@ async function readable<T>(reading: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** @throws ReeveError `invalid_argument` unless a namespace can be called so */
+/** @throws ReeveError `invalid_argument` */
 function checkName(name: unknown): void {
-  if (!isNamespaceName(name)) throw illegal(`${shown(name)} is no name of a namespace: use ${NAMESPACE_NAME_RULE}`);
+  if (!isNamespaceName(name))
+    throw invalidArgument(`Invalid namespace name ${shown(name)}: use ${NAMESPACE_NAME_RULE}.`);
 }
 
-function illegal(message: string): ReeveError {
+function invalidArgument(message: string): ReeveError {
   return new ReeveError({ code: 'invalid_argument' }, message);
 }

@@ -4,7 +4,7 @@ import { writeMulti } from '@reeve/task-store';
 import { buckets } from '@reeve/tasks';
 import { bulkRead } from '../connection/bulk-read.ts';
 
-/** Deletes a znode with all below it, many at a time. Idempotent: after an interruption it goes on. */
+/** Deletes a subtree in batches. Idempotent, so an interrupted call can be repeated. */
 export async function removeTree(client: Coordination, path: string, request: RequestOptions): Promise<void> {
   for (;;) {
     const names = await namesIn(client, path, request);
@@ -18,9 +18,9 @@ export async function removeTree(client: Coordination, path: string, request: Re
   }
 }
 
-/** Deletes these znodes, children of one, with all below them. */
+/** Deletes sibling znodes and their subtrees. */
 async function removeAll(client: Coordination, paths: readonly string[], request: RequestOptions): Promise<void> {
-  for (const path of await fullBuckets(client, paths, request)) await removeTree(client, path, request);
+  for (const path of await findNonEmptyBuckets(client, paths, request)) await removeTree(client, path, request);
   const partsOf = (path: string) => [{ op: 'delete' as const, path }];
   const refusals = await writeMulti(client, { items: paths, partsOf }, request);
   for (const [at, refusal] of refusals.entries()) {
@@ -28,8 +28,8 @@ async function removeAll(client: Coordination, paths: readonly string[], request
   }
 }
 
-/** Of the buckets among them, those that hold something: to find that out one by one would take a write for each. */
-async function fullBuckets(
+/** Finds the non-empty buckets in one read. Discovering them through failed deletes would take one write each. */
+async function findNonEmptyBuckets(
   client: Coordination,
   paths: readonly string[],
   request: RequestOptions,
@@ -45,7 +45,7 @@ async function fullBuckets(
 
 const BUCKETS: ReadonlySet<string> = new Set(buckets);
 
-/** The names of the children; undefined when there is no such znode. */
+/** Returns the child names, or undefined if the znode does not exist. */
 export async function namesIn(
   client: Coordination,
   path: string,
@@ -59,7 +59,7 @@ export async function namesIn(
   }
 }
 
-/** Deletes one znode, unless somebody has made another one below it. Says whether it is gone. */
+/** Deletes a znode unless it has children. Returns whether it is gone. */
 export async function removed(client: Coordination, path: string, request: RequestOptions): Promise<boolean> {
   try {
     await client.delete(path, request);

@@ -1,40 +1,40 @@
-/** How many tasks a bucket has. */
+/** The task counts of a bucket. */
 export interface BucketSize {
   readonly name: string;
   readonly asked: number;
   readonly finished: number;
 }
 
-/** Some buckets that stand for all, over which ids spread evenly. */
+/** A sample of buckets. Task ids are spread evenly, so it represents all of them. */
 export interface BucketSample {
   readonly names: ReadonlySet<string>;
-  /** By what their numbers are to be multiplied: 1 where nothing was left out. */
+  /** The factor for extrapolating counts. 1 if no bucket was left out. */
   readonly factor: number;
 }
 
-/** What is looked for in a bucket, and which share of all that may be spent it takes to look. */
+/** What to count in a bucket, and the fraction of the read budget that this takes. */
 export interface Sampling {
   readonly count: (size: BucketSize) => number;
   readonly cost: (size: BucketSize) => number;
 }
 
-/** How many tasks that are unfinished, and how many that are finished, are looked at; about. */
-const LOOKED_AT_MAX = 10_000;
-/** How many names are listed to find out which tasks are unfinished; about. */
+/** The approximate budget of unfinished tasks to read, and likewise of finished ones. */
+const SAMPLED_MAX = 10_000;
+/** The approximate budget of names to list when finding unfinished tasks. */
 const NAMES_MAX = 200_000;
 
-/** Tasks that wait or run. */
+/** Samples waiting and running tasks. */
 export const UNFINISHED: Sampling = {
   count: ({ asked, finished }) => asked - finished,
-  cost: ({ asked, finished }) => Math.max((asked - finished) / LOOKED_AT_MAX, (asked + finished) / NAMES_MAX),
+  cost: ({ asked, finished }) => Math.max((asked - finished) / SAMPLED_MAX, (asked + finished) / NAMES_MAX),
 };
-/** Finished tasks. */
+/** Samples finished tasks. */
 export const FINISHED: Sampling = {
   count: ({ finished }) => finished,
-  cost: ({ finished }) => finished / LOOKED_AT_MAX,
+  cost: ({ finished }) => finished / SAMPLED_MAX,
 };
 
-/** The first buckets that have any of what is looked for, as many as may be looked at: one at least. */
+/** Picks the first non-empty buckets that fit the budget, and at least one. */
 export function sampleOf(sizes: readonly BucketSize[], { count, cost }: Sampling): BucketSample {
   const names = new Set<string>();
   let [all, seen, spent] = [0, 0, 0];

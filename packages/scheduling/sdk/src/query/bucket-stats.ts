@@ -2,10 +2,10 @@ import type { Coordination, Stat } from '@reeve/client';
 import { buckets } from '@reeve/tasks';
 import type { ScanOptions } from './task-scan.ts';
 
-/** What the stat of a folder says of its children. */
+/** The fields of a stat that describe the children. */
 type FolderStat = Pick<Stat, 'cversion' | 'numChildren' | 'pzxid'>;
 
-/** The two folders of a bucket. */
+/** The stats of a bucket's task and status znodes. */
 export interface BucketStats {
   readonly name: string;
   readonly tasks: FolderStat;

@@ -8,28 +8,28 @@ import { parentsByWorker, readPossibleChildren } from './parents.ts';
 import { type ScanOptions, scanAssignments } from './task-scan.ts';
 import { busyWorkers, NO_PRIMARY } from './waiting-reasons.ts';
 
-/** Says of each of some tasks why it waits, also where only other tasks tell: who has its keys, or fills all slots. */
+/** Explains why each task is waiting, including causes in other tasks, such as held keys or full slots. */
 export async function explainTasks(
   client: Coordination,
   scan: ScanOptions,
   tasks: readonly TaskDescription[],
 ): Promise<readonly (WaitingReason | typeof NO_PRIMARY)[]> {
   const { layout, request } = scan;
-  const fleet = new MembershipReader(client, layout, request);
-  const [workers, primary, holds] = await Promise.all([
-    fleet.workers(),
-    fleet.primary(),
+  const members = new MembershipReader(client, layout, request);
+  const [workers, primary, settings] = await Promise.all([
+    members.workers(),
+    members.primary(),
     readPausesAndLimits(client, layout, request),
   ]);
   if (primary === undefined) return tasks.map(() => NO_PRIMARY);
   const keys = await KeyLoads.read(client, layout, {
     specs: tasks.map(({ spec }) => spec),
-    queueLimits: holds.limits,
+    queueLimits: settings.limits,
     request,
   });
   const explain = (parents?: ReadonlyMap<string, number>) =>
     tasks.map((task) => {
-      const waiting = { ...task, ...findPausesAndLimits(holds, task.spec), ...keys.findLimits(task.spec) };
+      const waiting = { ...task, ...findPausesAndLimits(settings, task.spec), ...keys.findLimits(task.spec) };
       return explainWaiting(waiting, busyWorkers(workers, parents), Date.now());
     });
   const reasons = explain();

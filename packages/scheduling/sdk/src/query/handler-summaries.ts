@@ -1,15 +1,15 @@
 import type { QueuePause } from '@reeve/tasks';
 import type { WorkerSummary } from './membership-reader.ts';
 
-/** A handler that workers have loaded, or that is paused. */
+/** A handler that is loaded by workers or is paused. */
 export interface HandlerSummary {
   readonly handler: string;
-  /** How many workers have it. */
+  /** The number of workers that have loaded it. */
   readonly workers: number;
   readonly paused?: QueuePause;
 }
 
-/** All handlers that are known of, by name. */
+/** Summarizes all known handlers, sorted by name. */
 export function handlersOf(
   workers: readonly WorkerSummary[],
   pauses: ReadonlyMap<string, QueuePause>,

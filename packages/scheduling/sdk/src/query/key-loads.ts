@@ -16,7 +16,7 @@ import { scanAssignments } from './task-scan.ts';
 const RUNNING_READ_MAX = 10_000;
 
 interface KeyLoadsQuery {
-  /** The waiting tasks that are to be explained. */
+  /** The waiting tasks to explain. */
   readonly specs: readonly TaskSpec[];
   readonly queueLimits: ReadonlyMap<string, number>;
   readonly request: RequestOptions;
@@ -35,7 +35,7 @@ export class KeyLoads {
     this.#queueLimits = queueLimits;
   }
 
-  /** Reads nothing when no limit can concern the given tasks. */
+  /** Reads nothing if no limit applies to the given tasks. */
   static async read(
     client: Coordination,
     layout: Layout,
@@ -59,7 +59,7 @@ export class KeyLoads {
     return loads;
   }
 
-  /** The limits that hold a waiting task back. */
+  /** Finds the limits that block a waiting task. */
   findLimits(spec: TaskSpec): Pick<WaitingTask, 'fullKey' | 'heldByAncestors'> {
     const full = listLimitNames(spec).flatMap((name): FullKey[] => {
       const limit = name === spec.queue ? this.#queueLimits.get(name) : findKeyLimit(name, this.#limits);

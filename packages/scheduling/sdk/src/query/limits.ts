@@ -16,7 +16,7 @@ import {
   type WaitingTask,
 } from '@reeve/tasks';
 
-/** How many tasks of each queue may be assigned at the same time, where that is limited and can be read. */
+/** Reads the concurrency limits of queues. */
 export async function readQueueLimits(
   client: Coordination,
   layout: Layout,
@@ -27,7 +27,7 @@ export async function readQueueLimits(
   return new Map(queues.flatMap(([queue, { limit }]) => (limit === undefined ? [] : [[queue, limit] as const])));
 }
 
-/** The queues that are paused, with who paused them and why. */
+/** Reads the paused queues. */
 export async function readQueuePauses(
   client: Coordination,
   layout: Layout,
@@ -36,7 +36,7 @@ export async function readQueuePauses(
   return new Map(Object.entries(await read(client, { layout, tree: 'pauses', reader: pauseSettings, request })));
 }
 
-/** How long the oldest task of a queue may wait before people are told, milliseconds, where that was said. */
+/** Reads the latency alert thresholds of queues, in milliseconds. */
 export async function readQueueLateness(
   client: Coordination,
   layout: Layout,
@@ -45,7 +45,7 @@ export async function readQueueLateness(
   return new Map(Object.entries(await read(client, { layout, tree: 'late', reader: lateSettings, request })));
 }
 
-/** The handlers that are paused, with who paused them and why. */
+/** Reads the paused handlers. */
 export async function readHandlerPauses(
   client: Coordination,
   layout: Layout,
@@ -54,15 +54,14 @@ export async function readHandlerPauses(
   return parseHandlerPauses(await read(client, { layout, tree: HANDLER_PAUSES, reader: pauseSettings, request }));
 }
 
-/** What people have decided about queues and handlers, so that tasks wait. */
+/** The operator settings that can block tasks. */
 export interface PausesAndLimits {
-  /** How many tasks of a queue may run at the same time, where that is limited. */
+  /** The concurrency limits of queues. */
   readonly limits: QueueLimits;
   readonly pauses: ReadonlyMap<string, QueuePause>;
   readonly handlerPauses: ReadonlyMap<string, QueuePause>;
 }
 
-/** Reads all that holds tasks back by somebody's wish. */
 export async function readPausesAndLimits(
   client: Coordination,
   layout: Layout,
@@ -76,7 +75,7 @@ export async function readPausesAndLimits(
   return { limits, pauses, handlerPauses };
 }
 
-/** What of that is about a task. */
+/** Selects the settings that apply to a task. */
 export function findPausesAndLimits(
   { limits, pauses, handlerPauses }: PausesAndLimits,
   { queue, work }: Pick<TaskSpec, 'queue' | 'work'>,
@@ -85,14 +84,14 @@ export function findPausesAndLimits(
   return { limit: limits.get(queue), paused: pauses.get(queue), pausedHandler };
 }
 
-/** How many tasks with the same key may be assigned at the same time, where that is limited and can be read. */
+/** Reads the per-key concurrency limits. */
 export async function readKeyLimits(client: Coordination, layout: Layout, request: RequestOptions): Promise<KeyLimits> {
   return new Map(Object.entries(await read(client, { layout, tree: 'limits', reader: familySettings, request })));
 }
 
-interface Wanted<T> {
+interface SettingsQuery<T> {
   readonly layout: Layout;
-  /** The tree of keys in the platform's configuration. */
+  /** The config key prefix. */
   readonly tree: string;
   readonly reader: SettingsReader<T>;
   readonly request: RequestOptions;
@@ -100,12 +99,12 @@ interface Wanted<T> {
 
 async function read<T extends object>(
   client: Coordination,
-  { layout, tree, reader, request }: Wanted<T>,
+  { layout, tree, reader, request }: SettingsQuery<T>,
 ): Promise<T | Record<string, never>> {
-  // Only tasks that wait need an explanation: without them the library is not loaded.
+  // Loaded lazily, because only explanations of waiting tasks need it.
   const { ConfigReader, documentAt } = await import('@reeve/configuration');
   const config = new ConfigReader(client, { path: configPath(layout.root) });
-  // It is for an explanation, which must not fail for want of it.
+  // A failure to read the settings must not fail the explanation.
   const found = await config.read(tree, request).catch(() => []);
   const document = documentAt(
     found.map(({ key, value }) => [key, value] as const),

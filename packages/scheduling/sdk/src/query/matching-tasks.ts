@@ -1,3 +1,4 @@
+import { chunk } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { type IndexFilter, TaskIndex } from '@reeve/task-index';
 import { buckets, type TaskId, taskIdTime } from '@reeve/tasks';
@@ -6,11 +7,11 @@ import type { Reeve } from '../reeve.ts';
 import { readUnread } from './read-unread.ts';
 import { type Bucket, type Running, scanAssignments, scanBuckets } from './task-scan.ts';
 
-/** How many tasks are read together. */
+/** The number of tasks per read. */
 const READ_MAX = 1_000;
-/** Of so many buckets the names are listed together: of a million tasks these are 30,000. */
-const BUCKETS_TOGETHER = 8;
-/** How old the list of what runs may be, milliseconds: with many workers it takes a while. */
+/** The number of buckets listed at once. With a million tasks, that is about 30,000 names. */
+const BUCKETS_PER_SCAN = 8;
+/** How long to cache the assignments, which are slow to list with many workers. */
 const RUNNING_AGE_MS_MAX = 1_000;
 
 interface ToRead {
@@ -19,14 +20,14 @@ interface ToRead {
   readonly request: RequestOptions;
 }
 
-/** Reads the tasks that may fit a filter into small indexes, one after the other: memory stays bounded. */
+/** Reads the candidates for a filter into a series of small indexes, so that memory stays bounded. */
 export class MatchingTasks {
   readonly #reeve: Reeve;
   readonly #session: ReeveSession;
   readonly #filter: IndexFilter;
   readonly #wants: { readonly open: boolean; readonly ended: boolean };
-  /** Whether it asks how an attempt has ended: of tasks that wait for another one, only what that left behind says so. */
-  readonly #asksForPast: boolean;
+  /** Whether the filter refers to past attempts. For waiting tasks, that requires reading the retry records. */
+  readonly #needsRetryRecords: boolean;
   #running: { readonly at: number; readonly tasks: Running } | undefined;
   #releases: ReadonlyMap<string, string> | undefined;
 
@@ -35,7 +36,7 @@ export class MatchingTasks {
     this.#session = getSession(reeve);
     this.#filter = filter;
     const { state, cause, worker, host, release } = filter;
-    this.#asksForPast = (cause ?? worker ?? host ?? release) !== undefined;
+    this.#needsRetryRecords = (cause ?? worker ?? host ?? release) !== undefined;
     const isOpen = (one: string) => one === 'waiting' || one === 'running';
     this.#wants = {
       open: state === undefined || state.some(isOpen),
@@ -43,17 +44,16 @@ export class MatchingTasks {
     };
   }
 
-  /** All tasks that may fit, some at a time. */
+  /** Yields all candidates in batches. */
   async *all(signal: AbortSignal): AsyncGenerator<TaskIndex> {
     const { link, layout } = this.#session;
-    for (let start = 0; start < buckets.length; start += BUCKETS_TOGETHER) {
-      const names = buckets.slice(start, start + BUCKETS_TOGETHER);
+    for (const names of chunk(buckets, BUCKETS_PER_SCAN)) {
       const open = new Set<TaskId>();
       const taskIds = await link.run(
         async (client, request) => {
           const found: TaskId[] = [];
           for await (const bucket of scanBuckets(client, { layout, request }, names)) {
-            const some = this.#idsIn(bucket);
+            const some = this.#preselect(bucket);
             found.push(...some);
             for (const taskId of some) if (!bucket.finished.has(taskId)) open.add(taskId);
           }
@@ -61,18 +61,17 @@ export class MatchingTasks {
         },
         { signal },
       );
-      for (let at = 0; at < taskIds.length; at += READ_MAX)
-        yield this.read(taskIds.slice(at, at + READ_MAX), signal, open);
+      for (const batch of chunk(taskIds, READ_MAX)) yield this.read(batch, signal, open);
     }
   }
 
-  /** An index of these tasks, as they stand now. @param open have not ended: nobody looks for how they did */
+  /** Indexes the current state of these tasks. Skips reading the status of those in `open`, which are unfinished. */
   async read(
     taskIds: readonly TaskId[],
     signal: AbortSignal,
     open: ReadonlySet<TaskId> = new Set(),
   ): Promise<TaskIndex> {
-    await this.#learnReleases(signal);
+    await this.#loadReleases(signal);
     const { link } = this.#session;
     return link.run((client, request) => this.#read(client, { taskIds, open, request }), { signal });
   }
@@ -81,10 +80,10 @@ export class MatchingTasks {
     const { layout } = this.#session;
     const index = new TaskIndex();
     for (const taskId of taskIds) {
-      // Whether it has ended says the status, where there is one.
+      // The status, if there is one, decides whether the task has finished.
       if (open.has(taskId)) index.submitted(taskId);
       else index.endedSomehow(taskId);
-      if (this.#wants.open && this.#asksForPast) index.triedBefore(taskId);
+      if (this.#wants.open && this.#needsRetryRecords) index.triedBefore(taskId);
     }
     const running = this.#wants.open ? await this.#runningNow(client, request) : new Map<TaskId, string>();
     await readUnread(client, { index, unread: index.takeUnread(taskIds.length), layout, request });
@@ -96,8 +95,8 @@ export class MatchingTasks {
     return index;
   }
 
-  /** Those of a bucket of which existence and time do not say that they do not fit. */
-  #idsIn({ asked, finished }: Bucket): readonly TaskId[] {
+  /** Preselects a bucket's tasks by finished state and submit time, without reading them. */
+  #preselect({ asked, finished }: Bucket): readonly TaskId[] {
     const { open, ended } = this.#wants;
     const { since = Number.NEGATIVE_INFINITY, until = Number.POSITIVE_INFINITY } = this.#filter;
     return asked.filter((taskId) => {
@@ -114,13 +113,13 @@ export class MatchingTasks {
     return this.#running.tasks;
   }
 
-  async #learnReleases(signal: AbortSignal): Promise<void> {
+  async #loadReleases(signal: AbortSignal): Promise<void> {
     if (this.#filter.release === undefined || this.#releases !== undefined) return;
     const workers = await this.#reeve.workers({ signal });
-    const told = workers.flatMap(({ workerId, record }) => {
+    const releases = workers.flatMap(({ workerId, record }) => {
       const release = record?.labels.release;
       return release === undefined ? [] : [[workerId, release] as const];
     });
-    this.#releases = new Map(told);
+    this.#releases = new Map(releases);
   }
 }

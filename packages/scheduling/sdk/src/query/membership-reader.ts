@@ -4,15 +4,15 @@ import { decodePrimary, isNotificationWorker, type Layout, type PrimaryRecord, t
 import { bulkRead, namesOf } from '../connection/bulk-read.ts';
 import { decodeWorkerAnnouncement } from '../watch/worker-change.ts';
 
-/** A worker that lives. */
+/** A connected worker. */
 export interface WorkerSummary {
   readonly workerId: string;
-  /** What it says of itself; missing when that cannot be read, `problem` then says why. */
+  /** The worker's registration. If it cannot be decoded, this is absent and `problem` has the reason. */
   readonly record?: WorkerRecord;
-  /** How many tasks are assigned to it: those that run, and those that are about to. */
+  /** The number of assigned tasks, both running and about to start. */
   readonly assigned: number;
   readonly problem?: string;
-  /** Present while its host is drained: it takes nothing new, and its `phase` says so. */
+  /** Present while the worker's host is drained. Its `phase` is then `draining`. */
   readonly drain?: {
     readonly since: number;
     readonly until?: number;
@@ -21,26 +21,26 @@ export interface WorkerSummary {
   };
 }
 
-/** A master that lives: it decides, or stands by. */
+/** A connected master, either primary or standby (`backup`). */
 export interface MasterSummary {
   readonly masterId: string;
   readonly role: 'primary' | 'backup';
   readonly host: string;
   readonly pid: number;
-  /** When it came, milliseconds since the epoch by the coordinator's clock. */
+  /** When the master joined, in epoch milliseconds by the coordinator's clock. */
   readonly since: number;
 }
 
-/** The master that decides now. */
+/** The current primary master. */
 export interface PrimarySummary extends PrimaryRecord {
-  /** The version that fences all it writes. */
+  /** The epoch that fences all its writes. */
   readonly epoch: number;
 }
 
-/** How many records of the fleet are read by one request. */
+/** The number of records per read. */
 const RECORDS_PER_READ = 100;
 
-/** Reads who is there. */
+/** Reads the connected workers and masters. */
 export class MembershipReader {
   readonly #client: Coordination;
   readonly #layout: Layout;
@@ -52,7 +52,7 @@ export class MembershipReader {
     this.#request = request;
   }
 
-  /** The workers that live, by their ids. */
+  /** Lists the workers, sorted by id. */
   async workers(): Promise<readonly WorkerSummary[]> {
     const workerIds = (await this.#names(this.#layout.workers)).toSorted();
     const results = await this.#read(
@@ -62,19 +62,19 @@ export class MembershipReader {
       ]),
     );
     const batched = [...(await readBatchedTasks(this.#client, this.#layout, this.#request)).values()];
-    const drainsOf = await this.#drains();
+    const withDrain = await this.#drains();
     return workerIds.flatMap((workerId, at): readonly WorkerSummary[] => {
       const record = results[2 * at];
       if (record === undefined || !('data' in record)) return [];
       const inBatches = batched.filter((owner) => owner === workerId).length;
       const assigned = namesOf(results[2 * at + 1]).length + inBatches;
-      return [drainsOf({ workerId, assigned, ...decodeWorkerAnnouncement(record.data) })];
+      return [withDrain({ workerId, assigned, ...decodeWorkerAnnouncement(record.data) })];
     });
   }
 
-  /** Says of workers whether their hosts are drained. */
+  /** Returns a function that marks workers on drained hosts. */
   async #drains(): Promise<(worker: WorkerSummary) => WorkerSummary> {
-    // The library is loaded where there are any.
+    // Load the fleets package only if a host is drained.
     if ((await this.#names(`${this.#layout.root}/hosts`)).length === 0) return (worker) => worker;
     const { drainOf, readDrainedHosts } = await import('@reeve/fleets');
     const drained = await readDrainedHosts(this.#client, this.#layout.root, this.#request);
@@ -86,28 +86,28 @@ export class MembershipReader {
     };
   }
 
-  /** The masters that live, who came first first. */
+  /** Lists the masters in the order in which they joined. */
   async masters(): Promise<readonly MasterSummary[]> {
     const names = await this.#names(this.#layout.masters);
     const [primary, candidates] = await Promise.all([
       this.#primaryRecord(),
       this.#read(names.map((name) => ({ op: 'getData', path: `${this.#layout.masters}/${name}` }) as const)),
     ]);
-    // Their names begin with something that chance has made.
+    // The znode names start with a random prefix, so sort by creation.
     const arrivals = candidates
       .filter((candidate) => 'data' in candidate)
       .toSorted((a, b) => a.stat.czxid - b.stat.czxid);
-    return arrivals.flatMap((candidate) => summaryOf(candidate, primary));
+    return arrivals.flatMap((candidate) => toMasterSummary(candidate, primary));
   }
 
-  /** The master that decides now; none while nobody does. */
+  /** Returns the primary, or undefined if there is none. */
   async primary(): Promise<PrimarySummary | undefined> {
     const masters = await this.masters();
     const record = await this.#primaryRecord();
     return masters.some((master) => master.masterId === record?.masterId) ? record : undefined;
   }
 
-  /** Who was the last to take over; it may be gone. */
+  /** Reads the last master that became primary, which may no longer be connected. */
   async #primaryRecord(): Promise<PrimarySummary | undefined> {
     const [znode] = await this.#read([{ op: 'getData', path: this.#layout.primary }]);
     if (znode === undefined || !('data' in znode) || znode.data === null) return undefined;
@@ -124,7 +124,7 @@ export class MembershipReader {
   }
 }
 
-function summaryOf(candidate: ReadResult, primary: PrimarySummary | undefined): readonly MasterSummary[] {
+function toMasterSummary(candidate: ReadResult, primary: PrimarySummary | undefined): readonly MasterSummary[] {
   if (!('data' in candidate) || candidate.data === null) return [];
   const { masterId, host, pid } = decodePrimary(candidate.data);
   const role = masterId === primary?.masterId ? 'primary' : 'backup';

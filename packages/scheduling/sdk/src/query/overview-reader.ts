@@ -9,14 +9,14 @@ import type { LostWorker, Overview, QueueSummary, TaskCounts } from './overview.
 import { type Bucket, listFolders, type Running, type ScanOptions, scanAssignments, scanBuckets } from './task-scan.ts';
 import { type Waiting, waitingReasons } from './waiting-reasons.ts';
 
-/** What was counted in the buckets that were looked at. */
+/** The counts from the sampled buckets. */
 interface Tally {
   readonly outcomes: Map<keyof TaskCounts, number>;
   readonly queues: Map<string, { waiting: number; running: number }>;
   readonly waiting: Waiting[];
 }
 
-/** Reads Reeve at a glance from the znodes; asks no master. */
+/** Builds the cluster overview from znodes, without involving a master. */
 export class OverviewReader {
   readonly #client: Coordination;
   readonly #scan: ScanOptions;
@@ -29,11 +29,11 @@ export class OverviewReader {
   }
 
   async read(): Promise<Overview> {
-    const fleet = new MembershipReader(this.#client, this.#scan.layout, this.#scan.request);
+    const members = new MembershipReader(this.#client, this.#scan.layout, this.#scan.request);
     const [workers, masters, primary, running, sizes] = await Promise.all([
-      fleet.workers(),
-      fleet.masters(),
-      fleet.primary(),
+      members.workers(),
+      members.masters(),
+      members.primary(),
       scanAssignments(this.#client, this.#scan),
       readBucketSizes(this.#client, this.#scan),
     ]);
@@ -52,9 +52,9 @@ export class OverviewReader {
       masters: masters.length,
       workers: workers.length,
       slots: workers.reduce((sum, { record }) => sum + (record?.slots ?? 0), 0),
-      tasks: countsOf(tally, { sizes, running: running.size, factor: finished.factor }),
+      tasks: toTaskCounts(tally, { sizes, running: running.size, factor: finished.factor }),
       counts: factor === 1 && finished.factor === 1 ? 'exact' : 'estimated',
-      queues: queuesOf(tally, factor),
+      queues: toQueueSummaries(tally, factor),
       ...(oldest === undefined ? {} : { oldestWaitingSince: taskIdTime(oldest.taskId) }),
       reasons: reasons.map((reason) => ({ ...reason, tasks: Math.round(reason.tasks * factor) })),
       ...(namespaces.length > 0 && { namespaces }),
@@ -62,10 +62,10 @@ export class OverviewReader {
     };
   }
 
-  /** Workers that are gone, and whose tasks no master has moved yet. */
+  /** Finds disconnected workers whose tasks have not been reassigned yet. */
   async #lostWorkers(): Promise<readonly LostWorker[]> {
     const { layout, request } = this.#scan;
-    // Read together: a worker that comes in between would be taken for lost.
+    // Read both in one request, or a worker that joins in between would appear lost.
     const [known = [], alive = []] = await listFolders(this.#client, [layout.assignments, layout.workers], request);
     const living = new Set(alive);
     const gone = known.filter((workerId) => !living.has(workerId));
@@ -76,7 +76,7 @@ export class OverviewReader {
     );
   }
 
-  async #tally({ unfinished, finished }: LookedAt, running: Running): Promise<Tally> {
+  async #tally({ unfinished, finished }: Samples, running: Running): Promise<Tally> {
     const tally: Tally = { outcomes: new Map(), queues: new Map(), waiting: [] };
     const names = buckets.filter((name) => unfinished.names.has(name) || finished.names.has(name));
     for await (const bucket of scanBuckets(this.#client, this.#scan, names)) {
@@ -110,8 +110,8 @@ export class OverviewReader {
   }
 }
 
-/** In which buckets tasks of each kind are looked at. */
-interface LookedAt {
+/** The sampled buckets for each kind of task. */
+interface Samples {
   readonly unfinished: BucketSample;
   readonly finished: BucketSample;
 }
@@ -127,11 +127,11 @@ interface Totals {
   readonly factor: number;
 }
 
-function countsOf({ outcomes }: Tally, { sizes, running, factor }: Totals): TaskCounts {
+function toTaskCounts({ outcomes }: Tally, { sizes, running, factor }: Totals): TaskCounts {
   const unfinished = sizes.reduce((sum, { asked, finished }) => sum + asked - finished, 0);
   const ended = (outcome: keyof TaskCounts) => Math.round((outcomes.get(outcome) ?? 0) * factor);
   return {
-    // The three were not read at one moment.
+    // The counts come from separate reads, so the difference can be negative.
     waiting: Math.max(0, unfinished - running),
     running,
     succeeded: ended('succeeded'),
@@ -142,7 +142,7 @@ function countsOf({ outcomes }: Tally, { sizes, running, factor }: Totals): Task
   };
 }
 
-function queuesOf({ queues }: Tally, factor: number): readonly QueueSummary[] {
+function toQueueSummaries({ queues }: Tally, factor: number): readonly QueueSummary[] {
   const scaled = [...queues].map(([queue, { waiting, running }]) => ({
     queue,
     waiting: Math.round(waiting * factor),

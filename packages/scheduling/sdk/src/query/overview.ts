@@ -1,62 +1,62 @@
 import type { Outcome } from '@reeve/tasks';
 import type { PrimarySummary } from './membership-reader.ts';
 
-/** How many tasks there are in each state. */
+/** The number of tasks in each state. */
 export type TaskCounts = Readonly<Record<'waiting' | 'running' | Outcome, number>>;
 
-/** What waits and runs in one queue. */
+/** The number of waiting and running tasks in a queue. */
 export interface QueueSummary {
   readonly queue: string;
   readonly waiting: number;
   readonly running: number;
 }
 
-/** One reason why tasks wait. */
+/** A reason why tasks are waiting. */
 export interface ReasonSummary {
   readonly code: string;
   readonly message: string;
-  /** How many waiting tasks have it; extrapolated where counts are `estimated`. */
+  /** The number of affected tasks. Extrapolated if `counts` is `estimated`. */
   readonly tasks: number;
 }
 
-/** A worker that is gone, and how many tasks it had. */
+/** A disconnected worker and the number of tasks still assigned to it. */
 export interface LostWorker {
   readonly workerId: string;
   readonly tasks: number;
 }
 
-/** Who leads a namespace, and who stands by. */
+/** The primary and standby masters of a namespace. */
 export interface NamespaceLead {
   readonly name: string;
-  /** Missing while none does. */
+  /** Absent while the namespace has no primary. */
   readonly primary?: string;
-  /** The next one first. */
+  /** The standbys, next in line first. */
   readonly backups: readonly string[];
 }
 
-/** Reeve at a glance. */
+/** The status of a cluster. */
 export interface Overview {
-  /** The master that decides; missing while nobody does. */
+  /** Absent while there is no primary. */
   readonly primary?: PrimarySummary;
   readonly masters: number;
   readonly workers: number;
-  /** The slots of all workers together. */
+  /** The total slots of all workers. */
   readonly slots: number;
-  /** Waiting and running are counted; how the others ended is `estimated` where there are too many to look at each. */
+  /** Waiting and running counts are exact. Outcome counts are estimated if there are too many tasks to read. */
   readonly tasks: TaskCounts;
   /**
-   * `estimated`: outcomes, or where very many tasks wait queues and reasons too, are extrapolated from some of the buckets,
-   * over which ids spread evenly.
+   * `estimated`: the outcomes, and with a very large backlog also the queues and reasons, are extrapolated from a
+   * sample.
    */
   readonly counts: 'exact' | 'estimated';
-  /** The queues with tasks that wait or run, the fullest first. */
+  /** The queues with unfinished tasks, largest backlog first. */
   readonly queues: readonly QueueSummary[];
-  /** When the oldest waiting task was submitted, as far as was looked; milliseconds since the epoch. */
+  /** The submit time of the oldest sampled waiting task, in epoch milliseconds. */
   readonly oldestWaitingSince?: number;
-  /** Why tasks wait, the most frequent reason first; at most 100 reasons. */
+  /** Why tasks are waiting, most frequent first. At most 100 reasons. */
   readonly reasons: readonly ReasonSummary[];
-  /** Who leads what, where there are more namespaces than the default one; told there only. */
+  /** The masters of each namespace. Present only in the default namespace, and only if others exist. */
   readonly namespaces?: readonly NamespaceLead[];
-  /** Workers that are gone and still have tasks, where there are any: a master moves these to others. */
+  /** Disconnected workers whose tasks the primary has yet to reassign. Absent if there are none. */
   readonly lostWorkers?: readonly LostWorker[];
 }

@@ -5,10 +5,10 @@ import { sampleOf, UNFINISHED } from './bucket-sample.ts';
 import { readBucketSizes } from './bucket-sizes.ts';
 import { type Running, type ScanOptions, scanBuckets } from './task-scan.ts';
 
-/** How many waiting tasks are looked at to find out whom they hold up. */
-const LOOKED_AT_MAX = 1_000;
+/** The maximum number of waiting tasks to inspect for their parents. */
+const INSPECTED_MAX = 1_000;
 
-/** How many tasks each worker has that have submitted some of those that wait. */
+/** Counts, per worker, the running tasks that have a waiting child. */
 export function parentsByWorker(running: Running, waiting: Iterable<TaskSpec>): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   const parents = new Set([...waiting].map(({ parent }) => parent));
@@ -19,7 +19,7 @@ export function parentsByWorker(running: Running, waiting: Iterable<TaskSpec>): 
   return counts;
 }
 
-/** Tasks that wait, the oldest of those that may have been submitted by one that runs. */
+/** Reads the oldest waiting tasks that could be children of a running task. */
 export async function readPossibleChildren(
   client: Coordination,
   scan: ScanOptions,
@@ -33,7 +33,7 @@ export async function readPossibleChildren(
       if (oldest !== undefined && taskId > oldest && !finished.has(taskId) && !running.has(taskId)) found.push(taskId);
     }
   }
-  const first = found.toSorted().slice(0, LOOKED_AT_MAX);
+  const first = found.toSorted().slice(0, INSPECTED_MAX);
   const specs = await new TaskStore(client, scan.layout).readSpecs(first, scan.request);
   return specs.flatMap((spec) => (spec.kind === 'found' ? [spec.value] : []));
 }

@@ -3,7 +3,6 @@ import type { TaskIndex, UnreadPart, UnreadTask } from '@reeve/task-index';
 import { TaskStore } from '@reeve/task-store';
 import type { Layout, RecordResult, TaskId } from '@reeve/tasks';
 
-/** What to read, and who is to learn it. */
 interface Unread {
   readonly index: TaskIndex;
   readonly unread: readonly UnreadTask[];
@@ -11,10 +10,11 @@ interface Unread {
   readonly request: RequestOptions;
 }
 
-/** Reads what an index does not know yet of tasks, and tells it. */
+/** Reads the records that an index is missing, and adds them to it. */
 export async function readUnread(client: Coordination, { index, unread, layout, request }: Unread): Promise<void> {
-  const idsOf = (part: UnreadPart) => unread.filter(({ parts }) => parts.includes(part)).map(({ taskId }) => taskId);
-  const wanted = { spec: idsOf('spec'), status: idsOf('status'), retry: idsOf('retry') };
+  const idsNeeding = (part: UnreadPart) =>
+    unread.filter(({ parts }) => parts.includes(part)).map(({ taskId }) => taskId);
+  const wanted = { spec: idsNeeding('spec'), status: idsNeeding('status'), retry: idsNeeding('retry') };
   const store = new TaskStore(client, layout);
   const [specs, statuses, retries] = await Promise.all([
     store.readSpecs(wanted.spec, request),
@@ -28,7 +28,7 @@ export async function readUnread(client: Coordination, { index, unread, layout, 
   });
 }
 
-/** Unreadable records say nothing: the page of the task says why. */
+/** Skips unreadable records. The task's detail page reports those. */
 function each<T>(
   taskIds: readonly TaskId[],
   readings: readonly RecordResult<T>[],

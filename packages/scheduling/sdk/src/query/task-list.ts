@@ -7,53 +7,53 @@ import { shown } from '../submit/argument-checks.ts';
 import { tagsOf, taskIdOf } from '../submit/task-request.ts';
 import { type Bucket, type Running, scanAssignments, scanBuckets } from './task-scan.ts';
 
-/** Where a task stands: it waits, it runs (or is about to), or how it ended. */
+/** The state of a task: `waiting`, `running` (including about to start), or its outcome. */
 export type TaskState = TaskDescription['state'];
 
-/** Which tasks to list. */
+/** Filters and pagination for listing tasks. */
 export interface ListOptions {
-  /** Only those in this state. */
+  /** Filter by state. */
   readonly state?: TaskState | undefined;
-  /** Only those of this queue. */
+  /** Filter by queue. */
   readonly queue?: string | undefined;
-  /** Only those that an attempt of this task has submitted. */
+  /** Filter by parent task. */
   readonly parent?: TaskId | undefined;
-  /** Only those with all of these tags. */
+  /** Filter by tags; all must match. */
   readonly tags?: Tags | undefined;
-  /** The most tasks of one page; 1 … 1000, 50 unless given. */
+  /** The page size, from 1 to 1000. Defaults to 50. */
   readonly limit?: number | undefined;
-  /** Only tasks submitted before this one: `next` of the page before. */
+  /** The pagination cursor: `next` from the previous page. */
   readonly before?: TaskId | undefined;
 }
 
-/** One task of a list. */
+/** A task in a list. */
 export interface TaskSummary {
   readonly taskId: TaskId;
   readonly state: TaskState;
-  /** Missing when it cannot be read; `problem` then says why. */
+  /** If the spec cannot be decoded, this is absent and `problem` has the reason. */
   readonly spec?: TaskSpec;
-  /** Present when it is finished. */
+  /** Present once the task has finished. */
   readonly status?: TaskStatus;
-  /** Present while it runs. */
+  /** Present while the task is running. */
   readonly workerId?: string;
   readonly problem?: string;
 }
 
-/** A page of tasks, the newest first. */
+/** A page of tasks, newest first. */
 export interface TaskPage {
   readonly tasks: readonly TaskSummary[];
-  /** Where the next page begins (`before`); none when this was the last. */
+  /** Pass this as `before` to get the next page. Absent on the last page. */
   readonly next?: TaskId;
 }
 
-/** How many tasks one page looks at, at most, to find those that fit; where there are more, the page names a `next`. */
-const LOOKED_AT_MAX = 10_000;
+/** The maximum number of tasks to scan for one page. If that is reached, the page has a `next` cursor. */
+const SCANNED_MAX = 10_000;
 const LIMIT_DEFAULT = 50;
 const LIMIT_MAX = 1_000;
-/** How many tasks are read together. */
+/** The number of tasks per read. */
 const READ_BATCH = 200;
 
-/** Lists tasks, page by page, by walking the buckets: no master is asked. */
+/** Lists tasks by scanning the buckets, without involving a master. */
 export class TaskLister {
   readonly #client: Coordination;
   readonly #layout: Layout;
@@ -65,7 +65,7 @@ export class TaskLister {
     this.#request = request;
   }
 
-  /** One page of the tasks that fit, the newest first. */
+  /** Returns one page of matching tasks, newest first. */
   async page(options: ListOptions): Promise<TaskPage> {
     const limit = checkedLimit(options.limit ?? LIMIT_DEFAULT);
     checkState(options.state);
@@ -76,22 +76,22 @@ export class TaskLister {
     const tasks: TaskSummary[] = [];
     for (let start = 0; start < taskIds.length; start += READ_BATCH) {
       for (const task of await this.#read(taskIds.slice(start, start + READ_BATCH), running)) {
-        if (!fits(task, options)) continue;
+        if (!matches(task, options)) continue;
         if (tasks.length === limit) return { tasks, ...nextAfter(tasks.at(-1)?.taskId) };
         tasks.push(task);
       }
     }
-    return { tasks, ...(taskIds.length === LOOKED_AT_MAX ? nextAfter(taskIds.at(-1)) : {}) };
+    return { tasks, ...(taskIds.length === SCANNED_MAX ? nextAfter(taskIds.at(-1)) : {}) };
   }
 
-  /** The newest ids that may fit, as far as existence tells. */
+  /** Finds the newest candidate ids without reading any task. */
   async #newestIds(options: ListOptions, running: Running): Promise<readonly TaskId[]> {
     const { state } = options;
     const newest = new Newest(options);
     if (state === 'running') newest.add(running.keys());
     else {
       const scan = { layout: this.#layout, request: this.#request };
-      for await (const bucket of scanBuckets(this.#client, scan)) newest.add(idsIn(bucket, running, state));
+      for await (const bucket of scanBuckets(this.#client, scan)) newest.add(preselect(bucket, running, state));
     }
     return newest.take();
   }
@@ -123,12 +123,12 @@ export class TaskLister {
   }
 }
 
-/** Stands before ids that go first; it is behind all of their characters. */
+/** A rank prefix that sorts after every character of an id. */
 const FIRST = '~';
 
 /**
- * Keeps the newest ids of many: ids sort by the time they were made. Where children are looked for, those go first that have
- * the time of a child (`childId`): they are found at once, however many tasks have come since.
+ * Keeps the newest ids; ids sort by creation time. When listing children, ids with the timestamp of a child (`childId`)
+ * rank first, so they are found however many tasks were submitted since.
  */
 class Newest {
   readonly #before: string | undefined;
@@ -137,17 +137,17 @@ class Newest {
 
   constructor({ before, parent }: ListOptions) {
     this.#parent = parent;
-    this.#before = before && this.#rankOf(before);
+    this.#before = before && this.#rank(before);
   }
 
   add(taskIds: Iterable<TaskId>): void {
     for (const taskId of taskIds) {
       // A child is younger than its parent.
       if (this.#parent !== undefined && taskId <= this.#parent) continue;
-      const rank = this.#rankOf(taskId);
+      const rank = this.#rank(taskId);
       if (this.#before === undefined || rank < this.#before) this.#ranks.push(rank);
     }
-    if (this.#ranks.length > 2 * LOOKED_AT_MAX) this.#ranks = this.#newest();
+    if (this.#ranks.length > 2 * SCANNED_MAX) this.#ranks = this.#newest();
   }
 
   take(): readonly TaskId[] {
@@ -155,21 +155,21 @@ class Newest {
   }
 
   #newest(): string[] {
-    return this.#ranks.sort().reverse().slice(0, LOOKED_AT_MAX);
+    return this.#ranks.sort().reverse().slice(0, SCANNED_MAX);
   }
 
-  #rankOf(taskId: TaskId): string {
+  #rank(taskId: TaskId): string {
     return this.#parent !== undefined && taskIdTime(taskId) === childTime(this.#parent) ? `${FIRST}${taskId}` : taskId;
   }
 }
 
-function idsIn(bucket: Bucket, running: Running, state: TaskState | undefined): Iterable<TaskId> {
+function preselect(bucket: Bucket, running: Running, state: TaskState | undefined): Iterable<TaskId> {
   if (state === undefined) return bucket.asked;
   if (state === 'waiting') return bucket.asked.filter((id) => !bucket.finished.has(id) && !running.has(id));
   return bucket.finished;
 }
 
-function fits(task: TaskSummary, { state, queue, parent, tags = {} }: ListOptions): boolean {
+function matches(task: TaskSummary, { state, queue, parent, tags = {} }: ListOptions): boolean {
   if (state !== undefined && task.state !== state) return false;
   if (parent !== undefined && task.spec?.parent !== parent) return false;
   if (Object.entries(tags).some(([name, value]) => task.spec?.tags?.[name] !== value)) return false;
@@ -190,14 +190,17 @@ const STATES: Readonly<Record<TaskState, true>> = {
   expired: true,
 };
 
-/** For callers without types: no task is ever in another state, and none would be found. */
+/** For JavaScript callers, because an unknown state would silently match nothing. */
 function checkState(state: TaskState | undefined): void {
   if (state === undefined || Object.hasOwn(STATES, state)) return;
-  const message = `state is ${shown(state)}, but must be one of ${Object.keys(STATES).join(', ')}`;
+  const message = `Invalid \`state\` ${shown(state)}: expected one of ${Object.keys(STATES).join(', ')}.`;
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 
 function checkedLimit(limit: number): number {
   if (Number.isInteger(limit) && limit >= 1 && limit <= LIMIT_MAX) return limit;
-  throw new ReeveError({ code: 'invalid_argument' }, `limit is ${limit}, but must be between 1 and ${LIMIT_MAX}`);
+  throw new ReeveError(
+    { code: 'invalid_argument' },
+    `Invalid \`limit\` ${shown(limit)}: expected an integer between 1 and ${LIMIT_MAX}.`,
+  );
 }

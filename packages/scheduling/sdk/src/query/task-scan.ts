@@ -1,36 +1,34 @@
+import { chunk } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
 import { readBatchedTasks } from '@reeve/task-store';
 import { buckets, type Layout, type TaskId } from '@reeve/tasks';
 import { bulkRead, namesOf } from '../connection/bulk-read.ts';
 
-/** How many folders of tasks are listed by one request: a folder of a million tasks' bucket is 160 kB. */
+/** The number of buckets listed per request. With a million tasks, each listing is about 160 kB. */
 const FOLDERS_PER_READ = 16;
 
-/** The ids of one bucket. */
+/** The task ids in one bucket. */
 export interface Bucket {
   readonly name: string;
   readonly asked: readonly TaskId[];
   readonly finished: ReadonlySet<TaskId>;
 }
 
-/** Which worker is on which task. */
+/** Maps each assigned task to its worker. */
 export type Running = ReadonlyMap<TaskId, string>;
 
-/** What to scan. */
 export interface ScanOptions {
   readonly layout: Layout;
   readonly request: RequestOptions;
 }
 
-/** Lists the tasks of buckets, of all unless `names` are given; a few at a time, so memory stays bounded. */
+/** Lists the tasks of all buckets, or of those in `names`, a few buckets at a time to bound memory. */
 export async function* scanBuckets(
   client: Coordination,
   { layout, request }: ScanOptions,
   names: readonly string[] = buckets,
 ): AsyncGenerator<Bucket> {
-  const perRead = FOLDERS_PER_READ / 2;
-  for (let start = 0; start < names.length; start += perRead) {
-    const some = names.slice(start, start + perRead);
+  for (const some of chunk(names, FOLDERS_PER_READ / 2)) {
     const paths = some.flatMap((name) => [`${layout.tasks}/${name}`, `${layout.statuses}/${name}`]);
     const folders = await listFolders(client, paths, request);
     for (const [at, name] of some.entries()) {
@@ -39,7 +37,10 @@ export async function* scanBuckets(
   }
 }
 
-/** Everything that is assigned now. What a lost worker had waits again, even if no primary has taken note of it yet. */
+/**
+ * Reads the assignments of connected workers. Tasks of a lost worker count as waiting, even before the primary requeues
+ * them.
+ */
 export async function scanAssignments(client: Coordination, { layout, request }: ScanOptions): Promise<Running> {
   const running = new Map(await readBatchedTasks(client, layout, request));
   const [workerIds = []] = await listFolders(client, [layout.workers], request);
@@ -50,7 +51,7 @@ export async function scanAssignments(client: Coordination, { layout, request }:
   return running;
 }
 
-/** The names in each of these folders; none where a folder is not there. */
+/** Lists the children of each path. A missing znode has none. */
 export async function listFolders(
   client: Coordination,
   paths: readonly string[],

@@ -17,21 +17,20 @@ import type { ReasonSummary } from './overview.ts';
 import { parentsByWorker } from './parents.ts';
 import { listFolders, type Running, type ScanOptions } from './task-scan.ts';
 
-/** The most reasons that are told apart. */
+/** The maximum number of distinct reasons to return. */
 const REASONS_MAX = 100;
 const RECORDS_PER_READ = 50;
 
-/** Why tasks wait while no master decides; the workers have no part in it. */
-export const NO_PRIMARY = { code: 'no_primary', message: 'no master decides: start one with "reeve master"' } as const;
+/** The waiting reason of every task while there is no primary. */
+export const NO_PRIMARY = { code: 'no_primary', message: 'no primary master; start one with "reeve master"' } as const;
 
-/** A task that waits. */
 export interface Waiting {
   readonly taskId: TaskId;
   readonly spec: TaskSpec;
 }
 
-/** Who could do something about it. */
-export interface Deciding {
+/** The cluster state that waiting reasons depend on. */
+export interface ClusterView {
   readonly workers: readonly WorkerSummary[];
   readonly running: Running;
   readonly primary: PrimarySummary | undefined;
@@ -39,17 +38,17 @@ export interface Deciding {
 
 type Reason = WaitingReason | typeof NO_PRIMARY;
 
-/** A reason and how many have it. */
+/** A reason and the number of tasks that share it. */
 interface Group extends ReasonSummary {
-  /** When the first of them is due, for those that are not. */
+  /** The earliest due time in the group, for tasks that are not due yet. */
   readonly dueAt: number;
 }
 
-/** Says why tasks wait, the most frequent reason first. */
+/** Summarizes why tasks are waiting, most frequent reason first. */
 export async function waitingReasons(
   client: Coordination,
   scan: ScanOptions,
-  { waiting, workers, running, primary }: Deciding & { readonly waiting: readonly Waiting[] },
+  { waiting, workers, running, primary }: ClusterView & { readonly waiting: readonly Waiting[] },
 ): Promise<readonly ReasonSummary[]> {
   if (waiting.length === 0) return [];
   if (primary === undefined) return [{ ...NO_PRIMARY, tasks: waiting.length }];
@@ -58,32 +57,32 @@ export async function waitingReasons(
   return [...groups.values()]
     .sort((a, b) => b.tasks - a.tasks)
     .slice(0, REASONS_MAX)
-    .map(summaryOf);
+    .map(toSummary);
 }
 
-/** Says of each task why it waits, and when it is due. */
+/** Returns the waiting reason and due time of each task. */
 export async function reasonOfEach(
   client: Coordination,
   scan: ScanOptions,
-  { waiting, workers, running, primary }: Deciding & { readonly waiting: readonly Waiting[] },
+  { waiting, workers, running, primary }: ClusterView & { readonly waiting: readonly Waiting[] },
 ): Promise<readonly (Reason & Pick<Group, 'dueAt'>)[]> {
   if (waiting.length === 0) return [];
   if (primary === undefined) return waiting.map(() => ({ ...NO_PRIMARY, dueAt: 0 }));
   const { layout, request } = scan;
   const specs = waiting.map(({ spec }) => spec);
-  const [retries, cancels, holds] = await Promise.all([
+  const [retries, cancels, settings] = await Promise.all([
     readRetries(client, scan, waiting),
     idsBelow(client, scan, layout.cancels),
     readPausesAndLimits(client, layout, request),
   ]);
-  const keys = await KeyLoads.read(client, layout, { specs, queueLimits: holds.limits, request });
+  const keys = await KeyLoads.read(client, layout, { specs, queueLimits: settings.limits, request });
   const busy = busyWorkers(workers, parentsByWorker(running, specs));
   const now = Date.now();
   return waiting.map(({ taskId, spec }) => {
     const retry = retries.get(taskId);
     const task = {
       spec,
-      ...findPausesAndLimits(holds, spec),
+      ...findPausesAndLimits(settings, spec),
       ...keys.findLimits(spec),
       ...(retry === undefined ? {} : { retry }),
       ...(cancels.has(taskId) ? { cancel: 'requested' as const } : {}),
@@ -93,7 +92,10 @@ export async function reasonOfEach(
   });
 }
 
-/** The workers as far as they can be read. @param parents how many tasks of each have submitted tasks that wait */
+/**
+ * Returns the load of the workers with readable records. `parents` counts each worker's tasks that have a waiting
+ * child.
+ */
 export function busyWorkers(
   workers: readonly WorkerSummary[],
   parents: ReadonlyMap<string, number> = new Map(),
@@ -103,7 +105,7 @@ export function busyWorkers(
   );
 }
 
-/** Tasks that are not due have each a time of their own, and one reason. */
+/** Tasks that are not due share one group, although each has its own message. */
 function addTo(groups: Map<string, Group>, reason: Reason & Pick<Group, 'dueAt'>): void {
   const key = reason.code === 'not_due' ? reason.code : reason.message;
   const known = groups.get(key);
@@ -111,12 +113,12 @@ function addTo(groups: Map<string, Group>, reason: Reason & Pick<Group, 'dueAt'>
   groups.set(key, { ...first, tasks: (known?.tasks ?? 0) + 1 });
 }
 
-function summaryOf({ code, message, tasks }: Group): ReasonSummary {
+function toSummary({ code, message, tasks }: Group): ReasonSummary {
   const isOneOfSeveral = code === 'not_due' && tasks > 1;
-  return { code, message: isOneOfSeveral ? `not due yet; the first of them: ${message}` : message, tasks };
+  return { code, message: isOneOfSeveral ? `not due yet; earliest: ${message}` : message, tasks };
 }
 
-/** What earlier attempts left behind; few of many tasks have any. */
+/** Reads the retry records, which few tasks have. */
 async function readRetries(
   client: Coordination,
   scan: ScanOptions,

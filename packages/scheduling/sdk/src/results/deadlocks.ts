@@ -14,8 +14,8 @@ interface TaskWait {
 }
 
 /**
- * Finds the waits that no setting can end: for the waiting task itself, for an ancestor that was joined through a unique
- * key, and for a task that needs a serial key of the waiting task. Limits that an operator can raise show up in `status`.
+ * Finds waits that can never end: a task waiting for itself, for an ancestor that it joined through a deduplication
+ * key, or for a task that needs its serial key. Limits that an operator can raise are reported by `status` instead.
  */
 export async function findDeadlocks<Wait extends TaskWait>(
   client: Coordination,

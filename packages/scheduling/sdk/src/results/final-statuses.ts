@@ -8,16 +8,16 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { StatusFollower } from './status-follower.ts';
 import { type Wait, WaitMonitor } from './wait-monitor.ts';
 
-/** Up to this many are awaited by a watch each; beyond, they share one recursive watch of all statuses. */
+/** Up to this many tasks get a watch each. Beyond that, they share one recursive watch of all statuses. */
 const SINGLE_WATCHES_MAX = 8;
 
-/** Final statuses, as they come. */
+/** Waits for the final statuses of tasks. */
 export class FinalStatuses {
   readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #follower: StatusFollower;
   readonly #monitor: WaitMonitor;
-  /** Tasks with a watch of their own. It outlives a caller that gives up, and serves the next. */
+  /** Tasks with their own watch. A watch outlives a caller that gives up, and is reused by the next one. */
   readonly #armed = new Map<TaskId, SingleWatch>();
 
   constructor(link: ReconnectingClient, layout: Layout) {
@@ -44,10 +44,10 @@ export class FinalStatuses {
   async #waitSingle(taskId: TaskId, call: Call): Promise<TaskStatus> {
     for (;;) {
       const watch = this.#armed.get(taskId) ?? (await this.#arm(taskId, call));
-      const told = await call.until(watch.fired);
+      const delivered = await call.until(watch.fired);
       call.check();
-      // Most likely it has come: another watch first would only take time.
-      const status = told ?? (await this.#read(taskId, call));
+      // The status most likely exists now, so read it before setting another watch.
+      const status = delivered ?? (await this.#read(taskId, call));
       if (status !== undefined) return status;
     }
   }
@@ -66,7 +66,7 @@ export class FinalStatuses {
       await this.#link.repeat(call, async (client) => {
         const onEvent = ({ content }: WatchedEvent) => fire(content && decodeStatusEvent(content));
         const stat = await client.exists(this.#layout.status(taskId), { ...call.request, watch: onEvent });
-        // It is there: whoever shares this watch may have looked before.
+        // Fire the watch, because other callers that share it may have read before the status existed.
         if (stat !== undefined) fire();
         else stop = onSessionEnd(client, fire);
       });
@@ -86,7 +86,7 @@ export class FinalStatuses {
   }
 }
 
-/** Resolves when the status has come, with it where that came along, or when the watch is gone: then it is time to look. */
+/** Resolves when the status is created, with its value if the event carried it, or when the watch is lost. */
 interface SingleWatch {
   readonly fired: Promise<TaskStatus | undefined>;
 }

@@ -2,20 +2,20 @@ import type { WatchedEvent } from '@reeve/client';
 import type { Layout, ProgressRecord, TaskId } from '@reeve/tasks';
 import type { TaskChange } from '../watch/task-changes.ts';
 
-/** A worker has said how far its tasks are: what it said is still to be read. */
+/** A worker has published new progress, which still has to be read. */
 export interface ProgressTold {
   readonly kind: 'progress_told';
   readonly workerId: string;
 }
 
-/** Finds out what is new in the progress that workers tell. */
+/** Extracts new progress updates from the workers' progress records. */
 export class ProgressReader {
   readonly #layout: Layout;
   readonly #taskIds: ReadonlySet<TaskId> | undefined;
-  /** When the latest was said that is known, by worker. */
+  /** The timestamp of the latest known update, by worker. */
   readonly #known = new Map<string, number>();
 
-  /** @param taskIds only these matter; all unless given */
+  /** @param taskIds the tasks to report; all by default */
   constructor(layout: Layout, taskIds: ReadonlySet<TaskId> | undefined) {
     this.#layout = layout;
     this.#taskIds = taskIds;
@@ -30,7 +30,7 @@ export class ProgressReader {
       : undefined;
   }
 
-  /** What a worker has said since it was read last. */
+  /** Returns a worker's updates since the last read. */
   changesIn({ tasks }: ProgressRecord, workerId: string): readonly TaskChange[] {
     const since = this.#known.get(workerId) ?? Number.NEGATIVE_INFINITY;
     const fresh = Object.entries(tasks).filter(([, { at }]) => at > since);

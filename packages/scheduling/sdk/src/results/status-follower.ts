@@ -6,7 +6,7 @@ import { type ArmedWatch, armWatch } from '../connection/armed-watch.ts';
 import type { Call } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 
-/** How many statuses are asked for together. */
+/** The number of statuses per read. */
 const READ_BATCH = 1_000;
 
 interface Awaited {
@@ -17,14 +17,14 @@ interface Awaited {
 }
 
 /**
- * Serves any number of callers that wait for final statuses with one recursive watch, and reads what it announces in
- * batches. It follows while somebody waits, over as many sessions as that takes.
+ * Serves any number of waiters with one recursive watch, and reads the announced statuses in batches. It runs while
+ * there are waiters, across sessions.
  */
 export class StatusFollower {
   readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #awaited = new Map<TaskId, Awaited>();
-  /** Those of the awaited whose status may be there: announced, or not looked at since the watch was armed. */
+  /** Awaited tasks that may have a status: announced, or not read since the watch was set. */
   readonly #unchecked = new Set<TaskId>();
   #wake = deferred();
   #isFollowing = false;
@@ -67,7 +67,7 @@ export class StatusFollower {
     this.#wake.resolve();
   }
 
-  /** Never rejects: what stops it is told to everybody who waits. */
+  /** Never rejects. A failure is passed to all waiters. */
   async #follow(): Promise<void> {
     this.#isFollowing = true;
     const call = this.#link.call({});
@@ -85,7 +85,7 @@ export class StatusFollower {
 
   async #followSession(call: Call): Promise<void> {
     const armed = await this.#arm(call);
-    this.#doubtAll();
+    this.#recheckAll();
     try {
       while (!armed.hasEnded() && this.#awaited.size > 0) {
         this.#wake = deferred();
@@ -104,14 +104,14 @@ export class StatusFollower {
         path: this.#layout.statuses,
         request: call.request,
         onEvent: (event) => this.#onEvent(event),
-        onGap: () => this.#doubtAll(),
+        onGap: () => this.#recheckAll(),
         onEnd: () => this.#wake.resolve(),
       }),
     );
   }
 
-  /** Any status may have come while nobody watched. */
-  #doubtAll(): void {
+  /** Any status may have been written while there was no watch. */
+  #recheckAll(): void {
     for (const taskId of this.#awaited.keys()) this.#unchecked.add(taskId);
     this.#wake.resolve();
   }
@@ -127,7 +127,7 @@ export class StatusFollower {
     this.#wake.resolve();
   }
 
-  /** Taken out before they are read: what is announced meanwhile must be read again. */
+  /** Removes the tasks before they are read, so that an event during the read queues them again. */
   #takeUnchecked(): readonly TaskId[] {
     const taken: TaskId[] = [];
     for (const taskId of this.#unchecked) {
@@ -158,7 +158,7 @@ function newAwaited(): Awaited {
     resolve = fulfil;
     reject = fail;
   });
-  // Everybody may have given up when it fails.
+  // All waiters may have left by the time it rejects.
   promise.catch(() => {});
   return { promise, resolve, reject, callers: 0 };
 }

@@ -12,7 +12,7 @@ import type { CancelOptions, RetryOptions, TaskHandle, TaskReport } from './task
 import { unknownTaskError, unwrapResult } from './task-result.ts';
 import type { Wait } from './wait-monitor.ts';
 
-/** What a handle works through; shared by all handles of one connection. */
+/** The state shared by all handles of one connection. */
 export interface HandleContext {
   readonly link: ReconnectingClient;
   readonly layout: Layout;
@@ -21,23 +21,23 @@ export interface HandleContext {
   readonly caller?: () => TaskId | undefined;
 }
 
-/** A task, as a connection follows it. */
+/** The `TaskHandle` implementation of a connection. */
 export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
   readonly taskId: TaskId;
   readonly joined: boolean;
-  readonly #how: Wait['origin'];
+  readonly #origin: Wait['origin'];
   readonly #context: HandleContext;
 
-  constructor(taskId: TaskId, context: HandleContext, how: Wait['origin'] = 'by_id') {
+  constructor(taskId: TaskId, context: HandleContext, origin: Wait['origin'] = 'by_id') {
     this.taskId = taskId;
-    this.joined = how === 'joined';
-    this.#how = how;
+    this.joined = origin === 'joined';
+    this.#origin = origin;
     this.#context = context;
   }
 
-  /** Whether the submit that gave a handle has made a task: for processes of Reeve itself. */
+  /** Whether the submit that returned this handle created the task. For Reeve's own processes. */
   static hasMade(task: TaskHandle): boolean {
-    return task instanceof SubmittedTask && task.#how === 'submitted';
+    return task instanceof SubmittedTask && task.#origin === 'submitted';
   }
 
   async describe(options?: CallOptions): Promise<TaskReport> {
@@ -49,13 +49,13 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
     const waiter = this.#context.caller?.();
     if (this.joined) await this.#describe({ signal, timeoutMs });
     const call = this.#context.link.call({ signal, timeoutMs });
-    // Inside of a handler: its slot is free meanwhile.
-    const goOn = waitForTask();
+    // Inside a handler, this frees the slot during the wait.
+    const endWait = waitForTask();
     try {
       call.check();
-      return await this.#context.finalStatuses.wait({ taskId: this.taskId, call, origin: this.#how, waiter });
+      return await this.#context.finalStatuses.wait({ taskId: this.taskId, call, origin: this.#origin, waiter });
     } finally {
-      goOn();
+      endWait();
       call.dispose();
     }
   }
@@ -115,13 +115,13 @@ export class SubmittedTask<Result = unknown> implements TaskHandle<Result> {
   }
 }
 
-/** A text as it is kept; none where nothing was said. */
+/** Trims and validates a short text option. Omits it if it is empty. */
 function shortText<Name extends 'by' | 'reason'>(text: unknown, name: Name): { readonly [N in Name]?: string } {
   requireText(text, name);
-  const kept = typeof text === 'string' ? text.trim() : '';
-  if (kept === '') return {};
-  if (kept.length <= CANCEL_REASON_MAX) return { [name]: kept } as { [N in Name]: string };
-  const message = `${name} has ${kept.length} characters; ${CANCEL_REASON_MAX} are allowed`;
+  const trimmed = typeof text === 'string' ? text.trim() : '';
+  if (trimmed === '') return {};
+  if (trimmed.length <= CANCEL_REASON_MAX) return { [name]: trimmed } as { [N in Name]: string };
+  const message = `\`${name}\` has ${trimmed.length} characters; the maximum is ${CANCEL_REASON_MAX}.`;
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 

@@ -6,26 +6,26 @@ import type { TaskState } from '../query/task-list.ts';
 import { type Running, type ScanOptions, scanAssignments } from '../query/task-scan.ts';
 import { reasonOfEach, type Waiting } from '../query/waiting-reasons.ts';
 
-/** What has become of a task, in short. */
+/** A short summary of a task's state. */
 export interface TaskFate {
   readonly taskId: TaskId;
   readonly state: TaskState;
-  /** Present when it is finished. */
+  /** Present once the task has finished. */
   readonly finishedAt?: number;
-  /** Present while it runs. */
+  /** Present while the task is running. */
   readonly workerId?: string;
-  /** Why it waits, or with which error it ended. */
+  /** The waiting reason or the error message. */
   readonly message?: string;
 }
 
-/** Says what has become of tasks; those are left out that are not kept any more. */
+/** Summarizes the state of tasks. Omits tasks that no longer exist. */
 export async function fatesOf(
   client: Coordination,
   scan: ScanOptions,
   taskIds: readonly TaskId[],
 ): Promise<ReadonlyMap<TaskId, TaskFate>> {
   if (taskIds.length === 0) return new Map();
-  // Read first: what has ended since then has a status.
+  // Read the assignments first: a task that finishes afterwards has a status by the next read.
   const running = await scanAssignments(client, scan);
   const statuses = await new TaskStore(client, scan.layout).readStatuses(taskIds, scan.request);
   const fates = statuses.flatMap((status, at): readonly TaskFate[] => {
@@ -34,11 +34,11 @@ export async function fatesOf(
     return [{ taskId: taskIds[at] as TaskId, state: outcome, finishedAt, ...(error && { message: error.message }) }];
   });
   const unfinished = taskIds.filter((_, at) => statuses[at]?.kind === 'missing');
-  const others = await fatesOfUnfinished(client, scan, { unfinished, running });
+  const others = await readUnfinishedFates(client, scan, { unfinished, running });
   return new Map([...fates, ...others].map((fate) => [fate.taskId, fate]));
 }
 
-async function fatesOfUnfinished(
+async function readUnfinishedFates(
   client: Coordination,
   scan: ScanOptions,
   { unfinished, running }: { readonly unfinished: readonly TaskId[]; readonly running: Running },
@@ -53,8 +53,8 @@ async function fatesOfUnfinished(
     else if (spec?.kind === 'found') waiting.push({ taskId, spec: spec.value });
   }
   if (waiting.length === 0) return fates;
-  const fleet = new MembershipReader(client, scan.layout, scan.request);
-  const [workers, primary] = await Promise.all([fleet.workers(), fleet.primary()]);
+  const members = new MembershipReader(client, scan.layout, scan.request);
+  const [workers, primary] = await Promise.all([members.workers(), members.primary()]);
   const reasons = await reasonOfEach(client, scan, { waiting, workers, running, primary });
   const messages = reasons.map(({ message }) => message);
   return [

@@ -2,30 +2,30 @@ import type { TaskDescription } from '@reeve/task-store';
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 
-/** All that is known of a task. */
+/** The full state of a task. */
 export interface TaskReport extends TaskDescription {
-  /** Why it waits, where it does. */
+  /** Why the task is waiting, if it is. */
   readonly reason?: { readonly code: string; readonly message: string };
 }
 
-/** Who does not want a task any more, and why: for people who ask later. */
+/** Options for cancelling a task. `by` and `reason` are recorded with it. */
 export interface CancelOptions extends CallOptions {
   readonly by?: string;
   readonly reason?: string;
 }
 
-/** Who wants a finished task to run again: for people who ask later. */
+/** Options for retrying a task. `by` is recorded with it. */
 export interface RetryOptions extends CallOptions {
   readonly by?: string;
 }
 
-/** One task, by its id. Cheap: it holds no state and asks anew each time. */
+/** A lightweight reference to a task. It caches nothing. */
 export interface TaskHandle<Result = unknown> {
   readonly taskId: TaskId;
-  /** Whether the submit that gave this handle found its unique key taken: this is the task that was there already. */
+  /** True if the submit was deduplicated, so this handle refers to the existing task. */
   readonly joined: boolean;
 
-  /** All that is known of it: what was asked, where it stands, why it waits. Rejects with `task_unknown`. */
+  /** Returns the spec, the state and the waiting reason. Rejects with `task_unknown`. */
   describe(options?: CallOptions): Promise<TaskReport>;
 
   /**
@@ -36,23 +36,23 @@ export interface TaskHandle<Result = unknown> {
   finished(options?: CallOptions): Promise<TaskStatus>;
 
   /**
-   * Waits for the task to succeed and gives what its handler returned (a command: `{ exitCode, stdout, stderr }`).
-   * Rejects with `task_failed`, `task_cancelled`, `task_lost` or `task_expired`, the status among the facts.
+   * Waits for the task to succeed and returns the handler's result, or `{ exitCode, stdout, stderr }` for a command.
+   * Rejects with `task_failed`, `task_cancelled`, `task_lost` or `task_expired`; `facts.status` has the final status.
    */
   result(options?: CallOptions): Promise<Result>;
 
   /**
-   * Asks that it be cancelled: it ends at once where it waits, or when its handler gives up. Rejects with
-   * `task_finished` or `task_unknown`.
+   * Requests cancellation. A waiting task is cancelled immediately, and a running task once its handler stops. Rejects
+   * with `task_finished` or `task_unknown`.
    */
   cancel(options?: CancelOptions): Promise<void>;
 
   /**
-   * Starts a task as soon as a worker is free, where it waits for its time or for its next attempt. One that runs goes on.
-   * Rejects with `task_finished` or `task_unknown`.
+   * Skips the delay or retry backoff, so that the task starts as soon as a worker is free. Does nothing for a running
+   * task. Rejects with `task_finished` or `task_unknown`.
    */
   start(options?: CallOptions): Promise<void>;
 
-  /** Runs a finished task again, from the first attempt. Rejects with `task_not_finished` or `task_unknown`. */
+  /** Reruns a finished task from the first attempt. Rejects with `task_not_finished` or `task_unknown`. */
   retry(options?: RetryOptions): Promise<void>;
 }

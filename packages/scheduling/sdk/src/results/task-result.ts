@@ -1,19 +1,23 @@
 import type { TaskId, TaskStatus } from '@reeve/tasks';
 import { ReeveError, type ReeveErrorCode } from '../reeve-error.ts';
 
-const CODE_OF_OUTCOME = {
+const OUTCOME_VERBS = { failed: 'failed', cancelled: 'was cancelled', lost: 'was lost', expired: 'expired' } as const;
+
+const OUTCOME_CODES = {
   failed: 'task_failed',
   cancelled: 'task_cancelled',
   lost: 'task_lost',
   expired: 'task_expired',
 } as const satisfies Record<Exclude<TaskStatus['outcome'], 'succeeded'>, ReeveErrorCode>;
 
-/** What a finished task came to. @throws ReeveError with the final status among its facts, unless it has succeeded */
+/** Returns the result of a finished task. @throws ReeveError with the final status, unless the task succeeded */
 export function unwrapResult(taskId: TaskId, status: TaskStatus): unknown {
   if (status.outcome === 'succeeded') return status.result;
   const reason = status.error === undefined ? '' : `: ${status.error.message}`;
-  const facts = { code: CODE_OF_OUTCOME[status.outcome], taskId, status };
-  throw new ReeveError(facts, `task ${taskId} ended ${status.outcome}${reason}`);
+  const facts = { code: OUTCOME_CODES[status.outcome], taskId, status };
+  const cause = status.error?.cause;
+  const message = `Task ${taskId} ${OUTCOME_VERBS[status.outcome]}${reason}`;
+  throw new ReeveError(facts, message, cause === undefined ? undefined : { cause });
 }
 
 export function unknownTaskError(taskId: TaskId): ReeveError {

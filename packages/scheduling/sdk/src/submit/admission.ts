@@ -3,10 +3,10 @@ import { decodeFullness, type Layout, namespaceAt } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 
-/** So long an answer counts: whoever submits much asks seldom. */
-const ANSWER_MS = 100;
+/** How long a successful check is cached. */
+const CACHE_MS = 100;
 
-/** Finds out whether a namespace takes tasks, before they are submitted. The default one always does, and is not asked. */
+/** Checks the namespace quota before a submit. The default namespace has none. */
 export class Admission {
   readonly #link: ReconnectingClient;
   readonly #layout: Layout;
@@ -28,6 +28,6 @@ export class Admission {
       if (found === undefined || !('data' in found) || found.data === null) return;
       throw new TaskStoreError({ code: 'namespace_full', namespace, ...decodeFullness(found.data) });
     }, options);
-    this.#openUntil = performance.now() + ANSWER_MS;
+    this.#openUntil = performance.now() + CACHE_MS;
   }
 }

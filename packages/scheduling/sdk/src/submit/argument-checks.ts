@@ -1,42 +1,44 @@
-/*
- * Checks for callers without types, in plain JavaScript. What would be taken for something else, or for nothing, is refused.
- */
+/** Runtime checks for JavaScript callers. They reject values that would otherwise be misread or ignored. */
 import { ReeveError } from '../reeve-error.ts';
 
 /** @throws ReeveError `invalid_argument` unless it is a number of milliseconds */
 export function requireMilliseconds(value: unknown, name: string): void {
   if (typeof value === 'number' && !Number.isNaN(value)) return;
-  throw illegal(`${name} is ${shown(value)}, but must be a number of milliseconds`);
+  throw invalidArgument(`\`${name}\` must be a number of milliseconds; got ${shown(value)}.`);
 }
 
-/** @throws ReeveError `invalid_argument` unless it is an `AbortSignal`, or not given */
+/** @throws ReeveError `invalid_argument` unless the value is an `AbortSignal` or undefined */
 export function requireSignal(value: unknown): void {
   if (value === undefined || isObject(value, 'addEventListener')) return;
-  const advice = isObject(value, 'signal') ? { advice: 'Give controller.signal, not the controller.' } : {};
-  throw illegal('signal must be an AbortSignal', advice);
+  const advice = isObject(value, 'signal') ? { advice: 'Pass controller.signal, not the controller.' } : {};
+  throw invalidArgument('`signal` must be an AbortSignal.', advice);
 }
 
-/** @throws ReeveError `invalid_argument` unless it is a text, or not given */
+/** @throws ReeveError `invalid_argument` unless the value is a string or undefined */
 export function requireText(value: unknown, name: string): void {
   if (value === undefined || typeof value === 'string') return;
-  throw illegal(`${name} is ${shown(value)}, but must be a string`);
+  throw invalidArgument(`\`${name}\` must be a string; got ${shown(value)}.`);
 }
 
-/** @throws ReeveError `invalid_argument` unless it can hold options */
+/** @throws ReeveError `invalid_argument` unless the value is an object */
 export function requireOptions(value: unknown, advice: string): void {
   if (typeof value === 'object' && value !== null) return;
-  throw illegal(`${shown(value)} is given where options belong`, { advice });
+  throw invalidArgument(`Expected an options object; got ${shown(value)}.`, { advice });
 }
 
 function isObject(value: unknown, member: string): boolean {
   return typeof value === 'object' && value !== null && member in value;
 }
 
-function illegal(message: string, more: { readonly advice?: string } = {}): ReeveError {
+function invalidArgument(message: string, more: { readonly advice?: string } = {}): ReeveError {
   return new ReeveError({ code: 'invalid_argument', ...more }, message);
 }
 
-/** A value as it stands in a message. */
+const SHOWN_MAX = 200;
+
+/** Formats a value for an error message, truncated to 200 characters. */
 export function shown(value: unknown): string {
-  return typeof value === 'string' ? JSON.stringify(value) : String(value);
+  const text = String(value);
+  const excerpt = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}…` : text;
+  return typeof value === 'string' ? JSON.stringify(excerpt) : excerpt;
 }

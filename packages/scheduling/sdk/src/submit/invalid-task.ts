@@ -1,17 +1,17 @@
 import { ReeveError } from '../reeve-error.ts';
 import { shown } from './argument-checks.ts';
 
-/** What is asked for is not a legal task. */
+/** Creates an `invalid_task` error. */
 export function invalid(message: string, advice?: string): ReeveError {
   return new ReeveError({ code: 'invalid_task', ...(advice === undefined ? {} : { advice }) }, message);
 }
 
-/** `value`, a whole number between two others. Throws `invalid_task` when it is none. */
+/** Returns `value` if it is an integer within the bounds. @throws ReeveError `invalid_task` */
 export function within(
   value: number,
   bounds: { readonly name: string; readonly min: number; readonly max: number },
 ): number {
   const { name, min, max } = bounds;
   if (Number.isInteger(value) && value >= min && value <= max) return value;
-  throw invalid(`${name} is ${shown(value)}, but must be a whole number between ${min} and ${max}`);
+  throw invalid(`\`${name}\` must be an integer between ${min} and ${max}; got ${shown(value)}.`);
 }

@@ -16,41 +16,42 @@ import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
 import { translateError } from '../connection/translate-error.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { Admission } from './admission.ts';
+import { shown } from './argument-checks.ts';
 import { newTaskId } from './task-id.ts';
 import { buildSpec, type TaskRequest, taskIdOf } from './task-request.ts';
 import { submitTraced } from './tracing.ts';
 import { thenOf, type UniqueThen } from './unique-options.ts';
 import { type Placed, submitUnique } from './unique-submitter.ts';
 
-/** How a stream of tasks is submitted. */
+/** Options for `submitMany` and `submitAll`. */
 export interface SubmitManyOptions {
-  /** Fires to stop: what was acknowledged stays submitted. */
+  /** Stops submitting. Acknowledged tasks stay submitted. */
   readonly signal?: AbortSignal | undefined;
-  /** The deadline of one batch, milliseconds; the SDK's `timeoutMs` unless given. */
+  /** The timeout per batch in milliseconds. Defaults to the connection's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
-  /** How many tasks are sent together; 1 … 10000, 500 unless given. */
+  /** The batch size, from 1 to 10000. Defaults to 500. */
   readonly batchMax?: number | undefined;
-  /** Who submits them, for those who ask later. */
+  /** The submitter to record with the tasks. */
   readonly by?: string | undefined;
 }
 
-/** Whose child a task is, and which, where its request names no id. */
+/** The parent of a child task, and its derived id unless the request has an explicit one. */
 export interface ChildPlan {
   readonly parent: TaskId;
-  /** `by key`: whatever was submitted under this id is meant; `by content`: it must ask for the same. */
+  /** `by key`: any existing task with this id counts as the child. `by content`: it must have the same spec. */
   readonly child: { readonly taskId: TaskId; readonly same: 'by key' | 'by content' } | undefined;
-  /** The span in which its handler submits it. */
+  /** The span in which the handler submits the child. */
   readonly trace?: TraceContext | undefined;
   /** The scheduled run that a workflow passes on to its steps. */
   readonly schedule?: TaskSpec['schedule'] | undefined;
 }
 
-/** How many batches of one stream are under way together. */
+/** The number of pipelined batches per stream. */
 const BATCHES_IN_FLIGHT = 4;
 const BATCH_DEFAULT = 500;
 const BATCH_MAX = 10_000;
 
-/** Makes tasks of requests and hands them in. The ids are made here, so whatever was not acknowledged is sent again. */
+/** Builds and writes tasks. Ids are generated on the client, so an unacknowledged write can be repeated safely. */
 export class Submitter {
   readonly #link: ReconnectingClient;
   readonly #layout: Layout;
@@ -58,7 +59,7 @@ export class Submitter {
   readonly #parentTags: ParentTags;
   readonly #parent: () => TaskId | undefined;
 
-  /** @param parent the task whose attempt submits */
+  /** @param parent returns the task whose attempt is submitting, if any */
   constructor(link: ReconnectingClient, layout: Layout, parent: () => TaskId | undefined) {
     this.#link = link;
     this.#layout = layout;
@@ -72,29 +73,29 @@ export class Submitter {
     return placed as Placed;
   }
 
-  /** Submits a task for a parent. An earlier attempt of that may have submitted it as this `child`. */
+  /** Submits a child task, which an earlier attempt of the parent may already have submitted. */
   async submitChild(request: TaskRequest, { parent, child, trace, schedule }: ChildPlan): Promise<Placed> {
     const own = newTask(request);
     const task = schedule === undefined ? own : { ...own, spec: { ...own.spec, schedule } };
     const known = child && ({ taskId: child.taskId, id: child.same === 'by key' ? 'made' : 'given' } as const);
-    const [placed] = await this.#submitNow([{ ...tracedBy(trace, task), ...known }], {}, parent);
+    const [placed] = await this.#submitNow([{ ...withTrace(trace, task), ...known }], {}, parent);
     return placed as Placed;
   }
 
   /**
-   * Submits a stream in batches; yields where each led, in order, once it is acknowledged. Where the stream fails, all
-   * that it gave before is submitted and yielded first.
+   * Submits a stream in batches and yields each batch's results in order. If the stream throws, the tasks before the
+   * error are submitted and yielded first.
    */
   async *submitMany(
     requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
     options: SubmitManyOptions,
   ): AsyncGenerator<readonly Placed[]> {
     const { signal, timeoutMs, by } = options;
-    const underWay: Promise<readonly Placed[]>[] = [];
+    const inFlight: Promise<readonly Placed[]>[] = [];
     let lastSerial: Promise<unknown> = Promise.resolve();
-    for await (const batch of batchesOf(requests, checkedBatch(options.batchMax ?? BATCH_DEFAULT))) {
+    for await (const batch of toBatches(requests, checkedBatch(options.batchMax ?? BATCH_DEFAULT))) {
       if ('failure' in batch) {
-        for (const sent of underWay) yield await sent;
+        for (const sent of inFlight) yield await sent;
         throw batch.failure;
       }
       const tasks = by === undefined ? batch : batch.map((task) => ({ ...task, spec: { ...task.spec, by } }));
@@ -103,18 +104,18 @@ export class Submitter {
       const isSerial = tasks.some(({ spec }) => hasSerialKey(spec));
       const sent = isSerial ? lastSerial.then(send) : send();
       if (isSerial) lastSerial = sent;
-      // Its failure is met below, in order; until then it is nobody's.
+      // A rejection is handled below, in order. Until then it must not count as unhandled.
       sent.catch(() => {});
-      underWay.push(sent);
-      if (underWay.length >= BATCHES_IN_FLIGHT) yield await (underWay.shift() as Promise<readonly Placed[]>);
+      inFlight.push(sent);
+      if (inFlight.length >= BATCHES_IN_FLIGHT) yield await (inFlight.shift() as Promise<readonly Placed[]>);
     }
-    for (const sent of underWay) yield await sent;
+    for (const sent of inFlight) yield await sent;
   }
 
   #send(tasks: readonly OwnTask[], options: CallOptions): Promise<readonly Placed[]> {
     const queues = tasks.map(({ spec }) => spec.queue);
     return submitTraced({ queues }, (trace) => {
-      const own = trace === undefined ? tasks : tasks.map((task) => tracedBy(trace, task));
+      const own = trace === undefined ? tasks : tasks.map((task) => withTrace(trace, task));
       return this.#submitNow(own, options, this.#parent());
     });
   }
@@ -125,7 +126,7 @@ export class Submitter {
     parent: TaskId | undefined,
   ): Promise<readonly Placed[]> {
     const tags = parent === undefined ? {} : await this.#parentTags.of(parent, options);
-    const tasks = parent === undefined ? requested : requested.map((task) => childOf({ parent, tags }, task));
+    const tasks = parent === undefined ? requested : requested.map((task) => asChild({ parent, tags }, task));
     await this.#admission.check(options);
     try {
       if (tasks.length === 1 || !tasks.some(({ spec }) => hasSerialKey(spec))) return await this.#place(tasks, options);
@@ -140,39 +141,40 @@ export class Submitter {
   async #place(tasks: readonly OwnTask[], options: CallOptions): Promise<readonly Placed[]> {
     const unique = tasks.filter(isUnique);
     const others = unique.length === 0 ? tasks : tasks.filter((task) => !isUnique(task));
-    const there = others.length === 0 ? new Map<TaskId, Meeting>() : await this.#submitOthers(others, options);
+    const existing =
+      others.length === 0 ? new Map<TaskId, DuplicateOrigin>() : await this.#submitOthers(others, options);
     const places = { link: this.#link, layout: this.#layout };
     const found = unique.length === 0 ? [] : await submitUnique(places, unique, options);
     const joined = new Map(unique.flatMap(({ taskId }, i) => (found[i]?.how === 'joined' ? [[taskId, found[i]]] : [])));
-    const isOld = (task: OwnTask) => (isUnique(task) ? !joined.has(task.taskId) : there.has(task.taskId));
+    const isOld = (task: OwnTask) => (isUnique(task) ? !joined.has(task.taskId) : existing.has(task.taskId));
     const named = tasks.filter((task) => task.id === 'given' && isOld(task));
-    const old = named.length === 0 ? new Set<TaskId>() : await this.#checkSame(named, there, options);
+    const old = named.length === 0 ? new Set<TaskId>() : await this.#checkSame(named, existing, options);
     return tasks.map((task) => {
       const other = joined.get(task.taskId);
       if (other === undefined) return { taskId: task.taskId, how: old.has(task.taskId) ? 'found' : 'submitted' };
-      if (task.ifTaken === 'refuse') throw duplicate(task, other.taskId);
+      if (task.ifTaken === 'refuse') throw duplicateError(task, other.taskId);
       return other;
     });
   }
 
-  /** Submits tasks without unique keys. Gives those that were there already. */
-  async #submitOthers(tasks: readonly NewTask[], options: CallOptions): Promise<ReadonlyMap<TaskId, Meeting>> {
+  /** Submits tasks without deduplication keys. Returns those whose id already existed. */
+  async #submitOthers(tasks: readonly NewTask[], options: CallOptions): Promise<ReadonlyMap<TaskId, DuplicateOrigin>> {
     let tries = 0;
-    const there = await this.#link.run((client, request) => {
+    const existing = await this.#link.run((client, request) => {
       tries += 1;
       return new TaskStore(client, this.#layout).submit(tasks, request);
     }, options);
-    const how = tries === 1 ? 'at once' : 'after a lost answer';
-    return new Map(there.map((taskId) => [taskId, how]));
+    const how = tries === 1 ? 'first try' : 'retry';
+    return new Map(existing.map((taskId) => [taskId, how]));
   }
 
   /**
-   * Submitting is silent about an id that is taken: right after a lost reply, wrong when it is another task's. Gives those
-   * that this call has not made.
+   * The store ignores an existing id, which is right after a lost reply but wrong if another task has it, so compare
+   * the specs. Returns the tasks that this call did not create.
    */
   async #checkSame(
     tasks: readonly NewTask[],
-    there: ReadonlyMap<TaskId, Meeting>,
+    existing: ReadonlyMap<TaskId, DuplicateOrigin>,
     options: CallOptions,
   ): Promise<ReadonlySet<TaskId>> {
     const taskIds = tasks.map((task) => task.taskId);
@@ -184,16 +186,16 @@ export class Submitter {
     for (const [at, { taskId, spec }] of tasks.entries()) {
       const known = specs[at];
       if (known?.kind !== 'found') continue;
-      if (!isSame(known.value, spec)) throw taken(taskId);
-      // What an earlier try of this call has written has its time.
-      if (there.get(taskId) === 'at once' || known.value.submittedAt !== spec.submittedAt) found.add(taskId);
+      if (!isSame(known.value, spec)) throw idTakenError(taskId);
+      // A task written by an earlier try of this call has the same submit time.
+      if (existing.get(taskId) === 'first try' || known.value.submittedAt !== spec.submittedAt) found.add(taskId);
     }
     return found;
   }
 }
 
 /**
- * Checks a task as `submit` does, without sending it: to find out about all of many before the first one is submitted.
+ * Validates a task like `submit`, without sending it. Use it to check a whole batch before submitting any of it.
  *
  * @throws ReeveError `invalid_task`
  */
@@ -206,16 +208,16 @@ export function checkTask(request: TaskRequest): void {
   }
 }
 
-/** A task to submit, and whether its id is new, so that nobody else can have it. */
+/** A task to submit. A `made` id is generated, so no other task can have it. */
 interface OwnTask extends NewTask {
   readonly id: 'given' | 'made';
   readonly ifTaken: UniqueThen;
-  /** What the spans of its attempts are to the one that submits it. */
+  /** How the spans of its attempts relate to the submit span. */
   readonly spans: TaskRequest['trace'];
 }
 
-/** When a submit has met a task under its id: after a lost answer it may be its own. */
-type Meeting = 'at once' | 'after a lost answer';
+/** When a submit found an existing task with its id. After a retry, that task may be its own. */
+type DuplicateOrigin = 'first try' | 'retry';
 
 function isUnique(task: OwnTask): task is OwnTask & UniqueTask {
   return task.spec.unique !== undefined;
@@ -243,38 +245,41 @@ function newTask(request: TaskRequest): OwnTask {
   return { taskId: taskIdOf(request.id), spec, id: 'given', ifTaken, spans };
 }
 
-function tracedBy(trace: TraceContext | undefined, task: OwnTask): OwnTask {
+function withTrace(trace: TraceContext | undefined, task: OwnTask): OwnTask {
   if (trace === undefined) return task;
   return { ...task, spec: { ...task.spec, trace: task.spans === 'child' ? { ...trace, as: 'child' } : trace } };
 }
 
-function childOf({ parent, tags }: { readonly parent: TaskId; readonly tags: Tags }, task: OwnTask): OwnTask {
+function asChild({ parent, tags }: { readonly parent: TaskId; readonly tags: Tags }, task: OwnTask): OwnTask {
   const all = tagsWithin(tags, task.spec.tags);
   return { ...task, spec: { ...task.spec, ...(Object.keys(all).length > 0 && { tags: all }), parent } };
 }
 
-/** Who gave up may submit a task again without doing it twice, by its id. */
+/** After a timeout or abort the task may exist, so give the caller its id for a safe retry. */
 function inDoubt(error: unknown, [task, ...more]: readonly OwnTask[]): unknown {
   if (!(error instanceof ReeveError) || task === undefined || more.length > 0) return error;
   if (error.code !== 'deadline_exceeded' && error.code !== 'aborted') return error;
   const { taskId } = task;
-  const advice = `It may be submitted all the same: to try again without doing it twice, give it the id ${taskId}.`;
+  const advice = `The task may still have been submitted. To retry without a duplicate, submit it with the id ${taskId}.`;
   return new ReeveError({ ...error.facts, taskId, advice }, error.message, { cause: error });
 }
 
-function taken(taskId: TaskId): ReeveError {
-  const advice = 'Leave the id out to submit another task, or use "reeve tasks retry" to run that one again.';
-  return new ReeveError({ code: 'task_exists', taskId, advice }, `task ${taskId} exists, and asks for something else`);
+function idTakenError(taskId: TaskId): ReeveError {
+  const advice = 'Omit the id to submit a new task, or rerun the existing one with "reeve tasks retry".';
+  return new ReeveError(
+    { code: 'task_exists', taskId, advice },
+    `Task ${taskId} already exists with a different spec.`,
+  );
 }
 
-function duplicate({ spec }: NewTask, taskId: TaskId): ReeveError {
-  const advice = 'Wait until that is finished, or join it: "then" and --unique-then say what to do.';
-  const message = `the unique key ${JSON.stringify(spec.unique?.key)} is taken by task ${taskId}`;
+function duplicateError({ spec }: NewTask, taskId: TaskId): ReeveError {
+  const advice = 'Wait for that task to finish, or join it by setting `unique.then` (--unique-then) to "join".';
+  const message = `The deduplication key ${shown(spec.unique?.key)} is held by task ${taskId}.`;
   return new ReeveError({ code: 'task_duplicate', taskId, advice }, message);
 }
 
-/** The stream cut into batches; what it fails with comes last. */
-async function* batchesOf(
+/** Splits a stream into batches. If it throws, the error is yielded last. */
+async function* toBatches(
   requests: Iterable<TaskRequest> | AsyncIterable<TaskRequest>,
   batchMax: number,
 ): AsyncGenerator<readonly OwnTask[] | { readonly failure: unknown }> {
@@ -296,13 +301,13 @@ async function* batchesOf(
 
 function checkedBatch(batchMax: number): number {
   if (Number.isInteger(batchMax) && batchMax >= 1 && batchMax <= BATCH_MAX) return batchMax;
-  const message = `batchMax is ${batchMax}, but must be between 1 and ${BATCH_MAX}`;
+  const message = `\`batchMax\` must be an integer between 1 and ${BATCH_MAX}; got ${shown(batchMax)}.`;
   throw new ReeveError({ code: 'invalid_argument' }, message);
 }
 
 /**
- * Whether two specifications ask for the same, whenever and by whom each was submitted, wherever it was moved since.
- * Workers of earlier releases give a child no tags of its parent.
+ * Whether two specs describe the same task, ignoring when and by whom they were submitted and later moves. Ignores the
+ * tags of children, because workers of earlier releases do not pass on the parent's tags.
  */
 export function isSame(a: TaskSpec, b: TaskSpec): boolean {
   const given = {

@@ -1,29 +1,27 @@
 import { codeOf, messageOf } from '@reeve/base';
 import { SPEC_DEFAULTS, TRACE_CHARACTERS_MAX, type TraceContext } from '@reeve/tasks/task';
 
-/** The API of OpenTelemetry, and nothing of its SDK. */
 type Api = typeof import('./opentelemetry.ts');
 type Span = ReturnType<ReturnType<Api['trace']['getTracer']>['startSpan']>;
 
-/** Where each copy of the API finds the SDK that a program has started. */
+/** The global in which an application's OpenTelemetry API registers its SDK. */
 const REGISTRY = Symbol.for('opentelemetry.js.api.1');
 const TRACEPARENT = /^[0-9a-f]{2}-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})/;
 const SYSTEM = { 'messaging.system': 'reeve' };
 
-/** The API, where the program traces: all others do not even load it. */
+/** Loads the OpenTelemetry API, but only if the application has registered an SDK. */
 export function tracing(): Promise<Api> | undefined {
   return REGISTRY in globalThis ? import('./opentelemetry.ts') : undefined;
 }
 
-/** What is submitted together. */
-export interface SubmittedTogether {
+export interface SubmitBatch {
   /** The queue of each task. */
   readonly queues: readonly (string | undefined)[];
 }
 
-/** Submits by `send`, in a span whose context goes with the tasks. */
+/** Calls `send` in a producer span, whose context is stored with the tasks. */
 export async function submitTraced<T extends { readonly taskId: string }>(
-  { queues }: SubmittedTogether,
+  { queues }: SubmitBatch,
   send: (trace: TraceContext | undefined) => Promise<readonly T[]>,
 ): Promise<readonly T[]> {
   const loading = tracing();
@@ -41,18 +39,17 @@ export async function submitTraced<T extends { readonly taskId: string }>(
   const name = queue === undefined ? 'submit' : `submit ${queue}`;
   const span = api.trace.getTracer('reeve').startSpan(name, { kind: api.SpanKind.PRODUCER, attributes });
   try {
-    const tasks = await send(contextOf(api, span));
+    const tasks = await send(toTraceContext(api, span));
     if (tasks.length === 1) span.setAttribute('messaging.message.id', tasks[0]?.taskId ?? '');
     return tasks;
   } catch (error) {
-    failed(api, span, { code: codeOf(error) ?? 'unknown', message: messageOf(error) });
+    markFailed(api, span, { code: codeOf(error) ?? 'unknown', message: messageOf(error) });
     throw error;
   } finally {
     span.end();
   }
 }
 
-/** An attempt that is to be traced. */
 export interface TracedAttempt {
   readonly taskId: string;
   readonly queue: string;
@@ -65,12 +62,12 @@ export interface TracedAttempt {
 
 /** The span of an attempt. */
 export interface AttemptSpan {
-  /** Does something within it. */
+  /** Runs `work` with the span active. */
   readonly run: (work: () => void) => void;
   readonly end: (error: { readonly code: string; readonly message: string } | undefined) => void;
 }
 
-/** Starts the span of an attempt, which links to the one that has submitted its task, or is below it. */
+/** Starts the span of an attempt, as a link to or a child of the submit span. */
 export function startAttempt(api: Api, about: TracedAttempt): AttemptSpan {
   const attributes = {
     ...SYSTEM,
@@ -83,27 +80,31 @@ export function startAttempt(api: Api, about: TracedAttempt): AttemptSpan {
     'reeve.worker.id': about.workerId,
     ...(about.schedule !== undefined && { 'reeve.schedule': about.schedule }),
   };
-  const submit = contextIn(api, about.trace);
+  const submit = parseTraceContext(api, about.trace);
   const isChild = submit !== undefined && about.trace?.as === 'child';
   const links = submit === undefined || isChild ? [] : [{ context: submit }];
-  const above = isChild ? api.trace.setSpanContext(api.ROOT_CONTEXT, submit) : api.ROOT_CONTEXT;
+  const parent = isChild ? api.trace.setSpanContext(api.ROOT_CONTEXT, submit) : api.ROOT_CONTEXT;
   const options = { kind: api.SpanKind.CONSUMER, attributes, links };
-  const span = api.trace.getTracer('reeve').startSpan(`run ${about.queue}`, options, above);
+  const span = api.trace.getTracer('reeve').startSpan(`run ${about.queue}`, options, parent);
   return {
     run: (work) => api.context.with(api.trace.setSpan(api.ROOT_CONTEXT, span), work),
     end: (error) => {
-      if (error !== undefined) failed(api, span, error);
+      if (error !== undefined) markFailed(api, span, error);
       span.end();
     },
   };
 }
 
-function failed(api: Api, span: Span, { code, message }: { readonly code: string; readonly message: string }): void {
+function markFailed(
+  api: Api,
+  span: Span,
+  { code, message }: { readonly code: string; readonly message: string },
+): void {
   span.setAttribute('error.type', code);
   span.setStatus({ code: api.SpanStatusCode.ERROR, message });
 }
 
-function contextOf(api: Api, span: Span): TraceContext | undefined {
+function toTraceContext(api: Api, span: Span): TraceContext | undefined {
   const context = span.spanContext();
   if (!api.isSpanContextValid(context)) return undefined;
   const { traceId, spanId, traceFlags, traceState } = context;
@@ -113,8 +114,8 @@ function contextOf(api: Api, span: Span): TraceContext | undefined {
   return { traceparent, ...(isKept && { tracestate }) };
 }
 
-/** The context of the span that a task names; undefined where that is none. */
-function contextIn(api: Api, trace: TraceContext | undefined) {
+/** Parses a task's stored trace context. Returns undefined if it is missing or invalid. */
+function parseTraceContext(api: Api, trace: TraceContext | undefined) {
   const [, traceId, spanId, flags] = TRACEPARENT.exec(trace?.traceparent ?? '') ?? [];
   if (traceId === undefined || spanId === undefined) return undefined;
   const traceState = trace?.tracestate === undefined ? {} : { traceState: api.createTraceState(trace.tracestate) };

@@ -10,43 +10,40 @@ import { ProgressReader, type ProgressTold } from '../results/progress-reader.ts
 import { taskIdOf } from '../submit/task-request.ts';
 import { type BatchGiven, ChangeReader, type RawChange, type TaskChange } from './task-changes.ts';
 
-/** What to watch, and how long. */
+/** Options for `watch`. */
 export interface WatchOptions {
-  /**
-   * Only the changes of these, or of this one; of all tasks unless given. Those that are finished already are told of
-   * behind `armed`.
-   */
+  /** The tasks to watch. Defaults to all. Those that have already finished are reported right after `armed`. */
   readonly taskIds?: TaskId | readonly TaskId[];
-  /** Tells how far tasks are too, as `progress`: at most once a second for each. */
+  /** Also report `progress` changes, at most once a second per task. */
   readonly progress?: boolean;
-  /** Fires to end the watch: the iteration finishes. */
+  /** Ends the iteration. */
   readonly signal?: AbortSignal;
 }
 
-/** What processes of Reeve are told besides. */
+/** Additional options for Reeve's own processes. */
 export interface FeedOptions extends WatchOptions {
-  /** Called at once when what is asked of a task was written anew: it has another queue, say. */
+  /** Called synchronously when a task's spec is rewritten, for example when it moves to another queue. */
   readonly onRewritten?: (taskId: TaskId) => void;
-  /** Called at once with each event of the watch, in the order of the replies to the same link. */
+  /** Called synchronously for each watch event, in order with the replies on the same connection. */
   readonly onEvent?: (event: WatchedEvent) => void;
 }
 
 type Armed = Extract<TaskChange, { readonly kind: 'armed' }>;
 type Unread = RawChange | ProgressTold | BatchGiven | Armed;
 
-/** Changes that wait to be read by the caller. */
+/** The maximum number of changes buffered for the caller. */
 const UNREAD_MAX = 100_000;
-/** Changes that are given out together, after one request for their outcomes. */
+/** The number of changes whose statuses are read in one request. */
 const BATCH_MAX = 500;
 
-/** The changes of tasks in the order of the coordinator, from now on, over as many sessions as that takes. */
+/** Streams task changes in commit order, across sessions. */
 export class ChangeFeed {
   readonly #link: ReconnectingClient;
   readonly #layout: Layout;
   readonly #options: FeedOptions;
   readonly #taskIds: ReadonlySet<TaskId> | undefined;
-  /** Those of `taskIds` whose end was announced already. */
-  readonly #ended = new Set<TaskId>();
+  /** The watched tasks that have already been reported as finished. */
+  readonly #finished = new Set<TaskId>();
   readonly #reader: ChangeReader;
   readonly #progress: ProgressReader | undefined;
   readonly #unread = new BoundedQueue<Unread>(UNREAD_MAX);
@@ -70,7 +67,7 @@ export class ChangeFeed {
         const armed = await this.#arm(call);
         try {
           yield* await this.#complete([{ kind: 'armed', at: Date.now() }], call);
-          yield* this.#changesOf(armed, call);
+          yield* this.#drain(armed, call);
         } finally {
           await armed.disarm();
         }
@@ -96,26 +93,26 @@ export class ChangeFeed {
 
   #onEvent(event: WatchedEvent): void {
     this.#options.onEvent?.(event);
-    if (event.type === 'data_changed') this.#tellRewritten(event.path);
-    const told = this.#progress?.toldBy(event);
-    if (told !== undefined) return this.#offer(told);
+    if (event.type === 'data_changed') this.#notifyRewritten(event.path);
+    const published = this.#progress?.toldBy(event);
+    if (published !== undefined) return this.#offer(published);
     const batch = this.#reader.batchGiven(event, Date.now());
     if (batch !== undefined) return this.#offer(batch);
     const change = this.#reader.read(event, Date.now());
     if (change === undefined || this.#taskIds?.has(change.taskId) === false) return;
-    if (this.#taskIds !== undefined) this.#noteEnd(change);
+    if (this.#taskIds !== undefined) this.#trackFinished(change);
     this.#offer(change);
   }
 
-  #tellRewritten(path: string): void {
+  #notifyRewritten(path: string): void {
     const { onRewritten } = this.#options;
     const place = onRewritten && this.#layout.locate(path);
     if (place?.kind === 'task') onRewritten?.(place.taskId);
   }
 
-  #noteEnd({ kind, taskId }: RawChange): void {
-    if (kind === 'finished') this.#ended.add(taskId);
-    if (kind === 'waiting') this.#ended.delete(taskId);
+  #trackFinished({ kind, taskId }: RawChange): void {
+    if (kind === 'finished') this.#finished.add(taskId);
+    if (kind === 'waiting') this.#finished.delete(taskId);
   }
 
   #offer(change: Unread): void {
@@ -123,7 +120,7 @@ export class ChangeFeed {
     this.#wake.resolve();
   }
 
-  async *#changesOf(armed: ArmedWatch, call: Call): AsyncGenerator<TaskChange> {
+  async *#drain(armed: ArmedWatch, call: Call): AsyncGenerator<TaskChange> {
     while (!armed.hasEnded() || this.#unread.length > 0) {
       if (this.#unread.length === 0) await call.until(this.#wake.promise);
       this.#wake = deferred();
@@ -142,18 +139,20 @@ export class ChangeFeed {
     return taken;
   }
 
-  /** Adds what has come of those that finished. One that was redriven meanwhile has no outcome to tell. */
+  /**
+   * Adds the statuses of finished tasks. Drops the change of a task that has been retried since, which has no status.
+   */
   async #complete(changes: readonly Unread[], call: Call): Promise<readonly TaskChange[]> {
     const finished = changes.flatMap((change) => (change.kind === 'finished' ? [change.taskId] : []));
     const statuses = await this.#readStatuses(finished, call);
     const complete: TaskChange[] = [];
     for (const change of changes) {
       const status = change.kind === 'finished' ? statuses.get(change.taskId) : undefined;
-      if (change.kind === 'progress_told') complete.push(...(await this.#progressOf(change, call)));
+      if (change.kind === 'progress_told') complete.push(...(await this.#readProgress(change, call)));
       else if (change.kind === 'batch_given') complete.push(...(await this.#assignedBy(change, call)));
       else if (change.kind !== 'finished') complete.push(change);
       else if (status !== undefined) complete.push({ ...change, status });
-      if (change.kind === 'armed') complete.push(...(await this.#endedBefore(change, call)));
+      if (change.kind === 'armed') complete.push(...(await this.#readAlreadyFinished(change, call)));
     }
     return complete;
   }
@@ -164,21 +163,21 @@ export class ChangeFeed {
     return wanted.map((taskId) => ({ kind: 'assigned', taskId, at, workerId }));
   }
 
-  async #progressOf({ workerId }: ProgressTold, call: Call): Promise<readonly TaskChange[]> {
+  async #readProgress({ workerId }: ProgressTold, call: Call): Promise<readonly TaskChange[]> {
     const [record] = await this.#link.repeat(call, (client) =>
       new TaskStore(client, this.#layout).readProgress([workerId], call.request),
     );
     return record === undefined || this.#progress === undefined ? [] : this.#progress.changesIn(record, workerId);
   }
 
-  /** The ends that no event will tell, since they came before the watch. */
-  async #endedBefore({ at }: Armed, call: Call): Promise<readonly TaskChange[]> {
-    const open = [...(this.#taskIds ?? [])].filter((taskId) => !this.#ended.has(taskId));
+  /** Reports tasks that finished before the watch was set, for which no event will arrive. */
+  async #readAlreadyFinished({ at }: Armed, call: Call): Promise<readonly TaskChange[]> {
+    const open = [...(this.#taskIds ?? [])].filter((taskId) => !this.#finished.has(taskId));
     const statuses = await this.#readStatuses(open, call);
-    // An event that came before the answer tells of its end itself, in its turn.
-    const ended = [...statuses].filter(([taskId]) => !this.#ended.has(taskId));
+    // Skip tasks whose event arrived during the read. That event reports them, in order.
+    const ended = [...statuses].filter(([taskId]) => !this.#finished.has(taskId));
     return ended.map(([taskId, status]) => {
-      this.#ended.add(taskId);
+      this.#finished.add(taskId);
       return { kind: 'finished', taskId, at, status };
     });
   }
@@ -197,6 +196,9 @@ export class ChangeFeed {
 }
 
 function overflow(): ReeveError {
-  const message = `more than ${UNREAD_MAX} changes came before they were read`;
-  return new ReeveError({ code: 'watch_overflow', advice: 'Watch fewer tasks, or read faster.' }, message);
+  const message = `The watch fell more than ${UNREAD_MAX} changes behind.`;
+  return new ReeveError(
+    { code: 'watch_overflow', advice: 'Watch fewer tasks, or consume the changes faster.' },
+    message,
+  );
 }

@@ -1,13 +1,13 @@
 import { messageOf } from '@reeve/base';
 import { decodeWorker, type WorkerRecord } from '@reeve/tasks';
 
-/** What a worker says of itself; missing when that cannot be read, `problem` then says why. */
+/** A worker's registration. If it cannot be decoded, `record` is absent and `problem` has the reason. */
 export interface WorkerAnnouncement {
   readonly record?: WorkerRecord;
   readonly problem?: string;
 }
 
-/** Somebody who comes, changes or goes, as `reeve workers --watch` tells it. */
+/** A worker that joined, changed or left, as printed by `reeve workers --watch`. */
 export interface WorkerChange extends WorkerAnnouncement {
   readonly kind: 'joined' | 'changed' | 'left';
   readonly workerId: string;
@@ -15,7 +15,7 @@ export interface WorkerChange extends WorkerAnnouncement {
   readonly at: number;
 }
 
-/** Reads what the znode of a worker holds. */
+/** Decodes the znode of a worker. Never throws. */
 export function decodeWorkerAnnouncement(data: Buffer | null): WorkerAnnouncement {
   try {
     return { record: decodeWorker(data) };

@@ -195,13 +195,13 @@ describe.each(engineKinds)('configuration on $name', ({ start }) => {
     });
 
     test.each([
-      ['a key that is none', { set: { 'a//b': 1 } }, 'key_invalid'],
+      ['an invalid key', { set: { 'a//b': 1 } }, 'key_invalid'],
       ['a key above another', { set: { 'a/b': 1, a: 1 } }, 'key_conflict'],
       ['a key below another', { set: { 'billing/max/soft': 1 } }, 'key_conflict'],
-      ['the end of a key that is not there', { remove: ['billing/none'] }, 'key_unknown'],
-      ['a value that is no JSON', { set: { 'a/b': Number.NaN } }, 'value_unfit'],
+      ['the deletion of a missing key', { remove: ['billing/none'] }, 'key_unknown'],
+      ['a value that is not JSON', { set: { 'a/b': Number.NaN } }, 'value_unfit'],
       ['nothing', {}, 'nothing_to_change'],
-      ['more than a transaction takes', { set: { 'a/b': 'x'.repeat(500_000) } }, 'too_large'],
+      ['more than fits in a transaction', { set: { 'a/b': 'x'.repeat(500_000) } }, 'too_large'],
     ])('of %s is rejected', async (_what, changes, code) => {
       await publisher.publish({ set: { 'billing/max': 1 } });
       const publish = async () => publisher.publish(changes as never);

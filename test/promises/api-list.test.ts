@@ -13,10 +13,10 @@ reeve tasks list --json
 const flags = new Set(['--limit=…', '--queue=…', '-q=…']);
 
 test.each([
-  ['nothing of what is as it was', flags, 'at:number', []],
-  ['nothing of an addition', new Set([...flags, '--before=…']), 'at:number', []],
-  ['an option that is gone', new Set(['--limit=…', '-q=…']), 'at:number', ['reeve tasks list: --queue=… is gone']],
-  ['a field of another type', flags, 'at:string', ['reeve tasks list --json: at:number is gone']],
+  ['nothing for an unchanged list', flags, 'at:number', []],
+  ['nothing for an addition', new Set([...flags, '--before=…']), 'at:number', []],
+  ['a removed option', new Set(['--limit=…', '-q=…']), 'at:number', ['reeve tasks list: --queue=… is gone']],
+  ['a field whose type changed', flags, 'at:string', ['reeve tasks list --json: at:number is gone']],
 ])('missingFrom() reports %s', (_title, options, field, told) => {
   const today = new Map([
     ['reeve tasks list', options],

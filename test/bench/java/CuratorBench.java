@@ -16,8 +16,8 @@ import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.ExponentialBackoffRetry;
 
 /**
- * Curator's side of the benchmark of services: {@code CuratorBench host:port sessionMs}. It is told by lines of JSON what
- * to measure, {@code {"id": 1, "what": "handOver", ...}}, and answers each by {@code {"id": 1, "answer": ...}} or
+ * Curator's client for the recipes benchmark: {@code CuratorBench host port sessionMs}. It reads requests as JSON
+ * lines, such as {@code {"id": 1, "what": "handOver", ...}}, and answers each with {@code {"id": 1, "answer": ...}} or
  * {@code {"id": 1, "error": ...}}.
  */
 public final class CuratorBench {
@@ -47,7 +47,7 @@ public final class CuratorBench {
     System.exit(0);
   }
 
-  /** The first so many sessions; those that are missing are opened. */
+  /** Returns the first sessions, opening more if needed. */
   synchronized List<CuratorFramework> sessions(int many) throws Exception {
     List<CuratorFramework> opened = new ArrayList<>();
     while (sessions.size() + opened.size() < many) opened.add(open());

@@ -29,12 +29,12 @@ import org.apache.curator.x.discovery.ServiceInstance;
 import org.apache.curator.x.discovery.details.ServiceCacheListener;
 import org.apache.zookeeper.data.Stat;
 
-/** What is measured of Curator; reeve-loads.ts measures the same of Reeve. */
+/** The loads for Curator. reeve-loads.ts implements the same for Reeve. */
 final class Loads {
   private static final double NS_PER_MS = 1e6;
   private static final int PATIENCE_SECONDS = 120;
   private static final int POLL_MS = 2;
-  /** For whoever came last to the line to find its place, so that a hand-over is measured and nothing else. */
+  /** Lets the last waiter enqueue, so that only the handover is measured. */
   private static final int REST_MS = 10;
 
   private final CuratorBench bench;
@@ -76,7 +76,7 @@ final class Loads {
     }
   }
 
-  /** Does the work in many threads, and waits for all of them. */
+  /** Runs the work in many threads and waits for all of them. */
   static void together(int threads, Work work) throws Exception {
     ExecutorService running = Executors.newFixedThreadPool(threads);
     try {
@@ -94,7 +94,10 @@ final class Loads {
     }
   }
 
-  /** Milliseconds from each release to the next one's having it; each is released when the line is full again. */
+  /**
+   * Measures the milliseconds from each release to the next acquisition. The lock is released once all waiters are
+   * queued.
+   */
   private Object handOver(String path, int waiters, int sessions, int count) throws Exception {
     List<CuratorFramework> curators = bench.sessions(sessions);
     List<Double> tookMs = Collections.synchronizedList(new ArrayList<>());
@@ -147,7 +150,7 @@ final class Loads {
     return Map.of("perS", added.get() / tookS, "tookMs", tookMs);
   }
 
-  /** A znode and those who follow it. */
+  /** A znode and its subscribers. */
   private final class Publication {
     private final CuratorFramework publisher;
     private final String path;
@@ -204,7 +207,7 @@ final class Loads {
     return null;
   }
 
-  /** Follows the instances with many caches, and waits until each of them sees one. */
+  /** Watches the instances with many caches, and waits until each sees one. */
   private Object watch(String path, int views) throws Exception {
     List<CuratorFramework> curators = bench.sessions(views);
     CountDownLatch without = new CountDownLatch(views);
@@ -228,7 +231,7 @@ final class Loads {
     return awaited(with);
   }
 
-  /** When it was over, milliseconds since the epoch. */
+  /** Returns the timestamp at which the instance disappeared. */
   static long awaited(CountDownLatch latch) throws Exception {
     if (!latch.await(PATIENCE_SECONDS, TimeUnit.SECONDS)) throw new AssertionError("not in time");
     return System.currentTimeMillis();

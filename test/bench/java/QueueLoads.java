@@ -14,7 +14,7 @@ import org.apache.curator.framework.recipes.queue.QueueSerializer;
 import org.apache.curator.framework.recipes.queue.SimpleDistributedQueue;
 import org.apache.curator.framework.state.ConnectionState;
 
-/** What is measured of Curator's queues: all is put, and then all is taken. */
+/** The loads for Curator's queues: put all items, then take them all. */
 final class QueueLoads {
   private static final QueueSerializer<byte[]> AS_IT_IS = new QueueSerializer<>() {
     @Override
@@ -34,7 +34,7 @@ final class QueueLoads {
     this.bench = bench;
   }
 
-  /** The queue whose items come back when their consumer dies: the one with a path for locks. */
+  /** The queue with a lock path, which redelivers an item when its consumer dies. */
   Object acknowledged(String path, JsonNode told) throws Exception {
     int items = told.get("items").asInt();
     int consumers = told.get("consumers").asInt();
@@ -59,7 +59,7 @@ final class QueueLoads {
     return rates(items, putNs, System.nanoTime() - takeNs);
   }
 
-  /** The queue that forgets an item when it hands it out. */
+  /** The queue that deletes an item on delivery. */
   Object simple(String path, JsonNode told) throws Exception {
     int items = told.get("items").asInt();
     int consumers = told.get("consumers").asInt();

@@ -11,7 +11,7 @@ import {
 /** Corruptions of a history that the checkers must detect. */
 const falsified: readonly (readonly [what: string, falsify: (history: RegisterHistory) => RegisterHistory])[] = [
   [
-    'the last read of a value is given the value of the first',
+    'the last read returns the first read value',
     (history) => {
       const reads = history.filter(({ answer }) => answer?.kind === 'holds');
       const [first, last] = [reads[0], reads.at(-1)];
@@ -19,7 +19,7 @@ const falsified: readonly (readonly [what: string, falsify: (history: RegisterHi
     },
   ],
   [
-    'a write whose value was read is left out',
+    'a write whose value was read is removed',
     (history) => {
       const read = history.findLast(({ answer }) => answer?.kind === 'holds')?.answer;
       const value = read?.kind === 'holds' ? read.value : '';
@@ -27,7 +27,7 @@ const falsified: readonly (readonly [what: string, falsify: (history: RegisterHi
     },
   ],
   [
-    'a write that expected another version is said to have won',
+    'a write with a stale expected version succeeds',
     (history) => {
       const loser = history.findLast(({ action, answer }) => action.op === 'set' && answer?.kind === 'other_version');
       const version = loser?.action.op === 'set' ? (loser.action.expected ?? 0) + 1 : 0;

@@ -97,7 +97,7 @@ test(
 
 test.each<[string, string, object]>([
   ['are finished', '1h', { outcome: 'succeeded', attempts: 1 }],
-  ['are ended at the stated limit', '3s', { outcome: 'lost' }],
+  ['are stopped at the configured limit', '3s', { outcome: 'lost' }],
 ])(
   'at-most-once tasks %s when an agent stops its workers',
   async (_, limit, end) => {
@@ -167,7 +167,7 @@ function readAttemptRanges(file: string): readonly { readonly from: number; read
 const AT_ONCE_MS = 4_000;
 
 test.each([
-  ['stop when they are told to', 0],
+  ['stop when they are aborted', 0],
   ['do not', 5_000],
 ])(
   "a killed worker's tasks are reassigned at once, without overlap, when they %s",

@@ -32,11 +32,11 @@ const UNREADY = `export const ready = () => { throw new Error('no tables there')
 const HANGS = `console.log('waits for a lock'); setInterval(() => {}, 1e3); await new Promise(() => {});`;
 
 test.each<[string, Bad]>([
-  ['ends at once', { code: `console.error('no database here'); process.exit(3);`, reason: /no database here/ }],
+  ['ends at once', { code: `console.error('exits at once'); process.exit(3);`, reason: /no database here/ }],
   ['lacks a handler', { code: 'export const other = () => 1;', offers: ['work'], reason: /missing handlers: work/ }],
-  ['has a check that fails', { code: UNREADY, check: 'ready', reason: /check "ready" failed: .*no tables there/ }],
+  ['fails its health check', { code: UNREADY, check: 'ready', reason: /check "ready" failed: .*no tables there/ }],
   ['hangs while it loads', { code: HANGS, reason: /waits for a lock/ }],
-  ['hangs on one host after the other', { code: HANGS, hosts: all, reason: /waits for a lock/ }],
+  ['hangs on one host after another', { code: HANGS, hosts: all, reason: /waits for a lock/ }],
 ])(
   'a release that %s rolls back within two deadlines, and its last output shows why',
   async (_, { code, hosts = ['h2'], offers = [], check, reason }) => {

@@ -210,12 +210,12 @@ describe('reeve config', () => {
   }, 60_000);
 
   test.each([
-    ['an assignment that is none', ['set', 'x'], 'not KEY=VALUE'],
-    ['a key that is none', ['set', 'a//b=1'], 'Invalid config key'],
-    ['a share that is none', ['set', 'a=1', '--share', '0.1'], 'Invalid percentage'],
+    ['an invalid assignment', ['set', 'x'], 'not KEY=VALUE'],
+    ['an invalid key', ['set', 'a//b=1'], 'Invalid config key'],
+    ['an invalid share', ['set', 'a=1', '--share', '0.1'], 'Invalid percentage'],
     ['a signal without a file', ['exec', 'a', '--signal', 'HUP', '--', 'true'], '--signal requires --out'],
     ['no command', ['exec', 'a'], 'No command'],
-    ['the schema of the platform', ['schema', 'delete', 'queues'], 'built in'],
+    ['changing a built-in schema', ['schema', 'delete', 'queues'], 'built in'],
     ['no stage', ['rollout', 'advance', 'a'], 'No rollout stage'],
   ])(
     '%s is a usage error',

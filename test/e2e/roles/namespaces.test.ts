@@ -66,8 +66,8 @@ describe('reeve namespaces', () => {
   });
 
   test.each([
-    ['a command of the platform', ['submit', 'add']],
-    ['a coordination service', ['lock', 'nightly', '--', 'true']],
+    ['a task command', ['submit', 'add']],
+    ['a coordination command', ['lock', 'nightly', '--', 'true']],
     ['a worker', ['worker', '--commands']],
     ['a service', ['service', 'register', 'web', '--address', '10.0.0.7:80', '--', 'true']],
   ])('%s rejects an unknown namespace', async (_what, words) => {

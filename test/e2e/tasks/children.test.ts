@@ -20,7 +20,7 @@ export async function sum({ depth }) {
 `;
 
 test.each([
-  ['a process each', '--slots', '2'],
+  ['isolated processes', '--slots', '2'],
   ['shared processes', '--concurrency', '2'],
 ])(
   'tasks that wait for other tasks hold no slot: %s',

@@ -173,8 +173,8 @@ describe('an in-process worker', () => {
   );
 
   test.each([
-    ['ends by the signal', 'bare', { code: null, signal: 'SIGTERM' }],
-    ['leaves its end to the program where that listens too', 'listens', { code: 7, signal: null }],
+    ['exits with that signal', 'bare', { code: null, signal: 'SIGTERM' }],
+    ['leaves the exit to an application that handles the signal', 'listens', { code: 7, signal: null }],
   ])(
     'drains on SIGTERM, and %s',
     async (_, mode, end) => {
@@ -193,7 +193,7 @@ describe('an in-process worker', () => {
 describe('rejects, with a reason,', () => {
   test.each<[string, ProgramWorkerOptions, RegExp]>([
     ['no handler', { handlers: {} }, /At least one handler is required/],
-    ['a process of its own', { handlers: { a: handler({ isolate: true, run: () => 1 }) } }, /"a" sets "isolate"/],
+    ['process isolation', { handlers: { a: handler({ isolate: true, run: () => 1 }) } }, /"a" sets "isolate"/],
     ['no room', { handlers: { a: () => 1 }, concurrency: 0 }, /slots|concurrency/],
   ])('%s', async (_, options, message) => {
     await expect(runWorker(options)).rejects.toMatchObject({

@@ -16,13 +16,13 @@
 #define EVENTS_MAX 64
 #define TEXT_MAX 256
 
-/* Ends the case when the condition does not hold. */
+/* Fails the case if the condition is false. */
 #define EXPECT(condition) \
   do { \
     if (!(condition)) return failed(#condition, __LINE__); \
   } while (0)
 
-/* Waits for the condition, and ends the case when it does not come about. */
+/* Waits for the condition, and fails the case on timeout. */
 #define EVENTUALLY(condition) \
   do { \
     time_t deadline = time(NULL) + DEADLINE_S; \
@@ -32,9 +32,9 @@
     } \
   } while (0)
 
-/* Of all servers, with commas between. */
+/* The addresses of all servers, comma-separated. */
 static const char *addresses;
-/* Of those that this case knows. */
+/* The addresses that this case uses. */
 static char address[TEXT_MAX];
 
 static const char *failed(const char *what, int line) {
@@ -46,7 +46,7 @@ static const char *failed(const char *what, int line) {
   return why;
 }
 
-/* What watches have told, as "type path". */
+/* The watch events received, as "type path". */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static char events[EVENTS_MAX][TEXT_MAX];
 static int event_count;
@@ -87,7 +87,7 @@ static int create(zhandle_t *zh, const char *path, const char *data, int mode) {
   return zoo_create(zh, path, data, data == NULL ? -1 : (int)strlen(data), &ZOO_OPEN_ACL_UNSAFE, mode, name, TEXT_MAX);
 }
 
-/* Has something done to one member, or to the leader. */
+/* Asks the test runner to inject a fault into one member or the leader. */
 static void server(const char *what, const char *member) {
   char answer[TEXT_MAX];
   if (member == NULL) printf("{\"engine\": \"%s\"}\n", what);
@@ -328,8 +328,8 @@ static const char *come_back(void) {
   EXPECT(zoo_client_id(second)->client_id == session.client_id);
   EVENTUALLY(zoo_exists(second, "/e", 0, NULL) == ZOK);
   zookeeper_close(second);
-  /* The first may have taken the session back before that: then it closed nothing. And it may come back while the session
-     is being closed: then ZooKeeper leaves it connected, and refuses what it writes. */
+  /* If the first client resumed the session before the close, nothing was closed. If it reconnects during the close,
+     ZooKeeper leaves it connected but rejects its writes. */
   time_t deadline = time(NULL) + 2 * DEADLINE_S;
   int written = ZOK;
   while (!is_unrecoverable(first) && written != ZSESSIONEXPIRED && time(NULL) < deadline) {
@@ -403,7 +403,7 @@ static const char *paused(void) {
   return NULL;
 }
 
-/* What another client does is not seen at once at every member: most cases have one of them. */
+/* Members do not see a write at the same time, so most cases use a single member. */
 enum place { ONE, ALL, ALL_OF_SEVERAL };
 
 static const struct {
@@ -411,26 +411,26 @@ static const struct {
   const char *(*body)(void);
   enum place place;
 } cases[] = {
-    {"what is written can be read, with its stat", basics, ONE},
-    {"a refusal says why", refusals, ONE},
+    {"written data can be read back with its stat", basics, ONE},
+    {"errors have the right codes", refusals, ONE},
     {"sequential and ephemeral znodes", modes, ONE},
-    {"containers and times to live", short_lived, ONE},
+    {"containers and TTL znodes", short_lived, ONE},
     {"children are listed", children, ONE},
     {"a znode holds most of a mebibyte", large, ONE},
-    {"watches tell of creations, changes, children and deletions", watches, ONE},
+    {"watches report creations, changes, children and deletions", watches, ONE},
     {"watches are removed", removed_watches, ONE},
-    {"a multi is done as a whole or not at all", multis, ONE},
+    {"a multi is atomic", multis, ONE},
     {"credentials and access lists", access_lists, ONE},
-    {"asynchronous answers come in order", in_order, ALL},
+    {"asynchronous responses arrive in order", in_order, ALL},
     {"sync and the configuration", sync_and_config, ALL},
-    {"a session is come back to, and closed by another client", come_back, ONE},
+    {"a session is resumed, and closed by another client", come_back, ONE},
     {"a killed server: session, ephemeral and watch survive", killed, ALL},
     {"a paused server: a request waits", paused, ALL},
-    {"a killed member: its client goes on at another", moved, ALL_OF_SEVERAL},
-    {"a killed leader: clients are led by another", led_by_another, ALL_OF_SEVERAL},
+    {"a killed member: its client fails over", moved, ALL_OF_SEVERAL},
+    {"a killed leader: clients continue under a new leader", led_by_another, ALL_OF_SEVERAL},
 };
 
-/* Every so many'th of the addresses: a member for each case in turn. */
+/* Assigns the members to the cases round-robin. */
 static void choose_member(char *chosen, int nth) {
   char all[TEXT_MAX];
   char *members[TEXT_MAX];

@@ -20,13 +20,13 @@ const networkFaults = {
     await forAWhile(1_500);
     for (const proxy of network) proxy.delay(0);
   },
-  'lose answers, then cut': async ({ network }, { forAWhile }) => {
+  'drop replies, then cut': async ({ network }, { forAWhile }) => {
     for (const proxy of network) proxy.stall('to_client');
     await forAWhile(SESSION_MS / 4);
     for (const proxy of network) proxy.cut();
     for (const proxy of network) proxy.resume();
   },
-  'be silent one way': async ({ network }, { random, forAWhile }) => {
+  'stall one direction': async ({ network }, { random, forAWhile }) => {
     for (const proxy of network) proxy.stall(random() < 0.5 ? 'to_client' : 'to_server');
     await forAWhile(SESSION_MS);
     for (const proxy of network) proxy.resume();
@@ -37,7 +37,7 @@ const networkFaults = {
     for (const proxy of network) proxy.resume();
   },
   // Another process could take a closed port, so this fault resets connections instead of refusing them.
-  'be away for longer than a session lives': async ({ network }, { forAWhile }) => {
+  'disconnect for longer than the session timeout': async ({ network }, { forAWhile }) => {
     for (const proxy of network) proxy.cutRandomly({ seed: 0, bytesMax: 1 });
     for (const proxy of network) proxy.cut();
     await sleep(SESSION_MS * 1.5);

@@ -16,7 +16,7 @@ import org.apache.curator.framework.recipes.cache.PathChildrenCache;
 import org.apache.curator.framework.recipes.cache.TreeCache;
 import org.apache.curator.framework.recipes.watch.PersistentWatcher;
 
-/** Curator's caches: copies that follow. */
+/** Curator's caches. */
 final class CacheCases {
   static void addTo(Cases cases) {
     curatorCaches(cases);
@@ -24,7 +24,7 @@ final class CacheCases {
   }
 
   private static void curatorCaches(Cases cases) {
-    cases.add("CuratorCache: has what is there, and tells what changes", stage -> {
+    cases.add("CuratorCache: loads existing znodes and reports changes", stage -> {
       CuratorFramework curator = stage.curator();
       curator.create().creatingParentsIfNeeded().forPath("/c/old", bytes("x"));
       List<String> heard = new CopyOnWriteArrayList<>();
@@ -66,7 +66,7 @@ final class CacheCases {
       curator.delete().deletingChildrenIfNeeded().forPath("/c");
       eventually("none is there", () -> cache.size() == 0);
     });
-    cases.add("CuratorCache: catches up after it was cut off", stage -> {
+    cases.add("CuratorCache: catches up after a disconnection", stage -> {
       Relay relay = stage.closing(new Relay(stage.address));
       CuratorFramework curator = stage.curator();
       curator.create().creatingParentsIfNeeded().forPath("/c/old");
@@ -79,7 +79,7 @@ final class CacheCases {
       relay.restore();
       eventually("it has caught up", () -> cache.get("/c/new").isPresent() && cache.get("/c/old").isEmpty());
     });
-    cases.add("PersistentWatcher: hears everything below", stage -> {
+    cases.add("PersistentWatcher: reports every change below its path", stage -> {
       CuratorFramework curator = stage.curator();
       List<String> heard = new CopyOnWriteArrayList<>();
       PersistentWatcher watcher = stage.closing(new PersistentWatcher(stage.curator(), "/w", true));
@@ -127,7 +127,7 @@ final class CacheCases {
       eventually("a deletion is told", () -> heard.contains("CHILD_REMOVED /p/b"));
       that("the data is new", new String(cache.getCurrentData("/p/a").getData(), UTF_8).equals("y"));
     });
-    cases.add("NodeCache: follows one znode, there or not", stage -> {
+    cases.add("NodeCache: follows one znode whether or not it exists", stage -> {
       CuratorFramework curator = stage.curator();
       NodeCache cache = stage.closing(new NodeCache(stage.curator(), "/n"));
       cache.start(true);

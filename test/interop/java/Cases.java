@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Cases by name. Each outcome is written as one line of JSON: {@code {"case": name}}, with a {@code why} if it failed. */
 final class Cases {
-  /** Each case has a znode of its own below, which is its root. */
+  /** Each case gets its own root znode below this one. */
   static final String ROOT = "/cases";
 
   private static final int SECONDS_MAX = 120;
@@ -30,7 +30,7 @@ final class Cases {
     if (bodies.put(name, body) != null) throw new IllegalArgumentException("two cases are called " + name);
   }
 
-  /** Each case has one of the addresses, in turn. */
+  /** The addresses are assigned to the cases round-robin. */
   void run(List<String> addresses, int atATime) throws InterruptedException {
     ExecutorService running = Executors.newFixedThreadPool(atATime);
     bodies.forEach((name, body) -> running.execute(() -> report(name, why(addresses, body))));
@@ -38,7 +38,7 @@ final class Cases {
     running.awaitTermination(SECONDS_MAX * (long) bodies.size(), TimeUnit.SECONDS);
   }
 
-  /** What went wrong; nothing if the case passed. */
+  /** Returns the failure, or nothing if the case passed. */
   private String why(List<String> addresses, Body body) {
     ExecutorService limited = Executors.newSingleThreadExecutor();
     int nth = roots.incrementAndGet();

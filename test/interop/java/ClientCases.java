@@ -27,7 +27,7 @@ import org.apache.zookeeper.data.ClientInfo;
 import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.data.Stat;
 
-/** ZooKeeper's own client: requests and their answers. */
+/** Requests and responses of ZooKeeper's Java client. */
 final class ClientCases {
   private static final List<ACL> OPEN = Ids.OPEN_ACL_UNSAFE;
 
@@ -45,7 +45,7 @@ final class ClientCases {
   }
 
   private static void basics(Cases cases) {
-    cases.add("client: what is written can be read, with its stat", stage -> {
+    cases.add("client: written data can be read back with its stat", stage -> {
       ZooKeeper zk = stage.client();
       Stat created = new Stat();
       same("/a", zk.create("/a", bytes("one"), OPEN, CreateMode.PERSISTENT, created));
@@ -60,7 +60,7 @@ final class ClientCases {
       zk.delete("/a", 1);
       same(null, zk.exists("/a", false));
     });
-    cases.add("client: no data and empty data are told apart", stage -> {
+    cases.add("client: null data differs from empty data", stage -> {
       ZooKeeper zk = stage.client();
       zk.create("/null", null, OPEN, CreateMode.PERSISTENT);
       zk.create("/empty", new byte[0], OPEN, CreateMode.PERSISTENT);
@@ -86,7 +86,7 @@ final class ClientCases {
       zk.delete("/other", -1);
       same("/s-0000000002", zk.create("/s-", null, OPEN, CreateMode.EPHEMERAL_SEQUENTIAL));
     });
-    cases.add("client: asynchronous answers come in the order of the requests", stage -> {
+    cases.add("client: asynchronous responses arrive in request order", stage -> {
       ZooKeeper zk = stage.client();
       List<Object> order = Collections.synchronizedList(new ArrayList<>());
       CountDownLatch answered = new CountDownLatch(300);
@@ -102,7 +102,7 @@ final class ClientCases {
       that("all are answered", answered.await(20, TimeUnit.SECONDS));
       for (int i = 0; i < 300; i += 1) same(i, order.get(i));
     });
-    cases.add("client: sync is answered, and what another client wrote before it is seen", stage -> {
+    cases.add("client: after sync, earlier writes of other clients are visible", stage -> {
       ZooKeeper zk = stage.client();
       stage.client().create("/written", null, OPEN, CreateMode.PERSISTENT);
       CompletableFuture<Integer> synced = new CompletableFuture<>();
@@ -113,7 +113,7 @@ final class ClientCases {
   }
 
   private static void refusals(Cases cases) {
-    cases.add("client: a refusal says why", stage -> {
+    cases.add("client: errors have the right codes", stage -> {
       ZooKeeper zk = stage.client();
       zk.create("/a", null, OPEN, CreateMode.PERSISTENT);
       zk.create("/a/b", null, OPEN, CreateMode.EPHEMERAL);
@@ -135,13 +135,13 @@ final class ClientCases {
     return acl(Perms.ALL, new Id(scheme, id));
   }
 
-  /** The client asks its lists for null, which those of List.of do not allow. */
+  /** The client calls contains(null) on its lists, which List.of does not allow. */
   private static List<ACL> acl(int permissions, Id id) {
     return Collections.singletonList(new ACL(permissions, id));
   }
 
   private static void multis(Cases cases) {
-    cases.add("multi: all of it happens, and each part is answered", stage -> {
+    cases.add("multi: applies every operation and returns each result", stage -> {
       ZooKeeper zk = stage.client();
       zk.create("/old", null, OPEN, CreateMode.PERSISTENT);
       List<OpResult> results = zk.multi(List.of(
@@ -150,13 +150,13 @@ final class ClientCases {
           Op.create("/new/s-", null, OPEN, CreateMode.EPHEMERAL_SEQUENTIAL),
           Op.setData("/new", bytes("y"), 0),
           Op.delete("/old", -1)));
-      // This version of the client leaves the path of the address in what a multi answers.
+      // This client version does not strip the chroot from the paths in a multi response.
       same(stage.root + "/new", ((OpResult.CreateResult) results.get(1)).getPath());
       same(stage.root + "/new/s-0000000000", ((OpResult.CreateResult) results.get(2)).getPath());
       same(1, ((OpResult.SetDataResult) results.get(3)).getStat().getVersion());
       same(null, zk.exists("/old", false));
     });
-    cases.add("multi: none of it happens when a part is refused, and the answer says which", stage -> {
+    cases.add("multi: applies nothing if an operation fails, and names that operation", stage -> {
       ZooKeeper zk = stage.client();
       try {
         zk.multi(List.of(
@@ -173,7 +173,7 @@ final class ClientCases {
       }
       same(null, zk.exists("/a", false));
     });
-    cases.add("multi: of reads answers each by itself", stage -> {
+    cases.add("multi: of reads returns an independent result for each", stage -> {
       ZooKeeper zk = stage.client();
       zk.create("/a", bytes("data"), OPEN, CreateMode.PERSISTENT);
       zk.create("/a/child", null, OPEN, CreateMode.PERSISTENT);
@@ -214,7 +214,7 @@ final class ClientCases {
       Stat stat = new Stat();
       that("it is text", zk.getConfig(event -> {}, stat) != null);
     });
-    cases.add("client: a path in the address is the root, in answers and events too", stage -> {
+    cases.add("client: a chroot applies to responses and events", stage -> {
       ZooKeeper plain = stage.closing(Stage.connected(stage.address, Stage.SESSION_MS));
       ZooKeeper zk = stage.client();
       CompletableFuture<String> seen = new CompletableFuture<>();
@@ -226,7 +226,7 @@ final class ClientCases {
   }
 
   private static void access(Cases cases) {
-    cases.add("access: what belongs to a digest is closed to others and open to its owner", stage -> {
+    cases.add("access: a digest ACL admits only its owner", stage -> {
       ZooKeeper owner = stage.client();
       owner.addAuthInfo("digest", bytes("ann:pw"));
       owner.create("/own", bytes("secret"), Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);
@@ -238,7 +238,7 @@ final class ClientCases {
       same("secret", new String(other.getData("/own", false, null), UTF_8));
       same("digest", owner.getACL("/own", new Stat()).get(0).getId().getScheme());
     });
-    cases.add("access: permissions are told apart", stage -> {
+    cases.add("access: each permission is checked separately", stage -> {
       ZooKeeper zk = stage.client();
       zk.create("/r", null, acl(Perms.READ, Ids.ANYONE_ID_UNSAFE), CreateMode.PERSISTENT);
       same(null, zk.getData("/r", false, null));
@@ -265,7 +265,7 @@ final class ClientCases {
       zk.addAuthInfo("digest", bytes("super:test"));
       same("x", new String(zk.getData("/locked", false, null), UTF_8));
     });
-    cases.add("access: a client is told who it is", stage -> {
+    cases.add("access: whoAmI returns the identities of the client", stage -> {
       ZooKeeper zk = stage.client();
       zk.addAuthInfo("digest", bytes("ann:pw"));
       List<String> known = new ArrayList<>();
@@ -276,14 +276,14 @@ final class ClientCases {
   }
 
   private static void shortLived(Cases cases) {
-    cases.add("client: a container goes when its last child has gone", stage -> {
+    cases.add("client: a container is deleted with its last child", stage -> {
       ZooKeeper zk = stage.client();
       zk.create("/box", null, OPEN, CreateMode.CONTAINER);
       zk.create("/box/thing", null, OPEN, CreateMode.PERSISTENT);
       zk.delete("/box/thing", -1);
       eventually("the container is gone", () -> zk.exists("/box", false) == null);
     });
-    cases.add("client: a znode with a time to live goes when that is over", stage -> {
+    cases.add("client: a TTL znode is deleted when it expires", stage -> {
       ZooKeeper zk = stage.client();
       zk.create("/long", null, OPEN, CreateMode.PERSISTENT_SEQUENTIAL_WITH_TTL, new Stat(), 600_000);
       zk.create("/brief", null, OPEN, CreateMode.PERSISTENT_WITH_TTL, new Stat(), 300);

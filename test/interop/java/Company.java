@@ -16,9 +16,9 @@ import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.ExponentialBackoffRetry;
 
 /**
- * Curator as one of a mixed company: {@code Company host:port sessionMs}. It is told by lines of JSON what to do with
- * which tool, {@code {"id": 1, "tool": "a", "what": "acquire"}}, and answers each by {@code {"id": 1, "answer": ...}} or
- * {@code {"id": 1, "error": ...}}. What one tool is told, it does in one thread, one after the other.
+ * Curator's client process for the mixed-library tests: {@code Company host port sessionMs}. It reads requests as JSON
+ * lines, such as {@code {"id": 1, "tool": "a", "what": "acquire"}}, and answers each with {@code {"id": 1, "answer":
+ * ...}} or {@code {"id": 1, "error": ...}}. Each tool runs its requests in order on one thread.
  */
 public final class Company {
   /** One of Curator's recipes at one path. */

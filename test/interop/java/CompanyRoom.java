@@ -10,8 +10,8 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * A directory that is guarded by a lock of several programs: each leaves a file there while it is inside, and writes down
- * whom it met that must not be there at the same time. Room.ts and company.py know it too.
+ * Simulates a critical section in a directory. Each visitor keeps a file there while it is inside, and records any
+ * visitor that the lock should have excluded. room.ts and company.py do the same.
  */
 final class CompanyRoom {
   private final Path directory;

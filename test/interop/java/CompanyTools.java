@@ -30,7 +30,7 @@ import org.apache.curator.x.discovery.ServiceInstance;
 import org.apache.curator.x.discovery.details.JsonInstanceSerializer;
 import org.apache.zookeeper.CreateMode;
 
-/** Curator's recipes as tools of a mixed company. */
+/** Curator's recipes for the mixed-library tests. */
 final class CompanyTools {
   private static final int WAIT_SECONDS = 60;
 
@@ -73,7 +73,7 @@ final class CompanyTools {
     void run() throws Exception;
   }
 
-  /** What can be had and given back, and had in turns with others. */
+  /** A tool that can acquire, release, and contend in a loop. */
   private static Company.Tool held(Step acquire, Step release) {
     return (what, with) -> {
       switch (what) {

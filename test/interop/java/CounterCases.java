@@ -90,7 +90,7 @@ final class CounterCases {
   }
 
   private static void shared(Cases cases) {
-    cases.add("SharedCount: a change is told to the others", stage -> {
+    cases.add("SharedCount: a change reaches the other clients", stage -> {
       SharedCount mine = stage.closing(new SharedCount(stage.curator(), "/count", 1));
       SharedCount theirs = stage.closing(new SharedCount(stage.curator(), "/count", 1));
       List<Integer> heard = new CopyOnWriteArrayList<>();
@@ -111,7 +111,7 @@ final class CounterCases {
       eventually("it is heard", () -> heard.contains(42));
       same(42, theirs.getCount());
     });
-    cases.add("SharedValue: is not set by who has an old version", stage -> {
+    cases.add("SharedValue: rejects a stale version", stage -> {
       SharedValue mine = stage.closing(new SharedValue(stage.curator(), "/value", bytes("seed")));
       SharedValue theirs = stage.closing(new SharedValue(stage.curator(), "/value", bytes("seed")));
       mine.start();

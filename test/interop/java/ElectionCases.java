@@ -43,7 +43,7 @@ final class ElectionCases {
   }
 
   private static void latches(Cases cases) {
-    cases.add("LeaderLatch: one of many leads, and another one after it", stage -> {
+    cases.add("LeaderLatch: elects one leader, then the next", stage -> {
       List<LeaderLatch> all = latches(stage, 4);
       while (!all.isEmpty()) {
         eventually("one leads", () -> leaders(all) == 1);
@@ -52,14 +52,14 @@ final class ElectionCases {
         all.remove(leader);
       }
     });
-    cases.add("LeaderLatch: all know who takes part and who leads", stage -> {
+    cases.add("LeaderLatch: every participant sees the list and the leader", stage -> {
       List<LeaderLatch> all = latches(stage, 3);
       eventually("three take part", () -> all.get(2).getParticipants().size() == 3);
       eventually("one leads", () -> leaders(all) == 1);
       String leader = all.stream().filter(LeaderLatch::hasLeadership).findFirst().orElseThrow().getId();
       for (LeaderLatch latch : all) same(leader, latch.getLeader().getId());
     });
-    cases.add("LeaderLatch: tells when leadership comes and goes", stage -> {
+    cases.add("LeaderLatch: reports gained and lost leadership", stage -> {
       List<String> heard = new CopyOnWriteArrayList<>();
       LeaderLatch latch = new LeaderLatch(stage.curator(), "/latch");
       latch.addListener(new LeaderLatchListener() {
@@ -104,7 +104,7 @@ final class ElectionCases {
       eventually("all have led", () -> led.size() == 3);
       same(List.of(), wrong);
     });
-    cases.add("LeaderSelector: leadership can be interrupted, and moves on", stage -> {
+    cases.add("LeaderSelector: interrupted leadership passes to the next participant", stage -> {
       CountDownLatch interrupted = new CountDownLatch(1);
       CountDownLatch begun = new CountDownLatch(1);
       LeaderSelector first = new LeaderSelector(stage.curator(), "/selector", new LeaderSelectorListenerAdapter() {

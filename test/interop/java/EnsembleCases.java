@@ -27,9 +27,9 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
-/** What clients see of an ensemble: several members, and one of them that leads until it does not. */
+/** Client behaviour in an ensemble whose leader fails. */
 final class EnsembleCases {
-  /** Requests of one case that the death of a leader falls among. */
+  /** The number of requests during which a case kills the leader. */
   private static final int CREATES = 400;
 
   static void addTo(Cases cases) {
@@ -39,7 +39,7 @@ final class EnsembleCases {
     membership(cases);
   }
 
-  /** A client that tells which member it is connected to. */
+  /** A client that reports which member it is connected to. */
   private static final class Placed extends ZooKeeper {
     Placed(String address) throws Exception {
       super(address, Stage.SESSION_MS, event -> {});
@@ -61,7 +61,7 @@ final class EnsembleCases {
     return stage.closing(Stage.connected(place + stage.root, Stage.SESSION_MS));
   }
 
-  /** Has the member at which the client is see all that has been done anywhere. */
+  /** Brings the client's member up to date with all earlier writes. */
   private static void sync(ZooKeeper zk) throws Exception {
     CompletableFuture<Integer> synced = new CompletableFuture<>();
     zk.sync("/", (code, path, context) -> synced.complete(code), null);
@@ -73,7 +73,7 @@ final class EnsembleCases {
   }
 
   private static void places(Cases cases) {
-    cases.add("ensemble: after a sync each member shows what was done at any other", stage -> {
+    cases.add("ensemble: after a sync, each member shows the writes made at the others", stage -> {
       for (String one : stage.places()) {
         ZooKeeper writer = at(stage, one);
         for (String other : stage.places()) {
@@ -85,7 +85,7 @@ final class EnsembleCases {
         }
       }
     });
-    cases.add("ensemble: a watch at one member tells of what is done at another", stage -> {
+    cases.add("ensemble: a watch at one member fires for a write at another", stage -> {
       ZooKeeper here = at(stage, stage.places().get(0));
       ZooKeeper there = at(stage, stage.places().get(1));
       Ear once = new Ear();
@@ -98,7 +98,7 @@ final class EnsembleCases {
       once.hears("NodeCreated /a");
       lasting.hears("NodeCreated /a", "NodeDataChanged /a", "NodeDeleted /a");
     });
-    cases.add("ensemble: a lock is had by one at a time, whichever members they are at", stage -> {
+    cases.add("ensemble: a lock is exclusive across members", stage -> {
       AtomicInteger inside = new AtomicInteger();
       AtomicInteger had = new AtomicInteger();
       List<CompletableFuture<Void>> all = stage.places().stream().map(place -> CompletableFuture.runAsync(() -> {
@@ -122,7 +122,7 @@ final class EnsembleCases {
   }
 
   private static void moves(Cases cases) {
-    cases.add("ensemble: a client whose member is killed goes on at another, with all that it had", stage -> {
+    cases.add("ensemble: a client fails over with its session when its member is killed", stage -> {
       Placed zk = placed(stage);
       long id = zk.getSessionId();
       create(zk, "/e", CreateMode.EPHEMERAL);
@@ -138,7 +138,7 @@ final class EnsembleCases {
       eventually("its watch tells so", () -> ear.heard.contains("NodeDataChanged /e"));
       stage.member("start", first);
     });
-    cases.add("ensemble: a session that was cut off at one member is come back to at another", stage -> {
+    cases.add("ensemble: a disconnected session resumes at another member", stage -> {
       Relay relay = stage.closing(new Relay(stage.places().get(0)));
       ZooKeeper first = stage.closing(Stage.connected(relay.address() + stage.root, Stage.SESSION_MS));
       create(first, "/e", CreateMode.EPHEMERAL);
@@ -159,7 +159,7 @@ final class EnsembleCases {
   }
 
   private static void leaders(Cases cases) {
-    cases.add("ensemble: what was answered is there after the leader was killed", stage -> {
+    cases.add("ensemble: acknowledged writes survive a killed leader", stage -> {
       ZooKeeper zk = stage.client();
       Collection<String> answered = new ConcurrentSkipListSet<>();
       AtomicInteger ended = new AtomicInteger();
@@ -180,7 +180,7 @@ final class EnsembleCases {
       that("nothing is lost of " + answered.size(), there.containsAll(answered));
       stage.server("start");
     });
-    cases.add("ensemble: a lock is had by one at a time while leaders are killed", stage -> {
+    cases.add("ensemble: a lock stays exclusive while leaders are killed", stage -> {
       AtomicInteger inside = new AtomicInteger();
       Collection<String> wrong = Collections.synchronizedCollection(new ConcurrentSkipListSet<>());
       List<CompletableFuture<Integer>> all = List.of(1, 2, 3).stream().map(n -> CompletableFuture.supplyAsync(() -> {
@@ -207,7 +207,7 @@ final class EnsembleCases {
       for (CompletableFuture<Integer> one : all) same(5, one.get(40, TimeUnit.SECONDS));
       same(List.of(), List.copyOf(wrong));
     });
-    cases.add("ensemble: a leader that is paused is replaced, and follows when it goes on", stage -> {
+    cases.add("ensemble: a paused leader is replaced, and follows when it resumes", stage -> {
       CuratorFramework curator = stage.curator();
       LeaderLatch latch = stage.closing(new LeaderLatch(curator, "/latch", "one"));
       latch.start();
@@ -225,7 +225,7 @@ final class EnsembleCases {
   }
 
   private static void membership(Cases cases) {
-    cases.add("ensemble: Curator reads who belongs to it, and follows what is changed", stage -> {
+    cases.add("ensemble: Curator reads the membership and follows changes", stage -> {
       CuratorFramework curator = stage.started(CuratorFrameworkFactory.builder()
           .connectString(stage.address)
           .authorization("digest", bytes("super:test"))
@@ -243,7 +243,7 @@ final class EnsembleCases {
     });
   }
 
-  /** A release whose answer is lost is done by Curator in the background, or has been done. */
+  /** If the reply to a release is lost, it has either been applied or Curator retries it in the background. */
   private static void released(InterProcessMutex lock) throws Exception {
     try {
       lock.release();

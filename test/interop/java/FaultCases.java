@@ -24,11 +24,11 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * What clients live through when the server is killed, stopped or paused, and comes back on the same data; in an
- * ensemble, the leader.
+ * Client behaviour when the server, or an ensemble's leader, is killed, stopped or paused and restarts on the same
+ * data.
  */
 final class FaultCases {
-  /** What a session asks for that must outlast every restart, however slow the machine is, milliseconds. */
+  /** A session timeout that outlasts every restart, even on a slow machine. */
   private static final int LASTING_MS = 60_000;
 
   static void addTo(Cases cases) {
@@ -38,8 +38,8 @@ final class FaultCases {
   }
 
   /**
-   * The server, named four times: the clients leave each of those named a share of the session to answer in, and Apache
-   * ZooKeeper now and then never reads what it accepted while it started.
+   * Lists the server four times. Clients give each listed server a share of the session timeout to respond, and Apache
+   * ZooKeeper sometimes never reads a connection that it accepted during start-up.
    */
   private static String places(Stage stage) {
     return String.join(",", Collections.nCopies(4, stage.address));
@@ -84,7 +84,7 @@ final class FaultCases {
       same(Ids.READ_ACL_UNSAFE, curator.getACL().forPath("/r"));
       same("/a/s-0000000001", curator.create().withMode(CreateMode.PERSISTENT_SEQUENTIAL).forPath("/a/s-"));
     });
-    cases.add("a killed server: watches of every kind stand again", stage -> {
+    cases.add("a killed server: watches of every type are restored", stage -> {
       ZooKeeper zk = client(stage);
       zk.create("/a", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       Ear once = new Ear();
@@ -98,7 +98,7 @@ final class FaultCases {
       once.hears("NodeDataChanged /a");
       lasting.hears("NodeDataChanged /a", "NodeCreated /b");
     });
-    cases.add("a stopped server: what was ephemeral of a closed session is gone, the rest is there", stage -> {
+    cases.add("a stopped server: the ephemerals of a closed session are gone, and other znodes remain", stage -> {
       ZooKeeper zk = client(stage);
       ZooKeeper other = client(stage);
       other.create("/e", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
@@ -121,7 +121,7 @@ final class FaultCases {
   }
 
   private static void recipes(Cases cases) {
-    cases.add("a killed server: a leader leads on, one of two", stage -> {
+    cases.add("a killed server: the same one of two participants keeps leading", stage -> {
       LeaderLatch first = stage.closing(new LeaderLatch(curator(stage), "/latch", "first"));
       LeaderLatch second = stage.closing(new LeaderLatch(curator(stage), "/latch", "second"));
       first.start();
@@ -131,7 +131,7 @@ final class FaultCases {
       eventually("one leads", () -> first.hasLeadership() != second.hasLeadership());
       same(2, second.getParticipants().size());
     });
-    cases.add("a killed server: a lock is held on, and had by the next after", stage -> {
+    cases.add("a killed server: a lock stays held, and then passes to the next waiter", stage -> {
       InterProcessMutex held = new InterProcessMutex(curator(stage), "/lock");
       InterProcessMutex next = new InterProcessMutex(curator(stage), "/lock");
       held.acquire();
@@ -151,7 +151,7 @@ final class FaultCases {
       });
       that("the next has it", had.get(40, TimeUnit.SECONDS));
     });
-    cases.add("a killed server: caches follow on", stage -> {
+    cases.add("a killed server: caches keep following", stage -> {
       CuratorFramework curator = curator(stage);
       curator.create().forPath("/c");
       CuratorCache cache = stage.closing(CuratorCache.build(curator(stage), "/c"));
@@ -164,7 +164,7 @@ final class FaultCases {
   }
 
   private static void slow(Cases cases) {
-    cases.add("a paused server: writes wait, and the session goes on", stage -> {
+    cases.add("a paused server: writes wait, and the session survives", stage -> {
       ZooKeeper zk = client(stage);
       long id = zk.getSessionId();
       stage.server("pause");
@@ -177,7 +177,7 @@ final class FaultCases {
       same(id, zk.getSessionId());
     });
     cases.add("a server that is down: requests of Curator wait for it", stage -> {
-      // Not given up as long as the server may take to come back.
+      // Keep retrying for as long as the server may take to restart.
       CuratorFramework curator = stage.curatorAt(places(stage), LASTING_MS, new RetryForever(200));
       stage.server("kill");
       CompletableFuture<String> created = new CompletableFuture<>();

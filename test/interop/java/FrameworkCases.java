@@ -24,7 +24,7 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.data.Stat;
 
-/** Curator's framework: what its recipes stand on. */
+/** Curator's framework, on which its recipes are built. */
 final class FrameworkCases {
   static void addTo(Cases cases) {
     creating(cases);
@@ -41,7 +41,7 @@ final class FrameworkCases {
   }
 
   private static void creating(Cases cases) {
-    cases.add("framework: parents are created as needed, as containers if one likes", stage -> {
+    cases.add("framework: parents are created as needed, optionally as containers", stage -> {
       CuratorFramework curator = stage.curator();
       curator.create().creatingParentsIfNeeded().forPath("/a/b/c", bytes("x"));
       curator.create().creatingParentContainersIfNeeded().forPath("/box/thing");
@@ -109,7 +109,7 @@ final class FrameworkCases {
       curator.delete().quietly().forPath("/a");
       same(List.of(), curator.getChildren().forPath("/"));
     });
-    cases.add("framework: work in the background is called back", stage -> {
+    cases.add("framework: background operations call their callbacks", stage -> {
       CuratorFramework curator = stage.curator();
       CompletableFuture<CuratorEvent> created = new CompletableFuture<>();
       curator.create().inBackground((client, event) -> created.complete(event), "context").forPath("/a", bytes("x"));
@@ -131,7 +131,7 @@ final class FrameworkCases {
   }
 
   private static void transactions(Cases cases) {
-    cases.add("transaction: all of it, with an answer to each part", stage -> {
+    cases.add("transaction: applies every operation and returns each result", stage -> {
       CuratorFramework curator = stage.curator();
       CuratorOp parent = curator.transactionOp().create().forPath("/a", bytes("x"));
       CuratorOp child = curator.transactionOp().create().withMode(CreateMode.EPHEMERAL_SEQUENTIAL).forPath("/a/s-");
@@ -142,7 +142,7 @@ final class FrameworkCases {
       that("its name is told", results.get(1).getResultPath().endsWith("/a/s-0000000000"));
       same(1, results.get(2).getResultStat().getVersion());
     });
-    cases.add("transaction: nothing of it when a check fails", stage -> {
+    cases.add("transaction: applies nothing when a check fails", stage -> {
       CuratorFramework curator = stage.curator();
       curator.create().forPath("/a");
       CuratorOp checked = curator.transactionOp().check().withVersion(7).forPath("/a");

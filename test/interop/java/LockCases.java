@@ -28,7 +28,7 @@ import org.apache.curator.framework.recipes.shared.SharedCount;
 
 /** Curator's locks, semaphores and barriers. */
 final class LockCases {
-  /** How long an attempt may take that must not succeed, milliseconds. */
+  /** The timeout of an acquire that is expected to fail. */
   private static final int VAIN_MS = 200;
 
   static void addTo(Cases cases) {
@@ -42,7 +42,7 @@ final class LockCases {
     void run() throws Exception;
   }
 
-  /** Does the same work in many threads and waits for all of them. */
+  /** Runs the same work in many threads and waits for all of them. */
   private static void together(int threads, Work work) throws Exception {
     ExecutorService running = Executors.newFixedThreadPool(threads);
     try {
@@ -59,7 +59,7 @@ final class LockCases {
     }
   }
 
-  /** Runs it in another thread: locks know the thread that has them. */
+  /** Runs the work in another thread, because locks are owned by threads. */
   private static <T> T elsewhere(java.util.concurrent.Callable<T> call) throws Exception {
     return CompletableFuture.supplyAsync(() -> {
       try {
@@ -71,7 +71,7 @@ final class LockCases {
   }
 
   private static void mutexes(Cases cases) {
-    cases.add("InterProcessMutex: one at a time, and in the end everybody", stage -> {
+    cases.add("InterProcessMutex: is exclusive, and every contender acquires it", stage -> {
       AtomicInteger inside = new AtomicInteger();
       AtomicInteger turns = new AtomicInteger();
       together(4, () -> {
@@ -86,7 +86,7 @@ final class LockCases {
       });
       same(40, turns.get());
     });
-    cases.add("InterProcessMutex: whoever has it may have it again", stage -> {
+    cases.add("InterProcessMutex: is reentrant", stage -> {
       InterProcessMutex mutex = new InterProcessMutex(stage.curator(), "/lock");
       InterProcessMutex other = new InterProcessMutex(stage.curator(), "/lock");
       mutex.acquire();
@@ -97,7 +97,7 @@ final class LockCases {
       that("it is free", other.acquire(20, TimeUnit.SECONDS));
       other.release();
     });
-    cases.add("InterProcessMutex: can be asked for, and given up", stage -> {
+    cases.add("InterProcessMutex: can be revoked", stage -> {
       CuratorFramework curator = stage.curator();
       InterProcessMutex mutex = new InterProcessMutex(curator, "/lock");
       CountDownLatch asked = new CountDownLatch(1);
@@ -109,7 +109,7 @@ final class LockCases {
       that("its holder hears that", asked.await(20, TimeUnit.SECONDS));
       mutex.release();
     });
-    cases.add("InterProcessSemaphoreMutex: not even its holder has it twice", stage -> {
+    cases.add("InterProcessSemaphoreMutex: is not reentrant", stage -> {
       InterProcessSemaphoreMutex mutex = new InterProcessSemaphoreMutex(stage.curator(), "/lock");
       that("it is had", mutex.acquire(20, TimeUnit.SECONDS));
       that("once", !mutex.acquire(VAIN_MS, TimeUnit.MILLISECONDS));
@@ -147,7 +147,7 @@ final class LockCases {
       that("nobody reads", !first.readLock().acquire(VAIN_MS, TimeUnit.MILLISECONDS));
       second.writeLock().release();
     });
-    cases.add("InterProcessReadWriteLock: a writer may go on as a reader", stage -> {
+    cases.add("InterProcessReadWriteLock: a writer can downgrade to a reader", stage -> {
       InterProcessReadWriteLock first = new InterProcessReadWriteLock(stage.curator(), "/lock");
       InterProcessReadWriteLock second = new InterProcessReadWriteLock(stage.curator(), "/lock");
       first.writeLock().acquire();
@@ -160,7 +160,7 @@ final class LockCases {
   }
 
   private static void semaphores(Cases cases) {
-    cases.add("InterProcessSemaphoreV2: as many leases as there are", stage -> {
+    cases.add("InterProcessSemaphoreV2: grants leases up to its limit", stage -> {
       InterProcessSemaphoreV2 first = new InterProcessSemaphoreV2(stage.curator(), "/semaphore", 3);
       InterProcessSemaphoreV2 second = new InterProcessSemaphoreV2(stage.curator(), "/semaphore", 3);
       Collection<Lease> two = first.acquire(2);
@@ -173,7 +173,7 @@ final class LockCases {
       second.returnLease(again);
       second.returnLease(third);
     });
-    cases.add("InterProcessSemaphoreV2: their number can be shared and raised", stage -> {
+    cases.add("InterProcessSemaphoreV2: the limit can be shared and raised", stage -> {
       CuratorFramework curator = stage.curator();
       SharedCount leases = stage.closing(new SharedCount(curator, "/leases", 1));
       leases.start();
@@ -188,7 +188,7 @@ final class LockCases {
       });
       semaphore.returnLease(first);
     });
-    cases.add("InterProcessSemaphoreV2: never more at work than there are leases", stage -> {
+    cases.add("InterProcessSemaphoreV2: never exceeds its limit under contention", stage -> {
       AtomicInteger inside = new AtomicInteger();
       together(5, () -> {
         InterProcessSemaphoreV2 semaphore = new InterProcessSemaphoreV2(stage.curator(), "/semaphore", 2);

@@ -27,7 +27,7 @@ public final class Main {
         QueueCases.addTo(cases);
         CacheCases.addTo(cases);
         NodeCases.addTo(cases);
-        // What one client has done another need not see at once at another member.
+        // A client on another member may not see a write at once.
         places = List.of(address.split(","));
         atATime = AT_A_TIME;
         break;

@@ -18,7 +18,7 @@ import org.apache.curator.x.discovery.ServiceInstance;
 import org.apache.curator.x.discovery.ServiceProvider;
 import org.apache.zookeeper.CreateMode;
 
-/** Curator's znodes that stay, groups and service discovery. */
+/** Curator's persistent nodes, groups and service discovery. */
 final class NodeCases {
   static void addTo(Cases cases) {
     staying(cases);

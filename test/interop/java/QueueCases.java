@@ -67,7 +67,7 @@ final class QueueCases {
   }
 
   private static void ordered(Cases cases) {
-    cases.add("DistributedQueue: everything, in order", stage -> {
+    cases.add("DistributedQueue: delivers every item in order", stage -> {
       Consumer consumer = new Consumer();
       DistributedQueue<String> queue = stage.closing(builder(stage, consumer).lockPath("/locks").buildQueue());
       queue.start();
@@ -78,7 +78,7 @@ final class QueueCases {
       }
       consumer.consumes(expected);
     });
-    cases.add("DistributedQueue: two consumers have everything once between them", stage -> {
+    cases.add("DistributedQueue: two consumers receive each item once", stage -> {
       Consumer one = new Consumer();
       Consumer two = new Consumer();
       DistributedQueue<String> first = stage.closing(builder(stage, one).lockPath("/locks").buildQueue());
@@ -92,7 +92,7 @@ final class QueueCases {
       same(40, all.size());
       same(40, one.consumed.size() + two.consumed.size());
     });
-    cases.add("DistributedPriorityQueue: what is urgent comes first", stage -> {
+    cases.add("DistributedPriorityQueue: delivers by priority", stage -> {
       Consumer consumer = new Consumer();
       DistributedPriorityQueue<String> writing =
           stage.closing(QueueBuilder.<String>builder(stage.curator(), null, new Text(), "/queue").buildPriorityQueue(0));
@@ -108,7 +108,7 @@ final class QueueCases {
   }
 
   private static void special(Cases cases) {
-    cases.add("DistributedDelayQueue: not before its time", stage -> {
+    cases.add("DistributedDelayQueue: delivers an item only when it is due", stage -> {
       Consumer consumer = new Consumer();
       DistributedDelayQueue<String> queue = stage.closing(builder(stage, consumer).buildDelayQueue());
       queue.start();
@@ -118,7 +118,7 @@ final class QueueCases {
       consumer.consumes(List.of("first", "second"));
       that("time has passed", System.currentTimeMillis() >= now + 3_000);
     });
-    cases.add("DistributedIdQueue: an item can be taken back by its id", stage -> {
+    cases.add("DistributedIdQueue: an item can be removed by its id", stage -> {
       DistributedIdQueue<String> writing =
           stage.closing(QueueBuilder.<String>builder(stage.curator(), null, new Text(), "/queue").buildIdQueue());
       writing.start();

@@ -8,7 +8,7 @@ import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A way to the server that can be cut. */
+/** A TCP proxy whose connections can be cut. */
 final class Relay implements AutoCloseable {
   private final ServerSocket listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
@@ -27,7 +27,7 @@ final class Relay implements AutoCloseable {
     return "127.0.0.1:" + listening.getLocalPort();
   }
 
-  /** Ends all connections, and those to come. */
+  /** Closes all current and future connections. */
   void cut() throws IOException {
     cut = true;
     for (Socket socket : sockets) socket.close();
@@ -79,7 +79,7 @@ final class Relay implements AutoCloseable {
       try {
         work.run();
       } catch (IOException e) {
-        // The connection has ended, which is what a relay is cut for.
+        // The connection was closed, as expected after a cut.
         return;
       }
     });

@@ -24,7 +24,7 @@ import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.ClientInfo;
 import org.apache.zookeeper.data.Id;
 
-/** Names that are proven by SASL. The JAAS file has Ann's password, Bob's, and a wrong one of Ann's. */
+/** SASL authentication. The JAAS file has passwords for Ann and Bob, and a wrong one for Ann. */
 final class SaslCases {
   private static ZKClientConfig as(String section) {
     ZKClientConfig config = new ZKClientConfig();
@@ -45,7 +45,7 @@ final class SaslCases {
   }
 
   static void addTo(Cases cases) {
-    cases.add("SASL: a proven name is good in access lists", stage -> {
+    cases.add("SASL: an authenticated name works in ACLs", stage -> {
       ZooKeeper ann = proven(stage, "Ann");
       ann.create("/own", bytes("x"), Collections.singletonList(new ACL(Perms.ALL, new Id("sasl", "ann"))),
           CreateMode.PERSISTENT);
@@ -53,12 +53,12 @@ final class SaslCases {
       ZooKeeper bob = proven(stage, "Bob");
       fails(Code.NOAUTH, () -> bob.getData("/own", false, null));
     });
-    cases.add("SASL: the creator is the proven name", stage -> {
+    cases.add("SASL: the creator ACL uses the authenticated name", stage -> {
       ZooKeeper ann = proven(stage, "Ann");
       ann.create("/own", null, Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);
       same(new Id("sasl", "ann"), ann.getACL("/own", null).get(0).getId());
     });
-    cases.add("SASL: a client is told the name it has proven", stage -> {
+    cases.add("SASL: whoAmI returns the authenticated name", stage -> {
       List<ClientInfo> known = proven(stage, "Ann").whoAmI();
       that("as ann", known.stream().anyMatch(
           info -> info.getAuthScheme().equals("sasl") && info.getUser().equals("ann")));
@@ -68,7 +68,7 @@ final class SaslCases {
       client(stage, "Wrong", states);
       eventually("it has failed", () -> states.contains(KeeperState.AuthFailed));
     });
-    cases.add("SASL: a name is proven again after a lost connection", stage -> {
+    cases.add("SASL: a client authenticates again after a reconnect", stage -> {
       Relay relay = stage.closing(new Relay(stage.address));
       CuratorFramework curator = stage.started(CuratorFrameworkFactory.builder()
           .connectString(relay.address() + stage.root)

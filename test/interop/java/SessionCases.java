@@ -21,9 +21,9 @@ import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
-/** Sessions: cut off, come back to, taken over, expired. */
+/** Sessions that are disconnected, resumed, taken over or expired. */
 final class SessionCases {
-  /** Short enough to wait for its end, and long enough for a server that is held up; milliseconds. */
+  /** Short enough to wait for its expiry, and long enough for a loaded server. */
   private static final int BRIEF_MS = 3_000;
 
   static void addTo(Cases cases) {
@@ -35,12 +35,12 @@ final class SessionCases {
 
   private static void grants(Cases cases) {
     cases.add("session: time-outs are granted within the limits of the server", stage -> {
-      // Java's client gives a server two thirds of what it asks for to answer, a slow disk's write included.
+      // The Java client gives a server two thirds of the session timeout to respond, including any slow disk write.
       same(1_000, stage.closing(Stage.connected(stage.address, 600)).getSessionTimeout());
       same(3_000, stage.closing(Stage.connected(stage.address, 3_000)).getSessionTimeout());
       same(10_000, stage.closing(Stage.connected(stage.address, 900_000)).getSessionTimeout());
     });
-    cases.add("session: its ephemerals go as soon as it is closed", stage -> {
+    cases.add("session: its ephemerals are deleted as soon as it is closed", stage -> {
       ZooKeeper zk = stage.client();
       ZooKeeper other = stage.client();
       other.create("/e", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
@@ -48,7 +48,7 @@ final class SessionCases {
       other.close();
       same(null, zk.exists("/e", false));
     });
-    cases.add("session: another client comes back to it with id and password", stage -> {
+    cases.add("session: another client resumes it with its id and password", stage -> {
       ZooKeeper first = stage.client();
       first.create("/e", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
       ZooKeeper second = stage.closing(new ZooKeeper(
@@ -57,7 +57,7 @@ final class SessionCases {
       same(first.getSessionId(), second.getSessionId());
       eventually("its ephemeral is there", () -> second.exists("/e", false) != null);
     });
-    cases.add("session: with a wrong password it is not to be had", stage -> {
+    cases.add("session: cannot be resumed with a wrong password", stage -> {
       ZooKeeper first = stage.client();
       List<KeeperState> states = new CopyOnWriteArrayList<>();
       stage.closing(new ZooKeeper(stage.address, Stage.SESSION_MS, event -> states.add(event.getState()),
@@ -82,7 +82,7 @@ final class SessionCases {
       that("it was not lost: " + states, !states.contains(ConnectionState.LOST));
       same(id, curator.checkExists().forPath("/e").getEphemeralOwner());
     });
-    cases.add("session: changes missed while cut off are told after, once", stage -> {
+    cases.add("session: changes missed while disconnected are reported once", stage -> {
       Relay relay = stage.closing(new Relay(stage.address));
       ZooKeeper zk = stage.closing(Stage.connected(relay.address() + stage.root, Stage.SESSION_MS));
       ZooKeeper other = stage.client();
@@ -108,7 +108,7 @@ final class SessionCases {
       other.setData("/same", bytes("x"), -1);
       eventually("the watch that had nothing to tell still stands", () -> ear.heard.contains("NodeDataChanged /same"));
     });
-    cases.add("session: persistent watches stand again after a lost connection", stage -> {
+    cases.add("session: persistent watches are restored after a reconnect", stage -> {
       Relay relay = stage.closing(new Relay(stage.address));
       ZooKeeper zk = stage.closing(Stage.connected(relay.address() + stage.root, Stage.SESSION_MS));
       ZooKeeper other = stage.client();
@@ -124,7 +124,7 @@ final class SessionCases {
   }
 
   private static void expiry(Cases cases) {
-    cases.add("session: cut off for longer than its time-out it expires, and its ephemerals go", stage -> {
+    cases.add("session: expires after a long disconnection, and its ephemerals are deleted", stage -> {
       Relay relay = stage.closing(new Relay(stage.address));
       List<KeeperState> states = new CopyOnWriteArrayList<>();
       ZooKeeper zk = stage.closing(
@@ -152,7 +152,7 @@ final class SessionCases {
   }
 
   private static void recovery(Cases cases) {
-    cases.add("LeaderLatch: leadership moves on when the leader is cut off for too long", stage -> {
+    cases.add("LeaderLatch: leadership passes on when the leader is disconnected for too long", stage -> {
       Relay relay = stage.closing(new Relay(stage.address));
       LeaderLatch first = stage.closing(new LeaderLatch(stage.curatorAt(relay.address(), BRIEF_MS), "/latch", "first"));
       first.start();
@@ -176,7 +176,7 @@ final class SessionCases {
       that("the next has it", next.acquire(20, TimeUnit.SECONDS));
       next.release();
     });
-    cases.add("PersistentNode: is there again after its session has expired", stage -> {
+    cases.add("PersistentNode: is recreated after its session has expired", stage -> {
       CuratorFramework curator = stage.curator();
       PersistentNode node =
           stage.closing(new PersistentNode(curator, CreateMode.EPHEMERAL, false, "/node", bytes("data")));

@@ -19,9 +19,9 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 
-/** What a case works with: a root of its own, clients that are closed behind it, and words to expect with. */
+/** The context of a case: its root znode, clients that are closed afterwards, and assertions. */
 final class Stage implements AutoCloseable {
-  /** What most sessions ask for, milliseconds. */
+  /** The default session timeout. */
   static final int SESSION_MS = 8_000;
 
   private static final int DEADLINE_SECONDS = 60;
@@ -39,12 +39,12 @@ final class Stage implements AutoCloseable {
     }
   }
 
-  /** Where each server is that the case knows. */
+  /** The addresses of the servers that the case uses. */
   List<String> places() {
     return List.of(address.split(","));
   }
 
-  /** Has it closed when the case ends, last opened first. */
+  /** Closes the resource after the case, in reverse order of opening. */
   synchronized <T extends AutoCloseable> T closing(T resource) {
     opened.push(resource);
     return resource;
@@ -90,7 +90,7 @@ final class Stage implements AutoCloseable {
         .connectString(otherAddress + root)
         .sessionTimeoutMs(sessionMs)
         .connectionTimeoutMs(2_000)
-        // A client whose way is cut must not find another one in the description of the ensemble.
+        // A client whose connection is cut must not discover another server from the ensemble configuration.
         .ensembleTracker(false)
         .retryPolicy(retries));
   }
@@ -102,25 +102,25 @@ final class Stage implements AutoCloseable {
     return framework;
   }
 
-  /** Ends a session as its time-out would: another client takes it over and closes it. */
+  /** Expires a session by resuming it from another client and closing it. */
   void expire(ZooKeeper victim) throws Exception {
     eventually("the session is expired", () -> {
       ZooKeeper thief =
           new ZooKeeper(address, SESSION_MS, event -> {}, victim.getSessionId(), victim.getSessionPasswd());
       eventually("the session is taken over", () -> thief.getState().isConnected() || !thief.getState().isAlive());
-      // Should the victim be quick to take it back, this closes nothing.
+      // If the original client resumes the session first, this closes nothing.
       thief.close();
       Thread.sleep(100);
       return !victim.getState().isAlive();
     });
   }
 
-  /** Has the runner do something to the server, or to the leader: start, stop, kill, pause or resume it. */
+  /** Asks the test runner to start, stop, kill, pause or resume the server or the leader. */
   void server(String what) throws Exception {
     perform("{\"engine\": \"" + what + "\"}");
   }
 
-  /** Has the runner do something to one member of an ensemble. */
+  /** Asks the test runner to inject a fault into one ensemble member. */
   void member(String what, String place) throws Exception {
     perform("{\"engine\": \"" + what + "\", \"at\": \"" + place + "\"}");
   }
@@ -148,7 +148,7 @@ final class Stage implements AutoCloseable {
     throw new AssertionError("expected " + code + ", got an answer");
   }
 
-  /** Waits until it holds; what it throws meanwhile counts as not yet. */
+  /** Waits until the condition holds. An exception counts as false. */
   static void eventually(String what, Callable<Boolean> condition) throws Exception {
     Exception last = null;
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);

@@ -19,9 +19,9 @@ import org.apache.zookeeper.Watcher.WatcherType;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
-/** ZooKeeper's own client: watches of every kind. */
+/** All watch types of ZooKeeper's Java client. */
 final class WatchCases {
-  /** Notes the events it hears, as {@code NodeCreated /path}; changes of the session are not among them. */
+  /** Records events as {@code NodeCreated /path}, without session state changes. */
   static final class Ear implements Watcher {
     final List<String> heard = new CopyOnWriteArrayList<>();
 
@@ -48,7 +48,7 @@ final class WatchCases {
   }
 
   private static void oneShot(Cases cases) {
-    cases.add("watch: exists tells of a creation, once", stage -> {
+    cases.add("watch: exists fires once for a creation", stage -> {
       ZooKeeper zk = stage.client();
       Ear ear = new Ear();
       zk.exists("/a", ear);
@@ -56,7 +56,7 @@ final class WatchCases {
       zk.setData("/a", null, -1);
       ear.hears("NodeCreated /a");
     });
-    cases.add("watch: on data tells of a change and of a deletion", stage -> {
+    cases.add("watch: on data fires for a change and for a deletion", stage -> {
       ZooKeeper zk = stage.client();
       create(zk, "/a");
       Ear ear = new Ear();
@@ -67,7 +67,7 @@ final class WatchCases {
       zk.delete("/a", -1);
       ear.hears("NodeDataChanged /a", "NodeDeleted /a");
     });
-    cases.add("watch: on children tells of children, not of data", stage -> {
+    cases.add("watch: on children fires for children, not for data", stage -> {
       ZooKeeper zk = stage.client();
       create(zk, "/a");
       Ear ear = new Ear();
@@ -85,7 +85,7 @@ final class WatchCases {
       zk.setData("/a", bytes("x"), -1);
       ear.hears("NodeDataChanged /a");
     });
-    cases.add("watch: the event comes before what has changed can be read", stage -> {
+    cases.add("watch: the event arrives before the change can be read", stage -> {
       ZooKeeper zk = stage.client();
       ZooKeeper other = stage.client();
       create(zk, "/a");
@@ -94,7 +94,7 @@ final class WatchCases {
         int version = zk.exists("/a", ear).getVersion();
         other.setData("/a", null, version);
         CompletableFuture<List<String>> before = new CompletableFuture<>();
-        // Answers and events come to one thread, in their order.
+        // Responses and events are delivered in order on one thread.
         AsyncCallback.StatCallback read = (code, path, context, stat) -> {
           if (stat.getVersion() > version) before.complete(List.copyOf(ear.heard));
         };
@@ -108,7 +108,7 @@ final class WatchCases {
   }
 
   private static void persistent(Cases cases) {
-    cases.add("watch: a persistent one tells of the znode and its children, again and again", stage -> {
+    cases.add("watch: a persistent watch keeps firing for the znode and its children", stage -> {
       ZooKeeper zk = stage.client();
       Ear ear = new Ear();
       zk.addWatch("/a", ear, AddWatchMode.PERSISTENT);
@@ -121,7 +121,7 @@ final class WatchCases {
       ear.hears("NodeCreated /a", "NodeDataChanged /a", "NodeChildrenChanged /a", "NodeChildrenChanged /a",
           "NodeDeleted /a");
     });
-    cases.add("watch: a recursive one tells of everything below", stage -> {
+    cases.add("watch: a recursive watch fires for every descendant", stage -> {
       ZooKeeper zk = stage.client();
       create(zk, "/a");
       Ear ear = new Ear();
@@ -132,7 +132,7 @@ final class WatchCases {
       zk.delete("/a/b/c", -1);
       ear.hears("NodeCreated /a/b", "NodeCreated /a/b/c", "NodeDataChanged /a/b/c", "NodeDeleted /a/b/c");
     });
-    cases.add("watch: a multi tells of each of its changes", stage -> {
+    cases.add("watch: a multi fires an event for each change", stage -> {
       ZooKeeper zk = stage.client();
       Ear ear = new Ear();
       zk.addWatch("/", ear, AddWatchMode.PERSISTENT_RECURSIVE);
@@ -143,7 +143,7 @@ final class WatchCases {
           .commit();
       ear.hears("NodeCreated /a", "NodeCreated /a/b", "NodeDataChanged /a");
     });
-    cases.add("watch: the ephemerals of a session that ends are told as deleted", stage -> {
+    cases.add("watch: the ephemerals of a closed session fire deletion events", stage -> {
       ZooKeeper zk = stage.client();
       Ear ear = new Ear();
       zk.addWatch("/", ear, AddWatchMode.PERSISTENT_RECURSIVE);
@@ -155,7 +155,7 @@ final class WatchCases {
   }
 
   private static void removed(Cases cases) {
-    cases.add("watch: one that is removed is told so, and nothing more", stage -> {
+    cases.add("watch: a removed watch gets only the removal event", stage -> {
       ZooKeeper zk = stage.client();
       create(zk, "/a");
       Ear gone = new Ear();
@@ -167,7 +167,7 @@ final class WatchCases {
       gone.hears("DataWatchRemoved /a");
       stays.hears("NodeDataChanged /a");
     });
-    cases.add("watch: all of a kind are removed at once", stage -> {
+    cases.add("watch: all watches of one type can be removed at once", stage -> {
       ZooKeeper zk = stage.client();
       create(zk, "/a");
       Ear ear = new Ear();
@@ -187,7 +187,7 @@ final class WatchCases {
       zk.exists("/b", false);
       that("no more is heard: " + ear.heard, !ear.heard.contains("NodeCreated /b"));
     });
-    cases.add("watch: one that is not there cannot be removed", stage -> {
+    cases.add("watch: removing a missing watch fails", stage -> {
       ZooKeeper zk = stage.client();
       fails(Code.NOWATCHER, () -> {
         zk.removeAllWatches("/none", WatcherType.Any, false);

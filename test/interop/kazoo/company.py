@@ -1,7 +1,7 @@
-"""kazoo as one of a mixed company: company.py host:port session-seconds.
+"""kazoo's client process for the mixed-library tests: company.py host:port session-seconds.
 
-It is told by lines of JSON what to do with which tool, {"id": 1, "tool": "a", "what": "acquire"}, and answers each by
-{"id": 1, "answer": ...} or {"id": 1, "error": ...}. What one tool is told, it does in one thread, one after the other.
+It reads requests as JSON lines, such as {"id": 1, "tool": "a", "what": "acquire"}, and answers each with
+{"id": 1, "answer": ...} or {"id": 1, "error": ...}. Each tool runs its requests in order on one thread.
 """
 import json
 import os
@@ -18,7 +18,7 @@ saying = threading.Lock()
 
 
 class CuratorsLock(Lock):
-    """A lock whose znodes are called as Curator calls its own, so that Curator finds them in line."""
+    """A lock that uses Curator's znode names, so that Curator sees its contenders."""
 
     _NODE_NAME = "-lock-"
     _EXCLUDE_NAMES = ["-lock-"]
@@ -58,7 +58,7 @@ class Room:
 
 
 class Held:
-    """What can be had and given back, and had in turns with others."""
+    """A tool that can acquire, release, and contend in a loop."""
 
     def __init__(self, make):
         self.make = make

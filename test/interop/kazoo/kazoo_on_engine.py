@@ -1,6 +1,6 @@
 """pytest plugin: kazoo's own tests against servers that our test runner has started.
 
-KAZOO_ADDRESSES are the servers, with commas between; KAZOO_CASES names the tests to run, one a line. Each outcome is
+KAZOO_ADDRESSES lists the servers, comma-separated. KAZOO_CASES lists the tests, one per line. Each outcome is
 written to standard output as a line of JSON, and the runner is asked there to stop and start a server (see
 foreign-cases.ts).
 """
@@ -11,7 +11,7 @@ import sys
 import types
 import unittest.mock
 
-# What kazoo's tests import and Debian does not have: `mock` is an old name, of `objgraph` they want one function.
+# Stand-ins for imports that Debian lacks: `mock` is an old module name, and only one function of `objgraph` is used.
 sys.modules.setdefault("mock", unittest.mock)
 objgraph = types.ModuleType("objgraph")
 objgraph.count = lambda name, objects=None: sum(
@@ -28,7 +28,7 @@ CHOSEN = frozenset(os.environ["KAZOO_CASES"].splitlines())
 
 
 def say(**line):
-    # A line of its own, whatever pytest has written before it.
+    # Starts on a new line, because pytest may have left one unfinished.
     tell.write("\n" + json.dumps(line) + "\n")
     tell.flush()
 
@@ -39,7 +39,7 @@ def ask(what, address):
 
 
 class Server:
-    """What kazoo's harness knows of a server."""
+    """The server interface that kazoo's harness expects."""
 
     def __init__(self, address):
         self.address = address

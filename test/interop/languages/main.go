@@ -1,4 +1,4 @@
-// The worker in Go that tests talk to: what its handlers do is the same as in worker.py.
+// The Go test worker. Its handlers match those of worker.py.
 package main
 
 import (

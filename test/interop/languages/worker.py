@@ -1,4 +1,4 @@
-"""The worker in Python that tests talk to: what its handlers do is the same as in main.go."""
+"""The Python test worker. Its handlers match those of main.go."""
 
 import asyncio
 import logging
@@ -53,7 +53,7 @@ async def patient(payload: Any, task: Task) -> None:
 
 @worker.handler
 def hoard(payload: Any, task: Task) -> int:
-    """Saves a great state, and runs until its worker dies: the next attempt says what it has found."""
+    """Saves a large checkpoint and runs until its worker dies. The next attempt reports the checkpoint."""
     if task.saved is None:
         task.save("x" * 60_000)
         task.stopped.wait()
@@ -62,7 +62,7 @@ def hoard(payload: Any, task: Task) -> int:
 
 @worker.handler
 def unfit(payload: Any, task: Task) -> int:
-    """Leaves what the API does not take."""
+    """Produces a value that the API rejects."""
     if payload == "state":
         task.save("x" * 100_000)
     return 2**60 + 1

@@ -11,10 +11,10 @@ import { openRepeatable } from '../src/input/repeatable-input.ts';
 const { signal } = new AbortController();
 
 /** Counts and then reads the tasks of a file or of standard input, as `--from` does. */
-async function readAll(file: string, text = '') {
+async function readAll(file: string, text = '', warnings: string[] = []) {
   const input = await openRepeatable(file, { stdin: Readable.from([Buffer.from(text)]), signal });
   try {
-    const count = await countTasks(input);
+    const count = await countTasks(input, (warning) => warnings.push(warning));
     const tasks: unknown[] = [];
     for await (const task of readTasks(input)) tasks.push(task);
     return { count, tasks };
@@ -82,4 +82,11 @@ describe('--from rejects invalid input before submitting', () => {
       message: expect.stringContaining('/no/such/file'),
     });
   });
+});
+
+test('--from warns once per field about a duration without a unit', async () => {
+  const warnings: string[] = [];
+  const lines = ['{"handler":"h","payload":{"delay":1}}', '{"argv":["a"],"timeout":30}', '{"argv":["b"],"timeout":30}'];
+  expect(await readAll('-', lines.join('\n'), warnings)).toMatchObject({ tasks: [{}, { timeoutMs: 30 }, {}] });
+  expect(warnings).toEqual([expect.stringContaining('line 2 has "timeout: 30"')]);
 });

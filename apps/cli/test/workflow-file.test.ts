@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { temporaryDirectory } from '@reeve/testkit';
 import { readWorkflow } from '../src/input/workflow-file.ts';
 
-function fileWith(text: string, name = 'flow.yaml'): string {
+function fileWith(text: string | Buffer, name = 'flow.yaml'): string {
   const file = join(temporaryDirectory(), name);
   writeFileSync(file, text);
   return file;
@@ -12,25 +12,49 @@ function fileWith(text: string, name = 'flow.yaml'): string {
 
 const ONE = 'steps: { a: { task: { handler: go } } }';
 
+const read = (file: string, name?: string) => readWorkflow(file, { name, warn: () => undefined });
+
 test.each([
-  ['its file', ONE, undefined, 'flow'],
-  ['what stands in it', `name: night\n${ONE}`, undefined, 'night'],
-  ['whoever submits it', `name: night\n${ONE}`, 'day', 'day'],
-])('a workflow is called as %s says', async (_, text, called, name) => {
-  expect(await readWorkflow(fileWith(text), called)).toMatchObject({ name });
+  ['the file name', ONE, undefined, 'flow'],
+  ['the "name" key', `name: night\n${ONE}`, undefined, 'night'],
+  ['the option', `name: night\n${ONE}`, 'day', 'day'],
+])('readWorkflow() takes the name from %s', async (_, text, option, name) => {
+  expect(await read(fileWith(text), option)).toMatchObject({ name });
 });
 
-test('a file may have a name that no workflow has, if somebody says another', async () => {
+test('readWorkflow() accepts any file name if the name is given', async () => {
   const file = fileWith(ONE, 'nightly build.yaml');
-  await expect(readWorkflow(file)).rejects.toThrow('Invalid workflow name "nightly build"');
-  expect(await readWorkflow(file, 'nightly')).toMatchObject({ name: 'nightly' });
+  await expect(read(file)).rejects.toThrow('Invalid workflow name "nightly build"');
+  expect(await read(file, 'nightly')).toMatchObject({ name: 'nightly' });
 });
 
-test.each(['result', 'default', 'env'])(
-  'a step may be called %s: words and numbers stay what they are',
-  async (name) => {
-    const file = fileWith(`steps: { ${name}: { task: { argv: [sleep, 5], retries: 3 } } }`);
-    const { workflow } = await readWorkflow(file);
-    expect(workflow.steps[name]?.task).toEqual({ argv: ['sleep', '5'], retries: 3 });
-  },
-);
+test.each<[string, object]>([
+  ['result: { task: { argv: [sleep, 5], retries: 3 } }', { task: { argv: ['sleep', '5'], retries: 3 } }],
+  ['env: { task: { argv: [sleep, 5], retries: 3 } }', { task: { argv: ['sleep', '5'], retries: 3 } }],
+  ['a: { each: [01, 3.10, 7], task: { argv: [ls] } }', { each: ['01', '3.10', 7] }],
+  [
+    'a: { task: { argv: [head, 01, { $from: input }], timeout: 30, backoff: 1s } }',
+    { task: { argv: ['head', '01', { $from: 'input' }], timeoutMs: 30, backoffMs: 1_000 } },
+  ],
+  [
+    'a: { task: { handler: "workflow:w", payload: { workflow: { steps: { b: { task: { argv: [sleep, 1.10], once: true } } } } } } }',
+    { task: { payload: { workflow: { steps: { b: { task: { argv: ['sleep', '1.10'], repeat: 'once' } } } } } } },
+  ],
+])('readWorkflow() reads the step %s', async (step, expected) => {
+  const { workflow } = await read(fileWith(`x-anchors: {}\nsteps: { ${step} }`));
+  expect(Object.values(workflow.steps)).toMatchObject([expected]);
+});
+
+test.each([
+  ['{ argv: [ls, { $from: input }], timout: 5s }', 'Unknown task option "timout"'],
+  ['{ argv: [ls], unique: { key: { $from: input }, for: 5s } }', 'Unknown task option "for"'],
+  ['{ shell: { $from: input } }', 'run as code'],
+])('readWorkflow() rejects the task %s', async (task, message) => {
+  await expect(read(fileWith(`steps: { a: { task: ${task} } }`))).rejects.toThrow(message);
+});
+
+test('Latin-1 is tolerated in comment lines only', async () => {
+  const latin1 = (text: string) => fileWith(Buffer.from(text, 'latin1'));
+  expect(await read(latin1(`# Größe\n${ONE}`))).toMatchObject({ name: 'flow' });
+  await expect(read(latin1(`${ONE}\nresult: Größe`))).rejects.toMatchObject({ code: 'text_unreadable' });
+});

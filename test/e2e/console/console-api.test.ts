@@ -303,7 +303,7 @@ describe('a backfill', () => {
     const told = { name: 'hourly', tasks: 24, firstAt, lastAt };
     expect(await backfill({ ...day, dryRun: true })).toEqual(told);
     expect(await it.ask('/tasks/groups?schedule=hourly&until=2026-01-03')).toMatchObject({ tasks: 0 });
-    expect([await backfill(day), await backfill(day)]).toEqual([told, told]);
+    expect([await backfill(day), await backfill(day)]).toEqual([told, { name: 'hourly', tasks: 0, skipped: 24 }]);
     await eventually(
       async () => (await it.ask<{ tasks: number }>('/tasks/groups?schedule=hourly&until=2026-01-03')).tasks === 24,
       { what: 'its tasks are there' },

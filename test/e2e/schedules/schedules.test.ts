@@ -145,7 +145,11 @@ describe('schedules', () => {
       writeFileSync(go, '');
       const areDone = async () => /^(succeeded ?){5}$/.test(await states());
       await eventually(areDone, { what: 'all have ended', deadlineMs: 20_000 });
-      expect(await reeve.schedules.backfill('daily', week)).toEqual(ticks);
+      const skipped = ticks.map((tick) => ({ ...tick, skipped: 'succeeded' }));
+      expect(await reeve.schedules.backfill('daily', week)).toEqual(skipped);
+      expect(await reeve.schedules.backfill('daily', { ...week, from: '2026-01-07' })).toEqual(skipped.slice(2));
+      const rerun = await reeve.schedules.backfill('daily', { ...week, rerun: 'all', mode: 'dry' });
+      expect(rerun.map(({ repeats }) => repeats)).toEqual(ticks.map(({ taskId }) => taskId));
       expect((await tasksOf('daily')).size).toBe(ticks.length);
       await reeve.schedules.delete('daily');
     },
@@ -161,7 +165,7 @@ describe('schedules', () => {
     const { counts, reason } = await reeve.schedules.get('failing');
     expect({ counts, reason }).toMatchObject({
       counts: { submitted: 2 },
-      reason: { code: 'paused', message: expect.stringMatching(/2 tasks in a row have failed; the last: .*code 3/) },
+      reason: { code: 'paused', message: expect.stringMatching(/2 consecutive tasks failed; last error: .*code 3/) },
     });
     await reeve.schedules.resume('failing');
     const again = async () => (await reeve.schedules.get('failing')).counts.submitted === 4 && paused();

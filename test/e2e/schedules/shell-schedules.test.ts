@@ -43,18 +43,18 @@ describe('reeve schedules', () => {
     const dry = await run('backfill', 'nightly', ...span, '--dry-run');
     expect(dry.stdout.replaceAll(/ {2}\S+$/gm, '')).toBe('Sat 2026-03-28 02:30\nSun 2026-03-29 03:30\n');
     expect((await run('backfill', 'nightly', ...span, '--parallel', '2')).stdout).toBe(dry.stdout);
-    const wrong = { '2026-03-28': 'not after its beginning', '2999-01-01': 'not over yet' };
+    const wrong = { '2026-03-28': 'must be after its start', '2999-01-01': 'in the future' };
     for (const [to, message] of Object.entries(wrong)) {
       const refused = await run('backfill', 'nightly', '--from', '2026-03-28', '--to', to);
       expect(refused).toMatchObject({ code: 2, stdout: '', stderr: expect.stringContaining(message) });
     }
     expect((await run('pause', 'nightly', '-m', 'the disk is full')).stdout).toContain('the disk is full');
     expect((await run('list')).stdout).toMatch(/nightly .* paused since .*: the disk is full\n/);
-    expect((await run('resume', 'nightly')).stdout).toMatch(/^nightly {2}due in /);
+    expect((await run('resume', 'nightly')).stdout).toMatch(/^nightly {2}next run in /);
     expect(await run('delete', 'nightly', 'other')).toEqual({
       code: 3,
       stdout: 'nightly  deleted\n',
-      stderr: 'reeve: there is no schedule "other"\n"reeve schedules list" shows what there is.\n',
+      stderr: 'reeve: Unknown schedule "other".\nList the schedules with "reeve schedules list".\n',
     });
   });
 
@@ -92,14 +92,14 @@ describe('reeve schedules', () => {
     const first = await run('import', 'crontab', file, '--zone', 'Europe/Berlin');
     expect(first.stdout.replaceAll(/ in .+?(?= {2})/g, ' SOON').replaceAll(/ {2,}/g, '  ')).toBe(
       [
-        'LINE  SCHEDULE  RESULT  NEXT  WHEN  WHAT',
-        '  1  MAILTO  left out  -  no mail is sent: what a command writes stays with its task ("reeve tasks get")',
+        'LINE  SCHEDULE  RESULT  NEXT  WHEN  COMMAND',
+        '  1  MAILTO  skipped  -  Reeve sends no mail; the output of a command is stored with its task ("reeve tasks get")',
         '  3  cat  created  SOON  @daily  cat; echo "$GREETING"',
-        '  4  @reboot  left out  -  there is no single machine whose start could be meant: let that machine submit a task',
+        '  4  @reboot  skipped  -  @reboot has no meaning in a cluster; submit a task from the start-up script of the machine instead',
         '',
       ].join('\n'),
     );
-    expect(first.stderr).toMatch(/^Times are those of Europe\/Berlin.\nCron still runs these lines/);
+    expect(first.stderr).toMatch(/^Times are in Europe\/Berlin.\nRemove these entries/);
     expect(await run('run', 'cat', '--wait')).toMatchObject({ code: 0, stdout: '50%\nhi  there\n' });
     expect((await run('import', 'crontab', file, '--zone', 'Europe/Berlin')).stdout).toMatch(/ cat +unchanged /);
 
@@ -138,10 +138,10 @@ describe('reeve schedules', () => {
     [['--cron', '0 0 30 2 *', '--', 'x'], 'never fires'],
     [['--cron', '@daily', '--zone', 'CET', '--', 'x'], 'Europe/Berlin'],
     [['--cron', '@daily', '--from', 'soon', '--', 'x'], '2026-12-31'],
-    [['--cron', '@daily', '--from', '2030-01-02', '--to', '2030-01-01', '--', 'x'], 'not after its beginning'],
+    [['--cron', '@daily', '--from', '2030-01-02', '--to', '2030-01-01', '--', 'x'], 'must be after'],
     [['--cron', '“30 2 * * *”', '--', 'x'], 'quotes are no part'],
     [['--every', '2d', '--', 'x'], 'cron expression'],
-    [['--every', '1h'], 'what to run'],
+    [['--every', '1h'], 'requires a task'],
     [['--', 'x'], 'when'],
   ])('put %j is refused with advice', async (words, advice) => {
     expect(await run('put', 'wrong', ...words)).toMatchObject({ code: 2, stderr: expect.stringContaining(advice) });

@@ -4,7 +4,7 @@ import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
 import { quote, usageError } from '../cli-error.ts';
 import { durationIn, memoryField, type Reading, readAs } from '../input/task-object.ts';
-import { readYaml } from '../input/yaml.ts';
+import { readYaml, textBelow } from '../input/yaml.ts';
 
 /** A fleet as defined in a fleet file. */
 export interface FleetFile {
@@ -76,7 +76,7 @@ type Raw = z.infer<typeof fleet>;
 
 /** Parses the fleets in a YAML or JSON file. @throws CliError `usage` */
 export function readFleets(content: string, file: string): readonly FleetFile[] {
-  const read = readYaml(content, { texts: ['env', 'labels', 'hosts'], data: [] });
+  const read = readYaml(content, { classify: textBelow('env', 'labels', 'hosts') });
   const found =
     'problem' in read
       ? read

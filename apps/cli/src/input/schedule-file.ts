@@ -1,11 +1,13 @@
 import { messageOf } from '@reeve/base';
 import type { ScheduledTaskRequest, ScheduleRequest } from '@reeve/sdk';
 import * as z from 'zod';
-import { CliError } from '../cli-error.ts';
+import { CliError, quote } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
+import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
 import { defined } from './defined.ts';
 import { durationIn, type Reading, readAs, readTask, TASK_WORDS } from './task-object.ts';
-import { readYaml } from './yaml.ts';
+import { classifyInTask, convertNestedWorkflow, type FileContext } from './workflow-file.ts';
+import { type PathSegment, readYaml, type ScalarKind } from './yaml.ts';
 
 type Requests = Readonly<Record<string, ScheduleRequest>>;
 type Entry = readonly [name: string, value: unknown];
@@ -32,78 +34,105 @@ const schedule = z.strictObject({
   late: durationIn.optional(),
   pauseAfterFailures: z.int().optional(),
   task: z.unknown().optional(),
-  // As the SDK calls them.
+  // The names that the SDK uses.
   everyMs: z.int().optional(),
   phaseMs: z.int().optional(),
   spreadMs: z.int().optional(),
   lateMs: z.int().optional(),
 });
 
+const DURATIONS = ['every', 'phase', 'spread', 'late'];
+
 /**
- * The schedules in a file, YAML or JSON: by their names, or a list in which each has a `name`. Throws `input_invalid`, which
- * names each wrong one.
+ * Reads the schedules in a YAML or JSON file: a mapping by name, or a list in which each has a `name`.
+ *
+ * @throws CliError `input_invalid`, listing every invalid schedule
  */
-export async function readSchedules(text: string, source: string): Promise<Requests> {
-  const read = readYaml(text, { texts: ['argv', 'env'], data: ['payload'] });
-  if ('problem' in read) throw wrong(`${source}: ${read.problem}`);
+export async function readSchedules(text: string, source: string, warn: FileContext['warn']): Promise<Requests> {
+  const read = readYaml(text, { classify, warn: (warning) => warn(`${source}: ${warning}`) });
+  if ('problem' in read) throw invalidFile(`${source}: ${read.problem}`);
   const problems: string[] = [];
   const requests = new Map<string, ScheduleRequest>();
-  for (const [name, value] of read.value.flatMap((one) => entriesOf(one, source))) {
-    const request = requests.has(name) ? { problem: 'is there twice' } : await readSchedule(name, value);
-    if ('problem' in request) problems.push(`${source}: ${name} ${request.problem}`);
+  for (const [name, value] of read.value.flatMap((document) => listEntries(document, { location: source, warn }))) {
+    const location = `${source}: ${name.slice(0, 200)}`;
+    const request = requests.has(name)
+      ? { problem: 'is defined twice' }
+      : await readSchedule(name, value, { location, warn });
+    if ('problem' in request) problems.push(`${location} ${request.problem}`);
     else requests.set(name, request.value);
   }
-  if (problems.length > 0) throw wrong(problems.join('\n'));
+  if (problems.length > 0) throw invalidFile(problems.join('\n'));
   return Object.fromEntries(requests);
 }
 
-function entriesOf(value: unknown, source: string): readonly Entry[] {
+function classify(path: readonly PathSegment[]): ScalarKind {
+  // A schedule may itself be named "task".
+  const taskAt = path.findIndex(({ key }, at) => key === 'task' && path[at + 1]?.key !== 'task');
+  return taskAt < 0 ? 'setting' : classifyInTask(path.slice(taskAt + 1));
+}
+
+function listEntries(value: unknown, context: FileContext): readonly Entry[] {
+  const { location, warn } = context;
   if (value === null) return [];
-  if (typeof value !== 'object') throw wrong(`${source} holds no schedules`);
+  if (typeof value !== 'object') throw invalidFile(`${location} must contain a mapping or a list of schedules.`);
   if (Array.isArray(value)) {
     return value.map((one: unknown, at): Entry => {
       const { name, ...rest } = { name: undefined, ...(one as object | null) };
-      if (typeof name !== 'string') throw wrong(`${source}: schedule ${at + 1} has no name`);
+      if (typeof name !== 'string') throw invalidFile(`${location}: schedule ${at + 1} requires a string "name".`);
       return [name, rest];
     });
   }
   const { schedules, ...others } = value as Readonly<Record<string, unknown>>;
   if (typeof schedules === 'object' && schedules !== null && !('task' in schedules)) {
-    return [...entriesOf(schedules, source), ...entriesOf(others, source)];
+    return [...listEntries(schedules, context), ...listEntries(others, context)];
   }
-  // Where YAML keeps what several have in common.
+  // Keys that start with "x-" hold YAML anchors. Creating a complete one could start a job that was disabled this way.
+  for (const [name, entry] of Object.entries(value)) {
+    if (!name.startsWith('x-') || !isCompleteSchedule(entry)) continue;
+    warn(
+      `${location}: ${quote(name)} was skipped, because keys that start with "x-" hold YAML anchors. To create it, rename it or use a list with "- name: …".`,
+    );
+  }
   return Object.entries(value).filter(([name]) => !name.startsWith('x-'));
 }
 
-async function readSchedule(name: string, value: unknown): Promise<Reading<ScheduleRequest>> {
+function isCompleteSchedule(value: unknown): boolean {
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    'task' in value &&
+    ['cron', 'every', 'everyMs'].some((key) => key in value)
+  );
+}
+
+async function readSchedule(name: string, value: unknown, context: FileContext): Promise<Reading<ScheduleRequest>> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    return { problem: 'is no schedule: below it belong "cron" or "every", and "task"' };
+    return { problem: 'must be a mapping with "cron" or "every", and "task"' };
   }
-  const misplaced = Object.keys(value).find((key) => key in TASK_WORDS && !(key in schedule.shape));
-  if (misplaced !== undefined) return { problem: `has "${misplaced}" beside its task: it belongs below "task"` };
+  const misplaced = Object.keys(value).find((key) => Object.hasOwn(TASK_WORDS, key) && !(key in schedule.shape));
+  if (misplaced !== undefined) return { problem: `has "${misplaced}", which belongs under "task"` };
   const read = readAs(schedule, value);
   if ('problem' in read) return read;
   const { task, every, phase, spread, late, ...same } = read.value;
-  if (task === undefined) return { problem: 'does not say what to run: it has no "task"' };
-  const asked = readTask(task);
-  if ('problem' in asked) return { problem: `has a task that ${asked.problem}` };
-  const { id, delayMs, retryOf, ...scheduled } = asked.value;
-  if ((id ?? delayMs) !== undefined) return { problem: 'has a task with an id or a delay: those are for single tasks' };
-  if (retryOf !== undefined) return { problem: 'has a task with retryOf: that is for single tasks' };
+  if (task === undefined) return { problem: 'requires a "task"' };
+  const parsed = readTask(task);
+  if ('problem' in parsed) return { problem: `has a task that ${parsed.problem}` };
+  const { id, delayMs, retryOf, ...scheduled } = convertNestedWorkflow(parsed.value, context);
+  if ((id ?? delayMs ?? retryOf) !== undefined)
+    return { problem: 'has a task with "id", "delay" or "retryOf", which a schedule cannot use' };
+  for (const { warning } of [...findBareDurations(value, DURATIONS), ...findBareDurations(task, TASK_DURATIONS)])
+    context.warn(`${context.location} ${warning}`);
   const times = defined({ everyMs: every, phaseMs: phase, spreadMs: spread, lateMs: late });
   const request = { ...defined(same), ...times, task: scheduled as ScheduledTaskRequest };
   const { checkSchedules } = await import('@reeve/sdk/requests');
   try {
     await checkSchedules({ [name]: request });
   } catch (error) {
-    return { problem: `cannot be: ${messageOf(error).slice(name.length + 2)}` };
+    return { problem: `is invalid: ${messageOf(error).slice(name.length + 2)}` };
   }
   return { value: request };
 }
 
-function wrong(message: string): CliError {
-  return new CliError(
-    { code: 'input_invalid', exitCode: EXIT_CODES.usage, advice: `A file looks like this:\n${EXAMPLE}` },
-    message,
-  );
+function invalidFile(message: string): CliError {
+  return new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice: `Example:\n${EXAMPLE}` }, message);
 }

@@ -1,13 +1,16 @@
 import { basename } from 'node:path';
-import type { HandlerRequest, TaskRequest, Workflow } from '@reeve/sdk';
-import { workflowHandler } from '@reeve/tasks/task';
+import type { HandlerRequest, Workflow } from '@reeve/sdk';
+import { parseWorkflowName, workflowHandler } from '@reeve/tasks/task';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
+import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
 import { isStandardInput, nameOfInput } from './contents.ts';
 import { defined } from './defined.ts';
-import { type Reading, readTask, TASK_WORDS } from './task-object.ts';
-import { readText } from './text-input.ts';
-import { readYaml } from './yaml.ts';
+import { readTask, TASK_WORDS } from './task-object.ts';
+import { readCommentedText } from './text-input.ts';
+import { type PathSegment, readYaml, type ScalarKind } from './yaml.ts';
+
+type Mapping = Readonly<Record<string, unknown>>;
 
 const EXAMPLE = `steps:
   list:
@@ -16,64 +19,116 @@ const EXAMPLE = `steps:
     each: { $from: list }
     task: { handler: resize, retries: 3 }`;
 
-/** Where values are data, and keys mean nothing to us. */
-const DATA = ['payload', 'value', 'equals', 'each', 'result', 'default'];
+/** The task options that files may give as a number, and their names in the SDK. */
+const NUMERIC_OPTIONS = new Map([
+  ...TASK_DURATIONS.map((name) => [name, `${name}Ms`] as const),
+  ['memory', 'memoryMb'],
+]);
 
-/** A workflow, and what it is called. */
+const REFERENCE_KEY = /[{,]"\$(from|concat)":/;
+
 export interface NamedWorkflow {
   readonly name: string;
   readonly workflow: Workflow;
 }
 
-/**
- * The workflow in a file, YAML or JSON. Its name is that of the file unless it says another, or somebody has `called` it so.
- * Throws `input_invalid`.
- */
-export async function readWorkflow(file: string, called?: string): Promise<NamedWorkflow> {
-  const source = nameOfInput(file);
-  const read = readYaml(await readText(file), { texts: ['argv', 'env', 'envFrom'], data: DATA, names: ['steps'] });
-  if ('problem' in read) throw wrong(`${source}: ${read.problem}`);
-  const [value, ...more] = read.value;
-  if (typeof value !== 'object' || value === null || Array.isArray(value) || more.length > 0) {
-    throw wrong(`${source} holds ${more.length > 0 ? 'several workflows' : 'no workflow'}`);
-  }
-  const own = isStandardInput(file) ? 'workflow' : (basename(file).split('.', 1)[0] as string);
-  const { name: said = own, steps, ...rest } = value as Readonly<Record<string, unknown>>;
-  const name = called ?? said;
-  if (typeof name !== 'string') throw wrong(`${source}: its name is no text`);
-  const withTasks = isObject(steps) ? Object.fromEntries(stepsOf(steps, source)) : steps;
-  const { checkedWorkflow } = await import('@reeve/sdk/requests');
-  return { name, workflow: await checkedWorkflow(name, { ...rest, steps: withTasks }) };
+/** The place in a file that messages refer to. */
+export interface FileContext {
+  readonly location: string;
+  readonly warn: (warning: string) => void;
 }
 
-/** The task that a workflow is. */
-export function taskOfWorkflow({ name, workflow }: NamedWorkflow, input: unknown): HandlerRequest {
+/**
+ * Reads a workflow from a YAML or JSON file. Its name is `name`, or the file's own `name` key, or the file name.
+ *
+ * @throws CliError `input_invalid`, ReeveError `invalid_task`
+ */
+export async function readWorkflow(
+  file: string,
+  { name: override, warn }: { readonly name?: string | undefined; readonly warn: FileContext['warn'] },
+): Promise<NamedWorkflow> {
+  const source = nameOfInput(file);
+  const text = await readCommentedText(file);
+  const read = readYaml(text, { classify: classifyInWorkflow, warn: (warning) => warn(`${source}: ${warning}`) });
+  if ('problem' in read) throw invalidFile(`${source}: ${read.problem}`);
+  const [value, ...others] = read.value.filter((document) => document !== null);
+  if (!isMapping(value) || others.length > 0) throw invalidFile(`${source} must contain exactly one workflow.`);
+  const fileName = isStandardInput(file) ? 'workflow' : (basename(file).split('.', 1)[0] as string);
+  const { name: declared = fileName, ...rest } = value;
+  const name = override ?? declared;
+  if (typeof name !== 'string') throw invalidFile(`${source}: "name" must be a string.`);
+  // Keys that start with "x-" hold YAML anchors.
+  const definition = Object.fromEntries(Object.entries(rest).filter(([key]) => !key.startsWith('x-')));
+  const { checkedWorkflow } = await import('@reeve/sdk/requests');
+  return { name, workflow: await checkedWorkflow(name, convertWorkflow(definition, { location: source, warn })) };
+}
+
+export function toWorkflowTask({ name, workflow }: NamedWorkflow, input: unknown): HandlerRequest {
   return { handler: workflowHandler(name), payload: defined({ workflow, input }) };
 }
 
-/** The steps with their tasks as the SDK takes them: durations are texts in files. */
-function* stepsOf(steps: Readonly<Record<string, unknown>>, source: string): Generator<readonly [string, unknown]> {
-  for (const [name, step] of Object.entries(steps)) {
-    if (!isObject(step) || !('task' in step)) {
-      const misplaced = isObject(step) ? Object.keys(step).find((key) => key in TASK_WORDS) : undefined;
-      if (misplaced !== undefined)
-        throw wrong(`${source}: step ${name} has "${misplaced}", which belongs below "task"`);
-      yield [name, step];
-      continue;
-    }
-    const read: Reading<TaskRequest> = readTask(step.task);
-    if ('problem' in read) throw wrong(`${source}: step ${name} has a task that ${read.problem}`);
-    yield [name, { ...step, task: read.value }];
-  }
+/** Classifies a scalar by its path within a task. */
+export function classifyInTask([field, next, ...rest]: readonly PathSegment[]): ScalarKind {
+  if (field === undefined) return 'setting';
+  if (field.key !== 'payload')
+    return ['argv', 'env', 'tags', 'on', 'keys', 'cwd', 'shell'].includes(field.key) ? 'text' : 'setting';
+  return next?.key === 'workflow' && isWorkflowHandler(field.sibling('handler')) ? classifyInWorkflow(rest) : 'data';
 }
 
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+function classifyInWorkflow([top, , field, ...rest]: readonly PathSegment[]): ScalarKind {
+  if (top?.key === 'result') return 'data';
+  if (top?.key !== 'steps' || field === undefined) return 'setting';
+  if (field.key === 'task') return classifyInTask(rest);
+  if (field.key === 'envFrom' || field.key === 'after') return 'text';
+  // A command receives its items as strings anyway.
+  if (field.key === 'each') return field.sibling('task', 'handler') === undefined ? 'item' : 'data';
+  return field.key === 'when' && (rest[0]?.key === 'value' || rest[0]?.key === 'equals') ? 'data' : 'setting';
+}
+
+/** If a task is a workflow, converts the tasks of its steps from the file format. @throws CliError `input_invalid` */
+export function convertNestedWorkflow<Task extends object>(task: Task, context: FileContext): Task {
+  const { handler, payload } = task as Mapping;
+  if (!isWorkflowHandler(handler) || !isMapping(payload) || !isMapping(payload.workflow)) return task;
+  return { ...task, payload: { ...payload, workflow: convertWorkflow(payload.workflow, context) } };
+}
+
+function convertWorkflow(workflow: Mapping, { location, warn }: FileContext): Mapping {
+  if (!isMapping(workflow.steps)) return workflow;
+  const steps = Object.entries(workflow.steps).map(([name, step]) => [
+    name,
+    convertStep(step, { location: `${location}: step ${name}`, warn }),
+  ]);
+  return { ...workflow, steps: Object.fromEntries(steps) };
+}
+
+function convertStep(step: unknown, context: FileContext): unknown {
+  if (!isMapping(step)) return step;
+  if ('task' in step) return { ...step, task: convertNestedWorkflow(convertTask(step.task, context), context) };
+  const misplaced = Object.keys(step).find((key) => Object.hasOwn(TASK_WORDS, key));
+  if (misplaced === undefined) return step;
+  throw invalidFile(`${context.location} has "${misplaced}", which belongs under "task".`);
+}
+
+function convertTask(task: unknown, { location, warn }: FileContext): object {
+  for (const { warning } of findBareDurations(task, TASK_DURATIONS)) warn(`${location} ${warning}`);
+  // The schema of task files has no references. The SDK validates such a task, and parses amounts with a unit.
+  if (isMapping(task) && REFERENCE_KEY.test(JSON.stringify({ ...task, payload: null }))) {
+    const rename = (key: string) => (typeof task[key] === 'number' && NUMERIC_OPTIONS.get(key)) || key;
+    return Object.fromEntries(Object.entries(task).map(([key, value]) => [rename(key), value]));
+  }
+  const read = readTask(task);
+  if ('problem' in read) throw invalidFile(`${location} has a task that ${read.problem}`);
+  return read.value;
+}
+
+function isWorkflowHandler(handler: unknown): boolean {
+  return typeof handler === 'string' && parseWorkflowName(handler) !== undefined;
+}
+
+function isMapping(value: unknown): value is Mapping {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function wrong(message: string): CliError {
-  return new CliError(
-    { code: 'input_invalid', exitCode: EXIT_CODES.usage, advice: `A file looks like this:\n${EXAMPLE}` },
-    message,
-  );
+function invalidFile(message: string): CliError {
+  return new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice: `Example:\n${EXAMPLE}` }, message);
 }

@@ -95,6 +95,13 @@ export class Output {
     await (this.format === 'json' ? this.json(value) : this.line(text()));
   }
 
+  /** Writes a warning to standard error, in JSON mode too. */
+  readonly warn = (text: string): void => {
+    this.#stderr.write(
+      this.format === 'text' ? terminalText(`Warning: ${text}\n`) : `${JSON.stringify({ warning: text })}\n`,
+    );
+  };
+
   /** Writes a notice to standard error. Does nothing in JSON mode. */
   note(text: string): void {
     if (this.format === 'text') this.#stderr.write(terminalText(`${text}\n`));

@@ -8,14 +8,15 @@ const UNITS = [
   ['ms', 1],
 ] as const;
 
-/** When a schedule is due, in one line: `30 2 * * * Europe/Berlin`, `every 10m`. */
+/** Formats a schedule's rule on one line: `30 2 * * * Europe/Berlin`, `every 10m`. */
 export function describeRule({ cron, everyMs, phaseMs, timeZone }: Schedule): string {
-  if (everyMs > 0) return `every ${exactDuration(everyMs)}${phaseMs === 0 ? '' : ` + ${exactDuration(phaseMs)}`}`;
+  if (everyMs > 0)
+    return `every ${formatExactDuration(everyMs)}${phaseMs === 0 ? '' : ` + ${formatExactDuration(phaseMs)}`}`;
   return `${cron.join(' | ')}  ${timeZone}`;
 }
 
-/** A duration as options take it, without rounding: `1h30m`. */
-export function exactDuration(ms: number): string {
+/** Formats a duration exactly, in the syntax of options: `1h30m`. */
+export function formatExactDuration(ms: number): string {
   let left = ms;
   const parts = UNITS.map(([unit, size]) => {
     const count = Math.floor(left / size);

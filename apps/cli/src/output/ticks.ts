@@ -3,31 +3,35 @@ import { formatDuration } from '../input/duration.ts';
 import type { Output } from './output.ts';
 import { type Column, renderTable } from './table.ts';
 
-/** How far clocks of a zone are ahead of UTC at an instant, milliseconds. */
+/** Returns a zone's UTC offset at an instant, in milliseconds. */
 type OffsetAt = (instant: number) => number;
 
-/** What a clock on the wall shows, of a zone that is this far ahead of UTC: `Tue 2026-12-22 02:30`, also with seconds. */
-export function formatWall(at: number, offsetAt: OffsetAt, to: 'minutes' | 'seconds' = precisionOf([at])): string {
+/** Formats an instant as local time: `Tue 2026-12-22 02:30`, with seconds if needed. */
+export function formatLocalTime(
+  at: number,
+  offsetAt: OffsetAt,
+  to: 'minutes' | 'seconds' = choosePrecision([at]),
+): string {
   const wall = new Date(at + offsetAt(at));
   const [day] = wall.toUTCString().split(',');
   const text = wall.toISOString().replace('T', ' ');
   return `${day} ${text.slice(0, to === 'minutes' ? 16 : 19)}`;
 }
 
-/** How exactly moments are to be written, so that nothing is lost and all are alike. */
-export function precisionOf(moments: readonly number[]): 'minutes' | 'seconds' {
+/** Chooses one precision that shows all the times exactly. */
+export function choosePrecision(moments: readonly number[]): 'minutes' | 'seconds' {
   return moments.every((at) => at % 60_000 === 0) ? 'minutes' : 'seconds';
 }
 
-/** Moments below each other, as clocks show them in the zone of the schedule and in UTC, and how far away they are. */
+/** Renders a table of times: in the schedule's zone, in UTC, and relative to now. */
 export function renderTicks(
   ticks: readonly number[],
   { timeZone }: Pick<ScheduleReport, 'timeZone'>,
   { offsetAt, output, now }: { readonly offsetAt: OffsetAt; readonly output: Output; readonly now: number },
 ): string {
-  const precision = precisionOf(ticks);
-  const utc: Column<number> = { head: 'UTC', text: (at) => formatWall(at, () => 0, precision) };
-  const own: Column<number> = { head: timeZone, text: (at) => formatWall(at, offsetAt, precision) };
+  const precision = choosePrecision(ticks);
+  const utc: Column<number> = { head: 'UTC', text: (at) => formatLocalTime(at, () => 0, precision) };
+  const own: Column<number> = { head: timeZone, text: (at) => formatLocalTime(at, offsetAt, precision) };
   const distance: Column<number> = {
     head: '',
     text: (at) => (at > now ? `in ${formatDuration(at - now)}` : `${formatDuration(now - at)} ago`),

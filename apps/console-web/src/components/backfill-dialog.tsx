@@ -127,7 +127,9 @@ function usePreview(path: string, { from, until }: Span): DryRun | undefined {
 function Preview({ preview, timeZone }: { readonly preview: DryRun; readonly timeZone: string }) {
   const { found, errorText } = preview;
   if (found === undefined) return <p class="refusal">{errorText}</p>;
-  const { tasks, firstAt, lastAt } = found;
+  const { tasks, skipped = 0, repeated = 0, firstAt, lastAt } = found;
+  if (tasks === 0 && skipped > 0)
+    return <p>Every run in this range already has a task. To repeat runs, use the command with --rerun.</p>;
   if (firstAt === undefined || lastAt === undefined) return <p>The schedule has no runs in this range.</p>;
   return (
     <dl class="facts">
@@ -135,6 +137,18 @@ function Preview({ preview, timeZone }: { readonly preview: DryRun; readonly tim
         <dt>Tasks</dt>
         <dd>{numberText(tasks)}</dd>
       </div>
+      {skipped > 0 && (
+        <div>
+          <dt>Skipped</dt>
+          <dd>{numberText(skipped)} already submitted</dd>
+        </div>
+      )}
+      {repeated > 0 && (
+        <div>
+          <dt>Repeated</dt>
+          <dd>{numberText(repeated)} may have run before</dd>
+        </div>
+      )}
       <RunTime name={tasks === 1 ? 'Run' : 'First run'} at={firstAt} timeZone={timeZone} />
       {tasks > 1 && <RunTime name="Last run" at={lastAt} timeZone={timeZone} />}
     </dl>

@@ -9,7 +9,7 @@ import { WorkflowAttempt } from '../src/workflows/workflow-attempt.ts';
 const OWNER = { taskId: '01900000-0000-7000-8000-000000000000' as TaskId, redriven: 0 };
 
 /** `lasts` and `waits` finish only when cancelled; `waits` never starts. */
-type Fate = 'succeeds' | 'fails' | 'lasts' | 'waits';
+type Fate = 'succeeds' | 'fails' | 'lasts' | 'waits' | 'deadlocks';
 
 /** A fake cluster whose tasks finish as their fates specify. */
 class World {
@@ -80,6 +80,8 @@ class World {
       this.#onCancel.get(taskId)?.();
     }
     if (request.do !== 'finished') return { kind: 'done', value: {} };
+    if (this.#fates[taskId] === 'deadlocks')
+      return { kind: 'failed', facts: { code: 'task_deadlock' }, message: 'Deadlock' };
     const status = await this.#end(taskId);
     this.#running -= 1;
     return { kind: 'done', value: status };
@@ -385,6 +387,14 @@ test('a failed workflow records a step that failed before it had a task', async 
   expect(await new World().begin({ steps }).outcome).toMatchObject({
     error: { steps: { a: { state: 'succeeded' }, b: failed, c: { state: 'upstream_failed' } } },
   });
+});
+
+test('a deadlocked step fails, and its task is cancelled', async () => {
+  const world = new World({ a: 'deadlocks' });
+  expect(await world.begin({ steps: { a: { task } } }).outcome).toMatchObject({
+    error: { message: 'step a: Deadlock' },
+  });
+  expect([...world.cancelled]).toEqual(['a']);
 });
 
 test('steps inherit the scheduled run and can reference it', async () => {

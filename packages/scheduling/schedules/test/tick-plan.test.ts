@@ -188,7 +188,7 @@ describe('tasks that fail in a row', () => {
     const pause = (failures: number) => pauseAfter(schedule, { ...record, failures }, { now: 7, last });
     expect([pause(1), pause(2)]).toEqual([
       undefined,
-      { since: 7, reason: '2 tasks in a row have failed; the last: exit code 1' },
+      { since: 7, reason: '2 consecutive tasks failed; last error: exit code 1' },
     ]);
   });
 });

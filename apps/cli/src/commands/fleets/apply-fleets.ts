@@ -20,7 +20,7 @@ import { IGNORE_FILE } from '../../fleets/release-files.ts';
 import { uploadRelease } from '../../fleets/upload-release.ts';
 import { nameOfInput } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
-import { readText } from '../../input/text-input.ts';
+import { readCommentedText } from '../../input/text-input.ts';
 import { count, formatBytes } from '../../output/format.ts';
 
 /** Parsed options of `reeve fleet apply`. */
@@ -56,7 +56,7 @@ export async function applyFleets(context: Context, files: readonly string[], ra
 }
 
 async function readFile(file: string): Promise<readonly FleetFile[]> {
-  return readFleets(await readText(file), nameOfInput(file));
+  return readFleets(await readCommentedText(file), nameOfInput(file));
 }
 
 async function packFleet({ name, spec, ships }: FleetFile): Promise<PackedFleet> {

@@ -1,39 +1,76 @@
+import { timeZone } from '@reeve/schedules';
 import type { Reeve } from '@reeve/sdk';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
-import { count } from '../../output/format.ts';
-import { formatWall } from '../../output/ticks.ts';
+import { renderTable } from '../../output/table.ts';
+import { formatLocalTime, renderTicks } from '../../output/ticks.ts';
 import { type Changed, changeEach } from '../change-each.ts';
 import { awaitTask } from '../tasks/await-task.ts';
+import { formatSchedule, listColumns, summarizeBackfill } from './format.ts';
 
-/** The options of `reeve schedules run`, as commander gives them. */
+/** The parsed flags of `reeve schedules run`. */
 export interface RawRun {
   readonly wait?: true;
   readonly waitTimeout?: number;
 }
 
-/** The options of `reeve schedules backfill`, as commander gives them. */
+/** The parsed flags of `reeve schedules backfill`. */
 export interface RawBackfill {
   readonly from: string;
   readonly until: string;
   readonly parallel?: number;
+  readonly rerun?: 'failed' | 'all';
   readonly dryRun?: true;
 }
 
-/** The options of `reeve schedules pause`, as commander gives them. */
+/** The parsed flags of `reeve schedules pause`. */
 export interface RawPause {
   readonly reason?: string;
 }
 
-/** The options of `reeve schedules resume`, as commander gives them. */
+/** The parsed flags of `reeve schedules resume`. */
 export interface RawResume {
   readonly missed?: true;
 }
 
-/** The options of `reeve schedules delete`, as commander gives them. */
+/** The parsed flags of `reeve schedules delete`. */
 export interface RawDelete {
   readonly cancelTasks?: true;
+}
+
+/** `reeve schedules list`. */
+export async function listSchedules(context: Context): Promise<ExitCode | undefined> {
+  const { output, signal } = context;
+  const reports = await withReeve(context, (reeve) => reeve.schedules.list({ signal }));
+  if (output.format === 'json') for (const report of reports) await output.json(report);
+  else if (reports.length > 0) await output.line(renderTable(listColumns(output, Date.now()), reports, output));
+  else output.note('No schedules. Create one with "reeve schedules put".');
+  return undefined;
+}
+
+/** `reeve schedules get`. */
+export async function getSchedule(context: Context, name: string): Promise<ExitCode | undefined> {
+  const { output, signal } = context;
+  const report = await withReeve(context, (reeve) => reeve.schedules.get(name, { signal }));
+  const style = { output, offsetAt: timeZone(report.timeZone), now: Date.now() };
+  await output.show(report, () => formatSchedule(report, style));
+  return undefined;
+}
+
+/** `reeve schedules next`. */
+export async function nextTicks(context: Context, name: string, ticks: number): Promise<ExitCode | undefined> {
+  const { output, signal } = context;
+  const { next, report } = await withReeve(context, async ({ schedules }) => ({
+    next: await schedules.next(name, { signal, count: ticks }),
+    report: await schedules.get(name, { signal }),
+  }));
+  if (output.format === 'json') for (const at of next) await output.json({ at });
+  else if (next.length === 0) output.note(`${name}: ${report.reason?.message ?? 'no runs remain'}`);
+  else {
+    await output.line(renderTicks(next, report, { output, offsetAt: timeZone(report.timeZone), now: Date.now() }));
+  }
+  return undefined;
 }
 
 /** `reeve schedules run`. */
@@ -42,7 +79,7 @@ export async function runSchedule(context: Context, name: string, raw: RawRun): 
   return withReeve(context, async (reeve) => {
     const submitted = await reeve.schedules.run(name, { signal });
     const { taskId } = submitted;
-    if (submitted.joined) output.note('joined a task with the same unique key: nothing was submitted');
+    if (submitted.joined) output.note('Joined an existing task with the same unique key. Nothing was submitted.');
     const task = reeve.task(taskId);
     if (raw.wait === true || raw.waitTimeout !== undefined) {
       return awaitTask(context, { task, wait: { signal, timeoutMs: raw.waitTimeout } });
@@ -56,15 +93,15 @@ export async function runSchedule(context: Context, name: string, raw: RawRun): 
 export async function backfillSchedule(context: Context, name: string, raw: RawBackfill): Promise<ExitCode> {
   const { output, signal } = context;
   const mode = raw.dryRun === true ? 'dry' : 'submit';
-  const { from, until, parallel } = raw;
-  const { ticks, timeZone } = await withReeve(context, async ({ schedules }) => ({
-    ticks: await schedules.backfill(name, { from, until, parallel, mode, signal }),
-    timeZone: (await schedules.get(name, { signal })).timeZone,
+  const { from, until, parallel, rerun } = raw;
+  const { ticks, zone } = await withReeve(context, async ({ schedules }) => ({
+    ticks: await schedules.backfill(name, { from, until, parallel, rerun, mode, signal }),
+    zone: (await schedules.get(name, { signal })).timeZone,
   }));
-  const { timeZone: offsetsIn } = await import('@reeve/schedules');
-  for (const tick of ticks)
-    await output.show(tick, () => `${formatWall(tick.at, offsetsIn(timeZone))}  ${tick.taskId}`);
-  output.note(`${count(ticks.length, 'task')} ${mode === 'dry' ? 'would be submitted' : 'submitted'}`);
+  const shown = ticks.filter(({ skipped }) => skipped === undefined || output.format === 'json');
+  for (const tick of shown)
+    await output.show(tick, () => `${formatLocalTime(tick.at, timeZone(zone))}  ${tick.taskId}`);
+  output.note(summarizeBackfill(ticks, { isDryRun: mode === 'dry' }));
   return EXIT_CODES.ok;
 }
 
@@ -82,7 +119,7 @@ export function resumeSchedules(context: Context, names: readonly string[], raw:
   return changeSchedules(context, names, async ({ schedules }, name) => {
     const value = await schedules.resume(name, { signal: context.signal, missed });
     const [at] = value.next;
-    const when = at === undefined ? 'is not due any more' : `due in ${formatDuration(Math.max(0, at - Date.now()))}`;
+    const when = at === undefined ? 'no runs remain' : `next run in ${formatDuration(Math.max(0, at - Date.now()))}`;
     return { value, text: `${name}  ${when}` };
   });
 }

@@ -5,12 +5,12 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { isStandardInput, nameOfInput } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { readSchedules } from '../../input/schedule-file.ts';
-import { readText } from '../../input/text-input.ts';
+import { readCommentedText } from '../../input/text-input.ts';
 import { count } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 
-/** The options of `reeve schedules apply`, as commander gives them. */
+/** The parsed flags of `reeve schedules apply`. */
 export interface RawApply {
   readonly prune?: true;
   readonly dryRun?: true;
@@ -20,22 +20,21 @@ export interface RawApply {
 /** `reeve schedules apply`. */
 export async function applySchedules(context: Context, file: string, raw: RawApply): Promise<ExitCode> {
   const { output } = context;
-  const requests = await readSchedules(await readText(file), nameOfInput(file));
+  const requests = await readSchedules(await readCommentedText(file), nameOfInput(file), output.warn);
   const source = raw.source ?? (isStandardInput(file) ? undefined : basename(file));
-  const reports = await applyAll(context, requests, { ...applyOptionsOf(raw), source });
+  const reports = await applyAll(context, requests, { ...toApplyOptions(raw), source });
   if (output.format === 'json') for (const report of reports) await output.json(report);
-  else if (reports.length > 0) await output.line(renderTable(columnsOf(output, Date.now()), reports, output));
-  else output.note('There is no schedule in it.');
-  remarkOn(context, reports, raw);
+  else if (reports.length > 0) await output.line(renderTable(buildColumns(output, Date.now()), reports, output));
+  else output.note('The file contains no schedules.');
+  printNotes(context, reports, raw);
   return EXIT_CODES.ok;
 }
 
-/** What the options mean to the SDK. */
-export function applyOptionsOf({ prune, dryRun }: RawApply): ApplyOptions {
+export function toApplyOptions({ prune, dryRun }: RawApply): ApplyOptions {
   return { ...(prune === true && { prune: 'others' }), ...(dryRun === true && { mode: 'dry' }) };
 }
 
-/** Puts schedules, all or none. */
+/** Validates all schedules before it writes any. */
 export function applyAll(
   context: Context,
   requests: Readonly<Record<string, ScheduleRequest>>,
@@ -44,18 +43,19 @@ export function applyAll(
   return withReeve(context, ({ schedules }) => schedules.apply(requests, { ...options, signal: context.signal }));
 }
 
-/** Says what is to be known beside the results. */
-export function remarkOn({ output }: Context, reports: readonly ApplyReport[], { dryRun }: RawApply): void {
+/** Prints the notes that follow the result table. */
+export function printNotes({ output }: Context, reports: readonly ApplyReport[], { dryRun }: RawApply): void {
   const left = reports.filter(({ result }) => result === 'left').length;
-  if (left > 0) output.note(`${count(left, 'schedule')} left that came from there before: --prune deletes them`);
-  if (dryRun === true) output.note('This was a dry run: nothing has changed.');
+  if (left > 0)
+    output.note(`Kept ${count(left, 'schedule')} that this source used to contain. Add --prune to delete them.`);
+  if (dryRun === true) output.note('Dry run: nothing was changed.');
 }
 
-function columnsOf(output: Output, now: number): readonly Column<ApplyReport>[] {
+function buildColumns(output: Output, now: number): readonly Column<ApplyReport>[] {
   return [{ head: 'SCHEDULE', text: ({ name }) => name }, ...resultColumns<ApplyReport>(output, now)];
 }
 
-/** What came of a schedule, and when it is due next. */
+/** The columns for the result and the next run. */
 export function resultColumns<Row extends Partial<ApplyReport>>(
   { colors }: Output,
   now: number,
@@ -70,7 +70,7 @@ export function resultColumns<Row extends Partial<ApplyReport>>(
   return [
     {
       head: 'RESULT',
-      text: ({ result }) => result ?? 'left out',
+      text: ({ result }) => result ?? 'skipped',
       paint: ({ result }) => (result === undefined ? colors.yellow : paints[result]),
     },
     {

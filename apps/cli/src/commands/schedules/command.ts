@@ -11,15 +11,15 @@ import type { RawApply } from './apply-schedules.ts';
 import type { RawImportCrontab } from './import-crontab.ts';
 import type { RawPutSchedule } from './put-schedule.ts';
 
-const TIME = 'such as 2026-12-31T23:00; without Z or +01:00 by the clocks of the zone';
+const TIME = "such as 2026-12-31T23:00; in the schedule's time zone unless it has an offset";
 const positive = wholeNumber({ min: 1, max: Number.MAX_SAFE_INTEGER });
 
-/** `reeve schedules …`: what submits tasks at its times. `line` is what stands after "--". */
+/** Adds `reeve schedules`. `line` holds the arguments after "--". */
 export function addSchedules(program: Command, act: Act, line?: readonly string[]): void {
   const schedules = program
     .command('schedules')
-    .summary('submit tasks at set times')
-    .description('Schedules submit a task at each of their times, once, whatever crashes.');
+    .summary('Run tasks on a cron or interval schedule')
+    .description('Manage schedules. A schedule submits one task per run, even across failovers.');
   addPut(schedules, act, line);
   addApply(schedules, act);
   addImport(schedules, act);
@@ -36,24 +36,24 @@ export function addSchedules(program: Command, act: Act, line?: readonly string[
 function addPut(schedules: Command, act: Act, command: readonly string[] | undefined): void {
   const put = schedules
     .command('put')
-    .summary('make a schedule, or change it')
-    .description('Makes a schedule, or changes it, and prints when it is due next. The same again changes nothing.')
+    .summary('Create or update a schedule')
+    .description('Create or update a schedule, and print its next runs. Repeating the command changes nothing.')
     .usage('[options] NAME HANDLER | NAME [options] -- COMMAND [ARG…]')
-    .argument('<name>', 'letters, digits, ".", "_" and "-"')
-    .addArgument(nameArgument('handler', '[handler...]', 'the handler to run'))
-    .option('--workflow <file>', 'or a workflow, in place of a handler')
-    .option('--input <json>', 'what the steps of the workflow may refer to as "input": JSON, or @FILE')
-    .option('--cron <expression>', "when, as in '30 2 * * *', or @daily; may be repeated", addText)
-    .option('--every <duration>', 'or how often: 1s to 1d, counted from midnight UTC', duration)
+    .argument('<name>', 'Schedule name: letters, digits, ".", "_" and "-"')
+    .addArgument(nameArgument('handler', '[handler...]', 'Handler to run'))
+    .option('--workflow <file>', 'Workflow file to run instead of a handler')
+    .option('--input <json>', 'Workflow input: JSON or @FILE')
+    .option('--cron <expression>', "Cron expression, such as '30 2 * * *' or @daily (repeatable)", addText)
+    .option('--every <duration>', 'Interval instead of --cron: 1s to 1d, aligned to the Unix epoch', duration)
     .addOption(
-      nameOption('time_zone', '-z, --zone <name>', 'whose clocks --cron means, such as Europe/Berlin (default: UTC)'),
+      nameOption('time_zone', '-z, --zone <name>', 'Time zone of --cron, such as Europe/Berlin (default: UTC)'),
     )
-    .option('--from <time>', `not before this time, ${TIME}`)
-    .option('--to, --until <time>', 'not at this time or later')
-    .option('--except <day>', 'not on this day, such as 2026-12-25; may be repeated', addText)
-    .option('--times <number>', 'so often at most', positive)
-    .option('--phase <duration>', 'shift the times of --every', duration)
-    .option('--spread <duration>', 'start later by a part of this time, always the same for one schedule', duration);
+    .option('--from <time>', `Start time, ${TIME}`)
+    .option('--to, --until <time>', 'End time, exclusive')
+    .option('--except <day>', 'Date to skip, such as 2026-12-25 (repeatable)', addText)
+    .option('--times <number>', 'Maximum number of runs', positive)
+    .option('--phase <duration>', 'Offset of the --every interval', duration)
+    .option('--spread <duration>', 'Maximum start delay, to spread load; constant for each schedule', duration);
   withSettings(withTaskOptions(withWork(withPolicy(put))))
     .addHelpText(
       'after',
@@ -78,12 +78,12 @@ function addApply(schedules: Command, act: Act): void {
   withSettings(
     schedules
       .command('apply')
-      .summary('make and change schedules as a file says')
-      .description('Makes and changes schedules as a file says, YAML or JSON, once all of them are found to be right.')
-      .argument('<file>', '- for standard input')
-      .option('--prune', 'delete what was applied from this file before and is not in it')
-      .option('--source <name>', 'what --prune knows the file by (default: its name without folders)')
-      .option('--dry-run', 'only say what would change'),
+      .summary('Create and update schedules from a file')
+      .description('Create and update schedules from a YAML or JSON file. Nothing changes unless all are valid.')
+      .argument('<file>', 'Schedule file, or - for standard input')
+      .option('--prune', 'Delete schedules that were removed from the file')
+      .option('--source <name>', 'Name that identifies the file for --prune (default: its base name)')
+      .option('--dry-run', 'Show the changes without making them'),
   )
     .addHelpText('after', examples('reeve schedules apply schedules.yaml --prune --dry-run'))
     .action((file: string, raw: RawApply, self: Command) =>
@@ -94,32 +94,26 @@ function addApply(schedules: Command, act: Act): void {
 function addImport(schedules: Command, act: Act): void {
   const command = schedules
     .command('import')
-    .description('Makes schedules of what other programs know.')
+    .description('Import schedules from another scheduler')
     .command('crontab')
-    .summary('make a schedule of each line of a crontab')
+    .summary('Create a schedule for each crontab entry')
     .description(
-      'Makes a schedule of each line of a crontab, as "crontab -l" prints it or as /etc/crontab has it, once all lines are found ' +
-        'to be right. The same again changes nothing.',
+      'Create a schedule for each entry of a user or system crontab. Nothing changes unless all lines are valid. ' +
+        'Repeating the import changes nothing.',
     )
-    .argument('<file>', '- for standard input')
+    .argument('<file>', 'Crontab file, or - for standard input')
+    .addOption(nameOption('time_zone', '-z, --zone <name>', 'Time zone of the crontab (default: that of this machine)'))
     .addOption(
-      nameOption(
-        'time_zone',
-        '-z, --zone <name>',
-        'the time zone of the machine that it comes from (default: that of this one)',
-      ),
+      new Option(
+        '--form <form>',
+        'Crontab format; "system" has a user name before each command (default: detect)',
+      ).choices(['user', 'system']),
     )
-    .addOption(
-      new Option('--form <form>', 'system: a user stands before each command (default: as it looks)').choices([
-        'user',
-        'system',
-      ]),
-    )
-    .option('--prefix <text>', 'what the names of the schedules begin with')
-    .option('--cwd <directory>', 'directory of the commands, at the worker')
-    .option('--prune', 'delete what was imported from this file before and is not in it')
-    .option('--source <name>', 'what --prune knows the file by (default: its name and this machine)')
-    .option('--dry-run', 'only say what would change');
+    .option('--prefix <text>', 'Prefix for the schedule names')
+    .option('--cwd <directory>', 'Working directory of the commands on the worker')
+    .option('--prune', 'Delete schedules that were removed from the crontab')
+    .option('--source <name>', 'Name that identifies the file for --prune (default: its name and this host)')
+    .option('--dry-run', 'Show the changes without making them');
   withSettings(withTaskOptions(withPolicy(command)))
     .addHelpText(
       'after',
@@ -133,11 +127,11 @@ function addImport(schedules: Command, act: Act): void {
     );
 }
 
-/** Adds the options that say what becomes of times at which something is in the way. */
+/** Adds the options for overlapping, missed and failing runs. */
 function withPolicy(command: Command): Command {
   return command
     .addOption(
-      new Option('--overlap <what>', 'at a time when its last task is unfinished (default: skip)').choices([
+      new Option('--overlap <what>', 'Policy for a run while the previous task is unfinished (default: skip)').choices([
         'skip',
         'wait',
         'replace',
@@ -145,20 +139,20 @@ function withPolicy(command: Command): Command {
       ]),
     )
     .addOption(
-      new Option('--missed <what>', 'after times without a master: one task for the latest, or all').choices([
+      new Option('--missed <what>', 'Which missed runs to submit after an outage (default: latest)').choices([
         'latest',
         'all',
       ]),
     )
-    .option('--late <duration>', 'leave out times that are over for longer than this (default: no limit)', duration)
-    .option('--pause-after-failures <number>', 'pause it after so many tasks in a row that failed', positive);
+    .option('--late <duration>', 'Skip runs that are later than this (default: no limit)', duration)
+    .option('--pause-after-failures <number>', 'Pause the schedule after this many consecutive failures', positive);
 }
 
 function addList(schedules: Command, act: Act): void {
-  withSettings(schedules.command('list').description('Lists schedules, and says why one submits nothing.'))
+  withSettings(schedules.command('list').description('List schedules and their status'))
     .addHelpText('after', examples('reeve schedules list', 'reeve schedules list --json | jq .name'))
     .action((_raw, self: Command) =>
-      act(self, async (context) => (await import('./format.ts')).listSchedules(context)),
+      act(self, async (context) => (await import('./actions.ts')).listSchedules(context)),
     );
 }
 
@@ -166,12 +160,12 @@ function addGet(schedules: Command, act: Act): void {
   withSettings(
     schedules
       .command('get')
-      .description('Shows all that is known of a schedule: its task, its next times, what became of the last ones.')
+      .description('Show a schedule with its next runs and history')
       .addArgument(nameArgument('schedule', '<name>')),
   )
     .addHelpText('after', examples('reeve schedules get nightly'))
     .action((name: string, _raw, self: Command) =>
-      act(self, async (context) => (await import('./format.ts')).getSchedule(context, name)),
+      act(self, async (context) => (await import('./actions.ts')).getSchedule(context, name)),
     );
 }
 
@@ -179,13 +173,13 @@ function addNext(schedules: Command, act: Act): void {
   withSettings(
     schedules
       .command('next')
-      .description('Prints when a schedule is due next.')
+      .description('Print the next run times of a schedule')
       .addArgument(nameArgument('schedule', '<name>'))
-      .option('-n, --count <number>', 'so many times', wholeNumber({ min: 1, max: 10_000 }), 5),
+      .option('-n, --count <number>', 'Number of runs to print', wholeNumber({ min: 1, max: 10_000 }), 5),
   )
     .addHelpText('after', examples('reeve schedules next nightly --count 10'))
     .action((name: string, { count }: { readonly count: number }, self: Command) =>
-      act(self, async (context) => (await import('./format.ts')).nextTicks(context, name, count)),
+      act(self, async (context) => (await import('./actions.ts')).nextTicks(context, name, count)),
     );
 }
 
@@ -193,10 +187,10 @@ function addRun(schedules: Command, act: Act): void {
   withSettings(
     schedules
       .command('run')
-      .description('Submits the task of a schedule now, also while it is paused, and prints its id.')
+      .description('Submit the task of a schedule now, even if it is paused')
       .addArgument(nameArgument('schedule', '<name>'))
-      .option('-w, --wait', 'wait until it is done, and print its result; exit code 1 unless it succeeded')
-      .option('--wait-timeout <duration>', 'wait no longer than this; exit code 124 when that is over', duration),
+      .option('-w, --wait', 'Wait for the task and print its result; exit with 1 unless it succeeds')
+      .option('--wait-timeout <duration>', 'Maximum wait; exit with 124 when it expires', duration),
   )
     .addHelpText('after', examples('reeve schedules run nightly --wait'))
     .action((name: string, raw: RawRun, self: Command) =>
@@ -208,17 +202,20 @@ function addBackfill(schedules: Command, act: Act): void {
   withSettings(
     schedules
       .command('backfill')
-      .summary('submit the tasks of times that are over')
-      .description('Submits the tasks of times that are over. The same again adds nothing.')
+      .summary('Submit the past runs of a schedule')
+      .description(
+        'Submit the past runs of a schedule. Runs that succeeded, are unfinished or were backfilled before are skipped.',
+      )
       .addArgument(nameArgument('schedule', '<name>'))
-      .requiredOption('--from <time>', `the first time, ${TIME}`)
-      .requiredOption('--to, --until <time>', 'the end: a task for this time itself is not submitted')
+      .requiredOption('--from <time>', `Start of the range, ${TIME}`)
+      .requiredOption('--to, --until <time>', 'End of the range, exclusive')
       .option(
         '--parallel <number>',
-        'so many of them may run at the same time (default: 1, or any number with overlap "allow")',
+        'Maximum number of concurrent tasks (default: 1, or unlimited with overlap "allow")',
         wholeNumber({ min: 1, max: 100 }),
       )
-      .option('--dry-run', 'only say which times they are'),
+      .addOption(new Option('--rerun <which>', 'Also repeat finished runs').choices(['failed', 'all']))
+      .option('--dry-run', 'List the runs without submitting them'),
   )
     .addHelpText('after', examples('reeve schedules backfill nightly --from 2026-12-01 --to 2026-12-08 --dry-run'))
     .action((name: string, raw: RawBackfill, self: Command) =>
@@ -230,9 +227,9 @@ function addPause(schedules: Command, act: Act): void {
   withSettings(
     schedules
       .command('pause')
-      .description('Has schedules submit nothing until "resume".')
+      .description('Pause schedules')
       .addArgument(nameArgument('schedule', '<names...>'))
-      .option('-m, --reason <text>', 'why, for those who look at the list'),
+      .option('-m, --reason <text>', 'Reason to show in the schedule list'),
   )
     .addHelpText('after', examples("reeve schedules pause nightly -m 'the disk is full'"))
     .action((names: readonly string[], raw: RawPause, self: Command) =>
@@ -244,9 +241,9 @@ function addResume(schedules: Command, act: Act): void {
   withSettings(
     schedules
       .command('resume')
-      .description('Has paused schedules go on.')
+      .description('Resume paused schedules')
       .addArgument(nameArgument('schedule', '<names...>'))
-      .option('--missed', 'make up for the times of the pause, as each schedule does for missed ones'),
+      .option('--missed', 'Treat the runs during the pause as missed runs, instead of skipping them'),
   )
     .addHelpText('after', examples('reeve schedules resume nightly', 'reeve schedules resume nightly --missed'))
     .action((names: readonly string[], raw: RawResume, self: Command) =>
@@ -258,9 +255,9 @@ function addDelete(schedules: Command, act: Act): void {
   withSettings(
     schedules
       .command('delete')
-      .description('Deletes schedules. Tasks that they have submitted live on.')
+      .description('Delete schedules; their submitted tasks keep running')
       .addArgument(nameArgument('schedule', '<names...>'))
-      .option('--cancel-tasks', 'cancel those that are unfinished'),
+      .option('--cancel-tasks', 'Cancel their unfinished tasks'),
   )
     .addHelpText('after', examples('reeve schedules delete nightly'))
     .action((names: readonly string[], raw: RawDelete, self: Command) =>

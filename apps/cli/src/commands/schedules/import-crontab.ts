@@ -1,21 +1,29 @@
 import { hostname } from 'node:os';
 import { basename } from 'node:path';
-import type { Crontab, CrontabForm, CrontabRemark, CrontabSchedule } from '@reeve/schedules';
+import {
+  type Crontab,
+  type CrontabForm,
+  type CrontabRemark,
+  type CrontabSchedule,
+  readCrontab,
+  timeZone,
+  zoneName,
+} from '@reeve/schedules';
 import type { ApplyReport, ScheduleRequest } from '@reeve/sdk';
 import { CliError, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { isStandardInput, nameOfInput } from '../../input/contents.ts';
 import { userName } from '../../input/local-identity.ts';
-import { readText } from '../../input/text-input.ts';
+import { readCommentedText } from '../../input/text-input.ts';
 import { count } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 import { type RawTaskOptions, submitOptionsOf } from '../tasks/task-options.ts';
-import { applyAll, applyOptionsOf, type RawApply, remarkOn, resultColumns } from './apply-schedules.ts';
-import { policyOf, type RawPolicy } from './put-schedule.ts';
+import { applyAll, printNotes, type RawApply, resultColumns, toApplyOptions } from './apply-schedules.ts';
+import { type RawPolicy, toPolicy } from './put-schedule.ts';
 
-/** The options of `reeve schedules import crontab`, as commander gives them. */
+/** The parsed flags of `reeve schedules import crontab`. */
 export interface RawImportCrontab extends RawTaskOptions, RawPolicy, RawApply {
   readonly zone?: string;
   readonly form?: CrontabForm;
@@ -23,7 +31,7 @@ export interface RawImportCrontab extends RawTaskOptions, RawPolicy, RawApply {
   readonly cwd?: string;
 }
 
-/** What a line has become, or why it was left out. */
+/** The schedule that a line became, or why the line was skipped. */
 interface Row extends Partial<ApplyReport> {
   readonly line?: number;
   readonly schedule?: CrontabSchedule;
@@ -33,46 +41,41 @@ interface Row extends Partial<ApplyReport> {
 /** `reeve schedules import crontab`. */
 export async function importCrontab(context: Context, file: string, raw: RawImportCrontab): Promise<ExitCode> {
   const { output } = context;
-  const { zoneName } = await import('@reeve/schedules');
   const zone = zoneName(raw.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone);
   const crontab = await readFrom(file, { ...raw, zone });
   const requests = Object.fromEntries(crontab.schedules.map((schedule) => [schedule.name, requestOf(schedule, raw)]));
   const from = isStandardInput(file) ? userName() : basename(file);
   const source = raw.source ?? `${from}@${hostname()}`;
-  const reports = await applyAll(context, requests, { ...applyOptionsOf(raw), source, conflicts: 'refuse' });
-  const rows = rowsOf(crontab, reports);
-  if (output.format === 'json') for (const row of rows) await output.json(jsonOf(row));
-  else if (rows.length > 0) await output.line(renderTable(columnsOf(output, zone, Date.now()), rows, output));
-  else output.note('There is no line in it that runs something.');
+  const reports = await applyAll(context, requests, { ...toApplyOptions(raw), source, conflicts: 'refuse' });
+  const rows = buildRows(crontab, reports);
+  if (output.format === 'json') for (const row of rows) await output.json(toJson(row));
+  else if (rows.length > 0) await output.line(renderTable(buildColumns(output, zone, Date.now()), rows, output));
+  else output.note('The crontab contains no entries.');
   output.note(
-    `Times are those of ${zone}${raw.zone === undefined ? ', the zone of this machine: --zone says another' : ''}.`,
+    `Times are in ${zone}${raw.zone === undefined ? ', the time zone of this machine. Use --zone to change it' : ''}.`,
   );
-  remarkOn(context, reports, raw);
-  remarkOnCommands(output, crontab, raw);
+  printNotes(context, reports, raw);
+  printCwdNote(output, crontab, raw);
   if (raw.dryRun !== true && reports.some(({ result }) => result === 'created')) {
-    output.note('Cron still runs these lines as well, until you take them out of the crontab there.');
+    output.note('Remove these entries from the crontab, or cron will run them too.');
   }
   return EXIT_CODES.ok;
 }
 
 async function readFrom(file: string, raw: RawImportCrontab & { readonly zone: string }): Promise<Crontab> {
-  const { readCrontab, timeZone } = await import('@reeve/schedules');
   const isOfSystem = /^\/etc\/(crontab$|cron\.d\/)/.test(file);
   try {
     timeZone(raw.zone);
   } catch (cause) {
-    throw usageError(
-      `the zone is ${(cause as Error).message}`,
-      'Say whose clocks the times mean: --zone Europe/Berlin.',
-    );
+    throw usageError(`Invalid time zone ${(cause as Error).message}`, 'Example: --zone Europe/Berlin.');
   }
   const form = raw.form ?? (isOfSystem ? 'system' : undefined);
-  const crontab = readCrontab(await readText(file), { timeZone: raw.zone, form, prefix: raw.prefix });
+  const crontab = readCrontab(await readCommentedText(file), { timeZone: raw.zone, form, prefix: raw.prefix });
   if (crontab.wrong.length === 0) return crontab;
   const lines = crontab.wrong.map(
     ({ line, text, reason }) => `${nameOfInput(file)}: line ${line}${text && ` (${text})`}: ${reason}`,
   );
-  const advice = 'Nothing was imported. Mend these lines in a copy, and import that.';
+  const advice = 'Nothing was imported. Fix these lines in a copy of the file, and import the copy.';
   throw new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice }, lines.join('\n'));
 }
 
@@ -82,13 +85,13 @@ function requestOf({ cron, timeZone, spreadMs, task }: CrontabSchedule, raw: Raw
     cron,
     timeZone,
     ...(spreadMs > 0 && { spreadMs }),
-    ...policyOf(raw),
+    ...toPolicy(raw),
     task: { ...submitOptionsOf(raw), ...task, ...(cwd !== undefined && { cwd }) },
   };
 }
 
-/** All lines that came to something in their order, then what other lines had come to before. */
-function rowsOf({ schedules, leftOut }: Crontab, reports: readonly ApplyReport[]): readonly Row[] {
+/** Lists the entries in line order, followed by the schedules of earlier imports. */
+function buildRows({ schedules, leftOut }: Crontab, reports: readonly ApplyReport[]): readonly Row[] {
   const byName = new Map(schedules.map((schedule) => [schedule.name, schedule]));
   const rows = reports.map((report): Row => {
     const schedule = byName.get(report.name);
@@ -99,32 +102,34 @@ function rowsOf({ schedules, leftOut }: Crontab, reports: readonly ApplyReport[]
   return [...rows, ...remarks].toSorted((a, b) => place(a) - place(b));
 }
 
-function jsonOf({ line, schedule, remark, ...report }: Row): object {
+function toJson({ line, schedule, remark, ...report }: Row): object {
   if (remark !== undefined) return { ...remark, result: 'left_out' };
   return { line, ...report, ...(schedule && { cron: schedule.cron, timeZone: schedule.timeZone }) };
 }
 
-function columnsOf(output: Output, zone: string, now: number): readonly Column<Row>[] {
+function buildColumns(output: Output, zone: string, now: number): readonly Column<Row>[] {
   return [
     { head: 'LINE', text: ({ line }) => String(line ?? ''), align: 'right' },
     { head: 'SCHEDULE', text: ({ name, remark }) => name ?? remark?.text ?? '' },
     ...resultColumns<Row>(output, now),
-    { head: 'WHEN', text: ({ schedule }) => (schedule === undefined ? '' : whenOf(schedule, zone)) },
-    { head: 'WHAT', text: ({ schedule, remark }) => (schedule ? commandOf(schedule) : (remark?.reason ?? '')) },
+    { head: 'WHEN', text: ({ schedule }) => (schedule === undefined ? '' : formatWhen(schedule, zone)) },
+    { head: 'COMMAND', text: ({ schedule, remark }) => (schedule ? formatCommand(schedule) : (remark?.reason ?? '')) },
   ];
 }
 
-function whenOf({ cron, timeZone }: CrontabSchedule, zone: string): string {
+function formatWhen({ cron, timeZone }: CrontabSchedule, zone: string): string {
   return timeZone === zone ? cron : `${cron}  ${timeZone}`;
 }
 
-function commandOf({ command, user }: CrontabSchedule): string {
+function formatCommand({ command, user }: CrontabSchedule): string {
   return user === undefined ? command : `${command}  (cron ran it as ${user})`;
 }
 
-function remarkOnCommands(output: Output, { schedules }: Crontab, { cwd }: RawImportCrontab): void {
+function printCwdNote(output: Output, { schedules }: Crontab, { cwd }: RawImportCrontab): void {
   const atHome = schedules.filter(({ task, command }) => task.cwd === undefined && /^\.\.?\//.test(command));
   if (atHome.length > 0 && cwd === undefined) {
-    output.note(`${count(atHome.length, 'command')} began in the home folder of a user: say which one with --cwd.`);
+    output.note(
+      `Cron ran ${count(atHome.length, 'command')} with a relative path in the user's home directory. Set it with --cwd.`,
+    );
   }
 }

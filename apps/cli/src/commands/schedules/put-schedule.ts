@@ -1,17 +1,19 @@
+import { timeZone as offsetsIn } from '@reeve/schedules';
 import type { ScheduledTaskRequest, ScheduleRequest } from '@reeve/sdk';
 import { usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { defined } from '../../input/defined.ts';
 import { readPayload } from '../../input/json-input.ts';
-import { readWorkflow, taskOfWorkflow } from '../../input/workflow-file.ts';
+import { readWorkflow, toWorkflowTask } from '../../input/workflow-file.ts';
+import type { Output } from '../../output/output.ts';
 import { describeRule } from '../../output/rule.ts';
 import { renderTicks } from '../../output/ticks.ts';
 import { requestOf } from '../tasks/submit-command.ts';
 import { type RawTaskOptions, submitOptionsOf } from '../tasks/task-options.ts';
 import type { RawWork } from '../tasks/work-options.ts';
 
-/** What becomes of times at which something is in the way, as commander gives it. */
+/** The options for overlapping, missed and failing runs. */
 export interface RawPolicy {
   readonly overlap?: NonNullable<ScheduleRequest['overlap']>;
   readonly missed?: NonNullable<ScheduleRequest['missed']>;
@@ -19,7 +21,7 @@ export interface RawPolicy {
   readonly pauseAfterFailures?: number;
 }
 
-/** The options of `reeve schedules put`, as commander gives them. */
+/** The parsed flags of `reeve schedules put`. */
 export interface RawPutSchedule extends RawTaskOptions, RawWork, RawPolicy {
   readonly cron?: readonly string[];
   readonly every?: number;
@@ -34,7 +36,7 @@ export interface RawPutSchedule extends RawTaskOptions, RawWork, RawPolicy {
   readonly input?: string;
 }
 
-/** What the command line asks for: options, the words behind the name, and those after "--" where there are some. */
+/** The parsed command line. `words` follow the name, and `command` follows "--". */
 export interface ScheduleLine {
   readonly name: string;
   readonly raw: RawPutSchedule;
@@ -45,58 +47,69 @@ export interface ScheduleLine {
 /** `reeve schedules put`. */
 export async function putSchedule(context: Context, line: ScheduleLine): Promise<ExitCode> {
   const { output, signal } = context;
-  const request = await scheduleRequestOf(line);
+  const request = await buildScheduleRequest(line, output.warn);
   const report = await withReeve(context, (reeve) => reeve.schedules.put(line.name, request, { signal }));
-  const { timeZone: offsetsIn } = await import('@reeve/schedules');
   await output.show(report, () => {
     const { result, name, next, timeZone, reason } = report;
     const head = `${name} ${result}: ${describeRule(report)}`;
     if (next.length === 0) return `${head}\n${reason?.message ?? ''}`;
     return `${head}\n${renderTicks(next, report, { offsetAt: offsetsIn(timeZone), output, now: Date.now() })}`;
   });
-  for (const warning of report.warnings ?? []) output.note(`${output.colors.yellow('Mind')} that ${warning}.`);
-  if (report.paused !== undefined) output.note(`It stays paused until "reeve schedules resume ${report.name}".`);
+  for (const warning of report.warnings ?? []) output.note(`${output.colors.yellow('Warning')}: ${warning}.`);
+  if (report.paused !== undefined)
+    output.note(`The schedule is still paused. Resume it with "reeve schedules resume ${report.name}".`);
   const here = Intl.DateTimeFormat().resolvedOptions().timeZone;
   if (line.raw.cron !== undefined && line.raw.zone === undefined && here.includes('/') && here !== 'Etc/UTC') {
-    output.note(output.colors.dim(`These are times of UTC. For those of this machine, add --zone ${here}.`));
+    output.note(output.colors.dim(`Times are in UTC. To use this machine's time zone, add --zone ${here}.`));
   }
   return EXIT_CODES.ok;
 }
 
-/** The schedule that a command line asks for. Throws `usage` when it says neither when nor what. */
-export async function scheduleRequestOf({ raw, words, command }: ScheduleLine): Promise<ScheduleRequest> {
+/** Builds a schedule from the command line. @throws CliError `usage` */
+export async function buildScheduleRequest(
+  { raw, words, command }: ScheduleLine,
+  warn: Output['warn'],
+): Promise<ScheduleRequest> {
   const { cron, every, phase, zone, spread, from, until, except, times } = raw;
   if (cron === undefined && every === undefined) {
-    throw usageError('it does not say when', "Add --cron '30 2 * * *' or --every 10m.");
+    throw usageError('A schedule requires --cron or --every.', "Example: --cron '30 2 * * *' or --every 10m.");
   }
-  if (cron !== undefined && every !== undefined) throw usageError('--cron and --every are two ways to say when');
+  if (cron !== undefined && every !== undefined) throw usageError('Use either --cron or --every, not both.');
   const [first = ''] = cron ?? [];
   if (words.length > 1 && /^[\d*,/-]+$/.test(first)) {
-    throw usageError('the cron expression is torn apart by the shell', "Put it in quotes: --cron '30 2 * * *'.");
+    throw usageError(
+      'The shell split the cron expression into several arguments.',
+      "Put it in quotes: --cron '30 2 * * *'.",
+    );
   }
-  const task = await taskOf({ raw, words, command });
+  const task = await buildTask({ raw, words, command }, warn);
   return {
     ...defined({ cron, everyMs: every, phaseMs: phase, timeZone: zone, spreadMs: spread, from, until, except, times }),
-    ...policyOf(raw),
+    ...toPolicy(raw),
     task,
   };
 }
 
-async function taskOf({ raw, words, command }: Omit<ScheduleLine, 'name'>): Promise<ScheduledTaskRequest> {
+async function buildTask(
+  { raw, words, command }: Omit<ScheduleLine, 'name'>,
+  warn: Output['warn'],
+): Promise<ScheduledTaskRequest> {
   const isOther = words.length > 0 || command !== undefined || raw.shell !== undefined;
   if (raw.workflow !== undefined) {
-    if (isOther) throw usageError('--workflow takes the place of a handler or command');
+    if (isOther) throw usageError('--workflow cannot be combined with a handler or a command.');
     const input = raw.input === undefined ? undefined : await readPayload(raw.input, process.stdin, '--input');
-    return { ...submitOptionsOf(raw), ...taskOfWorkflow(await readWorkflow(raw.workflow), input) };
+    return { ...submitOptionsOf(raw), ...toWorkflowTask(await readWorkflow(raw.workflow, { warn }), input) };
   }
-  if (raw.input !== undefined) throw usageError('--input is for --workflow', 'Handlers have --payload.');
+  if (raw.input !== undefined) throw usageError('--input requires --workflow.', 'For a handler, use --payload.');
   if (!isOther) {
-    throw usageError('it does not say what to run', 'Name a handler behind the name, or a command after "--".');
+    throw usageError(
+      'A schedule requires a task.',
+      'Add a handler after the name, a command after "--", or --workflow.',
+    );
   }
   return requestOf({ raw, words, command }, process.stdin);
 }
 
-/** What the options mean to the SDK. */
-export function policyOf({ overlap, missed, late, pauseAfterFailures }: RawPolicy) {
+export function toPolicy({ overlap, missed, late, pauseAfterFailures }: RawPolicy) {
   return defined({ overlap, missed, lateMs: late, pauseAfterFailures });
 }

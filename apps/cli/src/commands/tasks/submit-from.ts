@@ -17,7 +17,7 @@ export async function submitFrom(context: Context, file: string, wait: CallOptio
   const input = await openRepeatable(file, { stdin: process.stdin, signal: context.signal });
   try {
     // The input is read twice, so that every invalid line is reported before anything is submitted.
-    const total = await countTasks(input);
+    const total = await countTasks(input, context.output.warn);
     return await withReeve(
       context,
       async (reeve) => {

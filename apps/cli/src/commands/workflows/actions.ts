@@ -14,7 +14,7 @@ import { awaitTask } from '../tasks/await-task.ts';
 import { overElections } from '../tasks/election-wait.ts';
 import { idOf } from '../tasks/submitted-id.ts';
 
-/** The options of `reeve workflows submit`, as commander gives them. */
+/** The parsed flags of `reeve workflows submit`. */
 export interface RawSubmitWorkflow {
   readonly input?: string;
   readonly name?: string;
@@ -26,7 +26,7 @@ export interface RawSubmitWorkflow {
   readonly waitTimeout?: number;
 }
 
-/** The options of `reeve workflows retry`, as commander gives them. */
+/** The parsed flags of `reeve workflows retry`. */
 export interface RawRetryWorkflow {
   readonly from?: string;
 }
@@ -34,7 +34,7 @@ export interface RawRetryWorkflow {
 /** `reeve workflows submit`. */
 export async function submitWorkflow(context: Context, file: string, raw: RawSubmitWorkflow): Promise<ExitCode> {
   const { signal, output } = context;
-  const { name, workflow } = await readWorkflow(file, raw.name);
+  const { name, workflow } = await readWorkflow(file, { name: raw.name, warn: output.warn });
   const input = raw.input === undefined ? undefined : await readPayload(raw.input, process.stdin, '--input');
   const { queue, timeout: timeoutMs, tag: tags, id } = raw;
   const options = { ...defined({ queue, timeoutMs, tags, id }), signal };
@@ -55,7 +55,7 @@ export async function submitWorkflow(context: Context, file: string, raw: RawSub
 export async function getWorkflow(context: Context, id: string): Promise<ExitCode> {
   const { output, signal } = context;
   const report = await withReeve(context, (reeve) => reeve.workflows.get(id, { signal }));
-  await output.show(report, () => outlineText(report, output));
+  await output.show(report, () => formatWorkflow(report, output));
   return EXIT_CODES.ok;
 }
 
@@ -63,18 +63,18 @@ export async function getWorkflow(context: Context, id: string): Promise<ExitCod
 export async function retryWorkflow(context: Context, id: string, { from }: RawRetryWorkflow): Promise<ExitCode> {
   const { output, signal } = context;
   await withReeve(context, (reeve) => reeve.workflows.retry(id, { signal, from, by: ownName() }));
-  await output.show({ taskId: id, done: 'waiting again' }, () => `${id} runs again`);
+  await output.show({ taskId: id, done: 'waiting again' }, () => `Retrying ${id}`);
   return EXIT_CODES.ok;
 }
 
-function outlineText({ name, task, steps }: WorkflowReport, output: Output): string {
+function formatWorkflow({ name, task, steps }: WorkflowReport, output: Output): string {
   const paint = paintState(task.state, output.colors);
   const note = describeState(task);
   const head = `${name} ${task.taskId}  ${paint(task.state)}${note === '' ? '' : `  ${note}`}`;
-  return `${head}\n\n${renderTable(columnsOf(output), steps, output)}`;
+  return `${head}\n\n${renderTable(buildColumns(output), steps, output)}`;
 }
 
-function columnsOf({ colors }: Output): readonly Column<StepSummary>[] {
+function buildColumns({ colors }: Output): readonly Column<StepSummary>[] {
   const paint = ({ state }: StepSummary) => {
     if (state === 'open' || state === 'skipped') return colors.dim;
     return paintState(state, colors);
@@ -83,27 +83,27 @@ function columnsOf({ colors }: Output): readonly Column<StepSummary>[] {
     { head: 'STEP', text: ({ name }) => name },
     { head: 'AFTER', text: ({ after }) => after.join(', ') || '-', widthMax: 30 },
     { head: 'STATE', text: ({ state }) => state, paint },
-    { head: 'TOOK', text: tookText, align: 'right' },
-    { head: 'TASKS', text: tasksText },
-    { head: 'NOTE', text: noteText },
+    { head: 'TOOK', text: formatElapsed, align: 'right' },
+    { head: 'TASKS', text: formatTasks },
+    { head: 'NOTE', text: formatNote },
   ];
 }
 
-function tookText({ startedAt, finishedAt }: StepSummary): string {
+function formatElapsed({ startedAt, finishedAt }: StepSummary): string {
   return startedAt === undefined || finishedAt === undefined
     ? '-'
     : formatDuration(Math.max(0, finishedAt - startedAt));
 }
 
-/** Its task, or how many of its tasks stand how. */
-function tasksText({ tasks, taskId }: StepSummary): string {
+/** Shows the id of a single task, or the number of tasks in each state. */
+function formatTasks({ tasks, taskId }: StepSummary): string {
   const counts = Object.entries(tasks);
   const all = counts.reduce((sum, [, number]) => sum + number, 0);
   if (all <= 1) return taskId ?? '-';
   return counts.map(([state, number]) => `${withThousands(number)} ${state}`).join(', ');
 }
 
-function noteText({ message = '', tasks, taskId }: StepSummary): string {
+function formatNote({ message = '', tasks, taskId }: StepSummary): string {
   const isOneOfMany = message !== '' && Object.values(tasks).reduce((sum, number) => sum + number, 0) > 1;
   return isOneOfMany ? `${taskId}: ${message}` : message;
 }

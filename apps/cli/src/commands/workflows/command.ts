@@ -6,12 +6,12 @@ import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import type { RawRetryWorkflow, RawSubmitWorkflow } from './actions.ts';
 
-/** `reeve workflows …`: tasks that depend on each other. */
+/** Adds `reeve workflows`. */
 export function addWorkflows(program: Command, act: Act): void {
   const workflows = program
     .command('workflows')
-    .summary('submit tasks that depend on each other')
-    .description('A workflow submits tasks one after the other, as each depends on others. It is a task itself.');
+    .summary('Run tasks that depend on each other')
+    .description('Manage workflows. A workflow is a task that runs a graph of steps in dependency order.');
   addSubmit(workflows, act);
   addGet(workflows, act);
   addRetry(workflows, act);
@@ -20,17 +20,17 @@ export function addWorkflows(program: Command, act: Act): void {
 function addSubmit(workflows: Command, act: Act): void {
   const command = workflows
     .command('submit')
-    .summary('submit a workflow that stands in a file')
-    .description('Submits a workflow that stands in a file, YAML or JSON, and prints its id.')
-    .argument('<file>', '- for standard input')
-    .option('--input <json>', 'what its steps may refer to as "input": JSON, or @FILE')
-    .option('--name <name>', 'what it is called (default: what the file says, or the name of the file)')
-    .addOption(nameOption('task_queue', '-q, --queue <name>', 'queue it waits in itself (default: "default")'))
-    .option('--timeout <duration>', 'end it when it takes longer than this (default: no limit)', duration)
-    .option('--tag <name=value>', 'find it and its tasks by this, such as customer=42; may be repeated', addTag)
-    .option('--id <id>', 'a task id of your own (UUID version 7): submitting it again changes nothing')
-    .option('-w, --wait', 'wait until it is done, and print its result; exit code 1 unless it succeeded')
-    .option('--wait-timeout <duration>', 'wait no longer than this; exit code 124 when that is over', duration);
+    .summary('Submit a workflow from a file')
+    .description('Submit a workflow from a YAML or JSON file, and print its task id.')
+    .argument('<file>', 'Workflow file, or - for standard input')
+    .option('--input <json>', 'Workflow input: JSON or @FILE')
+    .option('--name <name>', 'Workflow name (default: the "name" key, or the file name)')
+    .addOption(nameOption('task_queue', '-q, --queue <name>', 'Queue of the workflow task itself (default: "default")'))
+    .option('--timeout <duration>', 'Timeout for the whole workflow (default: no limit)', duration)
+    .option('--tag <name=value>', 'Tag for the workflow and its tasks, such as customer=42 (repeatable)', addTag)
+    .option('--id <id>', 'Task id (UUID version 7), which makes the submission idempotent')
+    .option('-w, --wait', 'Wait for the workflow and print its result; exit with 1 unless it succeeds')
+    .option('--wait-timeout <duration>', 'Maximum wait; exit with 124 when it expires', duration);
   withSettings(command)
     .addHelpText(
       'after',
@@ -48,7 +48,7 @@ function addGet(workflows: Command, act: Act): void {
   withSettings(
     workflows
       .command('get')
-      .description('Shows how each step of a workflow stands.')
+      .description('Show the status of each step of a workflow')
       .addArgument(nameArgument('task', '<id>')),
   )
     .addHelpText('after', examples('reeve workflows get 01a1f9d8-ea13-7650-9fc1-40191144f53a'))
@@ -61,10 +61,12 @@ function addRetry(workflows: Command, act: Act): void {
   withSettings(
     workflows
       .command('retry')
-      .summary('run again what has not succeeded')
-      .description('Runs a finished workflow again: what has not succeeded, and all that follows from that.')
+      .summary('Retry the unsuccessful steps of a workflow')
+      .description(
+        'Retry a finished workflow. Reruns the steps that did not succeed, and the steps that depend on them.',
+      )
       .addArgument(nameArgument('task', '<id>'))
-      .option('--from <step>', 'this step and all that follows, even if it had succeeded'),
+      .option('--from <step>', 'Also rerun this step and its dependents, even if it succeeded'),
   )
     .addHelpText('after', examples('reeve workflows retry 01a1f9d8-ea13-7650-9fc1-40191144f53a --from resize'))
     .action((id: string, raw: RawRetryWorkflow, self: Command) =>

@@ -60,6 +60,10 @@ const backfillRequest = z
       description:
         'Maximum number of concurrent backfill tasks, up to 100. Default: 1, or unlimited with overlap "allow".',
     }),
+    rerun: z
+      .enum(['failed', 'all'])
+      .exactOptional()
+      .meta({ description: 'Also repeat finished runs: those that did not succeed, or all.' }),
     dryRun: z.boolean().exactOptional().meta({ description: 'Count the runs without submitting them.' }),
   })
   .meta({ id: 'BackfillRequest' });
@@ -123,7 +127,8 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     may: 'operate',
     operationId: 'backfillSchedule',
     summary: 'Submit the past runs of a schedule',
-    description: 'Idempotent: repeating a backfill submits no duplicates.',
+    description:
+      'Skips runs that succeeded, are unfinished or were backfilled before, so it is idempotent without "rerun".',
     body: backfillRequest,
     response: responses.backfill,
     about: ({ params: { name }, body: { dryRun, ...rest } }) =>
@@ -131,10 +136,15 @@ export const SCHEDULE_ROUTES: readonly ApiRoute[] = [
     run: async ({ state, params, body: { dryRun, ...rest }, signal }) => {
       const mode = dryRun === true ? 'dry' : 'submit';
       const ticks = await state.reeve.schedules.backfill(scheduleName(params), { ...rest, mode, signal });
-      const [first, last] = [ticks[0], ticks.at(-1)];
+      const submitted = ticks.filter(({ skipped }) => skipped === undefined);
+      const skipped = ticks.length - submitted.length;
+      const repeated = submitted.filter(({ repeats, mayRepeat }) => repeats !== undefined || mayRepeat).length;
+      const [first, last] = [submitted[0], submitted.at(-1)];
       return {
         name: scheduleName(params),
-        tasks: ticks.length,
+        tasks: submitted.length,
+        ...(skipped > 0 && { skipped }),
+        ...(repeated > 0 && { repeated }),
         ...(first && last && { firstAt: first.at, lastAt: last.at }),
       };
     },

@@ -334,6 +334,8 @@ export const backfill = z
   .object({
     name: z.string(),
     tasks: count.describe('Tasks submitted or, with "dryRun", that would be submitted.'),
+    skipped: count.optional().describe('Runs that were skipped because they already have a task.'),
+    repeated: count.optional().describe('Submitted runs that ran, or may have run, before.'),
     firstAt: time.optional().describe('Scheduled time of the first task.'),
     lastAt: time.optional().describe('Scheduled time of the last task.'),
   })

@@ -114,7 +114,11 @@ export class StepTasks {
     const finished = this.#requester.request<TaskStatus>({ do: 'finished', taskId, how });
     if (how !== 'joined') {
       void cancelled.promise.then(() => this.#cancel(taskId));
-      return finished;
+      return finished.catch(async (error: unknown) => {
+        // Otherwise the task of the failed step would start as soon as the workflow releases its key.
+        if (hasCode(error, 'task_deadlock')) await this.#cancel(taskId);
+        throw error;
+      });
     }
     // A joined task belongs to another submitter, so a cancellation ends only the wait.
     finished.catch(() => undefined);

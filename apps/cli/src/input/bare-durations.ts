@@ -1,0 +1,22 @@
+import { formatDuration } from './duration.ts';
+
+/** The duration fields of a task whose name does not state a unit. */
+export const TASK_DURATIONS = ['delay', 'timeout', 'backoff'] as const;
+
+export interface BareDuration {
+  readonly field: string;
+  /** Phrased to follow the name of the input. */
+  readonly warning: string;
+}
+
+/** Finds durations without a unit. They mean milliseconds, but most authors expect seconds. */
+export function findBareDurations(object: unknown, fields: readonly string[]): readonly BareDuration[] {
+  if (typeof object !== 'object' || object === null) return [];
+  return fields.flatMap((field) => {
+    const value: unknown = Reflect.get(object, field);
+    if (typeof value !== 'number' || value === 0) return [];
+    const read = formatDuration(value);
+    const warning = `has "${field}: ${value}" without a unit, which is read as milliseconds (${read}). Write ${value}s for seconds, or ${value}ms to keep it.`;
+    return [{ field, warning }];
+  });
+}

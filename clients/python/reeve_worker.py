@@ -262,10 +262,11 @@ class Worker:
             threading.Thread(target=lambda: signals.get() and self.drain(), daemon=True).start()
             for number in (signal.SIGTERM, signal.SIGINT):
                 signal.signal(number, lambda number, _: signals.put(number))
-        registration = {"host": socket.gethostname(), "pid": os.getpid(), "slots": self._slots, **self._options}
+        identity = {"host": socket.gethostname(), "pid": os.getpid(), "slots": self._slots, **self._options}
         while not self._draining.is_set():
             sent = time.monotonic()
-            received = self._reeve.insist("POST", "/workers", {"handlers": list(self._handlers), **registration}, self._draining)
+            registration = {"handlers": list(self._handlers), **identity}
+            received = self._reeve.insist("POST", "/workers", registration, self._draining)
             if received is None:
                 return
             log.info("worker %s is registered", received["workerId"])

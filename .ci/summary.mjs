@@ -1,29 +1,26 @@
 // Summarises the steps of .ci/run. A step that failed without a failed test counts as one failure.
-import { relative } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { hasFailed, readSteps } from './results.mjs';
 
 /** These steps run Jest, so a missing report is a failure. */
 const JEST_STEPS = ['test', 'integration', 'package'];
 const SLOWEST_SHOWN = 10;
 
+const hasFailed = ({ status }) => status === 'failed';
 const steps = readSteps(process.argv[2] ?? '.ci/out');
-const reruns = new Map(steps.find(({ name }) => name === 'rerun')?.files?.map((file) => [file.name, file]));
 const notes = [];
 let passed = 0;
 let failed = 0;
 
-for (const { name, code, seconds, files } of steps.filter((step) => step.name !== 'rerun')) {
-  const finalResults = (files ?? []).map((file) => reruns.get(file.name) ?? file);
-  const failures = finalResults.filter(hasFailed).flatMap(describeFailures);
-  const flaky = (files ?? []).filter((file, i) => hasFailed(file) && !hasFailed(finalResults[i]));
-  notes.push(...flaky.flatMap(describeFailures).map((text) => `flaky (passed when run alone): ${text}`));
-  notes.push(...failures.map((text) => `failed: ${text}`));
-  const hasOtherFailure = code === 0 ? JEST_STEPS.includes(name) && files === undefined : !files?.some(hasFailed);
-  const count = (status) =>
-    finalResults.flatMap((file) => file.assertionResults).filter((t) => t.status === status).length;
+for (const { name, code, seconds, files } of steps) {
+  const failures = (files ?? []).filter(hasFailed).flatMap(describeFailures);
+  const tests = (files ?? []).flatMap((file) => file.assertionResults);
+  const count = (status) => tests.filter((test) => test.status === status).length;
+  const isBroken = code !== 0 || (JEST_STEPS.includes(name) && files === undefined);
   passed += count('passed');
-  failed += failures.length + Number(hasOtherFailure);
+  failed += Math.max(failures.length, Number(isBroken));
+  notes.push(...failures.map((text) => `failed: ${text}`));
   const counts = files ? `, ${count('passed')} passed, ${failures.length} failed, ${count('pending')} skipped` : '';
   console.log(`${name}: ${code === 0 ? 'ok' : `exit code ${code}`}, ${seconds} s${counts}`);
 }
@@ -35,6 +32,17 @@ for (const [name, ms] of durations.sort((a, b) => b[1] - a[1]).slice(0, SLOWEST_
 for (const note of notes) console.log(note);
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;
+
+/** Reads the steps that .ci/run recorded in `out`. `files` holds Jest's results per test file, if the step wrote any. */
+function readSteps(out) {
+  const lines = readFileSync(join(out, 'steps'), 'utf8').trim().split('\n');
+  return lines.map((line) => {
+    const [name, code, seconds] = line.split(' ');
+    const report = join(out, `${name}.json`);
+    const files = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')).testResults : undefined;
+    return { name, code: Number(code), seconds: Number(seconds), files };
+  });
+}
 
 /** Returns one line per failed test, or one for the file if it failed outside any test. */
 function describeFailures({ name, message, assertionResults }) {

@@ -3,8 +3,9 @@ import { CodedError } from '@reeve/base';
 import type { Overview } from '@reeve/sdk';
 import { type CheckResult, checkFailure, checkOverview, monitorLine } from '../src/commands/cluster/check-status.ts';
 
+const primary = { masterId: 'm1', host: 'box', pid: 1, since: 0, epoch: 3 };
 const healthy: Overview = {
-  primary: { masterId: 'm1', host: 'box', pid: 1, since: 0, epoch: 3 },
+  primary,
   masters: 2,
   workers: 1,
   slots: 4,
@@ -20,6 +21,18 @@ describe('status --check', () => {
   test.each<[string, Overview, CheckResult['status'], readonly string[]]>([
     ['is ok when all workers are busy', healthy, 'ok', []],
     ['is critical without a primary', headless, 'critical', ['no primary master']],
+    [
+      'is critical while the terms of the primary keep failing',
+      { ...healthy, primary: { ...primary, failing: { terms: 4, reason: 'disk full' } } },
+      'critical',
+      ['the primary master has failed 4 times in a row: disk full'],
+    ],
+    [
+      'warns about children that their parents block',
+      { ...healthy, reasons: [{ code: 'limit_held_by_parents', message: 'parents hold the limit', tasks: 1 }] },
+      'warning',
+      ['1 task cannot start: parents hold the limit'],
+    ],
     ['is critical without workers', { ...healthy, workers: 0 }, 'critical', ['no workers']],
     [
       'warns about tasks that no worker can run',

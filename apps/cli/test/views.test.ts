@@ -105,6 +105,20 @@ describe('formatOverview()', () => {
     ]);
   });
 
+  test('shows why the primary keeps failing', () => {
+    const primary = {
+      masterId: 'm1',
+      host: 'box',
+      pid: 1,
+      since: now,
+      epoch: 3,
+      failing: { terms: 4, reason: 'disk full' },
+    };
+    expect(formatOverview({ ...overview, primary }, output, now)).toContain(
+      'problem  the primary master has failed 4 times in a row: disk full',
+    );
+  });
+
   test('marks estimated counts', () => {
     expect(formatOverview({ ...overview, counts: 'estimated' }, output, now)).toContain(
       '1,200 waiting  4 running  ~7 succeeded  ~1 failed',

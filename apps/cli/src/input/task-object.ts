@@ -11,12 +11,12 @@ import { parseMemory } from './memory.ts';
 export type Reading<T> = { readonly value: T } | { readonly problem: string };
 
 /** A duration in a file: a string such as `5m`, or milliseconds. */
-export const durationIn = amountIn(z.int().min(0).max(DURATION_MS_MAX), parseDuration);
+export const durationIn = amountField(z.int().min(0).max(DURATION_MS_MAX), parseDuration);
 /** A memory size in a file: a string such as `2G`, or MiB. */
-export const memoryField = amountIn(z.int(), parseMemory);
+export const memoryField = amountField(z.int(), parseMemory);
 
 /** Accepts a number, or a string that `parse` converts to one. */
-function amountIn(number: z.ZodInt, parse: (text: string) => number) {
+function amountField(number: z.ZodInt, parse: (text: string) => number) {
   return z.union([number, z.string()]).transform((value, context) => {
     if (typeof value === 'number') return value;
     try {
@@ -37,7 +37,7 @@ const commandLine = z.strictObject({
   env: z.record(z.string(), z.string()).optional(),
   ...settings,
 });
-/** The words that say what a task runs, and how. */
+/** All fields of a task in a file. */
 export const TASK_WORDS: Readonly<Record<string, unknown>> = { ...handlerLine.shape, ...commandLine.shape };
 
 /** Reads the task that an object in a file describes: `handler`, `argv` or `shell`, and any task options. */
@@ -48,7 +48,7 @@ export function readTask(value: unknown): Reading<TaskRequest> {
   const read = readAs<SubmitOptions>('handler' in value ? handlerLine : commandLine, value);
   if ('problem' in read) return read;
   const task: Record<string, unknown> = 'handler' in value ? { ...read.value } : { argv: [], ...read.value };
-  // In files, the alias has always won over the canonical name.
+  // In files, an alias takes precedence over the canonical name.
   for (const [alias, { of }] of Object.entries(OPTION_ALIASES))
     if (task[alias] !== undefined && task[alias] !== false) delete task[of];
   if (task.once === false) delete task.once;

@@ -202,7 +202,7 @@ describe('submit()', () => {
       'handler that has no name',
     ],
     ['no handler', (sdk) => sdk.submit(undefined as never), 'handler that has no name'],
-    ['a name for a request', (sdk) => sdk.submitAll(['resize' as never]), '"resize" is no task'],
+    ['a name for a request', (sdk) => sdk.submitAll(['resize' as never]), 'Invalid task "resize"'],
   ])('rejects %s from a JavaScript caller before sending anything', async (_what, submit, message) => {
     await expect(submit(reeve)).rejects.toMatchObject({
       code: 'invalid_task',

@@ -1,5 +1,6 @@
 import { codeOf, messageOf } from '@reeve/base';
 import type { Overview } from '@reeve/sdk';
+import type { PrimaryFailure } from '@reeve/tasks';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { count } from '../../output/format.ts';
@@ -31,6 +32,7 @@ const STUCK: ReadonlySet<string> = new Set([
   'memory_not_offered',
   'workers_draining',
   'slots_held_by_parents',
+  'limit_held_by_parents',
 ]);
 
 /** `reeve status --check`: prints one line and returns a monitoring exit code. */
@@ -64,7 +66,11 @@ export function checkFailure(error: unknown): CheckResult {
 
 /** `critical` if no task can run; `warning` if a worker is lost or some tasks have no suitable worker. */
 export function checkOverview({ primary, workers, reasons, lostWorkers = [] }: Overview): CheckResult {
-  const critical = [primary === undefined ? 'no primary master' : [], workers === 0 ? 'no workers' : []].flat();
+  const critical = [
+    primary === undefined ? 'no primary master' : [],
+    primary?.failing === undefined ? [] : formatPrimaryFailure(primary.failing),
+    workers === 0 ? 'no workers' : [],
+  ].flat();
   const stuck = reasons.filter(({ code }) => STUCK.has(code));
   const warnings = [
     ...lostWorkers.map(({ workerId, tasks }) => `worker ${workerId} was lost with ${count(tasks, 'task')}`),
@@ -73,6 +79,11 @@ export function checkOverview({ primary, workers, reasons, lostWorkers = [] }: O
   const problems = [...critical, ...warnings];
   if (critical.length > 0) return { status: 'critical', problems };
   return { status: problems.length === 0 ? 'ok' : 'warning', problems };
+}
+
+/** Describes a primary whose terms keep failing. */
+export function formatPrimaryFailure({ terms, reason }: PrimaryFailure): string {
+  return `the primary master has failed ${count(terms, 'time')} in a row: ${reason}`;
 }
 
 /** Formats the status line, with performance data after the "|" (Monitoring Plugins guidelines). */

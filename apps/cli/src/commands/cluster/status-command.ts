@@ -9,7 +9,7 @@ import type { Output } from '../../output/output.ts';
 import { renderTable } from '../../output/table.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
-import { CHECK_LEVELS, type CheckLevel, checkStatus } from './check-status.ts';
+import { CHECK_LEVELS, type CheckLevel, checkStatus, formatPrimaryFailure } from './check-status.ts';
 
 const WATCH_PAUSE_MS = 1_000;
 /** Maximum number of lost workers or waiting reasons to print. */
@@ -76,9 +76,11 @@ export function formatOverview(overview: Overview, output: Pick<Output, 'colors'
   const { primary, masters, workers, slots, tasks, oldestWaitingSince } = overview;
   const since = primary === undefined ? '' : `, epoch ${primary.epoch}, for ${ago(primary.since, now)}`;
   const oldest = oldestWaitingSince === undefined ? '' : colors.dim(`  oldest waiting ${ago(oldestWaitingSince, now)}`);
+  const failing = primary?.failing === undefined ? undefined : formatPrimaryFailure(primary.failing);
   const details = renderDetails(
     [
       ['primary', primary === undefined ? colors.red('none') : `${colors.green(primary.masterId)}${since}`],
+      ['problem', failing],
       ['masters', String(masters)],
       ['workers', `${workers}, ${tasks.running} of ${count(slots, 'slot')} busy`],
       ['tasks', tasksLine(overview, output) + oldest],

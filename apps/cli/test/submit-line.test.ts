@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
 import { Command } from 'commander';
-import { addSubmit, requestOf, requireFileOnly, type SubmitLine } from '../src/commands/tasks/submit-command.ts';
+import { addSubmit, buildRequest, requireFileOnly, type SubmitLine } from '../src/commands/tasks/submit-command.ts';
 
 const line = (parts: Partial<SubmitLine>): SubmitLine => ({ raw: {}, words: [], command: undefined, ...parts });
 const stdin = (text = '') => Readable.from([text]);
@@ -64,14 +64,14 @@ describe('submit', () => {
       { handler: 'a', repeat: 'once' },
     ],
   ])('builds one request from %j', async (parts, request) => {
-    expect(await requestOf(line(parts), stdin())).toEqual({
+    expect(await buildRequest(line(parts), stdin())).toEqual({
       ...('handler' in request ? { payload: null } : {}),
       ...request,
     });
   });
 
   test('reads the payload from standard input for "-"', async () => {
-    expect(await requestOf(line({ words: ['a'], raw: { payload: '-' } }), stdin('[1, 2]'))).toMatchObject({
+    expect(await buildRequest(line({ words: ['a'], raw: { payload: '-' } }), stdin('[1, 2]'))).toMatchObject({
       payload: [1, 2],
     });
   });
@@ -89,7 +89,7 @@ describe('submit', () => {
     [{ words: ['a'], raw: { payload: '{a}' } }, '--payload is not JSON'],
     [{ words: ['a'], raw: { payload: '-' } }, 'standard input is not JSON'],
   ])('rejects %j: %s', async (parts, message) => {
-    await expect(requestOf(line(parts), stdin())).rejects.toMatchObject({
+    await expect(buildRequest(line(parts), stdin())).rejects.toMatchObject({
       code: 'usage',
       message: expect.stringContaining(message),
     });

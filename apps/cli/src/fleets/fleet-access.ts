@@ -2,7 +2,7 @@ import type { FleetStore, FleetWritten, StoredFleet } from '@reeve/fleets';
 import { CliError, quote } from '../cli-error.ts';
 import { type Context, withClient } from '../context.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
-import { ownName } from '../input/local-identity.ts';
+import { localIdentity } from '../input/local-identity.ts';
 
 /** Maximum number of attempts when concurrent writes conflict. */
 const TRIES = 5;
@@ -51,5 +51,5 @@ export async function retryOnConflict(write: () => Promise<FleetWritten>): Promi
 
 /** Returns `--author`, or user@host by default. */
 export function resolveAuthor({ author }: { readonly author?: string }): string {
-  return author ?? ownName();
+  return author ?? localIdentity();
 }

@@ -3,7 +3,7 @@ import type { FleetSpec } from '@reeve/fleets';
 import { isQueueName, QUEUE_NAME_RULE } from '@reeve/tasks';
 import * as z from 'zod';
 import { quote, usageError } from '../cli-error.ts';
-import { durationIn, memoryField, type Reading, readAs } from '../input/task-object.ts';
+import { durationField, memoryField, type Parsed, readAs } from '../input/task-object.ts';
 import { readYaml, textBelow } from '../input/yaml.ts';
 
 /** A fleet as defined in a fleet file. */
@@ -62,14 +62,14 @@ const fleet = z.strictObject({
     .strictObject({
       parallel: z.int().min(1).optional(),
       surge: count.optional(),
-      healthyMs: durationIn.optional(),
-      deadlineMs: durationIn.optional(),
+      healthyMs: durationField.optional(),
+      deadlineMs: durationField.optional(),
       onFailure: z.enum(['back', 'stop']).optional(),
       failuresMax: share.optional(),
     })
     .optional(),
-  stop: z.strictObject({ drainMs: durationIn.optional() }).optional(),
-  scale: z.strictObject({ min: count, max: count, clearWithinMs: durationIn.optional() }).optional(),
+  stop: z.strictObject({ drainMs: durationField.optional() }).optional(),
+  scale: z.strictObject({ min: count, max: count, clearWithinMs: durationField.optional() }).optional(),
 });
 
 type Raw = z.infer<typeof fleet>;
@@ -88,7 +88,7 @@ export function readFleets(content: string, file: string): readonly FleetFile[] 
   return found.value;
 }
 
-function parseFleets(documents: readonly unknown[], file: string): Reading<readonly FleetFile[]> {
+function parseFleets(documents: readonly unknown[], file: string): Parsed<readonly FleetFile[]> {
   if (documents.length === 0) return { problem: 'defines no fleet' };
   const fleets: FleetFile[] = [];
   for (const document of documents) {

@@ -16,7 +16,7 @@ export function isStandardInput(file: string): boolean {
 }
 
 /** The name of an input in messages. */
-export function nameOfInput(file: string): string {
+export function inputName(file: string): string {
   return isStandardInput(file) ? 'standard input' : file;
 }
 

@@ -1,7 +1,7 @@
 import { hostname, userInfo } from 'node:os';
 
 /** Returns user@host, recorded as the author of changes. */
-export function ownName(): string {
+export function localIdentity(): string {
   return `${userName()}@${hostname()}`;
 }
 

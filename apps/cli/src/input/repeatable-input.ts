@@ -2,7 +2,7 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { messageOf } from '@reeve/base';
 import { interrupted, usageError } from '../cli-error.ts';
-import { isStandardInput, nameOfInput } from './contents.ts';
+import { inputName, isStandardInput } from './contents.ts';
 
 /** Maximum size of piped input, which is buffered in memory. */
 const BUFFERED_BYTES_MAX = 1024 * 1024 * 1024;
@@ -27,7 +27,7 @@ export interface InputOptions {
  * @throws CliError `usage` if it cannot be read, or `interrupted`
  */
 export async function openRepeatable(file: string, { stdin, signal }: InputOptions): Promise<RepeatableInput> {
-  const source = nameOfInput(file);
+  const source = inputName(file);
   try {
     if (isStandardInput(file)) return await bufferStream(source, addAbortSignal(signal, stdin));
     const handle = await open(file);

@@ -5,7 +5,7 @@ import { CliError, quote } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
 import { defined } from './defined.ts';
-import { durationIn, type Reading, readAs, readTask, TASK_WORDS } from './task-object.ts';
+import { durationField, type Parsed, readAs, readTask, TASK_FIELDS } from './task-object.ts';
 import { classifyInTask, convertNestedWorkflow, type FileContext } from './workflow-file.ts';
 import { type PathSegment, readYaml, type ScalarKind } from './yaml.ts';
 
@@ -21,17 +21,17 @@ const EXAMPLE = `nightly:
 
 const schedule = z.strictObject({
   cron: z.union([z.string(), z.array(z.string())]).optional(),
-  every: durationIn.optional(),
-  phase: durationIn.optional(),
+  every: durationField.optional(),
+  phase: durationField.optional(),
   timeZone: z.string().optional(),
-  spread: durationIn.optional(),
+  spread: durationField.optional(),
   from: z.union([z.string(), z.number()]).optional(),
   until: z.union([z.string(), z.number()]).optional(),
   except: z.union([z.string(), z.array(z.string())]).optional(),
   times: z.int().optional(),
   overlap: z.enum(['skip', 'wait', 'replace', 'allow']).optional(),
   missed: z.enum(['latest', 'all']).optional(),
-  late: durationIn.optional(),
+  late: durationField.optional(),
   pauseAfterFailures: z.int().optional(),
   task: z.unknown().optional(),
   // The names that the SDK uses.
@@ -105,11 +105,11 @@ function isCompleteSchedule(value: unknown): boolean {
   );
 }
 
-async function readSchedule(name: string, value: unknown, context: FileContext): Promise<Reading<ScheduleRequest>> {
+async function readSchedule(name: string, value: unknown, context: FileContext): Promise<Parsed<ScheduleRequest>> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     return { problem: 'must be a mapping with "cron" or "every", and "task"' };
   }
-  const misplaced = Object.keys(value).find((key) => Object.hasOwn(TASK_WORDS, key) && !(key in schedule.shape));
+  const misplaced = Object.keys(value).find((key) => Object.hasOwn(TASK_FIELDS, key) && !(key in schedule.shape));
   if (misplaced !== undefined) return { problem: `has "${misplaced}", which belongs under "task"` };
   const read = readAs(schedule, value);
   if ('problem' in read) return read;

@@ -8,10 +8,10 @@ import { parseDuration } from './duration.ts';
 import { parseMemory } from './memory.ts';
 
 /** A parsed value, or a problem phrased to follow the name of the input ("line 3 …"). */
-export type Reading<T> = { readonly value: T } | { readonly problem: string };
+export type Parsed<T> = { readonly value: T } | { readonly problem: string };
 
 /** A duration in a file: a string such as `5m`, or milliseconds. */
-export const durationIn = amountField(z.int().min(0).max(DURATION_MS_MAX), parseDuration);
+export const durationField = amountField(z.int().min(0).max(DURATION_MS_MAX), parseDuration);
 /** A memory size in a file: a string such as `2G`, or MiB. */
 export const memoryField = amountField(z.int(), parseMemory);
 
@@ -38,10 +38,10 @@ const commandLine = z.strictObject({
   ...settings,
 });
 /** All fields of a task in a file. */
-export const TASK_WORDS: Readonly<Record<string, unknown>> = { ...handlerLine.shape, ...commandLine.shape };
+export const TASK_FIELDS: Readonly<Record<string, unknown>> = { ...handlerLine.shape, ...commandLine.shape };
 
 /** Reads the task that an object in a file describes: `handler`, `argv` or `shell`, and any task options. */
-export function readTask(value: unknown): Reading<TaskRequest> {
+export function readTask(value: unknown): Parsed<TaskRequest> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return { problem: 'is not a JSON object' };
   if (!('handler' in value || 'argv' in value || 'shell' in value))
     return { problem: 'must have "handler", "argv" or "shell"' };
@@ -61,7 +61,7 @@ export function readTask(value: unknown): Reading<TaskRequest> {
 }
 
 /** Validates a value against a schema. The problem names the field, and suggests a name for a misspelled one. */
-export function readAs<T>(schema: z.ZodType<T>, value: unknown): Reading<T> {
+export function readAs<T>(schema: z.ZodType<T>, value: unknown): Parsed<T> {
   const parsed = schema.safeParse(value);
   if (parsed.success) return { value: parsed.data };
   const { issues } = parsed.error;

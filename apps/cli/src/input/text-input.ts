@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { decodeText, decodeUtf8, messageOf, TextError, textForm } from '@reeve/base';
 import { usageError } from '../cli-error.ts';
-import { contents, contentsSync, nameOfInput } from './contents.ts';
+import { contents, contentsSync, inputName } from './contents.ts';
 
 /** The text of an argument, and its source if it was read from a file or stream. */
 export interface ArgumentText {
@@ -19,7 +19,7 @@ interface ArgumentOptions {
 export async function readArgument(argument: string, { stdin, what }: ArgumentOptions): Promise<ArgumentText> {
   if (argument !== '-' && !argument.startsWith('@')) return { text: argument };
   const file = argument === '-' ? '-' : argument.slice(1);
-  const source = nameOfInput(file);
+  const source = inputName(file);
   const advice = 'A leading @ names a file to read.';
   const bytes = await contents(file, stdin).catch((error) => fail(what, error, advice));
   return { text: decodeText(bytes, { source }), source };
@@ -27,7 +27,7 @@ export async function readArgument(argument: string, { stdin, what }: ArgumentOp
 
 /** Reads and decodes a text file. @throws CliError `usage` */
 export async function readText(file: string): Promise<string> {
-  const source = nameOfInput(file);
+  const source = inputName(file);
   return decodeText(await contents(file).catch((error) => fail(source, error)), { source });
 }
 
@@ -42,7 +42,7 @@ export function readTextSync(file: string): string {
 
 /** Like `readText`, but tolerates Latin-1 in `#` comment lines, which old editors leave behind. @throws CliError `usage` */
 export async function readCommentedText(file: string): Promise<string> {
-  const source = nameOfInput(file);
+  const source = inputName(file);
   const bytes = await contents(file).catch((error) => fail(source, error));
   if (textForm(bytes).encoding !== 'UTF-8') return decodeText(bytes, { source });
   // Latin-1 maps each byte to one character, so other lines pass through unchanged.

@@ -4,9 +4,9 @@ import { parseWorkflowName, workflowHandler } from '@reeve/tasks/task';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import { findBareDurations, TASK_DURATIONS } from './bare-durations.ts';
-import { isStandardInput, nameOfInput } from './contents.ts';
+import { inputName, isStandardInput } from './contents.ts';
 import { defined } from './defined.ts';
-import { readTask, TASK_WORDS } from './task-object.ts';
+import { readTask, TASK_FIELDS } from './task-object.ts';
 import { readCommentedText } from './text-input.ts';
 import { type PathSegment, readYaml, type ScalarKind } from './yaml.ts';
 
@@ -47,7 +47,7 @@ export async function readWorkflow(
   file: string,
   { name: override, warn }: { readonly name?: string | undefined; readonly warn: FileContext['warn'] },
 ): Promise<NamedWorkflow> {
-  const source = nameOfInput(file);
+  const source = inputName(file);
   const text = await readCommentedText(file);
   const read = readYaml(text, { classify: classifyInWorkflow, warn: (warning) => warn(`${source}: ${warning}`) });
   if ('problem' in read) throw invalidFile(`${source}: ${read.problem}`);
@@ -104,7 +104,7 @@ function convertWorkflow(workflow: Mapping, { location, warn }: FileContext): Ma
 function convertStep(step: unknown, context: FileContext): unknown {
   if (!isMapping(step)) return step;
   if ('task' in step) return { ...step, task: convertNestedWorkflow(convertTask(step.task, context), context) };
-  const misplaced = Object.keys(step).find((key) => Object.hasOwn(TASK_WORDS, key));
+  const misplaced = Object.keys(step).find((key) => Object.hasOwn(TASK_FIELDS, key));
   if (misplaced === undefined) return step;
   throw invalidFile(`${context.location} has "${misplaced}", which belongs under "task".`);
 }

@@ -15,7 +15,7 @@ import {
   type YAMLParseError,
 } from 'yaml';
 import { quote } from '../cli-error.ts';
-import type { Reading } from './task-object.ts';
+import type { Parsed } from './task-object.ts';
 
 /**
  * How to read a scalar. `setting`: as YAML types it. `text`: as typed, such as `PORT: 8080`. `data`: as YAML types it, but
@@ -47,7 +47,7 @@ export function textBelow(...keys: readonly string[]): YamlOptions['classify'] {
 }
 
 /** Parses YAML or JSON into one value per document. Rejects input that YAML would silently turn into something else. */
-export function readYaml(text: string, options: YamlOptions): Reading<readonly unknown[]> {
+export function readYaml(text: string, options: YamlOptions): Parsed<readonly unknown[]> {
   const indented = text.split('\n').findIndex((line) => /^\s*\u00a0/.test(line));
   if (indented >= 0) return { problem: `line ${indented + 1} is indented with no-break spaces; use ordinary spaces` };
   const lineCounter = new LineCounter();

@@ -31,7 +31,7 @@ export function describeWork({ work }: Pick<TaskSpec, 'work'>): string {
 }
 
 /** Formats the labels and memory that a task requires, or returns undefined if there are none. */
-export function demandsText({ on = {}, memoryMb }: Pick<TaskSpec, 'on' | 'memoryMb'>): string | undefined {
+export function formatRequirements({ on = {}, memoryMb }: Pick<TaskSpec, 'on' | 'memoryMb'>): string | undefined {
   const memory = memoryMb === undefined ? [] : [`${memoryMb} MiB of memory`];
   const demands = [...Object.entries(on).map(([name, value]) => `${name}=${value}`), ...memory];
   return demands.length === 0 ? undefined : demands.join(', ');

@@ -3,7 +3,7 @@ import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
-import { ownName } from '../../input/local-identity.ts';
+import { localIdentity } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
@@ -22,7 +22,7 @@ export async function createToken(context: Context, name: string, raw: RawToken)
   const { may, queue: queues, expires } = raw;
   const key = newKey();
   const expiresAt = expires === undefined ? {} : { expiresAt: Date.now() + expires };
-  const wanted = { name, key, may, ...(queues && { queues }), ...expiresAt, createdBy: ownName() };
+  const wanted = { name, key, may, ...(queues && { queues }), ...expiresAt, createdBy: localIdentity() };
   const { hash: _, ...token } = await withTokens(context, (store) => store.create(wanted));
   await context.output.show({ ...token, key }, () => key);
   context.output.note('Store this API key now. It cannot be shown again.');

@@ -2,7 +2,7 @@ import type { MasterSummary, WorkerSummary } from '@reeve/sdk';
 import type { Command } from 'commander';
 import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
-import { ago, demandsText } from '../../output/format.ts';
+import { ago, formatRequirements } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 import { withSettings } from '../../settings.ts';
@@ -86,7 +86,7 @@ function workerColumns({ colors }: Output, now: number): readonly Column<WorkerS
 
 /** The labels and memory that a worker offers. Empty for most workers. */
 function formatOffers({ record }: WorkerSummary): string {
-  return record === undefined ? '' : (demandsText({ ...record, on: record.labels }) ?? '');
+  return record === undefined ? '' : (formatRequirements({ ...record, on: record.labels }) ?? '');
 }
 
 function formatHandlers({ record, problem }: WorkerSummary): string {

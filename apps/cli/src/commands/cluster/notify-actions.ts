@@ -3,7 +3,7 @@ import { isNotifyUrl } from '@reeve/sdk/following';
 import { quote, usageError } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { ownName } from '../../input/local-identity.ts';
+import { localIdentity } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
@@ -18,7 +18,7 @@ export async function addTarget(context: Context, name: string, url: string): Pr
   if (!isTargetName(name)) throw usageError(`Invalid webhook name ${quote(name)}`, `Use ${TARGET_NAME_RULE}.`);
   if (!isNotifyUrl(url))
     throw usageError(`Invalid webhook URL ${quote(url)}`, 'Example: https://hooks.example.com/ops.');
-  const target: NotifyTarget = { name, url, when: 'problems', createdAt: Date.now(), createdBy: ownName() };
+  const target: NotifyTarget = { name, url, when: 'problems', createdAt: Date.now(), createdBy: localIdentity() };
   await withStore(context, (store) => store.put(target));
   await context.output.show(target, () => `${name}  added`);
   context.output.note('Webhooks are delivered by a running console. Run "reeve notify secret" for the signing secret.');

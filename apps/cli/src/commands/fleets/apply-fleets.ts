@@ -18,7 +18,7 @@ import { type PackedRelease, packRelease, type ReleaseSummary } from '../../flee
 import { findUnmetRequirement, type ReleaseRequirements } from '../../fleets/release-dependencies.ts';
 import { IGNORE_FILE } from '../../fleets/release-files.ts';
 import { uploadRelease } from '../../fleets/upload-release.ts';
-import { nameOfInput } from '../../input/contents.ts';
+import { inputName } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { readCommentedText } from '../../input/text-input.ts';
 import { count, formatBytes } from '../../output/format.ts';
@@ -56,7 +56,7 @@ export async function applyFleets(context: Context, files: readonly string[], ra
 }
 
 async function readFile(file: string): Promise<readonly FleetFile[]> {
-  return readFleets(await readCommentedText(file), nameOfInput(file));
+  return readFleets(await readCommentedText(file), inputName(file));
 }
 
 async function packFleet({ name, spec, ships }: FleetFile): Promise<PackedFleet> {

@@ -5,7 +5,7 @@ import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { retryOnConflict } from '../../fleets/fleet-access.ts';
 import { formatDuration } from '../../input/duration.ts';
-import { ownName } from '../../input/local-identity.ts';
+import { localIdentity } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 
@@ -33,7 +33,7 @@ export function drainHosts(
 ): Promise<ExitCode> {
   const since = Date.now();
   const until = forMs === undefined ? {} : { until: since + forMs };
-  return changeHosts(context, names, { since, ...until, by: ownName(), ...(reason !== undefined && { reason }) });
+  return changeHosts(context, names, { since, ...until, by: localIdentity(), ...(reason !== undefined && { reason }) });
 }
 
 /** `reeve hosts resume`. */

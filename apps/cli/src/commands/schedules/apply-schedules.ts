@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import type { ApplyOptions, ApplyReport, ScheduleRequest } from '@reeve/sdk';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { isStandardInput, nameOfInput } from '../../input/contents.ts';
+import { inputName, isStandardInput } from '../../input/contents.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { readSchedules } from '../../input/schedule-file.ts';
 import { readCommentedText } from '../../input/text-input.ts';
@@ -20,7 +20,7 @@ export interface RawApply {
 /** `reeve schedules apply`. */
 export async function applySchedules(context: Context, file: string, raw: RawApply): Promise<ExitCode> {
   const { output } = context;
-  const requests = await readSchedules(await readCommentedText(file), nameOfInput(file), output.warn);
+  const requests = await readSchedules(await readCommentedText(file), inputName(file), output.warn);
   const source = raw.source ?? (isStandardInput(file) ? undefined : basename(file));
   const reports = await applyAll(context, requests, { ...toApplyOptions(raw), source });
   if (output.format === 'json') for (const report of reports) await output.json(report);

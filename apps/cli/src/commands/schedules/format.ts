@@ -1,7 +1,7 @@
 import type { BackfilledTick, ScheduleReport, TaskFate, TickOutcome } from '@reeve/sdk';
 import { formatDuration } from '../../input/duration.ts';
 import { type Detail, renderDetails } from '../../output/details.ts';
-import { ago, count, demandsText, describeWork, paintState, tagsText } from '../../output/format.ts';
+import { ago, count, describeWork, formatRequirements, paintState, tagsText } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { describeRule, formatExactDuration } from '../../output/rule.ts';
 import type { Column } from '../../output/table.ts';
@@ -54,7 +54,7 @@ export function formatSchedule(schedule: ScheduleReport, style: Style): string {
     [task.work.kind, describeWork(task)],
     ['queue', task.queue],
     ['tags', tagsText(task.tags)],
-    ['requires', demandsText(task)],
+    ['requires', formatRequirements(task)],
     ['overlap', schedule.overlap],
     ['missed', formatMissed(schedule)],
     ['auto-pause', formatAutoPause(schedule)],

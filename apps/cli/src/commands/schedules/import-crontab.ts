@@ -13,13 +13,13 @@ import type { ApplyReport, ScheduleRequest } from '@reeve/sdk';
 import { CliError, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { isStandardInput, nameOfInput } from '../../input/contents.ts';
+import { inputName, isStandardInput } from '../../input/contents.ts';
 import { userName } from '../../input/local-identity.ts';
 import { readCommentedText } from '../../input/text-input.ts';
 import { count } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
-import { type RawTaskOptions, submitOptionsOf } from '../tasks/task-options.ts';
+import { type RawTaskOptions, toSubmitOptions } from '../tasks/task-options.ts';
 import { applyAll, printNotes, type RawApply, resultColumns, toApplyOptions } from './apply-schedules.ts';
 import { type RawPolicy, toPolicy } from './put-schedule.ts';
 
@@ -43,7 +43,9 @@ export async function importCrontab(context: Context, file: string, raw: RawImpo
   const { output } = context;
   const zone = zoneName(raw.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone);
   const crontab = await readFrom(file, { ...raw, zone });
-  const requests = Object.fromEntries(crontab.schedules.map((schedule) => [schedule.name, requestOf(schedule, raw)]));
+  const requests = Object.fromEntries(
+    crontab.schedules.map((schedule) => [schedule.name, buildRequest(schedule, raw)]),
+  );
   const from = isStandardInput(file) ? userName() : basename(file);
   const source = raw.source ?? `${from}@${hostname()}`;
   const reports = await applyAll(context, requests, { ...toApplyOptions(raw), source, conflicts: 'refuse' });
@@ -73,20 +75,20 @@ async function readFrom(file: string, raw: RawImportCrontab & { readonly zone: s
   const crontab = readCrontab(await readCommentedText(file), { timeZone: raw.zone, form, prefix: raw.prefix });
   if (crontab.wrong.length === 0) return crontab;
   const lines = crontab.wrong.map(
-    ({ line, text, reason }) => `${nameOfInput(file)}: line ${line}${text && ` (${text})`}: ${reason}`,
+    ({ line, text, reason }) => `${inputName(file)}: line ${line}${text && ` (${text})`}: ${reason}`,
   );
   const advice = 'Nothing was imported. Fix these lines in a copy of the file, and import the copy.';
   throw new CliError({ code: 'input_invalid', exitCode: EXIT_CODES.usage, advice }, lines.join('\n'));
 }
 
-function requestOf({ cron, timeZone, spreadMs, task }: CrontabSchedule, raw: RawImportCrontab): ScheduleRequest {
+function buildRequest({ cron, timeZone, spreadMs, task }: CrontabSchedule, raw: RawImportCrontab): ScheduleRequest {
   const cwd = raw.cwd ?? task.cwd;
   return {
     cron,
     timeZone,
     ...(spreadMs > 0 && { spreadMs }),
     ...toPolicy(raw),
-    task: { ...submitOptionsOf(raw), ...task, ...(cwd !== undefined && { cwd }) },
+    task: { ...toSubmitOptions(raw), ...task, ...(cwd !== undefined && { cwd }) },
   };
 }
 

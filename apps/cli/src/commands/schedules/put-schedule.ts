@@ -9,8 +9,8 @@ import { readWorkflow, toWorkflowTask } from '../../input/workflow-file.ts';
 import type { Output } from '../../output/output.ts';
 import { describeRule } from '../../output/rule.ts';
 import { renderTicks } from '../../output/ticks.ts';
-import { requestOf } from '../tasks/submit-command.ts';
-import { type RawTaskOptions, submitOptionsOf } from '../tasks/task-options.ts';
+import { buildRequest } from '../tasks/submit-command.ts';
+import { type RawTaskOptions, toSubmitOptions } from '../tasks/task-options.ts';
 import type { RawWork } from '../tasks/work-options.ts';
 
 /** The options for overlapping, missed and failing runs. */
@@ -98,7 +98,7 @@ async function buildTask(
   if (raw.workflow !== undefined) {
     if (isOther) throw usageError('--workflow cannot be combined with a handler or a command.');
     const input = raw.input === undefined ? undefined : await readPayload(raw.input, process.stdin, '--input');
-    return { ...submitOptionsOf(raw), ...toWorkflowTask(await readWorkflow(raw.workflow, { warn }), input) };
+    return { ...toSubmitOptions(raw), ...toWorkflowTask(await readWorkflow(raw.workflow, { warn }), input) };
   }
   if (raw.input !== undefined) throw usageError('--input requires --workflow.', 'For a handler, use --payload.');
   if (!isOther) {
@@ -107,7 +107,7 @@ async function buildTask(
       'Add a handler after the name, a command after "--", or --workflow.',
     );
   }
-  return requestOf({ raw, words, command }, process.stdin);
+  return buildRequest({ raw, words, command }, process.stdin);
 }
 
 export function toPolicy({ overlap, missed, late, pauseAfterFailures }: RawPolicy) {

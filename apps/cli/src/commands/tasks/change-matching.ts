@@ -5,7 +5,7 @@ import type { Change, ChangeChoice, ChangeCounts, IndexFilter, TaskIdList } from
 import { usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { ownName } from '../../input/local-identity.ts';
+import { localIdentity } from '../../input/local-identity.ts';
 import { prompt } from '../../input/prompt.ts';
 import { countsText, DONE, outcomeText, QUESTIONS } from '../../output/bulk-change.ts';
 import { count } from '../../output/format.ts';
@@ -139,7 +139,7 @@ async function changeAll(
   const { signal } = late;
   const stillFitting = async (some: readonly TaskId[]) => (await now.read(some, signal)).ids(chosen);
   const { to, perSecond, reason } = raw;
-  const order = { do: what, to, perSecond, reason, by: ownName(), taskIds, stillFitting };
+  const order = { do: what, to, perSecond, reason, by: localIdentity(), taskIds, stillFitting };
   const progress = showProgress({ label: DONE[what], total: taskIds.length, stream: barStream(output) });
   let last: ChangeProgress = { done: 0, skipped: 0, failed: 0, tasks: taskIds.length };
   const processed = ({ done, skipped, failed }: ChangeProgress) => done + skipped + failed;

@@ -5,7 +5,7 @@ import type { TaskChangesStore } from '@reeve/task-store';
 import { CliError, usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { ownName } from '../../input/local-identity.ts';
+import { localIdentity } from '../../input/local-identity.ts';
 import { changeEach } from '../change-each.ts';
 import { changeMatching, isByFilter, type RawChange } from './change-matching.ts';
 import { explainEarlyExit } from './early-exit.ts';
@@ -28,7 +28,7 @@ export async function cancelTasks(context: Context, ids: readonly string[], raw:
     throw usageError('--wait-timeout requires task ids', 'Remove it, and check progress with "reeve tasks list".');
   }
   const { signal } = context;
-  const by = ownName();
+  const by = localIdentity();
   return changeTasks(context, ids, async (task) => {
     await task.cancel({ signal, by, ...(reason !== undefined && { reason }) });
     if (waitTimeoutMs === undefined) return 'cancel requested';
@@ -50,7 +50,7 @@ export function startTasks(context: Context, ids: readonly string[]): Promise<Ex
 /** `reeve tasks retry`. */
 export async function retryTasks(context: Context, ids: readonly string[], raw: RawChange): Promise<ExitCode> {
   if (isByFilter(ids, raw)) return changeMatching(context, 'retry', raw);
-  const by = ownName();
+  const by = localIdentity();
   return changeTasks(context, ids, async (task) => {
     await task.retry({ signal: context.signal, by });
     return 'waiting again';

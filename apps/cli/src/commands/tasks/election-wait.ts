@@ -4,6 +4,6 @@ import type { ConnectWait, Context } from '../../context.ts';
 const ELECTION_MS_MAX = 30_000;
 
 /** Connection options that wait out a coordinator leader election and print a notice. */
-export function overElections({ output }: Context): ConnectWait {
+export function waitForElection({ output }: Context): ConnectWait {
   return { election: { waitMs: ELECTION_MS_MAX, onWait: ({ message }) => output.note(`${message}; still trying`) } };
 }

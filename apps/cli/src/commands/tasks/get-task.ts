@@ -5,7 +5,14 @@ import { type Context, withReeve } from '../../context.ts';
 import type { ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { type Detail, renderDetails } from '../../output/details.ts';
-import { demandsText, describeState, describeWork, formatTime, paintState, tagsText } from '../../output/format.ts';
+import {
+  describeState,
+  describeWork,
+  formatRequirements,
+  formatTime,
+  paintState,
+  tagsText,
+} from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 
 /** `reeve tasks get`. */
@@ -32,7 +39,7 @@ export function formatReport(task: TaskReport, output: Pick<Output, 'colors'>, n
     ['keys', spec.keys?.join(', ')],
     ['unique', formatUnique(spec.unique)],
     ['tags', tagsText(spec.tags)],
-    ['requires', demandsText(spec)],
+    ['requires', formatRequirements(spec)],
     ['submitted', formatTime(spec.submittedAt, now)],
     ['by', spec.by],
     ['parent', spec.parent],

@@ -3,7 +3,7 @@ import type { Pausable } from '@reeve/sdk/following';
 import type { Layout, QueuePause } from '@reeve/tasks';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
-import { ownName } from '../../input/local-identity.ts';
+import { localIdentity } from '../../input/local-identity.ts';
 import { ago } from '../../output/format.ts';
 
 /** Parsed options of `reeve queues pause` and `reeve handlers pause`. */
@@ -16,7 +16,7 @@ export async function pauseEach(context: Context, all: readonly Pausable[], { re
   const { pauseTasks } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, all, async (client, layout, of) => {
-    const paused = await pauseTasks(client, layout, { of, by: ownName(), reason, signal });
+    const paused = await pauseTasks(client, layout, { of, by: localIdentity(), reason, signal });
     await output.show({ ...of, paused }, () => `${targetName(of)}  paused`);
   });
 }
@@ -26,7 +26,7 @@ export async function resumeEach(context: Context, all: readonly Pausable[]): Pr
   const { resumeTasks } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, all, async (client, layout, of) => {
-    const done = await resumeTasks(client, layout, { of, by: ownName(), signal });
+    const done = await resumeTasks(client, layout, { of, by: localIdentity(), signal });
     await output.show({ ...of, done }, () => `${targetName(of)}  ${done}`);
   });
 }

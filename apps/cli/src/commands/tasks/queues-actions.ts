@@ -4,7 +4,7 @@ import { usageError } from '../../cli-error.ts';
 import { type Context, withReeve } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { formatDuration } from '../../input/duration.ts';
-import { ownName } from '../../input/local-identity.ts';
+import { localIdentity } from '../../input/local-identity.ts';
 import { withThousands } from '../../output/format.ts';
 import { renderTable } from '../../output/table.ts';
 import { pausedFor, withEach } from './pause-actions.ts';
@@ -63,7 +63,7 @@ export async function setQueues(
   const { limitQueue, setQueueLateness } = await import('@reeve/sdk/following');
   const { output, signal } = context;
   return withEach(context, names, async (client, layout, queue) => {
-    const change = { queue, by: ownName(), signal };
+    const change = { queue, by: localIdentity(), signal };
     if (limit !== undefined) await limitQueue(client, layout, { ...change, limit });
     if (late !== undefined) await setQueueLateness(client, layout, { ...change, lateMs: late });
     const set = { ...(typeof limit === 'number' && { limit }), ...(typeof late === 'number' && { lateMs: late }) };

@@ -10,9 +10,9 @@ import { readPayload } from '../../input/json-input.ts';
 import { withSettings } from '../../settings.ts';
 import { type Act, examples } from '../action.ts';
 import { awaitTask } from './await-task.ts';
-import { overElections } from './election-wait.ts';
-import { idOf } from './submitted-id.ts';
-import { type RawTaskOptions, submitFlags, submitOptionsOf } from './task-options.ts';
+import { waitForElection } from './election-wait.ts';
+import { toSubmittedId } from './submitted-id.ts';
+import { type RawTaskOptions, submitFlags, toSubmitOptions } from './task-options.ts';
 import { type RawWork, withWork, workFlags } from './work-options.ts';
 
 /** Parsed options of `reeve submit`. */
@@ -67,7 +67,7 @@ async function submit(context: Context, line: SubmitLine): Promise<ExitCode> {
   const wait = isWaiting ? { signal: context.signal, timeoutMs: raw.waitTimeout } : undefined;
   if (raw.from !== undefined)
     return (await import('./submit-from.ts')).submitFrom(context, requireFileOnly(line), wait);
-  const request = await requestOf(line, process.stdin);
+  const request = await buildRequest(line, process.stdin);
   return withReeve(
     context,
     async (reeve) => {
@@ -75,16 +75,16 @@ async function submit(context: Context, line: SubmitLine): Promise<ExitCode> {
       if (task === undefined) return EXIT_CODES.failed;
       if (task.joined) context.output.note('A task with the same deduplication key already exists; using that task.');
       if (wait !== undefined) return awaitTask(context, { task, wait });
-      await context.output.show(idOf(task), () => task.taskId);
+      await context.output.show(toSubmittedId(task), () => task.taskId);
       return EXIT_CODES.ok;
     },
-    overElections(context),
+    waitForElection(context),
   );
 }
 
 /** Builds the request for a single task. @throws CliError `usage` if the arguments describe no task, or several */
-export async function requestOf({ raw, words, command }: SubmitLine, stdin: Readable): Promise<TaskRequest> {
-  const options = submitOptionsOf(raw);
+export async function buildRequest({ raw, words, command }: SubmitLine, stdin: Readable): Promise<TaskRequest> {
+  const options = toSubmitOptions(raw);
   const [handler, ...more] = words;
   if (more.length > 0)
     throw usageError(`Unexpected argument ${quote(more[0] ?? '')}`, 'Put a command after "--": reeve submit -- ls -l');

@@ -8,9 +8,9 @@ import { openRepeatable, type RepeatableInput } from '../../input/repeatable-inp
 import { count, paintState } from '../../output/format.ts';
 import { barStream, showProgress } from '../../output/progress.ts';
 import { explainEarlyExit } from './early-exit.ts';
-import { overElections } from './election-wait.ts';
+import { waitForElection } from './election-wait.ts';
 import { explainWaiting } from './explain-waiting.ts';
-import { idOf } from './submitted-id.ts';
+import { toSubmittedId } from './submitted-id.ts';
 
 /** `reeve submit --from`: submits the lines of a file in batches, and waits for the tasks if `wait` is set. */
 export async function submitFrom(context: Context, file: string, wait: CallOptions | undefined): Promise<ExitCode> {
@@ -26,7 +26,7 @@ export async function submitFrom(context: Context, file: string, wait: CallOptio
         await submitAll(context, { reeve, input, total, onSubmitted });
         return wait === undefined ? EXIT_CODES.ok : awaitAll(context, tasks, wait);
       },
-      overElections(context),
+      waitForElection(context),
     );
   } finally {
     await input.close();
@@ -51,7 +51,7 @@ async function submitAll({ output, signal }: Context, { reeve, input, total, onS
       joined += tasks.filter((task) => task.joined).length;
       progress.advance(tasks.length);
       onSubmitted(tasks);
-      if (output.format === 'json') for (const task of tasks) await output.json(idOf(task));
+      if (output.format === 'json') for (const task of tasks) await output.json(toSubmittedId(task));
     }
   } catch (error) {
     throw withCount(error, submitted);

@@ -144,7 +144,7 @@ export function withTaskOptions(command: Command): Command {
 }
 
 /** Converts the parsed flags to the SDK's options. @throws CliError `usage` */
-export function submitOptionsOf(raw: RawTaskOptions): SubmitOptions {
+export function toSubmitOptions(raw: RawTaskOptions): SubmitOptions {
   if (raw.once === true && (raw.retries ?? 0) > 0) throw usageError('--once cannot be combined with --retries');
   const values = allFlags.map(([name, { value }]) => [name, value(raw)] as const);
   return Object.fromEntries(values.filter(([, value]) => value !== undefined));

@@ -4,15 +4,15 @@ import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { defined } from '../../input/defined.ts';
 import { formatDuration } from '../../input/duration.ts';
 import { readPayload } from '../../input/json-input.ts';
-import { ownName } from '../../input/local-identity.ts';
+import { localIdentity } from '../../input/local-identity.ts';
 import type { Pairs } from '../../input/pairs.ts';
 import { readWorkflow } from '../../input/workflow-file.ts';
 import { describeState, paintState, withThousands } from '../../output/format.ts';
 import type { Output } from '../../output/output.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 import { awaitTask } from '../tasks/await-task.ts';
-import { overElections } from '../tasks/election-wait.ts';
-import { idOf } from '../tasks/submitted-id.ts';
+import { waitForElection } from '../tasks/election-wait.ts';
+import { toSubmittedId } from '../tasks/submitted-id.ts';
 
 /** The parsed flags of `reeve workflows submit`. */
 export interface RawSubmitWorkflow {
@@ -44,10 +44,10 @@ export async function submitWorkflow(context: Context, file: string, raw: RawSub
     async (reeve) => {
       const task = await reeve.workflows.submit(name, workflow, input, options);
       if (isWaiting) return awaitTask(context, { task, wait: { signal, timeoutMs: raw.waitTimeout } });
-      await output.show(idOf(task), () => task.taskId);
+      await output.show(toSubmittedId(task), () => task.taskId);
       return EXIT_CODES.ok;
     },
-    overElections(context),
+    waitForElection(context),
   );
 }
 
@@ -62,7 +62,7 @@ export async function getWorkflow(context: Context, id: string): Promise<ExitCod
 /** `reeve workflows retry`. */
 export async function retryWorkflow(context: Context, id: string, { from }: RawRetryWorkflow): Promise<ExitCode> {
   const { output, signal } = context;
-  await withReeve(context, (reeve) => reeve.workflows.retry(id, { signal, from, by: ownName() }));
+  await withReeve(context, (reeve) => reeve.workflows.retry(id, { signal, from, by: localIdentity() }));
   await output.show({ taskId: id, done: 'waiting again' }, () => `Retrying ${id}`);
   return EXIT_CODES.ok;
 }

@@ -38,7 +38,7 @@ test.each([
     { file: `${directory}/lost`, env },
     '/lost exists, but its interpreter "/no/such/interpreter" does',
   ],
-  ['an interpreter, found in PATH', { file: 'lost', env }, 'its interpreter "/no/such/interpreter" is not'],
+  ['an interpreter, found in PATH', { file: 'lost', env }, 'its interpreter "/no/such/interpreter" does not'],
   ['an interpreter, in the directory', { file: './lost', cwd: directory, env }, 'its interpreter'],
   ['a script from Windows', { file: 'windows', env }, 'Windows line endings'],
   ['a command', { file: 'no-such-command', env }, 'command not found (ENOENT)'],

@@ -30,7 +30,7 @@ beforeAll(async () => {
   coordinator = await startReeveCoordinator();
 });
 
-/** Holds up those who pass while it is shut. */
+/** Blocks callers of `pass` while it is shut. */
 class Gate {
   #opened = deferred();
   #reached = deferred();
@@ -39,7 +39,7 @@ class Gate {
     this.open();
   }
 
-  /** Resolves when somebody waits at it. */
+  /** Resolves when a caller is blocked. */
   shut(): Promise<void> {
     [this.#opened, this.#reached] = [deferred(), deferred()];
     return this.#reached.promise;
@@ -55,7 +55,9 @@ class Gate {
   };
 }
 
-/** A session behind a proxy, with gates before it hands back or writes an end, and behind the answers to ends, reads and lists. */
+/**
+ * Starts a session behind a fault proxy. Gates can delay its writes, and the replies to its writes, reads and listings.
+ */
 async function begin() {
   const layout = new Layout(`/session-${randomBytes(4).toString('hex')}`);
   const proxy = await startFaultProxy(coordinator.port);
@@ -127,14 +129,14 @@ async function begin() {
   };
   const ended = (taskId: TaskId) =>
     eventually(() => direct.exists(layout.status(taskId)), { what: 'the task has ended' });
-  /** What has run, when all that was given is done. */
+  /** The commands that have run, once all assigned tasks have finished. */
   const ran = async () => {
     await ended(await give('last'));
     return readFileSync(log, 'utf8').trim().split('\n').slice(0, -1);
   };
   const takeAway = (taskId: TaskId) => direct.delete(layout.assignment(WORKER, taskId));
   const isAssigned = async (taskId: TaskId) => (await direct.exists(layout.assignment(WORKER, taskId))) !== undefined;
-  /** Lets the worker connect again, and compare what it holds with what is there. */
+  /** Lets the worker reconnect and reconcile its assignments. */
   const reconnect = async () => {
     const isListed = gates.list.shut();
     await proxy.accept();
@@ -157,16 +159,16 @@ async function begin() {
   };
 }
 
-describe('an answer that is older than a lost connection', () => {
-  test('does not start a task again whose end has been written', async () => {
+describe('a stale reply from before a reconnect', () => {
+  test('does not restart a task whose result was written', async () => {
     const { proxy, gates, give, reconnect, ended, ran, written } = await begin();
     const [, taskId] = await Promise.all([gates.read.shut(), give('once')]);
     await proxy.refuse();
     await reconnect();
-    // It was listed while it was read: so it is read a second time, while it runs.
+    // The task was listed during its read, so it is read again while it runs.
     gates.read.open();
     await Promise.all([gates.read.shut(), gates.finish.shut()]);
-    // The end is written, but neither the answer nor the event arrives.
+    // The result is written, but neither the reply nor the event arrives.
     const isListed = gates.list.shut();
     proxy.stall('to_client');
     gates.finish.open();
@@ -178,7 +180,7 @@ describe('an answer that is older than a lost connection', () => {
     expect(await ran()).toEqual(['once']);
   });
 
-  test('does not start a task that has been taken away', async () => {
+  test('does not start a task whose assignment was removed', async () => {
     const { proxy, gates, give, reconnect, takeAway, ran } = await begin();
     const [, taskId] = await Promise.all([gates.read.shut(), give('taken')]);
     await proxy.refuse();
@@ -189,8 +191,8 @@ describe('an answer that is older than a lost connection', () => {
   });
 });
 
-describe('a task that is given again while its end is being written', () => {
-  test('runs again though that was not seen', async () => {
+describe('a task that is assigned again while its result is being written', () => {
+  test('runs again although the event was missed', async () => {
     const { proxy, gates, give, giveAgain, reconnect, ended, ran } = await begin();
     const [, taskId] = await Promise.all([gates.finished.shut(), give('again')]);
     await proxy.refuse();
@@ -201,7 +203,7 @@ describe('a task that is given again while its end is being written', () => {
     expect(await ran()).toEqual(['again', 'again']);
   });
 
-  test.each(['alone', 'in a batch'] as const)('%s, runs again and ends', async (how) => {
+  test.each(['alone', 'in a batch'] as const)('runs again and finishes when assigned %s', async (how) => {
     const { gates, give, giveAgain, ended, ran } = await begin();
     const [, taskId] = await Promise.all([gates.finished.shut(), give('again')]);
     await Promise.all([gates.read.shut(), giveAgain(taskId, how)]);
@@ -213,10 +215,10 @@ describe('a task that is given again while its end is being written', () => {
   });
 });
 
-test('a task does not start by an assignment that the worker is about to hand back', async () => {
+test('a new assignment does not start while an earlier hand-back of the task is pending', async () => {
   const { gates, give, assign, takeAway, isAssigned, ran } = await begin();
   const [, taskId] = await Promise.all([gates.handBack.shut(), give('returned', Buffer.from('unreadable'))]);
-  // As if a first try had been written, and its answer lost.
+  // Simulates a hand-back whose reply was lost.
   await takeAway(taskId);
   await Promise.all([gates.read.shut(), assign(taskId)]);
   gates.read.open();

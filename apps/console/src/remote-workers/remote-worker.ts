@@ -247,7 +247,7 @@ export class RemoteWorker {
     const { progress: fraction, note = '' } = reported;
     if (fraction !== undefined && this.#progress.get(reported.taskId) !== `${fraction} ${note}`) {
       this.#progress.set(reported.taskId, `${fraction} ${note}`);
-      this.#session.tellProgress(spec, { fraction: clampFraction(fraction), note: toProgressNote(note) });
+      this.#session.reportProgress(spec, { fraction: clampFraction(fraction), note: toProgressNote(note) });
     }
     await this.#save(reported, spec);
   }

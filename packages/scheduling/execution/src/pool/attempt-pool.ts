@@ -116,7 +116,7 @@ export class AttemptPool implements WorkerPool, ExecutorHost {
   }
 
   async abortAll(reason: AbortReason): Promise<void> {
-    // First, because `takeUnstarted` would drop these without a result.
+    // First, because `takeUnstarted` would stop these with the reason `draining`.
     for (const spec of [...this.#slotless]) this.abort(spec, reason);
     this.takeUnstarted();
     for (const spec of [...this.#active.keys()]) this.abort(spec, reason);

@@ -22,7 +22,7 @@ export interface Executor {
   readonly isSlotless?: boolean;
   /** Prepares for an announced start, and returns whether the attempt could start at once. True if omitted. */
   prepare?(spec: AttemptSpec): boolean;
-  /** Removes and returns the attempts that can move to another worker without repeating any work. */
+  /** Gives up the attempts that can move to another worker without repeating work, and returns the unstarted ones. */
   reclaim?(): readonly AttemptSpec[];
 }
 

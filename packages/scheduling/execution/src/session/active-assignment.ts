@@ -19,76 +19,74 @@ import type { OutputTail } from '../attempt/output-tail.ts';
 import type { AttemptReport } from '../worker/worker-options.ts';
 import type { EndedAttempt } from './log-completion.ts';
 
-/** A readable assignment of this worker, and where it stands here. */
+/** An assignment of this worker, and its local state. */
 export interface ActiveAssignment {
   readonly taskId: TaskId;
-  /** Changes when the task is to be cancelled. */
+  /** Replaced when a cancellation is requested. */
   assignment: Assignment;
   readonly fence: number;
-  /** The creation of its assignment, or of its batch. */
+  /** The czxid of the assignment or of its batch. */
   czxid: number;
-  /** The batch in which it was given, while it has no assignment of its own. */
+  /** The batch that delivered the task, until the task gets an assignment of its own. */
   batch: string | undefined;
   readonly retry: RetryPolicy;
-  /** What is remembered of earlier attempts. */
+  /** Earlier attempts. */
   readonly history: readonly PastAttempt[] | undefined;
-  /** Whose child the task is. */
   readonly parent: TaskId | undefined;
-  /** None when it cannot run here at all. */
-  readonly execution: AttemptSpec | undefined;
-  /** When the task could first start, milliseconds since the epoch; 0 when it was not readable. */
+  /** Undefined if the task spec is missing or unreadable. */
+  readonly attemptSpec: AttemptSpec | undefined;
+  /** When the task was first due, in epoch milliseconds. 0 if its spec is unreadable. */
   readonly dueAt: number;
   /**
-   * `open`: waits or runs; `ending`: what has come of it is being written; `returning`: it is being handed back.
-   * Forgotten when the engine has acknowledged that, so that a late read cannot start it again.
+   * `open`: queued or running. `ending`: its result is being written. `returning`: it is being handed back. The entry
+   * stays until the coordinator acknowledges the write, so that a late read cannot start the task again.
    */
   phase: 'open' | 'ending' | 'returning';
-  /** It was given an assignment of its own while its end was being written: that is to go as well. */
-  leftover: 'assignment' | undefined;
-  /** The end of what it has written; none when that is nothing. */
+  /** Its batch was dissolved while its result was being written, so the new assignment has to be deleted too. */
+  hasLeftoverAssignment: boolean;
+  /** The tail of the handler's output, if there is any. */
   output: OutputTail | undefined;
-  /** What is told of its attempt when its end is written. */
+  /** Passed to `onAttempt` once the result is written. */
   report: AttemptReport | undefined;
 }
 
-const noRetry: RetryPolicy = { attemptsMax: 1, backoffMs: 0, backoffMaxMs: 0 };
+const NO_RETRY: RetryPolicy = { attemptsMax: 1, backoffMs: 0, backoffMaxMs: 0 };
 
-/** What a worker holds for an assignment that it has read; `nowMs` is `performance.now()`. */
+/** @param nowMs by `performance.now()` */
 export function toActiveAssignment(task: AssignedTask, workerId: string, nowMs: number): ActiveAssignment {
   invariant(task.assignment.kind === 'found', 'only a readable assignment is held');
   const { value, czxid } = task.assignment;
-  const execution = executionOf(task, { workerId, assignment: value, fence: czxid, queuedMs: nowMs });
+  const attemptSpec = toAttemptSpec(task, { workerId, assignment: value, fence: czxid, queuedMs: nowMs });
   const spec = task.spec.kind === 'found' ? task.spec : undefined;
-  // One literal: objects that are put together from parts cost a worker a tenth of its time.
+  // A single literal: building this object from spreads cost a worker a tenth of its CPU time.
   return {
     taskId: task.taskId,
     assignment: value,
     fence: czxid,
     czxid,
     batch: task.batch,
-    retry: spec?.value.retry ?? noRetry,
+    retry: spec?.value.retry ?? NO_RETRY,
     history: task.history,
     parent: spec?.value.parent,
-    execution,
+    attemptSpec,
     dueAt: spec === undefined ? 0 : Math.max(spec.ctime, spec.value.notBefore),
     phase: 'open',
-    leftover: undefined,
+    hasLeftoverAssignment: false,
     output: undefined,
     report: undefined,
   };
 }
 
-interface Given {
+interface Delivery {
   readonly workerId: string;
   readonly assignment: Assignment;
   readonly fence: number;
   readonly queuedMs: number;
 }
 
-/** What is to run; undefined when nobody can tell. */
-function executionOf({ taskId, spec, batch, checkpoint }: AssignedTask, given: Given): AttemptSpec | undefined {
+function toAttemptSpec({ taskId, spec, batch, checkpoint }: AssignedTask, delivery: Delivery): AttemptSpec | undefined {
   if (spec.kind !== 'found') return undefined;
-  const { workerId, assignment, fence, queuedMs } = given;
+  const { workerId, assignment, fence, queuedMs } = delivery;
   const { queue, timeoutMs, work, repeat, schedule, trace } = spec.value;
   return {
     taskId,
@@ -109,52 +107,54 @@ function executionOf({ taskId, spec, batch, checkpoint }: AssignedTask, given: G
   };
 }
 
-/** An attempt that came to `result`; `startedAt` is by the coordinators' clock. */
-export function attemptOf(
+/** `startedAt` is on the coordinator's clock. */
+export function toAttempt(
   { taskId, assignment, history, parent, batch, output }: ActiveAssignment,
   result: AttemptResult,
-  { workerId, place, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly place: WorkerOrigin },
+  { workerId, origin, startedAt }: Pick<Attempt, 'workerId' | 'startedAt'> & { readonly origin: WorkerOrigin },
 ): Attempt {
   const log = output?.toLog(result.kind === 'succeeded' ? SUCCESS_LOG_BYTES_MAX : LOG_BYTES_MAX);
-  const { host, release } = place;
+  const { host, release } = origin;
   return { taskId, workerId, assignment, host, release, history, parent, log, startedAt, batch };
 }
 
-/** What is told of an attempt that has ended so at `now`. */
-export function reportOf(
-  { execution, assignment, dueAt }: ActiveAssignment,
+export function toAttemptReport(
+  { attemptSpec, assignment, dueAt }: ActiveAssignment,
   ended: EndedAttempt,
   now: number,
 ): AttemptReport {
-  const { attempt, result, ending } = ended;
+  const { attempt, result, completion } = ended;
   const { startedAt } = attempt;
   const error = result.kind === 'succeeded' ? undefined : result.error.code;
   const isFirst = assignment.attempt === 1 && dueAt > 0;
   return {
-    queue: execution?.queue ?? '',
-    handler: execution?.work.kind === 'handler' ? execution.work.handler : undefined,
+    queue: attemptSpec?.queue ?? '',
+    handler: attemptSpec?.work.kind === 'handler' ? attemptSpec.work.handler : undefined,
     result: error === 'cancelled' ? error : result.kind,
     error,
-    outcome: ending.kind === 'final' ? ending.status.outcome : undefined,
+    outcome: completion.kind === 'final' ? completion.status.outcome : undefined,
     ranMs: startedAt === undefined ? undefined : Math.max(0, now - startedAt),
     waitedMs: startedAt === undefined || !isFirst ? undefined : Math.max(0, startedAt - dueAt),
   };
 }
 
-/** Why a worker cannot even try a task; undefined when it can. */
+/** Returns the error that prevents this worker from starting the task, if any. */
 export function validateAssignment(
   { spec }: AssignedTask,
   workerId: string,
   commands: 'allowed' | 'refused',
 ): TaskError | undefined {
-  if (spec.kind === 'missing') return { code: 'spec_invalid', message: 'what was asked is not there any more' };
+  if (spec.kind === 'missing') return { code: 'spec_invalid', message: 'The task spec no longer exists' };
   if (spec.kind === 'unreadable') return { code: 'spec_invalid', message: spec.error.message };
   if (spec.value.work.kind === 'handler' || commands === 'allowed') return undefined;
-  return { code: 'command_refused', message: `worker ${workerId} does not run commands` };
+  return { code: 'command_refused', message: `Worker ${workerId} does not run commands. Start it with --commands.` };
 }
 
-/** Whether it is a workflow that another worker has begun: cancelled, it has steps to end, and to clean up. */
-export function isBegunWorkflow({ assignment, execution }: ActiveAssignment): boolean {
-  const work = execution?.work;
+/**
+ * Whether an earlier attempt has started this workflow. If it is cancelled, it still has to run, to cancel and clean up
+ * its steps.
+ */
+export function isBegunWorkflow({ assignment, attemptSpec }: ActiveAssignment): boolean {
+  const work = attemptSpec?.work;
   return assignment.attempt > 1 && work?.kind === 'handler' && parseWorkflowName(work.handler) !== undefined;
 }

@@ -5,25 +5,21 @@ import type { AssignedNames, AssignedTask, WorkerStore } from '@reeve/task-store
 import type { Assignment, RecordResult, TaskId } from '@reeve/tasks';
 import type { ActiveAssignment } from './active-assignment.ts';
 
-/** How many reads are under way together; what comes meanwhile goes into the next one. */
+/** Events that arrive while this many reads are in flight join the next read. */
 const READS_IN_FLIGHT_MAX = 3;
 
-/** The most ids of one read: over a poor connection, small answers get through. */
+/** Maximum ids per read. Small replies get through a poor connection. */
 const BATCH_MAX = 250;
 
 const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
-/** What an intake tells. */
 interface AssignmentEvents {
-  /** An assignment that is there now, perhaps told before. */
+  /** An assignment exists. It may have been reported before. */
   assigned(task: AssignedTask): void;
-  /** An assignment whose data has changed. */
   changed(taskId: TaskId, assignment: RecordResult<Assignment>): void;
-  /** An assignment that is not there any more. */
   gone(taskId: TaskId): void;
 }
 
-/** What an intake is made of. */
 export interface AssignmentWatcherOptions {
   readonly client: Coordination;
   readonly store: WorkerStore;
@@ -31,22 +27,24 @@ export interface AssignmentWatcherOptions {
   readonly events: AssignmentEvents;
 }
 
-/** Sees a worker's assignments come, change and go, and reads them in batches. */
+/** Watches a worker's assignments, and reads new and changed ones in batches. */
 export class AssignmentWatcher {
-  readonly #parts: AssignmentWatcherOptions;
+  readonly #options: AssignmentWatcherOptions;
   readonly #prefix: string;
   readonly #batchPrefix: string;
   #watches: readonly Watch[] = [];
   #new = new Set<TaskId>();
   #changed = new Set<TaskId>();
-  /** The names of batches to be read: each once, since what is left of it is known here better than there. */
+  /** Batches to read. Each is read once, because only the worker knows which of its tasks are finished. */
   #newBatches = new Set<string>();
   readonly #knownBatches = new Set<string>();
-  /** An id is never read twice at a time: the older answer could bring back an assignment that has ended meanwhile. */
+  /** An id is never read twice concurrently: the older reply could revive an assignment that has ended. */
   readonly #reading = new Set<string>();
-  /** Deleted while they were read: the answer may be from before. */
+  /** Deleted during their read, so the reply may be stale. */
   readonly #overtaken = new Set<string>();
-  /** Seen while their end was being written, and read after that: before, the reads would stand in its way. */
+  /**
+   * Seen while their completion was being written. They are read afterwards, so that the reads do not delay the write.
+   */
   readonly #deferred = new Set<TaskId>();
   /** The same for tasks of batches, which are not read again. */
   readonly #deferredOfBatches = new Map<TaskId, { readonly task: AssignedTask; readonly batch: string }>();
@@ -58,15 +56,15 @@ export class AssignmentWatcher {
   #closed = false;
   #onSettled: (() => void)[] = [];
 
-  constructor(parts: AssignmentWatcherOptions) {
-    this.#parts = parts;
-    this.#prefix = `${parts.store.assignmentsPath}/`;
-    this.#batchPrefix = `${parts.store.batchesPath}/`;
+  constructor(options: AssignmentWatcherOptions) {
+    this.#options = options;
+    this.#prefix = `${options.store.assignmentsPath}/`;
+    this.#batchPrefix = `${options.store.batchesPath}/`;
   }
 
-  /** Watches; to be called before the worker is registered, so that nothing is missed. */
+  /** Sets the watches. Call it before registering the worker, so that no event is missed. */
   async open(): Promise<void> {
-    const { client, store } = this.#parts;
+    const { client, store } = this.#options;
     this.#watches = await Promise.all([
       client.watch(store.assignmentsPath, 'persistent_recursive', (event) => this.#on(event)),
       client.watch(store.batchesPath, 'persistent_recursive', (event) => this.#onBatch(event)),
@@ -74,16 +72,17 @@ export class AssignmentWatcher {
   }
 
   /**
-   * Compares what is held with what is there: a watch may have missed something while there was no connection. To be
-   * called after each reconnect. A list that is under way will be answered by the new connection: it does for both.
+   * Compares the local assignments with the stored ones, because watches miss events while the client is disconnected.
+   * Call it after each reconnect. A listing that is in flight is answered on the new connection, so it covers both
+   * calls.
    */
-  async reconcile(held: () => Iterable<ActiveAssignment>): Promise<void> {
+  async reconcile(active: () => Iterable<ActiveAssignment>): Promise<void> {
     if (this.#listing) return;
     this.#listing = true;
     for (let failures = 1; !this.#closed; failures += 1) {
       try {
-        const there = await this.#parts.store.assignedNames();
-        if (!this.#closed) this.#compare(there, held());
+        const there = await this.#options.store.assignedNames();
+        if (!this.#closed) this.#compare(there, active());
         break;
       } catch (error) {
         const waitMs = backoffMs(retryBackoff, failures, Math.random);
@@ -94,7 +93,7 @@ export class AssignmentWatcher {
     this.#listing = false;
   }
 
-  /** Tells of a task again when its earlier assignment is `released`, if the new one is still there then. */
+  /** Reports the task again once its earlier assignment is `released`, if the new one still exists. */
   defer(task: AssignedTask): void {
     const { taskId, batch } = task;
     if (batch === undefined) this.#deferred.add(taskId);
@@ -102,8 +101,8 @@ export class AssignmentWatcher {
   }
 
   /**
-   * The worker has ended an assignment, or given it back. The event of that may have been lost with a connection, so an
-   * answer that is under way is not believed. The task may be assigned anew already: it is read once more.
+   * The worker has completed or handed back an assignment. Its event may have been lost with a connection, so a read in
+   * flight is not trusted. The task may already be assigned again, so it is read once more.
    */
   released(taskId: TaskId): void {
     const wasDeferred = this.#deferred.delete(taskId);
@@ -116,10 +115,10 @@ export class AssignmentWatcher {
     const given = this.#deferredOfBatches.get(taskId);
     if (given === undefined) return;
     this.#deferredOfBatches.delete(taskId);
-    if (this.#knownBatches.has(given.batch)) this.#parts.events.assigned(given.task);
+    if (this.#knownBatches.has(given.batch)) this.#options.events.assigned(given.task);
   }
 
-  /** Resolves when all that is known to be there has been read. */
+  /** Resolves when all known assignments have been read. */
   async settled(): Promise<void> {
     if (this.#isSettled()) return;
     await new Promise<void>((resolve) => this.#onSettled.push(resolve));
@@ -130,28 +129,28 @@ export class AssignmentWatcher {
     return this.#closed || (left === 0 && this.#inFlight === 0);
   }
 
-  #tellSettled(): void {
+  #notifySettled(): void {
     if (this.#isSettled()) for (const resolve of this.#onSettled.splice(0)) resolve();
   }
 
   close(): void {
     this.#closed = true;
-    this.#tellSettled();
+    this.#notifySettled();
     clearTimeout(this.#retryTimer);
     for (const watch of this.#watches) watch.close().catch(() => undefined);
   }
 
-  #compare({ taskIds, batches }: AssignedNames, held: Iterable<ActiveAssignment>): void {
+  #compare({ taskIds, batches }: AssignedNames, active: Iterable<ActiveAssignment>): void {
     const there = new Set(taskIds);
     const names = new Set(batches);
     for (const name of this.#reading) if (!there.has(name as TaskId) && !names.has(name)) this.#overtaken.add(name);
-    for (const { taskId, batch, phase } of held) {
+    for (const { taskId, batch, phase } of active) {
       if (phase !== 'open') {
         if (there.delete(taskId)) this.#deferred.add(taskId);
       } else if (batch !== undefined) {
-        if (!there.has(taskId) && !names.has(batch)) this.#parts.events.gone(taskId);
+        if (!there.has(taskId) && !names.has(batch)) this.#options.events.gone(taskId);
       } else if (there.delete(taskId)) this.#changed.add(taskId);
-      else this.#parts.events.gone(taskId);
+      else this.#options.events.gone(taskId);
     }
     for (const taskId of there) this.#new.add(taskId);
     for (const name of this.#knownBatches) if (!names.has(name)) this.#forgetBatch(name);
@@ -184,22 +183,22 @@ export class AssignmentWatcher {
     if (this.#closed || !event.path.startsWith(this.#prefix)) return;
     const taskId = event.path.slice(this.#prefix.length) as TaskId;
     if (event.type === 'created') {
-      const task = event.content && this.#parts.store.carried(taskId, event.content);
-      if (task !== undefined) return this.#parts.events.assigned(task);
+      const task = event.content && this.#options.store.carried(taskId, event.content);
+      if (task !== undefined) return this.#options.events.assigned(task);
       this.#new.add(taskId);
       this.#schedule();
     } else if (event.type === 'deleted') {
       this.#new.delete(taskId);
       this.#changed.delete(taskId);
       if (this.#reading.has(taskId)) this.#overtaken.add(taskId);
-      this.#parts.events.gone(taskId);
+      this.#options.events.gone(taskId);
     } else if (event.type === 'data_changed') {
       this.#changed.add(taskId);
       this.#schedule();
     }
   }
 
-  // All events of one turn of the event loop are read together.
+  // Reads all events of one turn of the event loop together.
   #schedule(): void {
     if (this.#scheduled || this.#closed) return;
     this.#scheduled = true;
@@ -249,29 +248,29 @@ export class AssignmentWatcher {
     }
     this.#inFlight -= 1;
     if (this.#new.size + this.#changed.size + this.#newBatches.size > 0) this.#readMore();
-    this.#tellSettled();
+    this.#notifySettled();
   }
 
   async #readNew(taskIds: readonly TaskId[]): Promise<void> {
-    const tasks = await this.#parts.store.read(taskIds);
+    const tasks = await this.#options.store.read(taskIds);
     if (this.#closed) return;
     for (const task of tasks) {
-      if (task.assignment.kind !== 'missing' && !this.#overtaken.has(task.taskId)) this.#parts.events.assigned(task);
+      if (task.assignment.kind !== 'missing' && !this.#overtaken.has(task.taskId)) this.#options.events.assigned(task);
     }
   }
 
   async #readBatch(name: string): Promise<void> {
-    const tasks = await this.#parts.store.readBatch(name);
+    const tasks = await this.#options.store.readBatch(name);
     if (this.#closed || this.#overtaken.has(name)) return;
-    for (const task of tasks) this.#parts.events.assigned(task);
+    for (const task of tasks) this.#options.events.assigned(task);
   }
 
   async #readChanged(taskIds: readonly TaskId[]): Promise<void> {
-    const assignments = await this.#parts.store.readAssignments(taskIds);
+    const assignments = await this.#options.store.readAssignments(taskIds);
     if (this.#closed) return;
     for (const [i, taskId] of taskIds.entries()) {
       const assignment = assignments[i];
-      if (assignment !== undefined) this.#parts.events.changed(taskId, assignment);
+      if (assignment !== undefined) this.#options.events.changed(taskId, assignment);
     }
   }
 
@@ -288,6 +287,6 @@ export class AssignmentWatcher {
 
   #logFailure(error: unknown, waitMs: number): void {
     const facts = { code: codeOf(error), reason: messageOf(error), waitMs };
-    this.#parts.logger.warn({ event: 'assignments_not_read', ...facts }, 'cannot read the assigned tasks; retrying');
+    this.#options.logger.warn({ event: 'assignments_not_read', ...facts }, 'cannot read the assigned tasks; retrying');
   }
 }

@@ -2,38 +2,37 @@ import type { ChildTasks, ChildTasksOptions } from '@reeve/sdk/child-tasks';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import type { AttemptSpec } from '../attempt/attempt-spec.ts';
 
-/** Does what handlers ask for about tasks that they submit, through the session of their worker. */
+/** Serves the child task requests of handlers through the worker's session. */
 export class ChildService {
-  readonly #parts: ChildTasksOptions;
-  /** Ends what an attempt waits for. */
+  readonly #options: ChildTasksOptions;
+  /** Aborts the pending requests of each attempt. */
   readonly #waits = new Map<AttemptSpec, AbortController>();
   #tasks: Promise<ChildTasks> | undefined;
 
-  constructor(parts: ChildTasksOptions) {
-    this.#parts = parts;
+  constructor(options: ChildTasksOptions) {
+    this.#options = options;
   }
 
   /** Never rejects. */
-  async answer(execution: AttemptSpec, request: ChildRequest): Promise<ChildAnswer> {
-    const wait = this.#waits.get(execution) ?? new AbortController();
-    this.#waits.set(execution, wait);
-    return (await this.#open()).answer(execution, request, wait.signal);
+  async answer(spec: AttemptSpec, request: ChildRequest): Promise<ChildAnswer> {
+    const wait = this.#waits.get(spec) ?? new AbortController();
+    this.#waits.set(spec, wait);
+    return (await this.#open()).answer(spec, request, wait.signal);
   }
 
-  /** An attempt has ended: nobody waits for its children here any more. */
-  forget(execution: AttemptSpec): void {
-    this.#waits.get(execution)?.abort();
-    this.#waits.delete(execution);
+  /** Aborts the pending requests of a finished attempt. */
+  forget(spec: AttemptSpec): void {
+    this.#waits.get(spec)?.abort();
+    this.#waits.delete(spec);
   }
 
-  /** The session is over. */
   async close(): Promise<void> {
     await (await this.#tasks)?.close();
   }
 
-  /** Most handlers submit nothing, and workers should start fast. */
+  /** Loaded lazily: most handlers submit no tasks, and workers must start fast. */
   #open(): Promise<ChildTasks> {
-    this.#tasks ??= import('@reeve/sdk/child-tasks').then(({ ChildTasks }) => new ChildTasks(this.#parts));
+    this.#tasks ??= import('@reeve/sdk/child-tasks').then(({ ChildTasks }) => new ChildTasks(this.#options));
     return this.#tasks;
   }
 }

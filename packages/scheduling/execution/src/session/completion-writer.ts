@@ -3,37 +3,36 @@ import { setTimeout } from '@reeve/base/timers';
 import type { AttemptIdentity, CompletionResult, WorkerStore } from '@reeve/task-store';
 import type { Completion, TaskId } from '@reeve/tasks';
 
-/** How many writes are under way together; what ends meanwhile goes into the next one. */
+/** Completions that arrive while this many writes are in flight join the next write. */
 const WRITES_IN_FLIGHT_MAX = 3;
 
 /**
- * The most endings of one write. After a failure it is halved, down to one: each that was written already takes a request
- * to find out, and a poor connection may not last for several.
+ * Maximum completions per write. A failure halves it, down to one: each completion that was already written costs an
+ * extra request to detect, and a poor connection may not last for several.
  */
 const BATCH_MAX = 500;
 
 const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
-/** What a writer of endings is made of. */
 export interface CompletionWriterOptions {
   readonly store: WorkerStore;
   readonly logger: Logger;
   readonly identify: (completion: Completion) => AttemptIdentity;
-  /** The assignment is gone: because of this write, or of somebody else's before. */
+  /** Called when the assignment is gone, whether through this write or an earlier one by another process. */
   readonly onReleased: (taskId: TaskId, result: CompletionResult | 'handed_back') => void;
 }
 
 /**
- * Writes what has come of attempts, and hands unstarted assignments back: all that comes up in one turn, or while
- * earlier writes are under way, together. It tries until it knows, for as long as the session lives.
+ * Writes the results of attempts and hands back unstarted assignments, in batches. It retries each write until its
+ * outcome is known or the session ends.
  */
 export class CompletionWriter {
-  readonly #parts: CompletionWriterOptions;
-  #endings: Completion[] = [];
+  readonly #options: CompletionWriterOptions;
+  #completions: Completion[] = [];
   #returns: TaskId[] = [];
-  /** Written, perhaps: the connection was lost before the answer. */
+  /** Completions whose write has an unknown outcome. */
   readonly #doubtful = new Set<TaskId>();
-  /** How many writes for each task are not answered yet. */
+  /** The number of unacknowledged writes for each task. */
   readonly #unanswered = new Map<TaskId, number>();
   #batchMax = BATCH_MAX;
   #inFlight = 0;
@@ -43,13 +42,13 @@ export class CompletionWriter {
   #stopped = false;
   #onFlushed: (() => void)[] = [];
 
-  constructor(parts: CompletionWriterOptions) {
-    this.#parts = parts;
+  constructor(options: CompletionWriterOptions) {
+    this.#options = options;
   }
 
-  finish(ending: Completion): void {
-    this.#count(ending.taskId, 1);
-    this.#endings.push(ending);
+  finish(completion: Completion): void {
+    this.#count(completion.taskId, 1);
+    this.#completions.push(completion);
     this.#schedule();
   }
 
@@ -60,27 +59,27 @@ export class CompletionWriter {
     this.#schedule();
   }
 
-  /** Whether a write for this task is still to be answered. Tried again, it removes whichever assignment the task has then. */
+  /** Whether a write for the task is unacknowledged. A repeat of it could remove a newer assignment. */
   has(taskId: TaskId): boolean {
     return this.#unanswered.has(taskId);
   }
 
-  /** Resolves when all that was given is written, or the writer was stopped. */
+  /** Resolves when everything is written, or the writer is stopped. */
   async flushed(): Promise<void> {
     if (this.#isFlushed()) return;
     await new Promise<void>((resolve) => this.#onFlushed.push(resolve));
   }
 
-  /** Gives up: the session is gone, and with it the right to write. */
+  /** Drops pending writes, because the session has ended. */
   stop(): void {
     this.#stopped = true;
     clearTimeout(this.#retryTimer);
-    this.#endings = [];
+    this.#completions = [];
     this.#returns = [];
-    this.#announce();
+    this.#notifyFlushed();
   }
 
-  /** Tries at once what waits for its next try. */
+  /** Skips the current backoff. */
   wake(): void {
     clearTimeout(this.#retryTimer);
     this.#retryTimer = undefined;
@@ -88,7 +87,7 @@ export class CompletionWriter {
   }
 
   #isFlushed(): boolean {
-    return this.#stopped || (this.#inFlight === 0 && this.#endings.length === 0 && this.#returns.length === 0);
+    return this.#stopped || (this.#inFlight === 0 && this.#completions.length === 0 && this.#returns.length === 0);
   }
 
   #schedule(): void {
@@ -102,21 +101,21 @@ export class CompletionWriter {
 
   #writeMore(): void {
     while (!this.#stopped && this.#inFlight < WRITES_IN_FLIGHT_MAX && this.#retryTimer === undefined) {
-      if (this.#endings.length > 0) void this.#writeEndings(this.#endings.splice(0, this.#batchMax));
+      if (this.#completions.length > 0) void this.#writeCompletions(this.#completions.splice(0, this.#batchMax));
       else if (this.#returns.length > 0) void this.#writeReturns(this.#returns.splice(0, this.#batchMax));
       else break;
     }
-    if (this.#isFlushed()) this.#announce();
+    if (this.#isFlushed()) this.#notifyFlushed();
   }
 
-  async #writeEndings(batch: Completion[]): Promise<void> {
+  async #writeCompletions(batch: Completion[]): Promise<void> {
     const doubtful = batch.filter(({ taskId }) => this.#doubtful.has(taskId));
     if (doubtful.length > 0) await this.#resolveDoubts(batch, doubtful);
     else {
-      const results = await this.#attempt(batch, () => this.#parts.store.finish(batch));
+      const results = await this.#tryWrite(batch, () => this.#options.store.finish(batch));
       if (results === undefined) {
         for (const { taskId } of batch) this.#doubtful.add(taskId);
-        this.#endings.unshift(...batch);
+        this.#completions.unshift(...batch);
       } else if (!this.#stopped) {
         for (const [i, { taskId }] of batch.entries()) this.#release(taskId, results[i] ?? 'taken');
       }
@@ -126,18 +125,18 @@ export class CompletionWriter {
 
   /** A blind repeat could complete a later attempt or undo a manual retry, so only open attempts are queued again. */
   async #resolveDoubts(batch: readonly Completion[], doubtful: readonly Completion[]): Promise<void> {
-    const { store, identify } = this.#parts;
-    const open = await this.#attempt(doubtful, () => store.areOpen(doubtful.map(identify)));
+    const { store, identify } = this.#options;
+    const open = await this.#tryWrite(doubtful, () => store.areOpen(doubtful.map(identify)));
     if (this.#stopped) return;
     const recorded = new Set(doubtful.filter((_, at) => open?.[at] === false));
     if (open !== undefined) for (const { taskId } of doubtful) this.#doubtful.delete(taskId);
-    this.#endings.unshift(...batch.filter((completion) => !recorded.has(completion)));
+    this.#completions.unshift(...batch.filter((completion) => !recorded.has(completion)));
     for (const { taskId } of recorded) this.#release(taskId, 'written');
   }
 
   async #writeReturns(batch: TaskId[]): Promise<void> {
-    const { store } = this.#parts;
-    const done = await this.#attempt(batch, () => store.handBack(batch).then(() => 'done'));
+    const { store } = this.#options;
+    const done = await this.#tryWrite(batch, () => store.handBack(batch).then(() => 'done'));
     if (done === undefined) this.#returns.unshift(...batch);
     else if (!this.#stopped) for (const taskId of batch) this.#release(taskId, 'handed_back');
     this.#writeMore();
@@ -145,7 +144,7 @@ export class CompletionWriter {
 
   #release(taskId: TaskId, result: CompletionResult | 'handed_back'): void {
     this.#count(taskId, -1);
-    this.#parts.onReleased(taskId, result);
+    this.#options.onReleased(taskId, result);
   }
 
   #count(taskId: TaskId, change: 1 | -1): void {
@@ -154,8 +153,8 @@ export class CompletionWriter {
     else this.#unanswered.set(taskId, writes);
   }
 
-  /** What the write answered; undefined when it is to be tried again. */
-  async #attempt<T>(batch: readonly unknown[], write: () => Promise<T>): Promise<T | undefined> {
+  /** Returns undefined if the write has to be retried. */
+  async #tryWrite<T>(batch: readonly unknown[], write: () => Promise<T>): Promise<T | undefined> {
     this.#inFlight += 1;
     try {
       const answer = await write();
@@ -176,11 +175,11 @@ export class CompletionWriter {
     this.#failures += 1;
     const waitMs = backoffMs(retryBackoff, this.#failures, Math.random);
     const facts = { code: codeOf(error), reason: messageOf(error), waitMs };
-    this.#parts.logger.warn({ event: 'results_not_recorded', ...facts }, 'cannot record task results; retrying');
+    this.#options.logger.warn({ event: 'results_not_recorded', ...facts }, 'cannot record task results; retrying');
     this.#retryTimer = setTimeout(() => this.wake(), waitMs);
   }
 
-  #announce(): void {
+  #notifyFlushed(): void {
     for (const resolve of this.#onFlushed.splice(0)) resolve();
   }
 }

@@ -1,27 +1,27 @@
 import { type Coordination, monotonicClock } from '@reeve/client';
 import { monotonicMs } from '../attempt/monotonic-clock.ts';
 
-/** The share of the session time-out, and the most milliseconds, that nothing may run before the session can end. */
+/** The safety margin before the session can expire: this share of its timeout, up to this maximum. */
 const MARGIN_SHARE = 0.1;
 const MARGIN_MS_MAX = 1_000;
 
-/** The most that attempts are given to stop by themselves, as a share of the session time-out. */
+/** The share of the session timeout that caps the grace period. */
 const STOP_SHARE = 0.2;
 
-/** Until when a worker may believe that its assignments are its own; moments of the monotonic clock, milliseconds. */
+/** How long a worker may assume that it owns its assignments, on the monotonic clock. */
 export interface Lease {
-  /** From here on attempts are asked to stop. */
+  /** When attempts are aborted. */
   readonly stopMs: number;
-  /** Here their processes end themselves. */
+  /** When runner processes kill themselves. */
   readonly endMs: number;
 }
 
 /**
- * The lease that follows from what the client knows of its session: it ends before the session can have expired at the
- * server, and so before the primary can have given a task to somebody else.
+ * Derives the lease from the client's session deadline. The lease ends before the coordinator can expire the session,
+ * and so before the primary can reassign a task.
  */
 export function computeLease(client: Coordination, graceMs: number): Lease {
-  // Read first: if this process stands still from here on, the lease is too short for it, never too long.
+  // Read first: if the process is paused after this line, the lease gets shorter, never longer.
   const nowMs = monotonicMs();
   const timeoutMs = client.sessionTimeoutMs;
   const leftMs = client.sessionDeadline - monotonicClock.now();

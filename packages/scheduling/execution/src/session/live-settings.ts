@@ -4,79 +4,78 @@ import { ConfigFollower } from '@reeve/configuration';
 import { configPath, resolveWorkerSettings, type WorkerLiveSettings, workerSettings } from '@reeve/tasks';
 import type { WorkerSettings } from '../worker/worker-options.ts';
 
-/** What the settings of one session are followed with. */
-export interface LiveParts {
+export interface LiveSettingsOptions {
   readonly client: Coordination;
   readonly settings: WorkerSettings;
   readonly logger: Logger;
   readonly onChange: () => void;
-  /** `off`: it is not shown to those who change the configuration that it follows. */
+  /** `off`: the worker is not listed among the followers of the configuration. */
   readonly report: 'on' | 'off';
 }
 
 /**
- * What a worker is told while it runs: `workers/<name or fleet>/slots` and the like of the configuration, by its own
- * name before that of its fleet. What is not there is as it was started.
+ * The settings that can change while a worker runs, such as `workers/<name or fleet>/slots` in the configuration. A
+ * setting for the worker's name overrides one for its fleet. Missing settings keep their startup values.
  */
 export class LiveSettings {
-  readonly #parts: LiveParts;
+  readonly #options: LiveSettingsOptions;
   readonly #follower: ConfigFollower;
-  #told: WorkerLiveSettings = {};
+  #current: WorkerLiveSettings = {};
 
-  constructor(parts: LiveParts) {
-    const { name, fleet, labels, root } = parts.settings;
-    this.#parts = parts;
-    this.#follower = new ConfigFollower(parts.client, {
+  constructor(options: LiveSettingsOptions) {
+    const { name, fleet, labels, root } = options.settings;
+    this.#options = options;
+    this.#follower = new ConfigFollower(options.client, {
       path: configPath(root),
       follow: ['workers'],
       id: name,
       labels: { ...labels, fleet },
-      report: parts.report,
+      report: options.report,
     });
   }
 
   get slots(): number {
-    return this.#told.slots ?? this.#parts.settings.slots;
+    return this.#current.slots ?? this.#options.settings.slots;
   }
 
   get queues(): readonly string[] {
-    return this.#told.queues ?? this.#parts.settings.queues;
+    return this.#current.queues ?? this.#options.settings.queues;
   }
 
-  /** Resolves when they are known. Those that cannot be followed are told of, and the worker goes on as it was started. */
+  /** Resolves when the settings are loaded. If they cannot be, it logs a warning and keeps the startup values. */
   async start(): Promise<void> {
     const setting = this.#follower.follow('workers', workerSettings, {});
     setting.events.subscribe((event) => {
       if (event.kind === 'refused') this.#warn(event.problem);
-      else this.#take(resolveWorkerSettings(event.after, this.#parts.settings));
+      else this.#apply(resolveWorkerSettings(event.after, this.#options.settings));
     });
     this.#follower.events.subscribe((event) => {
-      // Over with its session: whoever begins the next one follows anew.
+      // The next session starts its own follower.
       if (event.kind === 'lost' && codeOf(event.cause) !== 'session_over') this.#warn(messageOf(event.cause));
     });
-    // What it cannot be followed for has just been told.
+    // The `lost` event has already logged the error.
     await this.#follower.start().catch(() => undefined);
-    // An earlier session may have been told another one.
-    this.#parts.settings.setLogLevel(this.#told.logLevel);
+    // An earlier session may have set a different level.
+    this.#options.settings.setLogLevel(this.#current.logLevel);
   }
 
-  /** Follows no more; the log is as it was started. Takes two seconds at most. */
+  /** Stops following the configuration. Takes at most two seconds. */
   async stop(): Promise<void> {
     await this.#follower.stop();
   }
 
-  #take(told: WorkerLiveSettings): void {
-    const isSame = JSON.stringify(told) === JSON.stringify(this.#told);
-    const { logLevel: before } = this.#told;
-    this.#told = told;
+  #apply(settings: WorkerLiveSettings): void {
+    const isSame = JSON.stringify(settings) === JSON.stringify(this.#current);
+    const { logLevel: before } = this.#current;
+    this.#current = settings;
     if (isSame) return;
-    this.#parts.logger.info({ event: 'worker_settings', ...told }, 'configured worker settings in use');
-    if (told.logLevel !== before) this.#parts.settings.setLogLevel(told.logLevel);
-    this.#parts.onChange();
+    this.#options.logger.info({ event: 'worker_settings', ...settings }, 'configured worker settings in use');
+    if (settings.logLevel !== before) this.#options.settings.setLogLevel(settings.logLevel);
+    this.#options.onChange();
   }
 
   #warn(reason: string): void {
-    this.#parts.logger.warn(
+    this.#options.logger.warn(
       { event: 'worker_settings_unusable', reason },
       'cannot use the configured worker settings; keeping the previous ones',
     );

@@ -3,28 +3,27 @@ import { setTimeout } from '@reeve/base/timers';
 import type { WorkerStore } from '@reeve/task-store';
 import { PROGRESS_TASKS_MAX, type Progress, type TaskId } from '@reeve/tasks';
 
-/** The pause between two writes, milliseconds. */
-const PAUSE_MS = 1_000;
+/** Minimum interval between two writes. */
+const INTERVAL_MS = 1_000;
 
-/** What a writer of progress is made of. */
-interface ProgressWriterParts {
+interface ProgressWriterOptions {
   readonly store: WorkerStore;
   readonly logger: Logger;
 }
 
-/** Shows how far the tasks of a worker are: all of them in one znode, written at most once a second. */
+/** Publishes the progress of all tasks of a worker in one znode, at most once a second. */
 export class ProgressWriter {
-  readonly #parts: ProgressWriterParts;
-  /** Those that said something last stand last. */
+  readonly #options: ProgressWriterOptions;
+  /** In the order of their latest update. */
   readonly #tasks = new Map<TaskId, Progress>();
   #state: 'written' | 'outdated' | 'stopped' = 'written';
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(parts: ProgressWriterParts) {
-    this.#parts = parts;
+  constructor(options: ProgressWriterOptions) {
+    this.#options = options;
   }
 
-  tell(taskId: TaskId, progress: Progress): void {
+  update(taskId: TaskId, progress: Progress): void {
     this.#tasks.delete(taskId);
     this.#tasks.set(taskId, progress);
     const [oldest] = this.#tasks.keys();
@@ -32,7 +31,6 @@ export class ProgressWriter {
     this.#changed();
   }
 
-  /** The task has ended here. */
   forget(taskId: TaskId): void {
     if (this.#tasks.delete(taskId)) this.#changed();
   }
@@ -50,13 +48,13 @@ export class ProgressWriter {
 
   async #write(): Promise<void> {
     this.#state = 'written';
-    // Set before the write, so that none begins meanwhile.
-    this.#timer = setTimeout(() => this.#next(), PAUSE_MS);
+    // Set before the write, so that updates during it start no second one.
+    this.#timer = setTimeout(() => this.#next(), INTERVAL_MS);
     try {
-      await this.#parts.store.tellProgress({ tasks: Object.fromEntries(this.#tasks) });
+      await this.#options.store.tellProgress({ tasks: Object.fromEntries(this.#tasks) });
     } catch (error) {
       const facts = { code: codeOf(error), reason: messageOf(error) };
-      this.#parts.logger.debug({ event: 'progress_not_told', ...facts }, 'cannot show the progress of tasks; retrying');
+      this.#options.logger.debug({ event: 'progress_not_told', ...facts }, 'cannot publish task progress; retrying');
       this.#changed();
     }
   }

@@ -2,10 +2,9 @@ import { hostname } from 'node:os';
 import type { WorkerRecord } from '@reeve/tasks';
 import type { WorkerSettings } from '../worker/worker-options.ts';
 
-/** What a worker says of itself, beside its settings. */
 export type WorkerState = Pick<WorkerRecord, 'handlers' | 'startedAt' | 'phase'>;
 
-/** What a worker registers with: what it takes, and how much of it. */
+/** Builds the record with which a worker registers. */
 export function workerRecord(settings: WorkerSettings, { handlers, startedAt, phase }: WorkerState): WorkerRecord {
   const { slots, queues, labels, fleet, commands, memoryMaxMb, taskLogs } = settings;
   const runs: WorkerRecord['runs'] = [

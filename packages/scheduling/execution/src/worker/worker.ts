@@ -84,7 +84,7 @@ class Worker implements RunningWorker {
           settings.taskLogs?.logs.write(spec, pieces);
           this.#session?.onOutput(spec, pieces);
         },
-        progress: (spec, progress) => this.#session?.tellProgress(spec, progress),
+        progress: (spec, progress) => this.#session?.reportProgress(spec, progress),
       },
       onSlots: () => this.#session?.slotsChanged(),
       announceStart: async (spec) => (await this.#session?.announceStart(spec)) ?? 'withheld',

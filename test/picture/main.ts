@@ -11,17 +11,17 @@ import { reeveCommand } from '@reeve/testkit';
 import { chromium, type Page } from 'playwright-core';
 import { browserPath } from '../e2e/browser-path.ts';
 
-/** `npm run picture`: runs Reeve with some trouble in it, and takes the pictures of the README from its console. */
+/** `npm run picture`: runs a cluster with a few problems, and takes the README's screenshots of its console. */
 
 const SIZE = { width: 1_120, height: 720 };
 const BYTES_MAX = 150_000;
-/** Long enough for rates and a queue that grows. */
+/** Long enough for the console to show rates and a growing backlog. */
 const RUN_MS = 70_000;
 const HANDLERS = fileURLToPath(new URL('../../picture/handlers.mjs', import.meta.url));
 
 const dataDir = mkdtempSync(join(tmpdir(), 'reeve-picture-'));
-const box = ['--json', '--port', '0', '--console-port', '0', '--data-dir', dataDir, '--handlers', HANDLERS];
-const [program = '', ...words] = reeveCommand(['up', ...box]);
+const local = ['--json', '--port', '0', '--console-port', '0', '--data-dir', dataDir, '--handlers', HANDLERS];
+const [program = '', ...words] = reeveCommand(['up', ...local]);
 const up = spawn(program, words, { stdio: ['ignore', 'pipe', 'inherit'] });
 const [line = ''] = (await once(createInterface({ input: up.stdout }), 'line')) as [string];
 const { connect: address, console: link } = JSON.parse(line) as { readonly connect: string; readonly console: string };
@@ -57,6 +57,6 @@ async function takePicture(page: Page, colorScheme: 'light' | 'dark'): Promise<v
   const path = fileURLToPath(new URL(`../../../docs/images/console-${colorScheme}.png`, import.meta.url));
   await page.screenshot({ path });
   const { size } = statSync(path);
-  if (size > BYTES_MAX) throw new RangeError(`${path} has ${size} bytes: more than ${BYTES_MAX} delay the README`);
+  if (size > BYTES_MAX) throw new RangeError(`${path} is ${size} bytes; the limit is ${BYTES_MAX}`);
   process.stdout.write(`${path}: ${size} bytes\n`);
 }

@@ -153,7 +153,12 @@ describe('a caller who submits a workflow', () => {
     ['a workflow with a handler', within(inner(inImages)), 201],
     ['a workflow with a command', within(inner({ argv: ['true'], queue: 'images' })), 403],
     ['a workflow that comes from elsewhere', within({ $from: 'input' }), 403],
-    ['a workflow with a task that comes from elsewhere', within(inner({ $from: 'input' })), 403],
+    ['a workflow whose definition is a reference', within({ workflow: { $from: 'input' } }), 403],
+    [
+      'a computed unique key that replaces',
+      { ...inImages, unique: JSON.parse('{"key":{"$from":"input"},"then":"replace"}') },
+      403,
+    ],
   ])('needs the rights for each step: %s', async (_, task, status) => {
     const name = `key-${newTaskId()}`;
     const { key } = await it.ask<{ key: string }>('/tokens', { name, may: ['submit'], queues: ['images'] });

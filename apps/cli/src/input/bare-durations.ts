@@ -1,7 +1,10 @@
+import { OPTION_ALIASES } from '@reeve/sdk/options';
 import { formatDuration } from './duration.ts';
 
 /** The duration fields of a task whose name does not state a unit. */
-export const TASK_DURATIONS = ['delay', 'timeout', 'backoff'] as const;
+export const TASK_DURATIONS = Object.entries(OPTION_ALIASES).flatMap(([name, { kind }]) =>
+  kind === 'duration' ? [name] : [],
+);
 
 export interface BareDuration {
   readonly field: string;

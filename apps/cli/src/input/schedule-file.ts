@@ -1,5 +1,6 @@
 import { messageOf } from '@reeve/base';
 import type { ScheduledTaskRequest, ScheduleRequest } from '@reeve/sdk';
+import { findSubmitOnlyOption } from '@reeve/sdk/options';
 import * as z from 'zod';
 import { CliError, quote } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
@@ -117,9 +118,9 @@ async function readSchedule(name: string, value: unknown, context: FileContext):
   if (task === undefined) return { problem: 'requires a "task"' };
   const parsed = readTask(task);
   if ('problem' in parsed) return { problem: `has a task that ${parsed.problem}` };
-  const { id, delayMs, retryOf, ...scheduled } = convertNestedWorkflow(parsed.value, context);
-  if ((id ?? delayMs ?? retryOf) !== undefined)
-    return { problem: 'has a task with "id", "delay" or "retryOf", which a schedule cannot use' };
+  const submitOnly = findSubmitOnlyOption(task as object);
+  if (submitOnly !== undefined) return { problem: `has a task with "${submitOnly}", which a schedule cannot use` };
+  const scheduled = convertNestedWorkflow(parsed.value, context);
   for (const { warning } of [...findBareDurations(value, DURATIONS), ...findBareDurations(task, TASK_DURATIONS)])
     context.warn(`${context.location} ${warning}`);
   const times = defined({ everyMs: every, phaseMs: phase, spreadMs: spread, lateMs: late });

@@ -19,12 +19,6 @@ const EXAMPLE = `steps:
     each: { $from: list }
     task: { handler: resize, retries: 3 }`;
 
-/** The task options that files may give as a number, and their names in the SDK. */
-const NUMERIC_OPTIONS = new Map([
-  ...TASK_DURATIONS.map((name) => [name, `${name}Ms`] as const),
-  ['memory', 'memoryMb'],
-]);
-
 const REFERENCE_KEY = /[{,]"\$(from|concat)":/;
 
 export interface NamedWorkflow {
@@ -111,11 +105,8 @@ function convertStep(step: unknown, context: FileContext): unknown {
 
 function convertTask(task: unknown, { location, warn }: FileContext): object {
   for (const { warning } of findBareDurations(task, TASK_DURATIONS)) warn(`${location} ${warning}`);
-  // The schema of task files has no references. The SDK validates such a task, and parses amounts with a unit.
-  if (isMapping(task) && REFERENCE_KEY.test(JSON.stringify({ ...task, payload: null }))) {
-    const rename = (key: string) => (typeof task[key] === 'number' && NUMERIC_OPTIONS.get(key)) || key;
-    return Object.fromEntries(Object.entries(task).map(([key, value]) => [rename(key), value]));
-  }
+  // The schema of task files has no references, so only the SDK validates such a task.
+  if (isMapping(task) && REFERENCE_KEY.test(JSON.stringify({ ...task, payload: null }))) return task;
   const read = readTask(task);
   if ('problem' in read) throw invalidFile(`${location} has a task that ${read.problem}`);
   return read.value;

@@ -21,7 +21,7 @@ const FIELDS = [
   { low: 0, high: 7, names: WEEKDAYS },
 ] as const satisfies readonly Field[];
 
-/** The values that a field names (crontab(5)). */
+/** Expands a field as crontab(5) defines it. */
 function valuesOf(text: string, { low, high, names = [] }: Field): ReadonlySet<number> {
   const numberOf = (word: string) => (names.includes(word) ? names.indexOf(word) + low : Number(word));
   const values = new Set<number>();
@@ -33,7 +33,7 @@ function valuesOf(text: string, { low, high, names = [] }: Field): ReadonlySet<n
   return values;
 }
 
-/** Says when a cron daemon runs a line: it looks at each minute. */
+/** Models a cron daemon, which tests each minute against the line. */
 function daemonOf(text: string): (at: number) => boolean {
   const words = text.split(' ');
   const [minutes, hours, days, months, weekdays] = FIELDS.map((field, at) => valuesOf(words[at] ?? '', field)) as [
@@ -71,7 +71,7 @@ function fieldText({ low, high, names }: Field): fc.Arbitrary<string> {
   );
 }
 
-test('a line of a crontab that is accepted is due when cron daemons run it', () => {
+test('an imported crontab entry fires at the same times as in a cron daemon', () => {
   let accepted = 0;
   const expression = fc.tuple(...FIELDS.map(fieldText)).map((fields) => fields.join(' '));
   fc.assert(

@@ -2,13 +2,13 @@ import { describe, expect, test } from '@jest/globals';
 import { compileRule, parseCron, parseTime, ticksBetween, timeZone, zoneName } from '@reeve/schedules';
 import { TrackedSchedule } from './tracked-schedule.ts';
 
-/** The first ticks after a moment, to the minute. */
+/** Returns the first ticks after a time, to the minute. */
 function firstTicks(cron: string, timeZone: string, from: string, count: number): string[] {
   const ticks = ticksBetween({ cron, timeZone, from: Date.parse(from) + 1, until: '2100-01-01', countMax: count });
   return ticks.map((tick) => `${tick.toISOString().slice(0, 16)}Z`);
 }
 
-describe('an expression is refused with advice', () => {
+describe('parseCron() rejects with advice', () => {
   test.each([
     ['', 'got 0'],
     ['* *', 'got 2'],
@@ -45,12 +45,12 @@ test.each([
   expect(parseCron(text).text).toBe(read);
 });
 
-test('seconds that were hardly meant are warned of', () => {
+test('parseCron() warns about a wildcard in the seconds field', () => {
   expect(parseCron('* 30 2 * * *').warning).toContain('60 times');
   expect(parseCron('*/10 * * * * *').warning).toBeUndefined();
 });
 
-describe('one time of the day is one tick, whatever clocks do', () => {
+describe('a fixed time of day fires once across daylight saving changes', () => {
   test.each([
     ['30 2 * * *', 'Europe/Berlin', '2025-03-29T12:00Z', ['2025-03-30T01:30Z', '2025-03-31T00:30Z']],
     ['0 2,3 * * *', 'Europe/Berlin', '2025-03-29T12:00Z', ['2025-03-30T01:00Z', '2025-03-31T00:00Z']],
@@ -73,7 +73,7 @@ describe('one time of the day is one tick, whatever clocks do', () => {
   });
 });
 
-describe('an expression for every hour goes by the clock', () => {
+describe('an hourly expression follows elapsed time', () => {
   test.each([
     [
       '*/30 * * * *',
@@ -98,11 +98,11 @@ describe('an expression for every hour goes by the clock', () => {
   });
 });
 
-test.each(['CET', '+02:00', 'Europe/Berln', 'local', ''])('%j is no time zone', (timeZone) => {
+test.each(['CET', '+02:00', 'Europe/Berln', 'local', ''])('rejects the time zone %j', (timeZone) => {
   expect(() => ticksBetween({ cron: '@daily', timeZone, from: 0, until: 1 })).toThrow('Europe/Berlin');
 });
 
-test('several expressions are joined; an instant that both name is one tick', () => {
+test('several expressions fire once at an instant that both match', () => {
   const ticks = ticksBetween({ cron: ['0 9 * * 1-5', '0 9,12 * * *'], from: '2026-01-01', until: '2026-01-02' });
   expect(ticks.map((tick) => tick.getUTCHours())).toEqual([9, 12]);
 });
@@ -110,7 +110,7 @@ test('several expressions are joined; an instant that both name is one tick', ()
 test.each([
   ['berlin', 'Europe/Berlin'],
   ['New York', 'America/New_York'],
-])('%j is a city, whose zone is told', (city, zone) => {
+])('suggests the zone of the city %j', (city, zone) => {
   expect(() => timeZone(city)).toThrow(zone);
 });
 
@@ -118,7 +118,7 @@ test.each([
   ['utc', 'UTC'],
   [' europe/berlin', 'Europe/Berlin'],
   ['Asia/Kolkata', 'Asia/Kolkata'],
-])('%j is written %s', (text, name) => {
+])('zoneName() turns %j into %s', (text, name) => {
   expect(zoneName(text)).toBe(name);
 });
 
@@ -126,7 +126,7 @@ test.each([
   ['Europe/Berlin', '2026-12-25', '2026-12-24T23:30Z', '2026-12-25T23:00Z'],
   ['Africa/Cairo', '2025-10-30', '2025-10-29T21:30Z', '2025-10-30T22:00Z'],
   ['America/Santiago', '2025-09-06', '2025-09-06T05:00Z', '2025-09-07T04:00Z'],
-])('in %s, a day that is left out has no tick, whatever clocks do', (zone, day, before, next) => {
+])('an excluded day in %s has no tick, even with a daylight saving change', (zone, day, before, next) => {
   for (const rule of [{ cron: ['*/30 * * * *'] }, { cron: [], everyMs: 1_800_000 }]) {
     const { schedule } = new TrackedSchedule({ ...rule, timeZone: zone, except: [day] }, 0);
     const tick = compileRule(schedule)(Date.parse(before));
@@ -141,10 +141,10 @@ test.each([
   ['2026-07-01T09:30+0530', '2026-07-01T04:00Z'],
   ['2026-03-29T02:30', '2026-03-29T01:30Z'],
   ['2026-10-25T02:30', '2026-10-25T00:30Z'],
-])('"%s" is a moment that clocks in Berlin show, unless it says another distance from UTC', (text, moment) => {
+])('parseTime() reads "%s" in the time zone unless it has an offset', (text, moment) => {
   expect(parseTime(text, timeZone('Europe/Berlin'))).toBe(Date.parse(moment));
 });
 
-test.each(['soon', '2026-02-30', '2026-13-01', '25.12.2026', ''])('%j is no moment', (text) => {
+test.each(['soon', '2026-02-30', '2026-13-01', '25.12.2026', ''])('parseTime() rejects %j', (text) => {
   expect(() => parseTime(text, timeZone('UTC'))).toThrow('2026-12-31');
 });

@@ -18,7 +18,7 @@ const days = fc.oneof(field(1, 28), fc.constantFrom('L', '29', '30,L', '31'));
 const weekdays = fc.oneof(field(0, 6), fc.constantFrom('5L', '1L,3', '7', '1#5', '0#1', '7#2', '7L'));
 const fields = fc.tuple(field(0, 59), field(0, 59), field(0, 23), days, field(1, 12), weekdays);
 
-test('an expression matches when the library that reads it says so', () => {
+test('the matcher agrees with the parser library', () => {
   const wall = fc.integer({ min: Date.UTC(1970, 0), max: Date.UTC(2110, 0) });
   fc.assert(
     fc.property(fields, wall, (words, from) => {

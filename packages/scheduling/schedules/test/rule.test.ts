@@ -7,7 +7,7 @@ const HOUR = 3_600_000;
 /** Clocks change in Berlin on 29 March, and on Lord Howe Island on 5 April 2026, by half an hour. */
 const START = Date.parse('2026-03-28T00:00:00Z');
 
-describe('the next tick of a rule does not depend on what was asked before', () => {
+describe('the next tick of a rule does not depend on earlier lookups', () => {
   test.each([
     ['*/20 * * * *', 'Europe/Berlin'],
     ['30 2 * * *', 'Europe/Berlin'],

@@ -23,7 +23,7 @@ const START = Date.parse('2026-01-01T00:00:00Z');
 const task = newTaskId(START, new Uint8Array(10));
 const hourly = new TrackedSchedule({ cron: ['0 * * * *'] }, START).schedule;
 
-/** How far a schedule has come that was just made. */
+/** The progress of a new schedule. */
 function recordOf(schedule: Schedule): TickRecord {
   return withNext(initialProgress(schedule, { czxid: 1, at: START }), schedule, compileRule(schedule));
 }
@@ -33,7 +33,7 @@ function found(schedule: Schedule, record: TickRecord) {
   return [answer(encodeSchedule(schedule)), answer(encodeTicks(record))] as const;
 }
 
-describe('a schedule that was over', () => {
+describe('an ended schedule', () => {
   test.each<readonly [string, Partial<Schedule>, Partial<Schedule>]>([
     ['its end is later', { until: START + 1 }, { until: START + 3 * HOUR }],
     ['it has no end', { until: START + 1 }, {}],
@@ -51,7 +51,7 @@ describe('a schedule that was over', () => {
   });
 });
 
-test('a schedule that waits for a task is due again when that has ended', () => {
+test('a schedule that waits for a task is due again when the task finishes', () => {
   const queue = new ScheduleQueue();
   const stored = {
     schedule: hourly,
@@ -68,8 +68,8 @@ test('a schedule that waits for a task is due again when that has ended', () => 
   expect([queue.dueAt, queue.isAwaited(task)]).toEqual([0, false]);
 });
 
-describe('schedules that are not due sleep', () => {
-  test('until they are, the oldest first', () => {
+describe('DormantSchedules', () => {
+  test('releases schedules when they are due, oldest first', () => {
     const sleeping = new DormantSchedules();
     for (const minute of [30, 10, 20]) {
       const schedule = { ...hourly, cron: [`${minute} * * * *`] };
@@ -82,7 +82,7 @@ describe('schedules that are not due sleep', () => {
     expect(sleeping.dueAt).toBeUndefined();
   });
 
-  test('unless something else is to be done, or their records are no such', () => {
+  test('refuses schedules that need processing or have invalid records', () => {
     const sleeping = new DormantSchedules();
     const record = recordOf(hourly);
     const paused = { ...hourly, paused: { since: START } };
@@ -95,7 +95,7 @@ describe('schedules that are not due sleep', () => {
     expect(sleeping.addUnlessDue('one', [found(hourly, record)[0], undefined], START)).toBe(false);
   });
 
-  test('and all wake when the clock was far ahead', () => {
+  test('releases all schedules when the clock jumps back', () => {
     const sleeping = new DormantSchedules();
     sleeping.takeDue(START + 10 * HOUR, 1);
     sleeping.addUnlessDue('hourly', found(hourly, recordOf(hourly)), START);

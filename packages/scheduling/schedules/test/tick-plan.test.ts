@@ -15,28 +15,28 @@ import { TrackedSchedule } from './tracked-schedule.ts';
 const MINUTE = 60_000;
 const at = (time: string) => Date.parse(`2026-03-02T${time}Z`);
 
-describe('after six hours without a primary, a schedule of 15 minutes', () => {
+describe('after six hours without a primary, a 15-minute schedule', () => {
   const [since, back] = [at('02:00'), at('08:07')];
 
-  test('makes one task for the newest tick, which stands for the others', () => {
+  test('merges the missed ticks into the newest', () => {
     expect(new TrackedSchedule({}, since).plan(back)).toEqual([
       { at: at('08:00'), previousAt: at('07:45'), missed: 23 },
     ]);
   });
 
-  test('makes all of them, oldest first, where none is to be missed', () => {
+  test('submits all ticks, oldest first, with missed "all"', () => {
     const made = new TrackedSchedule({ missed: 'all' }, since).plan(back);
     expect(made).toHaveLength(24);
     expect([made[0]?.at, made[23]?.at]).toEqual([at('02:15'), at('08:00')]);
   });
 
-  test('leaves out what is too late', () => {
+  test('skips ticks that are too late', () => {
     const tracked = new TrackedSchedule({ missed: 'all', lateMs: 30 * MINUTE }, since);
     expect(tracked.plan(back).map((tick) => tick.at)).toEqual([at('07:45'), at('08:00')]);
     expect(tracked.record.counts).toMatchObject({ submitted: 2, tooLate: 22 });
   });
 
-  test('makes no more than the newest 1,000 of any number', () => {
+  test('submits at most the newest 1,000 ticks', () => {
     const tracked = new TrackedSchedule({ cron: [], everyMs: 1_000, missed: 'all' }, since);
     const made = tracked.plan(back, 100);
     expect(made).toHaveLength(1_000);
@@ -45,10 +45,10 @@ describe('after six hours without a primary, a schedule of 15 minutes', () => {
   });
 });
 
-describe('while a task of it is unfinished, a schedule', () => {
+describe('a schedule with an unfinished task', () => {
   const first = at('02:15');
 
-  test('skips its ticks, and says because of which task', () => {
+  test('skips its ticks and records the blocking task', () => {
     const tracked = new TrackedSchedule({ overlap: 'skip' }, at('02:00'));
     tracked.plan(first);
     const [holder] = tracked.record.unfinished as [TaskId];
@@ -58,7 +58,7 @@ describe('while a task of it is unfinished, a schedule', () => {
     expect(tracked.plan(at('03:00'))).toMatchObject([{ at: at('03:00') }]);
   });
 
-  test('lets its ticks wait, and makes one task for them when it has ended', () => {
+  test('holds its ticks and merges them when the task finishes', () => {
     const tracked = new TrackedSchedule({ overlap: 'wait' }, at('02:00'));
     tracked.plan(first);
     expect(tracked.plan(at('02:50'))).toEqual([]);
@@ -66,7 +66,7 @@ describe('while a task of it is unfinished, a schedule', () => {
     expect(tracked.plan(at('02:50'))).toMatchObject([{ at: at('02:45'), missed: 1 }]);
   });
 
-  test('goes on where overlap is allowed, and where the old one gives way', () => {
+  test('keeps submitting with overlap "allow" or "replace"', () => {
     for (const overlap of ['allow', 'replace'] as const) {
       const tracked = new TrackedSchedule({ overlap }, at('02:00'));
       tracked.plan(first);
@@ -75,7 +75,7 @@ describe('while a task of it is unfinished, a schedule', () => {
   });
 });
 
-describe('while another task has the unique key of its tasks, a schedule', () => {
+describe('a schedule whose unique key is taken', () => {
   const other = '01890000-0000-7000-8000-000000000001' as TaskId;
   const skips = { at: at('02:45'), skipped: 'overlap', because: other, missed: 2 };
 
@@ -93,12 +93,12 @@ describe('while another task has the unique key of its tasks, a schedule', () =>
     },
   );
 
-  test('lets its ticks wait for the end of that task, if they wait at all', () => {
+  test('waits for the holder with overlap "wait"', () => {
     expect(turnOf('wait', { taskId: other, task: 'unfinished' })).toMatchObject({ made: [], waitsFor: other });
     expect(turnOf('wait', { taskId: other, task: 'finished' }).record.recent[0]).toEqual(skips);
   });
 
-  test('lets its ticks wait for the end of a task of its own that gives way', () => {
+  test('waits for its own replaced task to finish', () => {
     expect(turnOf('replace', { taskId: other, task: 'unfinished' }, [other])).toMatchObject({
       made: [],
       waitsFor: other,
@@ -106,7 +106,7 @@ describe('while another task has the unique key of its tasks, a schedule', () =>
   });
 });
 
-test('ticks of a pause are left out', () => {
+test('ticks during a pause are skipped', () => {
   const tracked = new TrackedSchedule({}, at('02:00'));
   tracked.plan(at('02:15'));
   const paused = new TrackedSchedule({ paused: { since: at('02:20') } }, 0);
@@ -118,7 +118,7 @@ test('ticks of a pause are left out', () => {
   expect(tracked.plan(at('03:30'))).toMatchObject([{ at: at('03:30') }]);
 });
 
-test('a rule that is changed counts from that moment, and never backwards', () => {
+test('a changed rule applies from the time of the change', () => {
   const tracked = new TrackedSchedule({ cron: ['0 9 * * *'] }, at('00:00'));
   tracked.plan(at('08:00'));
   const changed = new TrackedSchedule({ cron: ['0 8 * * *'] }, 0);
@@ -134,14 +134,14 @@ test('a clock that was far ahead does not silence a schedule', () => {
   expect(tracked.plan(at('02:31'))).toMatchObject([{ at: at('02:30') }]);
 });
 
-test('the end, the number of ticks and the beginning are bounds', () => {
+test('"from", "until" and "times" bound the ticks', () => {
   const bounds = { from: at('03:00'), until: at('04:00'), missed: 'all' } as const;
   const all = new TrackedSchedule(bounds, at('02:00')).plan(at('09:00'));
   expect(all.map((tick) => tick.at)).toEqual([at('03:00'), at('03:15'), at('03:30'), at('03:45')]);
   expect(new TrackedSchedule({ ...bounds, times: 2 }, at('02:00')).plan(at('09:00'))).toHaveLength(2);
 });
 
-test('each tick is counted once, whenever turns are taken and tasks end', () => {
+test('each tick is counted once, for any timing of plans and task completions', () => {
   const run = fc.record({
     overlap: fc.constantFrom('skip', 'wait', 'allow', 'replace'),
     missed: fc.constantFrom('latest', 'all'),
@@ -168,7 +168,7 @@ test('each tick is counted once, whenever turns are taken and tasks end', () => 
   );
 });
 
-describe('tasks that fail in a row', () => {
+describe('consecutive failures', () => {
   const ended = (...outcomes: readonly Outcome[]) =>
     outcomes.map((outcome, finishedAt) => ({ outcome, attempts: 1, finishedAt }));
   test.each<[readonly Outcome[], number | undefined]>([
@@ -182,7 +182,7 @@ describe('tasks that fail in a row', () => {
     expect(ended(...outcomes).reduce((before, one) => afterFinishing(before, [one]), record).failures).toBe(failures);
   });
 
-  test('pause the schedule, once there are enough of them', () => {
+  test('pause the schedule at the limit', () => {
     const { schedule, record } = new TrackedSchedule({ pauseAfterFailures: 2 }, 0);
     const last = { ...ended('failed')[0], error: { code: 'command_failed', message: 'exit code 1' } } as TaskStatus;
     const pause = (failures: number) => pauseAfter(schedule, { ...record, failures }, { now: 7, last });

@@ -29,7 +29,7 @@ function scheduleOf(different: Partial<Schedule>): Schedule {
   };
 }
 
-/** A schedule with its record, as a primary keeps it from turn to turn. */
+/** A schedule and its progress, as a primary tracks them. */
 export class TrackedSchedule {
   readonly schedule: Schedule;
   record: TickRecord;
@@ -39,7 +39,7 @@ export class TrackedSchedule {
     this.record = initialProgress(this.schedule, { czxid: 1, at: since });
   }
 
-  /** Takes turns until nothing is due; says which ticks became tasks. */
+  /** Plans until nothing is due, and returns the submitted ticks. */
   plan(now: number, tasksMax = 1_000): PlannedTick[] {
     const made: PlannedTick[] = [];
     for (;;) {

@@ -14,14 +14,14 @@ const RULES = [
   { cron: ['0 9 * * 1-5', '0 12 1 * *'], timeZone: 'America/New_York' },
 ] as const satisfies readonly Partial<Schedule>[];
 
-/** What happens to a primary: it is away for a time, its clock is put back a little, tasks end. */
+/** Events at a primary: outages, small backward clock jumps and task completions. */
 const event = fc.record({
   awayMs: fc.oneof(fc.integer({ min: 0, max: 2 * HOUR }), fc.integer({ min: 0, max: 9 * DAY })),
   backMs: fc.oneof({ weight: 4, arbitrary: fc.constant(0) }, fc.integer({ min: 0, max: HOUR / 2 })),
   ends: fc.boolean(),
 });
 
-test('in a year of fail-overs and clocks that jump, each tick comes to one thing', () => {
+test('each tick has exactly one outcome over a year of failovers and clock jumps', () => {
   const run = fc.record({
     rule: fc.constantFrom(...RULES),
     overlap: fc.constantFrom('skip', 'wait', 'allow'),

@@ -13,7 +13,6 @@ import {
   NAME_RULE,
   STEPS_MAX,
   type Step,
-  StepError,
   type StepName,
   type Workflow,
   WorkflowError,
@@ -28,8 +27,7 @@ export function checkRun(payload: unknown): WorkflowRun {
 }
 
 /**
- * Validates a workflow and its nested workflows for submission. Returns the form to store: task options in the SDK's
- * spelling, and `version` where it is needed.
+ * Validates a workflow and its nested workflows for submission. Sets `version` where it is needed.
  *
  * @throws WorkflowError
  */
@@ -48,8 +46,7 @@ function normalizeStep(name: StepName, step: Step): Step {
     if (nested === undefined) return { ...step, task };
     return { ...step, task: { ...task, payload: { ...(payload as object), workflow: checkWorkflow(nested) } } };
   } catch (error) {
-    if (error instanceof StepError || error instanceof WorkflowError)
-      throw invalidWorkflow(`Step ${name}: ${error.message}`);
+    if (error instanceof WorkflowError) throw invalidWorkflow(`Step ${name}: ${error.message}`);
     throw error;
   }
 }

@@ -1,4 +1,3 @@
-import { parseDurationMs, parseMebibytes } from '@reeve/base';
 import { parseWorkflowName } from '@reeve/tasks';
 import { isReference } from './reference.ts';
 import { isRecord, type Step, StepError } from './workflow.ts';
@@ -11,14 +10,6 @@ export interface Concat {
   readonly $concat: readonly unknown[];
 }
 
-/** Options that files spell with a unit: the SDK's name, the parser and an example. */
-const UNIT_OPTIONS = {
-  delay: ['delayMs', parseDurationMs, '30s'],
-  timeout: ['timeoutMs', parseDurationMs, '30s'],
-  backoff: ['backoffMs', parseDurationMs, '30s'],
-  memory: ['memoryMb', parseMebibytes, '512M'],
-} as const;
-
 export function isConcat(value: unknown): value is Concat {
   return isRecord(value) && Array.isArray(value.$concat) && Object.keys(value).length === 1;
 }
@@ -28,22 +19,9 @@ export function isDynamic(value: unknown): boolean {
   return isReference(value) || isConcat(value);
 }
 
-/** Converts the spellings of files (`once`, `timeout: 5m`, `shell` without `argv`) to those of the SDK. @throws StepError */
-export function normalizeTask({ once, ...task }: TaskTemplate): TaskTemplate {
-  if (once !== undefined && typeof once !== 'boolean') throw invalidValue('"once" must be true or false.');
-  const entries = Object.entries(task).map(([name, value]): readonly [string, unknown] => {
-    if (!Object.hasOwn(UNIT_OPTIONS, name) || value === undefined) return [name, value];
-    const [sdkName, parse, example] = UNIT_OPTIONS[name as keyof typeof UNIT_OPTIONS];
-    if (sdkName in task) throw invalidValue(`Use either "${name}" or "${sdkName}", not both.`);
-    const amount = typeof value === 'string' ? parse(value) : undefined;
-    if (amount !== undefined) return [sdkName, amount];
-    throw invalidValue(`"${name}" must be a string with a unit, such as "${example}". For a number, use "${sdkName}".`);
-  });
-  return {
-    ...('shell' in task && { argv: [] }),
-    ...Object.fromEntries(entries),
-    ...(once === true && { repeat: 'once' }),
-  };
+/** A `shell` script needs no `argv`. */
+export function normalizeTask(task: TaskTemplate): TaskTemplate {
+  return 'shell' in task ? { argv: [], ...task } : task;
 }
 
 /** Replaces each dynamic value in the string fields of a task. `field` is its path, such as `env.FILE`. */

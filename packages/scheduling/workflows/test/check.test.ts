@@ -84,17 +84,14 @@ test.each([
   ['reference as its program', withStep({ task: { argv: [input] } })],
   ['reference in "queue"', withStep({ task: { ...task, queue: input } })],
   ['reference in "argv"', withStep({ task: { argv: input } })],
-  ['"timeout" must be a string with a unit', withStep({ task: { ...task, timeout: 30 } })],
   ['Step a: Step a runs after the unknown step', nested(withStep({ after: 'x' }))],
 ])('checkWorkflow() reports: %s (%#)', (message, workflow) => {
   expect(() => checkWorkflow(workflow)).toThrow(message);
 });
 
-test('checkWorkflow() converts file spellings in nested workflows', () => {
+test('checkWorkflow() accepts "shell" without "argv" in nested workflows', () => {
   const work = (own: object) => nested({ steps: { work: { task: own } } });
-  expect(checkWorkflow(work({ shell: 'true', once: true, timeout: '5m', memory: '1G' }))).toEqual(
-    work({ argv: [], shell: 'true', repeat: 'once', timeoutMs: 300_000, memoryMb: 1_024 }),
-  );
+  expect(checkWorkflow(work({ shell: 'true' }))).toEqual(work({ argv: [], shell: 'true' }));
 });
 
 test('checkWorkflow() accepts a chain of 1,000 steps, but no more', () => {

@@ -174,15 +174,8 @@ describe('buildTask()', () => {
     expect(() => build({ task: { argv: ['rm', { $from }] } })).toThrow(withCode('value_invalid'));
   });
 
-  test('applies the file spellings in a stored workflow', () => {
-    const task = { shell: 'true', once: true, timeout: '5m' };
-    expect(build({ task })).toEqual({
-      argv: [],
-      shell: 'true',
-      repeat: 'once',
-      timeoutMs: 300_000,
-      tags: { step: 'go' },
-    });
+  test('accepts "shell" without "argv" in a stored workflow', () => {
+    expect(build({ task: { shell: 'true' } })).toEqual({ argv: [], shell: 'true', tags: { step: 'go' } });
   });
 
   test('gives each item its own unique key', () => {

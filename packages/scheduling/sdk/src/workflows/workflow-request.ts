@@ -1,13 +1,16 @@
 import { parseWorkflowName } from '@reeve/tasks';
-import type { Workflow } from '@reeve/workflows';
-import { suggestOption, WORK_FIELDS } from '../options/resolve-options.ts';
+import type { Step, Workflow } from '@reeve/workflows';
+import { resolveOptions, suggestOption, WORK_FIELDS } from '../options/resolve-options.ts';
 import { OPTION_NAMES } from '../options/task-options.ts';
 import { ReeveError } from '../reeve-error.ts';
 import { invalid } from '../submit/invalid-task.ts';
 import { checkTask } from '../submit/submitter.ts';
 import type { HandlerRequest, TaskRequest } from '../submit/task-request.ts';
+import type { UniqueOptions } from '../submit/unique-options.ts';
 
 type Library = typeof import('@reeve/workflows');
+
+const UNIQUE_KEYS: readonly (keyof UniqueOptions)[] = ['key', 'scope', 'while', 'forMs', 'then', 'replaceWithinMs'];
 
 /** The task of a step, with placeholders for the values that are known only when it starts. */
 export interface StepRequest {
@@ -28,9 +31,7 @@ export async function checkedWorkflow(name: string, workflow: unknown): Promise<
   if (!library.NAME.test(name))
     throw invalid(`Invalid workflow name ${JSON.stringify(name.slice(0, 200))}.`, `Use ${library.NAME_RULE}.`);
   try {
-    const checked = library.checkWorkflow(workflow);
-    checkSteps(checked, library);
-    return checked;
+    return resolveSteps(library.checkWorkflow(workflow), library);
   } catch (error) {
     throw error instanceof library.WorkflowError ? invalid(`Invalid workflow ${name}. ${error.message}`) : error;
   }
@@ -46,10 +47,8 @@ export async function withCheckedWorkflow<Task extends object>(task: Task): Prom
 
 /** Validates a workflow and lists the tasks of its own steps. @throws ReeveError `invalid_task` */
 export async function listStepRequests(name: string, workflow: unknown): Promise<readonly StepRequest[]> {
-  return toStepRequests(await checkedWorkflow(name, workflow), await import('@reeve/workflows'));
-}
-
-function toStepRequests({ steps }: Workflow, { withPlaceholders, listPaths }: Library): readonly StepRequest[] {
+  const { steps } = await checkedWorkflow(name, workflow);
+  const { withPlaceholders, listPaths } = await import('@reeve/workflows');
   return Object.entries(steps).map(([name, { task, each }]) => ({
     name,
     request: withPlaceholders(task) as unknown as TaskRequest,
@@ -57,24 +56,33 @@ function toStepRequests({ steps }: Workflow, { withPlaceholders, listPaths }: Li
   }));
 }
 
-function checkSteps(workflow: Workflow, library: Library): void {
-  for (const { name, request } of toStepRequests(workflow, library)) {
+/** Validates the task of each step. Aliases such as `timeout` are replaced, because older workers would ignore them. */
+function resolveSteps(workflow: Workflow, library: Library): Workflow {
+  const steps = Object.entries(workflow.steps).map(([name, step]) => {
     try {
-      checkKeys(request);
-      checkTask(request);
-      const { nested } = library.splitPayload({ ...request });
-      if (nested !== undefined) checkSteps(nested as Workflow, library);
+      return [name, { ...step, task: resolveTask(step.task, library) }] as const;
     } catch (error) {
       if (!(error instanceof ReeveError)) throw error;
       throw new ReeveError(error.facts, `Step ${name}: ${error.message}`, { cause: error });
     }
-  }
+  });
+  return { ...workflow, steps: Object.fromEntries(steps) };
+}
+
+function resolveTask(template: Step['task'], library: Library): Step['task'] {
+  const request = library.withPlaceholders(template) as unknown as TaskRequest;
+  checkKeys(request, [...WORK_FIELDS['handler' in request ? 'handler' : 'command'], ...OPTION_NAMES]);
+  if (typeof request.unique === 'object') checkKeys({ ...request.unique }, UNIQUE_KEYS);
+  checkTask(request);
+  const task = resolveOptions(template);
+  const { payload, nested } = library.splitPayload(task);
+  if (nested === undefined) return task;
+  return { ...task, payload: { ...(payload as object), workflow: resolveSteps(nested as Workflow, library) } };
 }
 
 /** The type of a step's task accepts any key, so the compiler cannot catch a mistyped option. */
-function checkKeys(request: TaskRequest): void {
-  const known: readonly string[] = [...WORK_FIELDS['handler' in request ? 'handler' : 'command'], ...OPTION_NAMES];
-  const [unknown] = Object.entries(request).find(([key, value]) => value !== undefined && !known.includes(key)) ?? [];
+function checkKeys(options: object, known: readonly string[]): void {
+  const [unknown] = Object.entries(options).find(([key, value]) => value !== undefined && !known.includes(key)) ?? [];
   if (unknown === undefined) return;
   const key = unknown.slice(0, 200);
   throw invalid(

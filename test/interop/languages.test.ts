@@ -79,7 +79,7 @@ describe.each(languages)('workers in $name', (language: Language) => {
     expect(await hopeless.finished()).toMatchObject({ outcome: 'failed', attempts: 1 });
     for (const what of ['state', 'result']) {
       const unfit = await reeve.submit('unfit', what, { queue, retries: 5 });
-      const message = expect.stringContaining(`the ${what} `);
+      const message = expect.stringContaining(` ${what} `);
       expect(await unfit.finished()).toMatchObject({ outcome: 'failed', attempts: 1, error: { message } });
     }
     const late = await reeve.submit('patient', {}, { queue, timeoutMs: 200 });

@@ -1,4 +1,4 @@
-/** A master as a process: follows all tasks and workers, stands for primary, and decides who runs what. */
+/** The master process: watches all tasks and workers, runs for primary, and assigns tasks. */
 export { type RunningMaster, runMaster } from './election/master.ts';
 export type { MasterCount } from './election/master-count.ts';
 export type { FleetReport, MasterReport, MasterRole } from './election/master-session.ts';

@@ -1,24 +1,23 @@
 import { CodedError, unreachable } from '@reeve/base';
 
-/** What ends a master, or keeps it from starting. */
+/** The errors that stop a master or prevent it from starting. */
 export type MasterFacts =
-  /** A folder of ours could not be listed, by the protocol's name of the error: its ACL, most likely. */
+  /** A folder could not be listed, most likely because of its ACL. `reason` is the protocol's error name. */
   | { readonly code: 'folder_unreadable'; readonly path: string; readonly reason: string }
   | { readonly code: 'invalid_option'; readonly option: string; readonly value: number };
 
-/** A failure of a master. */
 export class MasterError extends CodedError<MasterFacts> {
   constructor(facts: MasterFacts) {
-    super(facts, sentence(facts));
+    super(facts, formatMessage(facts));
   }
 }
 
-function sentence(facts: MasterFacts): string {
+function formatMessage(facts: MasterFacts): string {
   switch (facts.code) {
     case 'folder_unreadable':
-      return `${facts.path} cannot be listed (${facts.reason}): check its access list`;
+      return `Cannot list ${facts.path} (${facts.reason}). Check its ACL.`;
     case 'invalid_option':
-      return `the option ${facts.option} must be a whole number above 0, not ${facts.value}`;
+      return `Option ${facts.option} must be a positive integer; got ${facts.value}.`;
     default:
       return unreachable(facts);
   }

@@ -4,54 +4,54 @@ import { type AuthInfo, type ClientTls, monotonicClock, type SessionKey } from '
 import type { MasterCount } from './election/master-count.ts';
 import { MasterError } from './master-error.ts';
 
-/** What a master is made of. Only `connect` must be given. */
+/** The options of a master. Only `connect` is required. */
 export interface MasterOptions {
-  /** The coordinators: `host:port,host:port`, and a chroot if wanted. */
+  /** The coordinators, as `host:port,host:port` with an optional chroot. */
   readonly connect: string;
-  /** The root of the platform's znodes. `/reeve`. */
+  /** The root znode. Default: `/reeve`. */
   readonly root?: string;
-  /** Identities that its sessions present. */
+  /** The credentials for its sessions. */
   readonly auth?: readonly AuthInfo[];
-  /** Connects with TLS; plainly unless given. */
+  /** TLS settings. Default: plain TCP. */
   readonly tls?: ClientTls;
-  /** What the master calls itself in logs and znodes; host and process unless given. */
+  /** The master's name in logs and znodes. Default: host name and process id. */
   readonly name?: string;
-  /** How long a master may be out of touch until another takes over, milliseconds. 6,000. */
+  /** How long a master may be unreachable before another takes over. Default: 6,000. */
   readonly sessionTimeoutMs?: number;
-  /** Which master leads when several could: the one with the lowest rank, once it is up to date. 100. */
+  /** Election priority: the master with the lowest rank leads once it is up to date. Default: 100. */
   readonly rank?: number;
-  /** How long a master that goes first must have stood by before the present primary hands over, milliseconds. 30,000. */
+  /** How long a preferred master must be on standby before the primary hands over. Default: 30,000. */
   readonly handOverAfterMs?: number;
-  /** How long finished tasks are kept at least, milliseconds. Seven days. */
+  /** How long finished tasks are retained. Default: seven days. */
   readonly retainFinishedMs?: number;
-  /** Beyond this number the oldest finished tasks go earlier. 100,000. */
+  /** Above this number of finished tasks, the oldest are deleted early. Default: 100,000. */
   readonly retainFinishedMax?: number;
-  /** Beyond so many bytes of their specifications and results they go earlier, too. 512 MiB. */
+  /** Above this total size of specs and results, the oldest are deleted early. Default: 512 MiB. */
   readonly retainFinishedBytes?: number;
-  /** How long those are kept that have failed, milliseconds; as many, and as many bytes, beside the others. Thirty days. */
+  /** How long failed tasks are retained. The count and size limits apply to them separately. Default: 30 days. */
   readonly retainFailedMs?: number;
-  /** The work of how many milliseconds may wait at a worker beyond its slots, when its tasks are short. 100. */
+  /** Milliseconds of work to queue at a worker beyond its slots, when its tasks are short. Default: 100. */
   readonly prefetchMs?: number;
-  /** The most tasks that wait at one worker beyond its slots. 1,000. */
+  /** Maximum number of tasks queued at a worker beyond its slots. Default: 1,000. */
   readonly prefetchMax?: number;
-  /** How many tasks are read ahead, so that priorities are known among them. 100,000. */
+  /** Number of waiting tasks whose specs are read ahead. Priorities apply among these. Default: 100,000. */
   readonly lookahead?: number;
   readonly logger?: Logger;
-  /** Called with what it does as the primary of a namespace, for those who count that. */
+  /** Receives metric events from each namespace in which it is primary. */
   readonly onCount?: (count: MasterCount) => void;
-  /** Called with each session that it opens: whoever has the key can end that on behalf of the master, should it have died. */
+  /** Called with each new session. A supervisor can use the key to close the session if the master dies. */
   readonly onSession?: (session: SessionKey) => void;
-  /** Milliseconds since the epoch, without jumps. */
+  /** A monotonic clock in milliseconds since the epoch. */
   readonly clock?: Clock;
   readonly random?: Random;
 }
 
-/** The options of a master, complete and checked. */
+/** Validated options with defaults applied. */
 export type MasterSettings = Required<Omit<MasterOptions, 'tls'>> & Pick<MasterOptions, 'tls'>;
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** Fills in the defaults and checks every option. @throws MasterError `invalid_option` */
+/** Applies the defaults and validates every option. @throws MasterError `invalid_option` */
 export function completeOptions(options: MasterOptions): MasterSettings {
   const settings = {
     root: '/reeve',

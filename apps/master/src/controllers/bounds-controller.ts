@@ -5,13 +5,12 @@ import { countedBytes, type PrimaryStore, readBounds } from '@reeve/task-store';
 import { encodeFullness, type Fullness, type Layout, type NamespaceBounds } from '@reeve/tasks';
 import type { Controller } from './controller.ts';
 
-/** So long after a look the next one comes, when something has changed: by so much tasks may go beyond a bound. */
-const LOOK_MS = 50;
-/** A namespace that was full takes tasks again at this part of its bound. */
+/** Minimum interval between checks. A namespace can overshoot its bound by what is submitted in this time. */
+const CHECK_INTERVAL_MS = 50;
+/** A full namespace accepts tasks again at this fraction of its bound. */
 const REOPENS_AT = 0.95;
 
-/** What a keeper of bounds works with. */
-export interface BoundsKeeperParts {
+export interface BoundsControllerOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly store: PrimaryStore;
@@ -20,38 +19,38 @@ export interface BoundsKeeperParts {
   readonly logger: Logger;
 }
 
-/** Tells whoever submits when a namespace has as many tasks, or bytes, as it may. It costs nothing where nothing is bounded. */
+/** Publishes to submitters when a namespace reaches its task or byte bound. Idle in an unbounded namespace. */
 export class BoundsController implements Controller {
-  readonly #parts: BoundsKeeperParts;
+  readonly #options: BoundsControllerOptions;
   #bounds: NamespaceBounds = {};
-  /** What the znode says; `unknown` until it was written in this term. */
-  #told: Fullness['bound'] | 'none' | 'unknown' = 'unknown';
-  #record: 'to read' | 'known' = 'to read';
+  /** The state last published; `unknown` until it is written in this term. */
+  #published: Fullness['bound'] | 'none' | 'unknown' = 'unknown';
+  #areBoundsStale = true;
   #isStale = true;
   #isBusy = false;
-  #lookAt = 0;
+  #checkAt = 0;
 
-  constructor(parts: BoundsKeeperParts) {
-    this.#parts = parts;
+  constructor(options: BoundsControllerOptions) {
+    this.#options = options;
   }
 
   get dueAt(): number | undefined {
-    return this.#isBusy || !this.#isStale ? undefined : this.#lookAt;
+    return this.#isBusy || !this.#isStale ? undefined : this.#checkAt;
   }
 
   changed(path: string): void {
-    if (path === this.#parts.layout.root) this.#record = 'to read';
-    if (this.#record === 'to read' || this.#isBounded) this.#isStale = true;
+    if (path === this.#options.layout.root) this.#areBoundsStale = true;
+    if (this.#areBoundsStale || this.#isBounded) this.#isStale = true;
   }
 
   work(): (() => Promise<void>) | undefined {
-    const now = this.#parts.clock.now();
-    if (this.#isBusy || !this.#isStale || now < this.#lookAt) return undefined;
+    const now = this.#options.clock.now();
+    if (this.#isBusy || !this.#isStale || now < this.#checkAt) return undefined;
     this.#isBusy = true;
     this.#isStale = false;
-    this.#lookAt = now + LOOK_MS;
+    this.#checkAt = now + CHECK_INTERVAL_MS;
     return async () => {
-      await this.#look();
+      await this.#check();
       this.#isBusy = false;
     };
   }
@@ -60,20 +59,20 @@ export class BoundsController implements Controller {
     return this.#bounds.tasks !== undefined || this.#bounds.bytes !== undefined;
   }
 
-  async #look(): Promise<void> {
-    const { client, layout } = this.#parts;
-    if (this.#record === 'to read') {
-      this.#record = 'known';
+  async #check(): Promise<void> {
+    const { client, layout } = this.#options;
+    if (this.#areBoundsStale) {
+      this.#areBoundsStale = false;
       this.#bounds = await readBounds(client, layout.root);
-      this.#told = 'unknown';
+      this.#published = 'unknown';
     }
     const full = await this.#fullness();
-    if (this.#told === (full?.bound ?? 'none')) return;
-    await this.#tell(full);
+    if (this.#published === (full?.bound ?? 'none')) return;
+    await this.#publish(full);
   }
 
   async #fullness(): Promise<Fullness | undefined> {
-    const { client, layout, state } = this.#parts;
+    const { client, layout, state } = this.#options;
     const { tasks, bytes } = this.#bounds;
     if (tasks !== undefined && this.#isReached('tasks', state.unfinished, tasks)) return { bound: 'tasks', max: tasks };
     if (bytes === undefined) return undefined;
@@ -81,21 +80,21 @@ export class BoundsController implements Controller {
     return this.#isReached('bytes', used, bytes) ? { bound: 'bytes', max: bytes } : undefined;
   }
 
-  /** Once it is full there must be some room before it opens: otherwise it would open and close with every task. */
+  /** Applies hysteresis, so that a namespace does not open and close with every task. */
   #isReached(bound: Fullness['bound'], used: number, max: number): boolean {
-    return this.#told === bound ? used > Math.floor(max * REOPENS_AT) : used >= max;
+    return this.#published === bound ? used > Math.floor(max * REOPENS_AT) : used >= max;
   }
 
-  async #tell(full: Fullness | undefined): Promise<void> {
-    const { store, layout, logger } = this.#parts;
+  async #publish(full: Fullness | undefined): Promise<void> {
+    const { store, layout, logger } = this.#options;
     const path = layout.full;
     const partsOf = (part: TransactionPart) => [part];
     const data = full === undefined ? null : encodeFullness(full);
     const [refusal] = await store.write({ items: [{ op: 'setData', path, data }], partsOf });
     if (full !== undefined) {
       if (refusal !== undefined) await store.write({ items: [{ op: 'create', path, data }], partsOf });
-      logger.info({ event: 'namespace_full', ...full }, 'the namespace takes no more tasks for now');
+      logger.info({ event: 'namespace_full', ...full }, 'namespace is full; rejecting new tasks');
     }
-    this.#told = full?.bound ?? 'none';
+    this.#published = full?.bound ?? 'none';
   }
 }

@@ -1,14 +1,13 @@
 import type { WatchedEvent } from '@reeve/client';
 
-/** What has happened to a znode. */
-export type WhatHappened = WatchedEvent['type'];
+export type EventType = WatchedEvent['type'];
 
-/** Looks after a part of the tree in a term of a primary. */
+/** Reconciles one part of the tree during a primary's term. */
 export interface Controller {
-  /** When there is something to do; undefined while nothing is known to be due. */
+  /** When work is next due, or undefined if none is scheduled. */
   readonly dueAt: number | undefined;
-  /** Something below the root has changed. */
-  changed(path: string, what: WhatHappened): void;
-  /** What is to be done now; undefined when there is nothing. Ends with everything written. */
+  /** Called for each change below the root. */
+  changed(path: string, type: EventType): void;
+  /** Returns the work to run now, if any. The work resolves once its writes are complete. */
   work(): (() => Promise<void>) | undefined;
 }

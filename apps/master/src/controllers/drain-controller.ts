@@ -5,8 +5,7 @@ import type { SchedulerState } from '@reeve/scheduler';
 import { isNotificationWorker, type Layout } from '@reeve/tasks';
 import type { Controller } from './controller.ts';
 
-/** What a keeper works with. */
-export interface DrainKeeperParts {
+export interface DrainControllerOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly state: SchedulerState;
@@ -15,23 +14,23 @@ export interface DrainKeeperParts {
 }
 
 /**
- * Has workers on drained hosts take nothing new, for one term of a primary. Those of fleets are left to their agents: others
- * start elsewhere first. Nor are people to miss messages because the machine of a console is drained.
+ * Stops assigning tasks to workers on drained hosts. Fleet workers are left to their agents, so that replacements start
+ * elsewhere first. Notification workers are exempt, so that draining a console's host loses no alerts.
  */
 export class DrainController implements Controller {
-  readonly #parts: DrainKeeperParts;
+  readonly #options: DrainControllerOptions;
   readonly #folders: readonly string[];
   #drained: DrainedHosts = new Map();
-  #phase: 'idle' | 'busy' = 'idle';
-  /** What was read before the term may have changed until it began. */
+  #isBusy = false;
+  /** Starts stale, because the drains may have changed since they were read before the term. */
   #isStale = true;
 
-  /** @param drained as they were read before the term: nothing is to be given to their workers in its first moments */
-  constructor(parts: DrainKeeperParts, drained: DrainedHosts) {
-    const places = new FleetPlaces(parts.layout.root);
-    this.#parts = parts;
-    this.#folders = [`${places.folder('hosts')}/`, `${places.folder('host-plans')}/`];
-    this.#take(drained);
+  /** @param drained read before the term, so that these workers get no tasks in its first moments */
+  constructor(options: DrainControllerOptions, drained: DrainedHosts) {
+    const paths = new FleetPlaces(options.layout.root);
+    this.#options = options;
+    this.#folders = [`${paths.folder('hosts')}/`, `${paths.folder('host-plans')}/`];
+    this.#apply(drained);
   }
 
   get dueAt(): number | undefined {
@@ -45,26 +44,26 @@ export class DrainController implements Controller {
   }
 
   work(): (() => Promise<void>) | undefined {
-    if (this.#phase === 'busy') return undefined;
-    const isDue = (this.dueAt ?? Number.POSITIVE_INFINITY) <= this.#parts.clock.now();
+    if (this.#isBusy) return undefined;
+    const isDue = (this.dueAt ?? Number.POSITIVE_INFINITY) <= this.#options.clock.now();
     if (!this.#isStale && !isDue) return undefined;
-    this.#phase = 'busy';
+    this.#isBusy = true;
     this.#isStale = false;
     return async () => {
-      const { client, layout } = this.#parts;
-      this.#take(await readDrainedHosts(client, layout.root));
-      this.#phase = 'idle';
+      const { client, layout } = this.#options;
+      this.#apply(await readDrainedHosts(client, layout.root));
+      this.#isBusy = false;
     };
   }
 
-  #take(read: DrainedHosts): void {
-    const { clock, state, logger } = this.#parts;
+  #apply(read: DrainedHosts): void {
+    const { clock, state, logger } = this.#options;
     const now = clock.now();
     const drained = new Map([...read].filter(([, host]) => isDrained(host, now)));
-    if (textOf(drained) === textOf(this.#drained)) return;
+    if (serialize(drained) === serialize(this.#drained)) return;
     this.#drained = drained;
     const hosts = Object.fromEntries([...drained].map(([host, { drain }]) => [host, drain]));
-    logger.info({ event: 'hosts_drained', hosts }, 'giving nothing new to workers on drained hosts');
+    logger.info({ event: 'hosts_drained', hosts }, 'drained hosts changed; their workers get no new tasks');
     state.holdBack(({ workerId }, record) => {
       const { host } = record;
       return !isNotificationWorker(record) && drainOf(drained, { workerId, host }, now) !== undefined;
@@ -72,6 +71,6 @@ export class DrainController implements Controller {
   }
 }
 
-function textOf(drained: DrainedHosts): string {
+function serialize(drained: DrainedHosts): string {
   return JSON.stringify([...drained].map(([host, { drain, planned }]) => [host, drain, ...planned]));
 }

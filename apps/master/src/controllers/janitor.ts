@@ -4,14 +4,13 @@ import type { PrimaryStore } from '@reeve/task-store';
 import type { KeySweeper } from './key-sweeper.ts';
 
 const SWEEP_TASKS_MAX = 500;
-/** Beyond so many times what is to be kept of finished tasks they are deleted before anything else is done. */
+/** Above this multiple of the retention limit, deletion takes priority over scheduling. */
 const SURPLUS_FACTOR = 2;
-/** Of the tasks that have finished lately so many are measured, or every fiftieth where that is more. */
+/** The sample for measuring newly finished tasks: this many, or one in fifty if that is more. */
 const MEASURED_MIN = 200;
 const MEASURED_PART = 1 / 50;
 
-/** What the janitor works with. */
-export interface JanitorParts {
+export interface JanitorOptions {
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
   readonly clock: Clock;
@@ -20,39 +19,39 @@ export interface JanitorParts {
   readonly keys: KeySweeper;
 }
 
-/** Deletes finished tasks whose time is over, and the folders of workers that are gone. */
+/** Deletes finished tasks past their retention, and the folders of departed workers. */
 export class Janitor {
-  readonly #parts: JanitorParts;
+  readonly #options: JanitorOptions;
   #isBusy = false;
 
-  constructor(parts: JanitorParts) {
-    this.#parts = parts;
+  constructor(options: JanitorOptions) {
+    this.#options = options;
   }
 
-  /** Whether a run is under way; there is one at a time. */
+  /** Whether a run is in progress. Runs never overlap. */
   get isBusy(): boolean {
     return this.#isBusy;
   }
 
-  /** Deletes what is overdue, batch after batch as long as nothing more urgent waits. */
+  /** Deletes overdue tasks in batches until more urgent work is waiting. */
   async run(): Promise<void> {
     this.#isBusy = true;
-    const { state, store, keys } = this.#parts;
+    const { state, store, keys } = this.#options;
     const folders = state.emptyFolders();
     if (folders.length > 0) await store.removeFolders(folders);
     do {
       await this.#measure();
-      if ((await this.#deleteSome()) === 0) break;
-    } while (this.#mayGoOn());
-    // People delete some, too.
+      if ((await this.#deleteBatch()) === 0) break;
+    } while (this.#mayContinue());
+    // Includes tasks that users deleted.
     const deleted = state.finishedTasks.takeDeleted();
     if (deleted > 0) await keys.tasksDeleted(deleted);
     this.#isBusy = false;
   }
 
-  /** Finds out how large finished tasks are; of many at once each tells for its neighbours. */
+  /** Measures the size of finished tasks. In a large group, each sample stands for its neighbours. */
   async #measure(): Promise<void> {
-    const { state, store } = this.#parts;
+    const { state, store } = this.#options;
     const tasks = state.finishedTasks.takeUnmeasured();
     if (tasks.length === 0) return;
     const step = Math.ceil(tasks.length / Math.max(MEASURED_MIN, tasks.length * MEASURED_PART));
@@ -63,12 +62,12 @@ export class Janitor {
     }
   }
 
-  /** Gives how many tasks were looked at. */
-  async #deleteSome(): Promise<number> {
-    const { state, store, clock, retention } = this.#parts;
+  /** Returns the number of tasks examined. */
+  async #deleteBatch(): Promise<number> {
+    const { state, store, clock, retention } = this.#options;
     const tasks = state.finishedTasks.take(clock.now(), retention, SWEEP_TASKS_MAX);
     if (tasks.length === 0) return 0;
-    // Otherwise a task could be retried and finish again, and be deleted for the age of its earlier status.
+    // Without the lock, a task could be retried, finish again, and be deleted for the age of its earlier status.
     const taskIds = tasks.map(({ view }) => view.taskId);
     state.lock(taskIds);
     const statuses = await store.readStatuses(taskIds);
@@ -81,16 +80,16 @@ export class Janitor {
     return tasks.length;
   }
 
-  /** Tasks that wait come first, unless far too much is kept. */
-  #mayGoOn(): boolean {
-    const { state, retention } = this.#parts;
+  /** Waiting tasks take priority, unless retention is far exceeded. */
+  #mayContinue(): boolean {
+    const { state, retention } = this.#options;
     const { ready, unread } = state.counts;
     return ready + unread === 0 || state.finishedTasks.share(retention) > SURPLUS_FACTOR;
   }
 
   async #delete(overdue: readonly TaskView[]): Promise<void> {
     if (overdue.length === 0) return;
-    const { store, logger } = this.#parts;
+    const { store, logger } = this.#options;
     await store.sweep(overdue);
     logger.debug({ count: overdue.length, epoch: store.epoch }, 'finished tasks deleted');
   }

@@ -3,13 +3,12 @@ import type { Coordination } from '@reeve/client';
 import { type PrimaryStore, sweepKeys } from '@reeve/task-store';
 import { buckets, type Layout, type TaskId } from '@reeve/tasks';
 
-/** So many keys are looked at for each task that was deleted: then there are never many more old keys than others. */
+/** Keys checked per deleted task. This keeps the number of stale keys proportional to the live ones. */
 const KEYS_PER_TASK = 2;
-/** What listing a bucket costs, in keys: an installation without unique tasks pays next to nothing. */
+/** The cost of listing a bucket, in keys. It keeps sweeping cheap when there are no unique tasks. */
 const BUCKET_COST = 100;
 
-/** What a sweeper of keys works with. */
-export interface KeySweeperParts {
+export interface KeySweeperOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly store: PrimaryStore;
@@ -17,29 +16,26 @@ export interface KeySweeperParts {
   readonly isGone: (taskId: TaskId) => boolean;
 }
 
-/**
- * Deletes unique keys whose tasks are gone, whoever deleted those: bucket after bucket, as many as the number of deleted
- * tasks pays for.
- */
+/** Deletes the deduplication keys of deleted tasks, one bucket at a time, at a rate set by task deletions. */
 export class KeySweeper {
-  readonly #parts: KeySweeperParts;
-  /** Where it begins differs from term to term, so that all have their turn where terms are short. */
+  readonly #options: KeySweeperOptions;
+  /** Starts at a different bucket each term, so that short terms still cover all buckets. */
   #next: number;
   #credit = 0;
 
-  constructor(parts: KeySweeperParts) {
-    this.#parts = parts;
-    this.#next = parts.store.epoch * 101;
+  constructor(options: KeySweeperOptions) {
+    this.#options = options;
+    this.#next = options.store.epoch * 101;
   }
 
-  /** Finished tasks were deleted. */
+  /** Sweeps in proportion to `count` deleted tasks. */
   async tasksDeleted(count: number): Promise<void> {
-    const { clock, ...parts } = this.#parts;
+    const { clock, ...options } = this.#options;
     this.#credit += count * KEYS_PER_TASK;
     while (this.#credit > 0) {
       const bucket = buckets[this.#next % buckets.length] as string;
       this.#next += 1;
-      this.#credit -= BUCKET_COST + (await sweepKeys({ ...parts, bucket, now: clock.now() }));
+      this.#credit -= BUCKET_COST + (await sweepKeys({ ...options, bucket, now: clock.now() }));
     }
   }
 }

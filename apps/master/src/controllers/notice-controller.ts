@@ -11,13 +11,12 @@ import {
   type TaskSpec,
   type TaskStatus,
 } from '@reeve/tasks';
-import type { Controller, WhatHappened } from './controller.ts';
+import type { Controller, EventType } from './controller.ts';
 
-/** Tasks whose end is told together. */
-const ENDS_MAX = 100;
+/** Maximum number of completions handled per write. */
+const COMPLETIONS_MAX = 100;
 
-/** What a keeper of notices works with. */
-export interface NoticeKeeperParts {
+export interface NoticeControllerOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly store: PrimaryStore;
@@ -26,31 +25,32 @@ export interface NoticeKeeperParts {
 }
 
 /**
- * Makes the tasks that tell others of the end of tasks. Whoever submits a task leaves a mark, which goes in the write that
- * makes such a task: so it does not matter who has ended it, of which release that is, and what crashes when.
+ * Creates the notification tasks for finished tasks. The submitter leaves a marker, which is deleted in the transaction
+ * that creates the notification. So notification survives crashes, and does not depend on which process or release
+ * finished the task.
  */
 export class NoticeController implements Controller {
   readonly dueAt = undefined;
-  readonly #parts: NoticeKeeperParts;
+  readonly #options: NoticeControllerOptions;
   readonly #folder: string;
-  /** Marked, and not finished. */
+  /** Marked tasks that have not finished. */
   readonly #awaited = new Set<TaskId>();
-  /** Marked, and finished or gone. */
+  /** Marked tasks that have finished or were deleted. */
   readonly #due = new Set<TaskId>();
   #phase: 'never read' | 'idle' | 'busy' = 'never read';
 
-  constructor(parts: NoticeKeeperParts) {
-    this.#parts = parts;
-    this.#folder = `${parts.layout.notices}/`;
+  constructor(options: NoticeControllerOptions) {
+    this.#options = options;
+    this.#folder = `${options.layout.notices}/`;
   }
 
-  changed(path: string, what: WhatHappened): void {
+  changed(path: string, type: EventType): void {
     const isMark = path.startsWith(this.#folder);
     if (!isMark && this.#awaited.size === 0) return;
     const taskId = path.slice(path.lastIndexOf('/') + 1) as TaskId;
-    if (isMark && what === 'deleted') this.#forget(taskId);
-    else if (isMark && what === 'created') this.#awaited.add(taskId);
-    if (this.#awaited.has(taskId)) this.#look(taskId);
+    if (isMark && type === 'deleted') this.#forget(taskId);
+    else if (isMark && type === 'created') this.#awaited.add(taskId);
+    if (this.#awaited.has(taskId)) this.#check(taskId);
   }
 
   work(): (() => Promise<void>) | undefined {
@@ -59,18 +59,18 @@ export class NoticeController implements Controller {
     this.#phase = 'busy';
     return async () => {
       if (isNew) await this.#load();
-      else await this.#tell([...this.#due].slice(0, ENDS_MAX));
+      else await this.#notify([...this.#due].slice(0, COMPLETIONS_MAX));
       this.#phase = 'idle';
     };
   }
 
   #await(taskId: TaskId): void {
     this.#awaited.add(taskId);
-    this.#look(taskId);
+    this.#check(taskId);
   }
 
-  #look(taskId: TaskId): void {
-    if (this.#parts.isUnfinished(taskId)) return;
+  #check(taskId: TaskId): void {
+    if (this.#options.isUnfinished(taskId)) return;
     this.#awaited.delete(taskId);
     this.#due.add(taskId);
   }
@@ -82,29 +82,29 @@ export class NoticeController implements Controller {
 
   async #load(): Promise<void> {
     const folders = buckets.map((bucket) => ({ op: 'getChildren', path: `${this.#folder}${bucket}` }) as const);
-    for (const listed of await this.#parts.client.multiRead(folders)) {
+    for (const listed of await this.#options.client.multiRead(folders)) {
       if (!('children' in listed)) continue;
       for (const name of listed.children as readonly TaskId[]) this.#await(name);
     }
   }
 
-  async #tell(taskIds: readonly TaskId[]): Promise<void> {
-    const { client, layout, store } = this.#parts;
+  async #notify(taskIds: readonly TaskId[]): Promise<void> {
+    const { client, layout, store } = this.#options;
     const tasks = new TaskStore(client, layout);
     // In this order, an unchanged version of the spec proves that the status belongs to the same run.
     const specs = await tasks.readSpecs(taskIds);
     const statuses = await tasks.readStatuses(taskIds);
-    const over = taskIds.flatMap((taskId, at) => {
+    const finished = taskIds.flatMap((taskId, at) => {
       this.#forget(taskId);
       const [spec, status] = [specs[at], statuses[at]];
       if (spec?.kind !== 'found' || status?.kind !== 'missing')
-        return [{ taskId, guard: this.#guard(taskId, spec), parts: this.#partsOf(taskId, spec, status) }];
-      // Somebody has it run again: its end is still to come, if it has not come since it was read.
+        return [{ taskId, guard: this.#guard(taskId, spec), parts: this.#buildParts(taskId, spec, status) }];
+      // The task was retried. Wait for that run, which may already have finished since the read.
       this.#await(taskId);
       return [];
     });
-    const refusals = await store.write({ items: over, partsOf: ({ guard, parts }) => [guard, ...parts] });
-    const refusedAt = (part: number) => over.filter((_, at) => refusals[at]?.part === part);
+    const refusals = await store.write({ items: finished, partsOf: ({ guard, parts }) => [guard, ...parts] });
+    const refusedAt = (part: number) => finished.filter((_, at) => refusals[at]?.part === part);
     // The notification task exists already.
     const duplicates = refusedAt(2);
     const again = await store.write({
@@ -118,24 +118,24 @@ export class NoticeController implements Controller {
 
   /** A manual retry keeps the mark for its own run, so the mark is removed only while the task is unchanged. */
   #guard(taskId: TaskId, spec: RecordResult<TaskSpec> | undefined): TransactionPart {
-    const { layout } = this.#parts;
+    const { layout } = this.#options;
     if (spec?.kind !== 'found') return { op: 'check', path: layout.notices };
     return { op: 'check', path: layout.task(taskId), version: spec.version };
   }
 
-  #partsOf(
+  #buildParts(
     taskId: TaskId,
     spec: RecordResult<TaskSpec> | undefined,
     status: RecordResult<TaskStatus> | undefined,
   ): readonly TransactionPart[] {
-    const { layout, clock } = this.#parts;
-    // Of what is gone, or cannot be read, there is nothing to tell.
+    const { layout, clock } = this.#options;
+    // A deleted or unreadable task gets no notification.
     if (spec?.kind !== 'found' || status?.kind !== 'found') return [this.#unmark(taskId)];
     const notice = buildCompletionNotice({ taskId, spec: spec.value }, { status: status.value, now: clock.now() });
     return [this.#unmark(taskId), ...(notice === undefined ? [] : newTaskParts(layout, notice))];
   }
 
   #unmark(taskId: TaskId): TransactionPart {
-    return { op: 'delete', path: this.#parts.layout.notice(taskId) };
+    return { op: 'delete', path: this.#options.layout.notice(taskId) };
   }
 }

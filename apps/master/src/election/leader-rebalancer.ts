@@ -1,4 +1,4 @@
-import { type Backoff, backoffMs, codeOf, type Logger, messageOf, type Random } from '@reeve/base';
+import { type Backoff, backoffMs, codeOf, type Logger, messageOf, type Random, SingleFlight } from '@reeve/base';
 import { setTimeout, sleep } from '@reeve/base/timers';
 import type { Client } from '@reeve/client';
 import type { LeaderElection, Participant } from '@reeve/recipes';
@@ -11,131 +11,120 @@ import {
   nextElectionStep,
 } from '@reeve/tasks';
 
-/** Has hand-overs happen one after the other: `work` begins when it is its turn. */
-export type InTurn = (work: () => Promise<void>) => Promise<void>;
+/** Serializes handovers: `work` starts once earlier ones have finished. */
+export type RunExclusive = (work: () => Promise<void>) => Promise<void>;
 
-/** What a warden works with. */
-export interface WardenParts {
+export interface LeaderRebalancerOptions {
   readonly client: Client;
   readonly layout: Layout;
   readonly namespace: string;
-  /** Who goes first among masters of one rank, at this moment. */
+  /** Returns the current tie-break between masters of equal rank. */
   readonly equals: () => ElectionView['equals'];
   readonly settledMs: number;
-  /** The election in which the master stands, as long as it does. */
+  /** Returns the election that the master currently takes part in. */
   readonly election: () => LeaderElection | undefined;
-  /** Milliseconds since the epoch, by the coordinators' clock as far as it is known. */
+  /** Milliseconds since the epoch, on the coordinators' clock where known. */
   readonly now: () => number;
-  readonly inTurn: InTurn;
-  /** Leaves its place, and stands again behind all others. */
+  readonly runExclusive: RunExclusive;
+  /** Rejoins the election at the back. */
   readonly stepBack: (election: LeaderElection) => void;
   readonly logger: Logger;
   readonly random: Random;
 }
 
-/** So long the next hand-over waits for the end of this one, at most. */
+/** Maximum time that the next handover waits for this one. */
 const HAND_OVER_MS_MAX = 5_000;
 const retryBackoff: Backoff = { baseMs: 100, factor: 2, ceilingMs: 10_000, jitter: 0.5 };
 
-/** Sees to it that one master lets pass in the line who is to lead before it. */
+/** Rejoins the election at the back when a preferred master is queued behind this one. */
 export class LeaderRebalancer {
-  readonly #parts: WardenParts;
-  #looking: 'no' | 'yes' | 'yes, and again' = 'no';
+  readonly #options: LeaderRebalancerOptions;
+  readonly #checks = new SingleFlight(async () => {
+    if (this.#isStopped) return;
+    clearTimeout(this.#timer);
+    await this.#rebalance();
+    this.#failures = 0;
+  });
   #failures = 0;
   #timer: NodeJS.Timeout | undefined;
-  #phase: 'running' | 'stopped' = 'running';
+  #isStopped = false;
 
-  constructor(parts: WardenParts) {
-    this.#parts = parts;
+  constructor(options: LeaderRebalancerOptions) {
+    this.#options = options;
   }
 
-  /** The line may have changed, or what decides about its order. */
-  look(): void {
-    if (this.#phase === 'stopped') return;
-    if (this.#looking !== 'no') {
-      this.#looking = 'yes, and again';
-      return;
-    }
-    this.#looking = 'yes';
-    clearTimeout(this.#timer);
-    this.#act().then(
-      () => this.#looked(),
-      (error: unknown) => this.#failed(error),
-    );
+  /** Checks the candidate order after a change to the candidates or the tie-break. */
+  check(): void {
+    // The caller that started the run handles its failure, so that it is counted once.
+    const isJoining = this.#checks.isRunning;
+    const run = this.#checks.run();
+    if (!isJoining) run.catch((error: unknown) => this.#failed(error));
   }
 
   stop(): void {
-    this.#phase = 'stopped';
+    this.#isStopped = true;
     clearTimeout(this.#timer);
   }
 
-  #looked(): void {
-    const again = this.#looking === 'yes, and again';
-    this.#looking = 'no';
-    this.#failures = 0;
-    if (again) this.look();
-  }
-
-  /** Out of order, the line still has a primary: it can wait. */
+  /** Not urgent: a badly ordered election still has a primary. */
   #failed(error: unknown): void {
-    this.#looking = 'no';
     this.#failures += 1;
-    this.#parts.logger.debug({ reason: messageOf(error) }, 'cannot see who else stands for primary; retrying');
-    this.#lookIn(backoffMs(retryBackoff, this.#failures, this.#parts.random));
+    this.#options.logger.debug({ reason: messageOf(error) }, 'cannot read the election candidates; retrying');
+    this.#checkIn(backoffMs(retryBackoff, this.#failures, this.#options.random));
   }
 
-  #lookIn(waitMs: number): void {
-    if (this.#phase === 'stopped') return;
+  #checkIn(waitMs: number): void {
+    if (this.#isStopped) return;
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.look(), waitMs);
+    this.#timer = setTimeout(() => this.check(), waitMs);
   }
 
-  async #act(): Promise<void> {
-    const election = this.#parts.election();
+  async #rebalance(): Promise<void> {
+    const election = this.#options.election();
     if (election === undefined) return;
-    const step = await this.#stepOf(election);
+    const step = await this.#nextStep(election);
     if (step.kind === 'stay') {
-      if (step.again !== undefined) this.#lookIn(Math.max(1, step.again - this.#parts.now()));
+      if (step.again !== undefined) this.#checkIn(Math.max(1, step.again - this.#options.now()));
       return;
     }
-    if (election.state === 'leading') await this.#parts.inTurn(() => this.#handOver(election));
-    else if (election === this.#parts.election()) this.#parts.stepBack(election);
+    if (election.state === 'leading') await this.#options.runExclusive(() => this.#handOver(election));
+    else if (election === this.#options.election()) this.#options.stepBack(election);
   }
 
-  async #stepOf(election: LeaderElection): Promise<ElectionStep> {
-    const { client, namespace, equals, settledMs, now } = this.#parts;
+  async #nextStep(election: LeaderElection): Promise<ElectionStep> {
+    const { client, namespace, equals, settledMs, now } = this.#options;
     if (election.state !== 'standing' && election.state !== 'leading') return { kind: 'stay' };
     const line = await election.candidates();
-    // A place that was left may still be there for a moment: the last one counts.
+    // An abandoned candidate znode may linger, so use the last match.
     const own = line.findLastIndex(({ sessionId }) => sessionId === client.sessionId);
-    return nextElectionStep({ line: line.map(standing), own, namespace, equals: equals(), now: now(), settledMs });
+    return nextElectionStep({ line: line.map(toCandidate), own, namespace, equals: equals(), now: now(), settledMs });
   }
 
   async #handOver(election: LeaderElection): Promise<void> {
-    const { client, layout, logger, stepBack } = this.#parts;
-    // It may have waited long for its turn.
-    if (election !== this.#parts.election() || (await this.#stepOf(election)).kind === 'stay') return;
+    const { client, layout, logger, stepBack } = this.#options;
+    // The situation may have changed while this handover was queued.
+    if (election !== this.#options.election() || (await this.#nextStep(election)).kind === 'stay') return;
     let taken = () => {};
     const isTaken = new Promise<void>((resolve) => {
       taken = resolve;
     });
     await client.getData(layout.primary, { watch: taken });
-    if (election !== this.#parts.election()) return;
-    logger.info({ event: 'primary_hands_over' }, 'another master is to lead; handing over to it');
+    if (election !== this.#options.election()) return;
+    logger.info({ event: 'primary_hands_over' }, 'handing over to a preferred master');
     stepBack(election);
     await Promise.race([isTaken, sleep(HAND_OVER_MS_MAX, { ref: false })]);
     await client.unwatch(layout.primary, taken).catch((error: unknown) => {
-      logger.debug({ code: codeOf(error) }, 'cannot take a watch back');
+      logger.debug({ code: codeOf(error) }, 'cannot remove a watch');
     });
   }
 }
 
-function standing({ data, since }: Participant): ElectionCandidate {
+function toCandidate({ data, since }: Participant): ElectionCandidate {
   try {
     const { masterId, rank } = decodePrimary(data);
     return { masterId, since, ...(rank !== undefined && { rank }) };
   } catch {
-    // Written by another release: it is let be.
+    // Written by another release, so it gets no rank.
     return { masterId: '', since };
   }
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import type { AccessRules } from '@reeve/access';
-import { type Backoff, backoffMs, type Clock, codeOf, messageOf } from '@reeve/base';
+import { type Backoff, backoffMs, type Clock, codeOf, messageOf, SingleFlight } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
 import { FleetPlaces, FleetStore, readDrainedHosts } from '@reeve/fleets';
@@ -19,7 +19,7 @@ import {
 } from '@reeve/task-store';
 import { coordinatorClock, encodePrimary, Layout, namespaceAt, type PrimaryRecord, type TaskId } from '@reeve/tasks';
 import { BoundsController } from '../controllers/bounds-controller.ts';
-import type { WhatHappened } from '../controllers/controller.ts';
+import type { EventType } from '../controllers/controller.ts';
 import { DrainController } from '../controllers/drain-controller.ts';
 import { FleetController } from '../controllers/fleets/fleet-controller.ts';
 import { KeySweeper } from '../controllers/key-sweeper.ts';
@@ -29,75 +29,79 @@ import type { MasterSettings } from '../master-options.ts';
 import { Assigner } from '../scheduling/assigner.ts';
 import { ClusterWatcher } from '../scheduling/cluster-watcher.ts';
 import { LimitsFollower } from '../scheduling/limits-follower.ts';
-import { limitState, Scheduler, type TermReport, type TermSurvey } from '../scheduling/scheduler.ts';
-import { type InTurn, LeaderRebalancer, type WardenParts } from './leader-rebalancer.ts';
+import { applyLimits, Scheduler, type TermReport, type TermSurvey } from '../scheduling/scheduler.ts';
+import { LeaderRebalancer, type LeaderRebalancerOptions, type RunExclusive } from './leader-rebalancer.ts';
 import type { PrimaryCount } from './master-count.ts';
 import { MastersFollower } from './masters-follower.ts';
 import { STABLE_TERM_MS, TermHealth } from './term-health.ts';
 
-/** `primary`: it decides now. `backup`: it follows. `away`: it is out of touch, and decides nothing. */
+/** `primary` schedules tasks, `backup` is on standby, and `away` is disconnected. */
 export type MasterRole = 'primary' | 'backup' | 'away';
 
-/** What a primary knows of fleets. */
+/** A primary's fleet status. */
 export interface FleetReport {
-  /** How many workers each fleet wants for which no host has room. */
+  /** Number of workers per fleet that fit on no host. */
   readonly missingWorkers: ReadonlyMap<string, number>;
 }
 
-/** What a master is at this moment. */
+/** A master's current status. */
 export interface MasterReport {
-  /** `away` also while the connection is lost. */
+  /** Also `away` while the connection is lost. */
   readonly role: MasterRole;
-  /** What it knows as the primary. */
+  /** Present while it is primary. */
   readonly term?: TermReport & FleetReport;
 }
 
-/** What a master works with in one namespace. */
-export interface SessionParts {
+export interface MasterSessionOptions {
   /** Shared with the other namespaces. */
   readonly client: Client;
-  /** The roles by which the client makes znodes. */
+  /** The ACL rules for the znodes that the client creates. */
   readonly access: AccessRules;
-  /** Those of the process, with the root of the namespace. */
+  /** The process's settings, with this namespace's root. */
   readonly settings: MasterSettings;
   readonly onRole: (role: MasterRole) => void;
-  /** What is said of the namespace has changed, or it is gone. */
+  /** Called when the namespace's record changes or is deleted. */
   readonly onRootChanged?: () => void;
   readonly namespace: string;
-  readonly equals: WardenParts['equals'];
-  readonly inTurn: InTurn;
+  readonly equals: LeaderRebalancerOptions['equals'];
+  readonly runExclusive: RunExclusive;
 }
 
 const TOKEN_BYTES = 32;
-/** The wait before something that failed is tried again on the same session. */
+/** The backoff for retries within one session. */
 const retryBackoff: Backoff = { baseMs: 50, factor: 2, ceilingMs: 2_000, jitter: 0.5 };
 
 /**
- * A master in one namespace, for one session. It follows the tree, stands for primary, and while it leads runs one term after another.
- * What ought to be is compared with what is after every change; there is no path through the code that must be taken.
+ * A master in one namespace, for one session. It watches the tree, joins the election, and runs terms while it leads.
+ * It is level-triggered: after every change it reconciles the actual state with the desired one.
  */
 export class MasterSession {
-  /** Resolves when the session is over. */
+  /** Resolves when the session has ended. */
   readonly ended: Promise<void>;
   readonly #client: Client;
   readonly #access: AccessRules;
   readonly #settings: MasterSettings;
   readonly #layout: Layout;
   readonly #cluster: ClusterState;
-  readonly #feed: ClusterWatcher;
+  readonly #watcher: ClusterWatcher;
   readonly #specs: SpecCache;
   readonly #limits: LimitsFollower;
-  readonly #warden: LeaderRebalancer;
+  readonly #rebalancer: LeaderRebalancer;
   readonly #onRole: (role: MasterRole) => void;
   readonly #onCount: (count: PrimaryCount) => void;
   readonly #stopListening: () => void;
-  /** The coordinators', once this master has led. */
+  /** The coordinators' clock, once this master has been primary. */
   #clock: Clock;
   #election: LeaderElection | undefined;
   #term: Scheduler | undefined;
   #fleets: FleetController | undefined;
   #role: MasterRole = 'away';
-  #settling: 'no' | 'yes' | 'yes, and again' = 'no';
+  readonly #reconciliation = new SingleFlight(async () => {
+    if (this.#isStopped) return;
+    clearTimeout(this.#retry);
+    await this.#reconcileOnce();
+  });
+  #isStarted = false;
   #failures = 0;
   readonly #health = new TermHealth();
   #stableTimer: NodeJS.Timeout | undefined;
@@ -105,23 +109,23 @@ export class MasterSession {
   #isStopped = false;
   #end: () => void = () => {};
 
-  constructor({ client, access, settings, onRole, onRootChanged, ...standing }: SessionParts) {
+  constructor({ client, access, settings, onRole, onRootChanged, ...electionOptions }: MasterSessionOptions) {
     this.#client = client;
     this.#access = access;
     this.#settings = settings;
     this.#onRole = onRole;
-    this.#onCount = (count) => settings.onCount({ namespace: standing.namespace, ...count });
+    this.#onCount = (count) => settings.onCount({ namespace: electionOptions.namespace, ...count });
     this.#clock = settings.clock;
     this.#layout = new Layout(settings.root);
     this.#cluster = new ClusterState(this.#layout);
     const masters = `${this.#layout.masters}/`;
-    const onEvent = (path: string, what: WhatHappened) => {
+    const onEvent = (path: string, type: EventType) => {
       if (path === this.#layout.root) onRootChanged?.();
-      if (path.startsWith(masters)) this.#warden.look();
-      this.#term?.changed(path, what);
+      if (path.startsWith(masters)) this.#rebalancer.check();
+      this.#term?.changed(path, type);
     };
     this.#specs = new SpecCache(this.#layout);
-    this.#feed = new ClusterWatcher({
+    this.#watcher = new ClusterWatcher({
       client,
       layout: this.#layout,
       cluster: this.#cluster,
@@ -135,8 +139,8 @@ export class MasterSession {
       logger: settings.logger,
       onChange: (limits) => this.#term?.limit(limits),
     });
-    this.#warden = new LeaderRebalancer({
-      ...standing,
+    this.#rebalancer = new LeaderRebalancer({
+      ...electionOptions,
       client,
       layout: this.#layout,
       settledMs: settings.handOverAfterMs,
@@ -150,16 +154,16 @@ export class MasterSession {
       this.#end = resolve;
     });
     this.#stopListening = client.onSession(({ to }) => {
-      if (isFinal(to)) return this.#sessionOver(to);
+      if (isFinal(to)) return this.#onSessionEnd(to);
       // Apache ZooKeeper answers an oversized request by closing the connection.
       if (to === 'suspended' && this.#term !== undefined)
         this.#countFailure('the connection to the coordinator was lost');
       if (to === 'suspended') this.#endTerm('connection lost');
-      this.#settle();
+      this.#reconcile();
     });
   }
 
-  /** What it is, and knows as the primary. */
+  /** Returns the role and, on a primary, the term's status. */
   report(): MasterReport {
     const role = this.#client.state === 'connected' ? this.#role : 'away';
     const term = this.#term?.report();
@@ -168,99 +172,90 @@ export class MasterSession {
       : { role, term: { ...term, missingWorkers: this.#fleets?.missing ?? new Map() } };
   }
 
-  /** What it knows in detail as the primary; looks at every ready task. */
+  /** Returns detailed statistics on a primary. Scans every ready task. */
   survey(): TermSurvey | undefined {
     return this.#term?.survey();
   }
 
-  /** Waits for the session, follows and stands; resolves when the candidate is in line. */
+  /** Connects, loads the tree and joins the election. Resolves once the candidate znode exists. */
   async start(): Promise<void> {
-    this.#settling = 'yes';
     await this.#client.connected();
     await this.#access.follow(this.#client, this.#settings.root);
     await initialise(this.#client, this.#layout);
     await addFolders(this.#client, new SchedulePaths(this.#settings.root).folders);
     await addPlainFolders(this.#client, new FleetPlaces(this.#settings.root).folders);
-    // Agents may have no right to make it.
+    // Agents may lack the permission to create it.
     await new FleetStore(this.#client, this.#settings.root).ensureToken(randomBytes(TOKEN_BYTES).toString('hex'));
-    // No term is to begin without knowing them.
+    // A term must not start before the limits are known.
     await this.#limits.start();
-    await this.#step();
-    this.#settled();
-    this.#settle();
+    await this.#reconcileOnce();
+    this.#isStarted = true;
+    this.#reconcile();
   }
 
-  /** What decides about the order of the line has changed. */
-  lookAtLine(): void {
-    this.#warden.look();
+  /** Rechecks the candidate order after the tie-break changed. */
+  checkElectionOrder(): void {
+    this.#rebalancer.check();
   }
 
-  /** Decides nothing any more. Whoever closes the session takes the candidate back by that. */
+  /** Stops scheduling. The candidate znode goes away when the caller closes the session. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#warden.stop();
+    this.#rebalancer.stop();
     this.#endTerm('stopped');
     clearTimeout(this.#retry);
     await this.#limits.stop();
   }
 
-  /** Stops, and takes back all that it has on a session that goes on. */
+  /** Stops, and removes its candidate and watch from a session that stays open. */
   async leave(): Promise<void> {
     await this.stop();
     this.#stopListening();
     this.#become('away');
-    await Promise.all([this.#election?.stop(), this.#feed.stop()]);
+    await Promise.all([this.#election?.stop(), this.#watcher.stop()]);
   }
 
-  /** Makes what is what it ought to be; one run at a time, and another when something changed meanwhile. */
-  #settle(): void {
-    if (this.#isStopped) return;
-    if (this.#settling !== 'no') {
-      this.#settling = 'yes, and again';
-      return;
-    }
-    this.#settling = 'yes';
-    clearTimeout(this.#retry);
-    this.#step().then(
-      () => this.#settled(),
-      (error: unknown) => this.#settleFailed(error),
+  /** Reconciles the role with the election state. Runs never overlap, and a change during a run triggers another. */
+  #reconcile(): void {
+    if (this.#isStopped || !this.#isStarted) return;
+    // The caller that started the run handles its outcome, so that a failure is counted once.
+    const isJoining = this.#reconciliation.isRunning;
+    const run = this.#reconciliation.run();
+    if (isJoining) return;
+    run.then(
+      () => {
+        this.#failures = 0;
+      },
+      (error: unknown) => this.#reconcileFailed(error),
     );
   }
 
-  async #step(): Promise<void> {
+  async #reconcileOnce(): Promise<void> {
     if (this.#client.state !== 'connected') return this.#become('away');
-    await this.#feed.sync();
-    // Whoever has left meanwhile would stand in a place that nobody takes back as long as the session lasts.
+    await this.#watcher.sync();
+    // Joining after a stop would leave a candidate znode behind for the rest of the session.
     if (this.#isStopped) return;
-    if (this.#election === undefined) await this.#stand();
+    if (this.#election === undefined) await this.#joinElection();
     if (this.#election?.state !== 'leading') return this.#become('backup');
     if (this.#term === undefined) await this.#beginTerm();
   }
 
-  #settled(): void {
-    const again = this.#settling === 'yes, and again';
-    this.#settling = 'no';
-    if (again) this.#settle();
-    else this.#failures = 0;
-  }
-
-  #settleFailed(error: unknown): void {
-    this.#settling = 'no';
+  #reconcileFailed(error: unknown): void {
     if (isFinal(this.#client.state) || this.#isStopped) return;
-    const facts = { ...factsOf(error), state: this.#client.state };
-    this.#settings.logger.warn({ event: 'task_tree_not_followed', ...facts }, 'cannot follow the task tree; retrying');
+    const facts = { ...errorFacts(error), state: this.#client.state };
+    this.#settings.logger.warn({ event: 'task_tree_not_followed', ...facts }, 'cannot load the task tree; retrying');
     if (this.#election?.state === 'leading' && this.#client.state === 'connected') this.#countFailure(messageOf(error));
-    this.#tryLater();
+    this.#retryLater();
   }
 
-  #tryLater(): void {
+  #retryLater(): void {
     this.#failures += 1;
     clearTimeout(this.#retry);
     const waitMs = backoffMs(retryBackoff, Math.max(this.#failures, this.#health.failures), this.#settings.random);
-    this.#retry = setTimeout(() => this.#settle(), waitMs);
+    this.#retry = setTimeout(() => this.#reconcile(), waitMs);
   }
 
-  async #stand(): Promise<void> {
+  async #joinElection(): Promise<void> {
     const data = encodePrimary(this.#record());
     const election = new LeaderElection(this.#client, { path: this.#layout.masters, data });
     election.events.subscribe((event) => this.#electionChanged(election, event));
@@ -274,7 +269,7 @@ export class MasterSession {
       this.#election = undefined;
       this.#endTerm(event.reason);
     }
-    this.#settle();
+    this.#reconcile();
   }
 
   async #beginTerm(): Promise<void> {
@@ -291,14 +286,14 @@ export class MasterSession {
     const takenOverAt = this.#settings.clock.now();
     const batches = await readBatches(this.#client, this.#layout);
     const drained = await readDrainedHosts(this.#client, this.#layout.root);
-    // A connection that was lost since is followed by another run, which begins another term.
-    if (!this.#feed.isSynced || this.#election?.candidate?.path !== candidatePath) return;
+    // If the connection was lost meanwhile, the next reconciliation starts the term.
+    if (!this.#watcher.isSynced || this.#election?.candidate?.path !== candidatePath) return;
     const clock = coordinatorClock({ theirMs: store.since, ownMs: takenOverAt }, this.#settings.clock);
     this.#clock = clock;
-    // The coordinator that made them may have had another time.
+    // Restart their age, because the coordinator that created them may have had a different clock.
     for (const batch of batches) this.#cluster.give({ ...batch, since: clock.now() });
     const state = new SchedulerState(this.#cluster, clock.now());
-    limitState(state, this.#limits.limits);
+    applyLimits(state, this.#limits.limits);
     const onFailure = (reason: unknown) => this.#termFailed(term, reason);
     const parts = { client: this.#client, layout: this.#layout, store, clock };
     const { logger } = this.#settings;
@@ -313,7 +308,7 @@ export class MasterSession {
       isUnfinished: isOpen,
       onCount: this.#onCount,
     });
-    const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.asked !== true });
+    const keys = new KeySweeper({ ...parts, isGone: (taskId) => this.#cluster.task(taskId)?.hasSpec !== true });
     // The default namespace has no bounds.
     const bounds =
       namespaceAt(this.#layout.root) === undefined ? [] : [new BoundsController({ ...parts, state, logger })];
@@ -333,7 +328,7 @@ export class MasterSession {
       store,
       assigner,
       specs: this.#specs,
-      keepers: [schedules, drains, fleets, masters, notices, ...bounds],
+      controllers: [schedules, drains, fleets, masters, notices, ...bounds],
       keys,
       settings: { ...this.#settings, clock },
       onFailure,
@@ -346,7 +341,7 @@ export class MasterSession {
     const facts = { epoch: store.epoch, ...state.counts, tookMs };
     this.#settings.logger.info({ event: 'primary_elected', ...facts }, 'elected as primary; assigning tasks');
     this.#become('primary');
-    this.#warden.look();
+    this.#rebalancer.check();
   }
 
   #endTerm(reason: string): void {
@@ -359,17 +354,17 @@ export class MasterSession {
     this.#settings.logger.info({ event: 'primary_ended', epoch: term.epoch, reason }, 'stopped assigning tasks');
   }
 
-  /** A write was refused by the fence, or something failed. */
+  /** Handles a fenced write or any other failure of the term. */
   #termFailed(term: Scheduler, reason: unknown): void {
     if (term !== this.#term) return;
     this.#endTerm(codeOf(reason) ?? messageOf(reason));
-    if (codeOf(reason) === 'deposed') return this.#standAgain();
+    if (codeOf(reason) === 'deposed') return this.#rejoinElection();
     this.#settings.logger.error(
-      { event: 'primary_failed', ...factsOf(reason), epoch: term.epoch },
+      { event: 'primary_failed', ...errorFacts(reason), epoch: term.epoch },
       'the primary failed; starting a new term',
     );
     this.#countFailure(messageOf(reason));
-    this.#tryLater();
+    this.#retryLater();
   }
 
   #countFailure(reason: string): void {
@@ -388,30 +383,30 @@ export class MasterSession {
     this.#health.reset();
     if (!wasFailing) return;
     this.#endTerm('recovered');
-    this.#settle();
+    this.#reconcile();
   }
 
-  /** Another is to go first. */
+  /** Yields to a preferred master. */
   #stepBack(election: LeaderElection): void {
     if (election !== this.#election || this.#isStopped) return;
     this.#endTerm('handed over');
-    this.#standAgain();
+    this.#rejoinElection();
   }
 
-  /** To the end of the line: another goes first, or has taken over while this one was thought to lead. */
-  #standAgain(): void {
+  /** Rejoins the election at the back, after a handover or after being deposed. */
+  #rejoinElection(): void {
     const election = this.#election;
     this.#election = undefined;
     this.#become('backup');
     election?.stop().then(
-      () => this.#settle(),
-      () => this.#tryLater(),
+      () => this.#reconcile(),
+      () => this.#retryLater(),
     );
   }
 
-  #sessionOver(state: string): void {
+  #onSessionEnd(state: string): void {
     this.#stopListening();
-    this.#warden.stop();
+    this.#rebalancer.stop();
     clearTimeout(this.#retry);
     this.#endTerm(`session ${state}`);
     this.#become('away');
@@ -435,7 +430,7 @@ function isUnfinished(view: TaskView | undefined): boolean {
   return view?.phase === 'waiting' || view?.phase === 'assigned';
 }
 
-function factsOf(error: unknown): object {
+function errorFacts(error: unknown): object {
   const facts = typeof error === 'object' && error !== null && 'facts' in error ? error.facts : undefined;
   return { ...(facts as object | undefined), reason: messageOf(error) };
 }

@@ -1,6 +1,6 @@
 import { AccessRules } from '@reeve/access';
 import { type Backoff, backoffMs, messageOf } from '@reeve/base';
-import { setTimeout } from '@reeve/base/timers';
+import { sleep } from '@reeve/base/timers';
 import { createClient } from '@reeve/client';
 import { NAMESPACE_DEFAULT, namespaceAt } from '@reeve/tasks';
 import { completeOptions, type MasterOptions, type MasterSettings } from '../master-options.ts';
@@ -9,36 +9,36 @@ import type { MasterReport, MasterRole, MasterSession } from './master-session.t
 import { NamespacesFollower } from './namespaces-follower.ts';
 import { reachedBy } from './reached-by.ts';
 
-/** The wait before a new session is tried when the last one is over or could not be had. */
+/** The backoff before opening a new session after the last one ended or failed. */
 const sessionBackoff: Backoff = { baseMs: 100, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 
 /** A master that runs in this process. */
 export interface RunningMaster {
-  /** Its name, as in znodes and logs. */
+  /** Its name in znodes and logs. */
   readonly masterId: string;
   readonly role: MasterRole;
-  /** What it is in the namespace of its root, and knows there. */
+  /** Returns its status in the root namespace. */
   report(): MasterReport;
-  /** The same for each of the other namespaces, by name. */
+  /** Returns its status in each other namespace, by name. */
   namespaces(): ReadonlyMap<string, MasterReport>;
-  /** What it knows in detail where it is the primary, by namespace. Looks at every ready task. */
+  /** Returns detailed statistics for each namespace in which it is primary. Scans every ready task. */
   surveys(): ReadonlyMap<string, TermSurvey>;
-  /** The namespace of its root. */
+  /** The name of the root namespace. */
   readonly namespace: string;
-  /** Calls `listener` at every change of role, until the returned function is called. */
+  /** Calls `listener` on every role change. Returns a function that unsubscribes. */
   onRole(listener: (role: MasterRole) => void): () => void;
   /**
-   * Stands down and closes the session: a backup takes over at once. Takes two seconds at most; out of touch it
-   * returns at once, and a backup takes over when the session has expired. Idempotent.
+   * Resigns and closes the session, so that a standby takes over immediately. Takes at most two seconds. While
+   * disconnected it returns at once, and a standby takes over when the session expires. Idempotent.
    */
   stop(): Promise<void>;
 }
 
 /**
- * Runs a master: it makes the folders where they are missing, follows the tree, and stands for primary. Resolves when
- * it is in line. From then on it survives lost connections, lost sessions and coordinators that are away.
+ * Starts a master: creates missing folders, loads the tree and joins the election. Resolves once it is a candidate.
+ * From then on it survives lost connections, expired sessions and coordinator outages.
  *
- * @throws ClientError when no coordinator answers; MasterError for an option that is not legal
+ * @throws ClientError if no coordinator is reachable; MasterError for an invalid option
  * @example
  * const master = await runMaster({ connect: '127.0.0.1:2181', logger });
  */
@@ -54,7 +54,7 @@ class Master implements RunningMaster {
   readonly #stopping = new AbortController();
   #session: NamespacesFollower | undefined;
   #role: MasterRole = 'away';
-  #hasSaid = false;
+  #hasWarned = false;
   #running: Promise<void> = Promise.resolve();
 
   constructor(settings: MasterSettings) {
@@ -111,7 +111,8 @@ class Master implements RunningMaster {
   async #keepRunning(first: NamespacesFollower): Promise<void> {
     await first.ended;
     for (let failures = 1; !this.#stopping.signal.aborted; failures += 1) {
-      await this.#pause(backoffMs(sessionBackoff, failures, this.#settings.random));
+      const waitMs = backoffMs(sessionBackoff, failures, this.#settings.random);
+      await sleep(waitMs, { signal: this.#stopping.signal }).catch(() => undefined);
       if (this.#stopping.signal.aborted) return;
       try {
         const session = await this.#open();
@@ -134,7 +135,7 @@ class Master implements RunningMaster {
     const client = createClient({ servers, auth, ...secure, sessionTimeoutMs, logger, random, aclOf: access.aclOf });
     const onRole = (role: MasterRole) => this.#become(role);
     const session = new NamespacesFollower({ client, access, settings: this.#settings, onRole });
-    // From now on a stop ends it, whatever it waits for.
+    // Set first, so that stop() can interrupt the start.
     this.#session = session;
     try {
       await session.start();
@@ -143,18 +144,18 @@ class Master implements RunningMaster {
       throw error;
     }
     this.#settings.onSession(client.sessionKey);
-    this.#sayWhetherOpen(access);
+    this.#warnIfOpen(access);
     return session;
   }
 
-  /** Once: whoever runs it decides whether that is meant. */
-  #sayWhetherOpen(access: AccessRules): void {
+  /** Warns once if the cluster is reachable from other machines without access control. */
+  #warnIfOpen(access: AccessRules): void {
     const { connect, root, logger } = this.#settings;
-    if (this.#hasSaid || access.areInEffect(root) || reachedBy(connect) === 'this machine') return;
-    this.#hasSaid = true;
+    if (this.#hasWarned || access.areInEffect(root) || reachedBy(connect) === 'this machine') return;
+    this.#hasWarned = true;
     logger.warn(
       { event: 'open_to_everybody', connect },
-      'whoever can connect to the coordinators may read all results and run programs on workers; "reeve access apply" closes that',
+      'access control is off: anyone who can reach the coordinators can read all results and run commands on workers; enable it with "reeve access apply"',
     );
   }
 
@@ -163,19 +164,5 @@ class Master implements RunningMaster {
     this.#role = role;
     this.#settings.logger.info({ event: 'master_role', masterId: this.masterId, role }, 'master role changed');
     for (const listener of [...this.#listeners]) listener(role);
-  }
-
-  #pause(waitMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, waitMs);
-      this.#stopping.signal.addEventListener(
-        'abort',
-        () => {
-          clearTimeout(timer);
-          resolve();
-        },
-        { once: true },
-      );
-    });
   }
 }

@@ -3,14 +3,16 @@ import { decodePrimary, type Layout } from '@reeve/tasks';
 import type { Controller } from '../controllers/controller.ts';
 
 /**
- * Knows whether every master that could take over understands what this one writes. During an upgrade there are some of
- * an older release, which take the tasks of a batch for such as wait.
+ * Tracks whether every master that could take over supports batches. During an upgrade, an older master would treat the
+ * tasks in a batch as waiting.
  */
 export class MastersFollower implements Controller {
   readonly dueAt = undefined;
   readonly #client: Coordination;
   readonly #layout: Layout;
-  #seen: 'all' | 'older ones' | 'changed' | 'changed while read' | 'reading' = 'changed';
+  #isStale = true;
+  #isReading = false;
+  #hasOlderMaster = false;
 
   constructor(client: Coordination, layout: Layout) {
     this.#client = client;
@@ -18,17 +20,18 @@ export class MastersFollower implements Controller {
   }
 
   get knowBatches(): boolean {
-    return this.#seen === 'all';
+    return !this.#isStale && !this.#isReading && !this.#hasOlderMaster;
   }
 
   changed(path: string): void {
     if (!path.startsWith(this.#layout.masters) || path === this.#layout.masters) return;
-    this.#seen = this.#seen === 'reading' || this.#seen === 'changed while read' ? 'changed while read' : 'changed';
+    this.#isStale = true;
   }
 
   work(): (() => Promise<void>) | undefined {
-    if (this.#seen !== 'changed') return undefined;
-    this.#seen = 'reading';
+    if (!this.#isStale || this.#isReading) return undefined;
+    this.#isStale = false;
+    this.#isReading = true;
     return () => this.#read();
   }
 
@@ -36,10 +39,9 @@ export class MastersFollower implements Controller {
     const { masters } = this.#layout;
     const names = await this.#client.getChildren(masters);
     const found = await this.#client.multiRead(names.map((name) => ({ op: 'getData', path: `${masters}/${name}` })));
-    // One that has gone meanwhile cannot take over.
-    const isOlder = found.some((result) => 'data' in result && !knowsBatches(result.data));
-    const after = isOlder ? 'older ones' : 'all';
-    this.#seen = this.#seen === 'changed while read' ? 'changed' : after;
+    // A master that has left cannot take over.
+    this.#hasOlderMaster = found.some((result) => 'data' in result && !knowsBatches(result.data));
+    this.#isReading = false;
   }
 }
 
@@ -47,7 +49,7 @@ function knowsBatches(data: Buffer | null): boolean {
   try {
     return decodePrimary(data).knows === 'batches';
   } catch {
-    // Written by another release: nobody can say what that knows.
+    // Written by an unknown release, so assume no support.
     return false;
   }
 }

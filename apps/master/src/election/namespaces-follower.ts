@@ -1,42 +1,40 @@
 import type { AccessRules } from '@reeve/access';
-import { type Backoff, backoffMs, eachLimited, type Logger, messageOf } from '@reeve/base';
+import { type Backoff, backoffMs, eachLimited, type Logger, messageOf, SingleFlight } from '@reeve/base';
 import { sleep } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
 import { NamespaceStore } from '@reeve/task-store';
 import { NAMESPACE_DEFAULT, namespaceAt, namespaceRoot, namespacesFolder, RecordError } from '@reeve/tasks';
 import type { MasterSettings } from '../master-options.ts';
-import type { InTurn } from './leader-rebalancer.ts';
+import type { RunExclusive } from './leader-rebalancer.ts';
 import { type MasterRole, MasterSession } from './master-session.ts';
 
-/** What a follower of namespaces works with. */
-export interface FollowerParts {
+export interface NamespacesFollowerOptions {
   readonly client: Client;
-  /** Those of the client. */
+  /** The client's ACL rules. */
   readonly access: AccessRules;
   readonly settings: MasterSettings;
-  /** Told of the role in the namespace of the root itself. */
+  /** Called with the role in the root namespace. */
   readonly onRole: (role: MasterRole) => void;
 }
 
-/** So many are begun at the same time; one that comes later waits for none of them. */
+/** Maximum concurrent starts per reconciliation. A namespace added later does not wait for them. */
 const STARTS_IN_FLIGHT = 8;
-/** The wait before something that failed is tried again. */
 const retryBackoff: Backoff = { baseMs: 100, factor: 2, ceilingMs: 5_000, jitter: 0.5 };
 
-/** Stands for primary in every namespace, as they come and go, all on one session with the coordinators. */
+/** Runs a `MasterSession` in every namespace as they are added and removed, all on one coordinator session. */
 export class NamespacesFollower {
   readonly #client: Client;
   readonly #access: AccessRules;
   readonly #settings: MasterSettings;
   readonly #store: NamespaceStore;
-  /** In the root itself: the default namespace, unless the master serves one alone. */
+  /** The root namespace: the default one, unless the master serves a single namespace. */
   readonly #own: MasterSession;
   readonly #others = new Map<string, MasterSession>();
-  #looking: 'no' | 'yes' | 'yes, and again' = 'no';
-  #turns: Promise<void> = Promise.resolve();
-  #phase: 'running' | 'stopped' = 'running';
+  readonly #reconciliation = new SingleFlight(() => this.#retry(() => this.#reconcileOnce()));
+  #handovers: Promise<void> = Promise.resolve();
+  #isStopped = false;
 
-  constructor({ client, access, settings, onRole }: FollowerParts) {
+  constructor({ client, access, settings, onRole }: NamespacesFollowerOptions) {
     this.#client = client;
     this.#access = access;
     this.#settings = settings;
@@ -48,13 +46,13 @@ export class NamespacesFollower {
       settings,
       onRole,
       namespace: name,
-      // A master that is the only one to lead has nothing to share, and its place need not change.
+      // With only one namespace there is no load to spread, so the order need not change.
       equals: () => (name === NAMESPACE_DEFAULT && this.#others.size === 0 ? 'by arrival' : 'spread'),
-      inTurn: this.#inTurn,
+      runExclusive: this.#runExclusive,
     });
   }
 
-  /** Resolves when the session is over. */
+  /** Resolves when the session has ended. */
   get ended(): Promise<void> {
     return this.#own.ended;
   }
@@ -63,53 +61,44 @@ export class NamespacesFollower {
     return this.#own;
   }
 
-  /** Where else it stands, by namespace. */
+  /** The sessions of the other namespaces, by name. */
   get others(): ReadonlyMap<string, MasterSession> {
     return this.#others;
   }
 
-  /** Resolves when it is in line in the root; the other namespaces follow. */
+  /** Resolves once it is a candidate in the root namespace. The others start in the background. */
   async start(): Promise<void> {
     await this.#own.start();
     void this.#follow();
   }
 
-  /** Closes the session: all candidates go with it, so that others take over at once. */
+  /** Closes the session, which removes all its candidates so that other masters take over immediately. */
   async stop(): Promise<void> {
-    this.#phase = 'stopped';
+    this.#isStopped = true;
     await Promise.all([this.#own, ...this.#others.values()].map((session) => session.stop()));
     await this.#client.close();
   }
 
   get #isOver(): boolean {
-    return this.#phase === 'stopped' || isFinal(this.#client.state);
+    return this.#isStopped || isFinal(this.#client.state);
   }
 
   async #follow(): Promise<void> {
     this.#client.onSession(({ to }) => {
-      if (to === 'connected') this.#look();
+      if (to === 'connected') this.#reconcile();
     });
-    await this.#untilDone(() =>
-      this.#client.watch(namespacesFolder(this.#settings.root), 'persistent', () => this.#look()),
+    await this.#retry(() =>
+      this.#client.watch(namespacesFolder(this.#settings.root), 'persistent', () => this.#reconcile()),
     );
-    this.#look();
+    this.#reconcile();
   }
 
-  #look(): void {
-    if (this.#looking === 'no') void this.#lookUntilSettled();
-    else this.#looking = 'yes, and again';
+  #reconcile(): void {
+    void this.#reconciliation.run();
   }
 
-  async #lookUntilSettled(): Promise<void> {
-    do {
-      this.#looking = 'yes';
-      await this.#untilDone(() => this.#compare());
-    } while (this.#looking === ('yes, and again' as string) && !this.#isOver);
-    this.#looking = 'no';
-  }
-
-  /** Leaves the namespaces that are gone or go, and begins in those that are new. */
-  async #compare(): Promise<void> {
+  /** Leaves deleted namespaces and joins new ones. */
+  async #reconcileOnce(): Promise<void> {
     const wanted = new Set<string>();
     const names = (await this.#store.names()).filter((name) => name !== NAMESPACE_DEFAULT);
     await eachLimited(names, STARTS_IN_FLIGHT, async (name) => {
@@ -119,26 +108,26 @@ export class NamespacesFollower {
     const wasAlone = this.#others.size === 0;
     for (const [name, session] of this.#others) if (!wanted.has(name)) this.#leave(name, session);
     const missing = [...wanted].filter((name) => !this.#others.has(name));
-    for (const name of missing) this.#others.set(name, this.#sessionOf(name));
-    if (wasAlone !== (this.#others.size === 0)) this.#own.lookAtLine();
+    for (const name of missing) this.#others.set(name, this.#createSession(name));
+    if (wasAlone !== (this.#others.size === 0)) this.#own.checkElectionOrder();
     void eachLimited(missing, STARTS_IN_FLIGHT, (name) => this.#begin(name));
   }
 
   async #isInUse(name: string): Promise<boolean> {
-    if (await this.#saysInUse(name)) return true;
-    // A deletion that meets a task which came in the last moment is given up.
+    if (await this.#readIsInUse(name)) return true;
+    // Watch it, because a deletion is abandoned if a task arrives at the last moment.
     const { root } = this.#settings;
     await this.#client.exists(namespaceRoot({ root, namespace: name }), { watch: this.#changed });
-    return this.#saysInUse(name);
+    return this.#readIsInUse(name);
   }
 
-  readonly #changed = (): void => this.#look();
+  readonly #changed = (): void => this.#reconcile();
 
-  async #saysInUse(name: string): Promise<boolean> {
+  async #readIsInUse(name: string): Promise<boolean> {
     try {
       return (await this.#store.read(name))?.record.phase === 'in_use';
     } catch (error) {
-      // Nothing that can be read says that it is to go.
+      // An unreadable record does not prove that the namespace is being deleted.
       if (error instanceof RecordError) return true;
       throw error;
     }
@@ -146,15 +135,15 @@ export class NamespacesFollower {
 
   async #begin(name: string): Promise<void> {
     let session = this.#others.get(name);
-    await this.#untilDone(async () => {
-      // Deleted meanwhile, and perhaps made anew: then another looks after it.
+    await this.#retry(async () => {
+      // The namespace was deleted meanwhile. If it was recreated, another call handles it.
       if (session === undefined || this.#others.get(name) !== session) return;
       try {
         await session.start();
       } catch (error) {
         await session.leave();
         if (this.#others.get(name) !== session) return;
-        session = this.#sessionOf(name);
+        session = this.#createSession(name);
         this.#others.set(name, session);
         throw error;
       }
@@ -163,35 +152,39 @@ export class NamespacesFollower {
 
   #leave(name: string, session: MasterSession): void {
     this.#others.delete(name);
-    // What is not taken back now goes with the namespace, or with the session.
+    // Anything left behind goes away with the namespace or the session.
     session.leave().catch((error: unknown) => {
       this.#settings.logger.debug({ namespace: name, reason: messageOf(error) }, 'cannot leave a namespace');
     });
   }
 
-  #sessionOf(namespace: string): MasterSession {
+  #createSession(namespace: string): MasterSession {
     const { root, logger } = this.#settings;
     return new MasterSession({
       client: this.#client,
       access: this.#access,
-      settings: { ...this.#settings, root: namespaceRoot({ root, namespace }), logger: naming(logger, namespace) },
+      settings: {
+        ...this.#settings,
+        root: namespaceRoot({ root, namespace }),
+        logger: withNamespace(logger, namespace),
+      },
       onRole: () => {},
-      onRootChanged: () => this.#look(),
+      onRootChanged: () => this.#reconcile(),
       namespace,
       equals: () => 'spread',
-      inTurn: this.#inTurn,
+      runExclusive: this.#runExclusive,
     });
   }
 
-  /** Each hand-over interrupts the work of a namespace for a moment: there is one at a time. */
-  readonly #inTurn: InTurn = (work) => {
-    const turn = this.#turns.then(() => (this.#isOver ? undefined : work()));
-    this.#turns = turn.catch(() => undefined);
+  /** Each handover briefly pauses a namespace, so only one runs at a time. */
+  readonly #runExclusive: RunExclusive = (work) => {
+    const turn = this.#handovers.then(() => (this.#isOver ? undefined : work()));
+    this.#handovers = turn.catch(() => undefined);
     return turn;
   };
 
-  /** Tries until it succeeds, as long as the session lives. */
-  async #untilDone(work: () => Promise<unknown>): Promise<void> {
+  /** Retries until it succeeds or the session ends. */
+  async #retry(work: () => Promise<unknown>): Promise<void> {
     for (let failures = 1; !this.#isOver; failures += 1) {
       try {
         await work();
@@ -210,10 +203,10 @@ export class NamespacesFollower {
   }
 }
 
-/** A logger whose lines say which namespace they are about. */
-function naming(logger: Logger, namespace: string): Logger {
-  const passOn = (level: keyof Logger) => (facts: object, message: string) => {
+/** Returns a logger that adds the namespace to every line. */
+function withNamespace(logger: Logger, namespace: string): Logger {
+  const forward = (level: keyof Logger) => (facts: object, message: string) => {
     logger[level]({ namespace, ...facts }, message);
   };
-  return { debug: passOn('debug'), info: passOn('info'), warn: passOn('warn'), error: passOn('error') };
+  return { debug: forward('debug'), info: forward('info'), warn: forward('warn'), error: forward('error') };
 }

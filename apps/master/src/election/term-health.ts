@@ -2,11 +2,11 @@ import type { PrimaryFailure } from '@reeve/tasks';
 
 /** A term that lasts this long shows that the primary works. */
 export const STABLE_TERM_MS = 10_000;
-/** So many failed terms in a row make the primary unhealthy. */
+/** The primary is unhealthy after this many consecutive failed terms. */
 const FAILED_TERMS_MIN = 3;
 const REASON_LENGTH_MAX = 300;
 
-/** Counts the terms in a row that failed soon after they began. */
+/** Counts consecutive terms that failed soon after they started. */
 export class TermHealth {
   #failures = 0;
   #reason = '';

@@ -1,18 +1,16 @@
-import type { Clock, Logger } from '@reeve/base';
-import { chunk } from '@reeve/base';
+import { type Clock, chunk, type Logger } from '@reeve/base';
 import type { ClusterState, Decision, GivenBatch, SchedulerState, WorkerView } from '@reeve/scheduler';
 import { type BatchStore, type PrimaryStore, type SpecCache, sortDecisions } from '@reeve/task-store';
 import type { Refusal, TaskId } from '@reeve/tasks';
 import type { MastersFollower } from '../election/masters-follower.ts';
 
-/** A task whose assignment was refused is not planned again at once: the news of why may still be on its way. */
+/** The delay before replanning a rejected assignment. The event that explains the rejection may still be in flight. */
 const REFUSED_PAUSE_MS = 100;
 
-/** So long a batch lasts, milliseconds: what is left of it then gets assignments of its own, which everybody understands. */
-const BATCH_LASTS_MS = 1_000;
+/** A batch's lifetime. Its remaining tasks then get individual assignments, which every release understands. */
+const BATCH_LIFETIME_MS = 1_000;
 
-/** What assignments are written with. */
-export interface AssignerParts {
+export interface AssignerOptions {
   readonly cluster: ClusterState;
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
@@ -23,44 +21,44 @@ export interface AssignerParts {
   readonly logger: Logger;
 }
 
-/** Writes who is to run what: a znode for each task, or one for many where a worker ends hundreds in a second. */
+/** Writes assignments: one znode per task, or one batch for a worker that finishes hundreds of tasks per second. */
 export class Assigner {
-  readonly #parts: AssignerParts;
+  readonly #options: AssignerOptions;
   readonly #dissolving = new Set<GivenBatch>();
-  isTidying = false;
+  isDissolving = false;
 
-  constructor(parts: AssignerParts) {
-    this.#parts = parts;
+  constructor(options: AssignerOptions) {
+    this.#options = options;
   }
 
-  /** Makes what workers need that take batches. */
+  /** Creates the folders for workers that accept batches. */
   async prepare(workers: readonly WorkerView[]): Promise<void> {
-    if (workers.length > 0) await this.#parts.batches.addFolders(workers.map(({ workerId }) => workerId));
+    if (workers.length > 0) await this.#options.batches.addFolders(workers.map(({ workerId }) => workerId));
   }
 
   async assign(decisions: readonly Decision[]): Promise<void> {
-    const { masters } = this.#parts;
+    const { masters } = this.#options;
     if (!masters.knowBatches) return this.#assignEach(decisions);
     const { single, together } = sortDecisions(decisions);
-    const groups = together.flatMap((some) => chunk(some, this.#parts.batches.tasksMax(some[0] as Decision)));
-    await Promise.all([this.#assignEach(single), ...groups.map((some) => this.#assignTogether(some))]);
+    const groups = together.flatMap((some) => chunk(some, this.#options.batches.tasksMax(some[0] as Decision)));
+    await Promise.all([this.#assignEach(single), ...groups.map((some) => this.#assignBatch(some))]);
   }
 
-  /** Gives what workers have by a batch assignments of its own, so that each can be moved and cancelled. */
+  /** Splits the batches that hold these tasks into individual assignments, so that each can be moved or cancelled. */
   async separate(taskIds: Iterable<TaskId>): Promise<void> {
-    await this.#dissolve(this.#parts.cluster.batches.of(taskIds));
+    await this.#dissolve(this.#options.cluster.batches.of(taskIds));
   }
 
-  /** Removes batches whose time is over. */
-  async tidy(): Promise<void> {
-    const { cluster, clock } = this.#parts;
-    this.isTidying = true;
-    await this.#dissolve(cluster.batches.before(clock.now() - BATCH_LASTS_MS));
-    this.isTidying = false;
+  /** Dissolves expired batches. */
+  async dissolveExpired(): Promise<void> {
+    const { cluster, clock } = this.#options;
+    this.isDissolving = true;
+    await this.#dissolve(cluster.batches.before(clock.now() - BATCH_LIFETIME_MS));
+    this.isDissolving = false;
   }
 
   async #dissolve(candidates: readonly GivenBatch[]): Promise<void> {
-    const { cluster, batches, state } = this.#parts;
+    const { cluster, batches, state } = this.#options;
     const old = candidates.filter((batch) => !this.#dissolving.has(batch));
     if (old.length === 0) return;
     // A task may finish and be retried before the write lands. It then has the new assignment and must get no other.
@@ -71,7 +69,7 @@ export class Assigner {
     const isKept = (batch: GivenBatch) =>
       results.get(batch) === 'too_large' && cluster.workers.get(batch.workerId)?.alive;
     const ended = old.filter((batch) => !isKept(batch));
-    // The worker of such a batch is gone, so its tasks wait again.
+    // The worker of such a batch is gone, so its tasks are waiting again.
     const abandoned = ended.filter((batch) => results.get(batch) !== 'dissolved');
     if (abandoned.length > 0) await batches.remove(abandoned);
     for (const batch of ended) cluster.forget(batch);
@@ -81,15 +79,15 @@ export class Assigner {
 
   async #assignEach(decisions: readonly Decision[]): Promise<void> {
     if (decisions.length === 0) return;
-    const { store, specs } = this.#parts;
+    const { store, specs } = this.#options;
     const refusals = await store.assign(decisions, { specs });
     for (const [at, refusal] of refusals.entries()) {
       if (refusal !== undefined) this.#refused(decisions[at] as Decision, refusal);
     }
   }
 
-  async #assignTogether(decisions: readonly Decision[]): Promise<void> {
-    const { batches, cluster, clock } = this.#parts;
+  async #assignBatch(decisions: readonly Decision[]): Promise<void> {
+    const { batches, cluster, clock } = this.#options;
     const taskIds = decisions.map(({ taskId }) => taskId);
     const workerId = (decisions[0] as Decision).workerId;
     const batch = await batches.give({ workerId, taskIds, since: clock.now() });
@@ -98,7 +96,7 @@ export class Assigner {
   }
 
   #refused(decision: Decision, refusal: Refusal): void {
-    const { logger, store, state, clock } = this.#parts;
+    const { logger, store, state, clock } = this.#options;
     logger.debug({ ...decision, code: refusal.code, epoch: store.epoch }, 'assignment refused');
     state.release(decision.taskId, refusal, clock.now() + REFUSED_PAUSE_MS);
   }

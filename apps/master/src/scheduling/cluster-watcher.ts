@@ -1,72 +1,71 @@
-import { eachLimited } from '@reeve/base';
+import { chunk, eachLimited } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, Watch } from '@reeve/client';
 import type { ClusterState, Folder } from '@reeve/scheduler';
 import type { SpecCache } from '@reeve/task-store';
 import { BUCKET_FOLDERS, buckets, type Layout, namespacesFolder } from '@reeve/tasks';
-import type { WhatHappened } from '../controllers/controller.ts';
+import type { EventType } from '../controllers/controller.ts';
 import { MasterError } from '../master-error.ts';
 
-/** Folders listed by one request: at a million tasks each holds about 4,000 names, 160 kB. */
+/** Folders listed per request. With a million tasks, each holds about 4,000 names, or 160 kB. */
 const FOLDERS_PER_READ = 4;
-/** Folders whose stats are read by one request. */
+/** Folder stats read per request. */
 const STATS_PER_READ = 256;
 const READS_IN_FLIGHT = 8;
 
-/** What a feed is made of. */
-export interface FeedParts {
+export interface ClusterWatcherOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly cluster: ClusterState;
   readonly specs: SpecCache;
-  /** Called after each event that the cluster state has taken. */
-  readonly onEvent: (path: string, what: WhatHappened) => void;
+  /** Called after each event has been applied to the cluster state. */
+  readonly onEvent: (path: string, what: EventType) => void;
 }
 
 type Listing = { readonly folder: Folder; readonly path: string };
 
 /**
- * Keeps the cluster state up to date by one recursive watch. Whenever the connection was lost, events may have been
- * missed: then all folders are listed again.
+ * Keeps the cluster state current with one recursive watch. Events may be missed while disconnected, so all folders are
+ * listed again after every reconnect.
  *
- * It is no `TreeMirror`: the cluster state sorts paths into folders as they come, so a mirror would hold the names of a
- * million tasks a second time, and would list each folder by a request of its own, also those that say nothing here.
+ * It does not use `TreeMirror`, which would store a million task names a second time, and would list every folder with
+ * its own request, including irrelevant ones.
  */
 export class ClusterWatcher {
-  readonly #parts: FeedParts;
+  readonly #options: ClusterWatcherOptions;
   readonly #stopListening: () => void;
   #watch: Watch | undefined;
-  #phase: 'running' | 'stopped' = 'running';
-  /** Counts lost connections: a listing that began before the last one proves nothing. */
+  #isStopped = false;
+  /** Counts disconnects. A listing that started before the latest one is stale. */
   #losses = 0;
   #synced = -1;
 
-  constructor(parts: FeedParts) {
-    this.#parts = parts;
-    this.#stopListening = parts.client.onSession(({ to }) => {
+  constructor(options: ClusterWatcherOptions) {
+    this.#options = options;
+    this.#stopListening = options.client.onSession(({ to }) => {
       if (to !== 'suspended') return;
       this.#losses += 1;
-      parts.specs.forget();
+      options.specs.forget();
     });
   }
 
-  /** Whether the cluster state shows all that this connection has been told. */
+  /** Whether the cluster state reflects every event on the current connection. */
   get isSynced(): boolean {
-    return this.#synced === this.#losses && this.#parts.client.state === 'connected';
+    return this.#synced === this.#losses && this.#options.client.state === 'connected';
   }
 
-  /** Brings the cluster state up to date, for the first time or after a lost connection. */
+  /** Loads the cluster state, initially or after a reconnect. */
   async sync(): Promise<void> {
-    const { client, layout, cluster, specs, onEvent } = this.#parts;
-    // Each namespace has a feed of its own.
+    const { client, layout, cluster, specs, onEvent } = this.#options;
+    // Each namespace has its own watcher.
     const others = `${namespacesFolder(layout.root)}/`;
     this.#watch ??= await client.watch(layout.root, 'persistent_recursive', (event) => {
       if (event.path.startsWith(others)) return;
       cluster.apply(event);
-      specs.told(event);
+      specs.apply(event);
       onEvent(event.path, event.type);
     });
-    // It may have been stopped before there was a watch.
-    if (this.#phase === 'stopped') return this.stop();
+    // stop() may have run before the watch existed.
+    if (this.#isStopped) return this.stop();
     while (!this.isSynced) {
       const losses = this.#losses;
       await this.#list();
@@ -75,18 +74,18 @@ export class ClusterWatcher {
   }
 
   async stop(): Promise<void> {
-    this.#phase = 'stopped';
+    this.#isStopped = true;
     this.#stopListening();
     await this.#watch?.close();
   }
 
   async #list(): Promise<void> {
-    const { layout, cluster } = this.#parts;
+    const { layout, cluster } = this.#options;
     await this.#listAll([
       { folder: { kind: 'assignments' }, path: layout.assignments },
       { folder: { kind: 'worker' }, path: layout.workers },
     ]);
-    // Of every worker that is known, not only of those that were listed: assignments may have gone with their folder.
+    // List every known worker, not only those just listed: a folder may have been deleted with its assignments.
     const owned = [...cluster.workers.keys()].map((workerId): Listing => {
       return { folder: { kind: 'assignment', workerId }, path: layout.assignmentsOf(workerId) };
     });
@@ -94,14 +93,14 @@ export class ClusterWatcher {
     await this.#listBuckets(bucketListings(layout));
   }
 
-  /** Most buckets of most namespaces are empty: their stats tell that of many by one request. */
+  /** Most buckets are empty, and one request can check the stats of many. */
   async #listBuckets(listings: readonly Listing[]): Promise<void> {
     const full: Listing[] = [];
-    await eachLimited(portionsOf(listings, STATS_PER_READ), READS_IN_FLIGHT, async (some) => {
-      const results = await this.#parts.client.multiRead(some.map(({ path }): ReadPart => ({ op: 'getData', path })));
+    await eachLimited(chunk(listings, STATS_PER_READ), READS_IN_FLIGHT, async (some) => {
+      const results = await this.#options.client.multiRead(some.map(({ path }): ReadPart => ({ op: 'getData', path })));
       for (const [i, result] of results.entries()) {
         const listing = some[i] as Listing;
-        if ('stat' in result && result.stat.numChildren === 0) this.#parts.cluster.list(listing.folder, []);
+        if ('stat' in result && result.stat.numChildren === 0) this.#options.cluster.list(listing.folder, []);
         else full.push(listing);
       }
     });
@@ -109,25 +108,21 @@ export class ClusterWatcher {
   }
 
   async #listAll(listings: readonly Listing[]): Promise<void> {
-    await eachLimited(portionsOf(listings, FOLDERS_PER_READ), READS_IN_FLIGHT, (some) => this.#listSome(some));
+    await eachLimited(chunk(listings, FOLDERS_PER_READ), READS_IN_FLIGHT, (some) => this.#listSome(some));
   }
 
   async #listSome(listings: readonly Listing[]): Promise<void> {
     const parts = listings.map(({ path }): ReadPart => ({ op: 'getChildren', path }));
-    const results = await this.#parts.client.multiRead(parts);
+    const results = await this.#options.client.multiRead(parts);
     for (const [i, result] of results.entries()) {
       const { folder, path } = listings[i] as Listing;
-      this.#parts.cluster.list(folder, childrenOf(path, result));
+      this.#options.cluster.list(folder, toChildren(path, result));
     }
   }
 }
 
-function* portionsOf<T>(all: readonly T[], size: number): Generator<readonly T[]> {
-  for (let start = 0; start < all.length; start += size) yield all.slice(start, start + size);
-}
-
-/** A folder that is gone has no children. */
-function childrenOf(path: string, result: ReadResult): readonly string[] {
+/** A missing folder has no children. */
+function toChildren(path: string, result: ReadResult): readonly string[] {
   if ('children' in result) return result.children;
   const reason = result.ok ? 'no list' : result.code;
   if (reason === 'no_node') return [];

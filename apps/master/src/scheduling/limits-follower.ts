@@ -15,39 +15,38 @@ import {
   type SettingsReader,
 } from '@reeve/tasks';
 
-/** What the limits of a session are followed with. */
-export interface LimitParts {
+export interface LimitsFollowerOptions {
   readonly client: Coordination;
-  /** The root of the platform's znodes. */
+  /** The root znode. */
   readonly root: string;
-  /** Who follows, for roll-outs. */
+  /** The follower id, reported in configuration rollouts. */
   readonly name: string;
   readonly logger: Logger;
   readonly onChange: (limits: Limits) => void;
 }
 
-/** What is limited: how many tasks of a queue (none while it is paused), and how many with the same key, may be assigned at the same time. */
+/** Concurrency limits per queue and per key. A paused queue has the limit 0. */
 export interface Limits {
   readonly queues: QueueLimits;
   readonly keys: KeyLimits;
-  /** Nobody is given their tasks. */
+  /** Their tasks are not assigned. */
   readonly pausedHandlers: ReadonlySet<string>;
 }
 
 /**
- * Follows the limits of the configuration: `queues/<queue>/limit`, `pauses/<queue>`, `handler-pauses/<handler>` and
+ * Watches the limits in the configuration: `queues/<queue>/limit`, `pauses/<queue>`, `handler-pauses/<handler>` and
  * `limits/<family>/atOnce`.
  */
 export class LimitsFollower {
-  readonly #parts: LimitParts;
+  readonly #options: LimitsFollowerOptions;
   readonly #follower: ConfigFollower;
   #limits: Limits = { queues: new Map(), keys: new Map(), pausedHandlers: new Set() };
   #queues: QueueLimits = new Map();
   #paused: readonly string[] = [];
 
-  constructor(parts: LimitParts) {
-    const { client, root, name } = parts;
-    this.#parts = parts;
+  constructor(options: LimitsFollowerOptions) {
+    const { client, root, name } = options;
+    this.#options = options;
     this.#follower = new ConfigFollower(client, {
       path: configPath(root),
       follow: ['queues', 'pauses', HANDLER_PAUSES, 'limits'],
@@ -55,78 +54,81 @@ export class LimitsFollower {
     });
   }
 
-  /** What holds now; the last that was good. */
+  /** The last valid limits. */
   get limits(): Limits {
     return this.#limits;
   }
 
-  /** Resolves when the limits are known. One that cannot be followed is told, and limits nothing. */
+  /** Resolves once the limits are known. An unusable setting is logged and imposes no limit. */
   async start(): Promise<void> {
-    this.#follow('queues', queueSettings, (queues) => this.#takeQueues(queues));
-    this.#follow('pauses', pauseSettings, (pauses) => this.#takePauses(pauses));
-    this.#follow(HANDLER_PAUSES, pauseSettings, (pauses) => this.#takeHandlers(pauses));
-    this.#follow('limits', familySettings, (keys) => this.#takeKeys(keys));
+    this.#follow('queues', queueSettings, (queues) => this.#applyQueues(queues));
+    this.#follow('pauses', pauseSettings, (pauses) => this.#applyPauses(pauses));
+    this.#follow(HANDLER_PAUSES, pauseSettings, (pauses) => this.#applyHandlerPauses(pauses));
+    this.#follow('limits', familySettings, (keys) => this.#applyKeys(keys));
     this.#follower.events.subscribe((event) => {
-      // Over with its session: whoever begins the next one follows anew.
+      // A new follower is created for the next session.
       if (event.kind === 'lost' && codeOf(event.cause) !== 'session_over') this.#warn(messageOf(event.cause));
     });
-    // What it cannot be followed for has just been told.
+    // The subscriber above has already logged the failure.
     await this.#follower.start().catch(() => undefined);
   }
 
-  /** Takes two seconds at most. */
+  /** Takes at most two seconds. */
   stop(): Promise<void> {
     return this.#follower.stop();
   }
 
-  #follow<T extends object>(tree: string, reader: SettingsReader<T>, take: (settings: T) => void): void {
+  #follow<T extends object>(tree: string, reader: SettingsReader<T>, apply: (settings: T) => void): void {
     this.#follower.follow(tree, reader, {} as T).events.subscribe((event) => {
       if (event.kind === 'refused') this.#warn(event.problem);
-      else take(event.after);
+      else apply(event.after);
     });
   }
 
-  #takeQueues(settings: Readonly<Record<string, { readonly limit?: number | undefined }>>): void {
+  #applyQueues(settings: Readonly<Record<string, { readonly limit?: number | undefined }>>): void {
     const limits = new Map<string, number>();
     for (const [queue, { limit }] of Object.entries(settings)) if (limit !== undefined) limits.set(queue, limit);
-    this.#parts.logger.info({ event: 'queue_limits', limits: Object.fromEntries(limits) }, 'queue limits in use');
+    this.#options.logger.info({ event: 'queue_limits', limits: Object.fromEntries(limits) }, 'queue limits applied');
     this.#queues = limits;
-    this.#takeRooms();
+    this.#mergeQueueLimits();
   }
 
-  #takePauses(pauses: Readonly<Record<string, QueuePause>>): void {
+  #applyPauses(pauses: Readonly<Record<string, QueuePause>>): void {
     this.#paused = Object.keys(pauses);
-    this.#parts.logger.info({ event: 'queues_paused', pauses }, 'assigning nothing of paused queues');
-    this.#takeRooms();
+    this.#options.logger.info(
+      { event: 'queues_paused', pauses },
+      'paused queues changed; their tasks are not assigned',
+    );
+    this.#mergeQueueLimits();
   }
 
-  #takeHandlers(settings: Readonly<Record<string, QueuePause>>): void {
+  #applyHandlerPauses(settings: Readonly<Record<string, QueuePause>>): void {
     const pauses = parseHandlerPauses(settings);
-    const { logger } = this.#parts;
+    const { logger } = this.#options;
     logger.info(
       { event: 'handlers_paused', pauses: Object.fromEntries(pauses) },
-      'assigning nothing of paused handlers',
+      'paused handlers changed; their tasks are not assigned',
     );
-    this.#take({ ...this.#limits, pausedHandlers: new Set(pauses.keys()) });
+    this.#apply({ ...this.#limits, pausedHandlers: new Set(pauses.keys()) });
   }
 
-  #takeRooms(): void {
+  #mergeQueueLimits(): void {
     const held = this.#paused.map((queue) => [queue, 0] as const);
-    this.#take({ ...this.#limits, queues: new Map([...this.#queues, ...held]) });
+    this.#apply({ ...this.#limits, queues: new Map([...this.#queues, ...held]) });
   }
 
-  #takeKeys(limits: Readonly<Record<string, FamilyLimit>>): void {
-    this.#parts.logger.info({ event: 'key_limits', limits }, 'limits by key in use');
-    this.#take({ ...this.#limits, keys: new Map(Object.entries(limits)) });
+  #applyKeys(limits: Readonly<Record<string, FamilyLimit>>): void {
+    this.#options.logger.info({ event: 'key_limits', limits }, 'per-key concurrency limits applied');
+    this.#apply({ ...this.#limits, keys: new Map(Object.entries(limits)) });
   }
 
-  #take(limits: Limits): void {
+  #apply(limits: Limits): void {
     this.#limits = limits;
-    this.#parts.onChange(limits);
+    this.#options.onChange(limits);
   }
 
   #warn(reason: string): void {
-    this.#parts.logger.warn(
+    this.#options.logger.warn(
       { event: 'queue_limits_unusable', reason },
       'cannot use the configured queue limits; keeping the previous ones',
     );

@@ -1,6 +1,5 @@
 import type { Clock, Logger } from '@reeve/base';
-import type { Repair, SchedulerState, TaskRecords, TaskView } from '@reeve/scheduler';
-import { isCancelled } from '@reeve/scheduler';
+import { isCancelled, type Repair, type SchedulerState, type TaskRecords, type TaskView } from '@reeve/scheduler';
 import {
   type AssignmentKey,
   cancellationField,
@@ -21,13 +20,12 @@ import {
   replacedStatus,
   type TaskId,
 } from '@reeve/tasks';
-import { type CountedTask, countedAs, type PrimaryCount } from '../election/master-count.ts';
+import { type CountedTask, type PrimaryCount, toCountedTask } from '../election/master-count.ts';
 import type { Assigner } from './assigner.ts';
 
-const CHORES_AT_ONCE = 500;
+const BATCH_SIZE = 500;
 
-/** What chores are done with. */
-export interface ChoreParts {
+export interface RepairRunnerOptions {
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
   readonly assigner: Pick<Assigner, 'separate'>;
@@ -36,58 +34,63 @@ export interface ChoreParts {
   readonly onCount: (count: PrimaryCount) => void;
 }
 
-/** A task that could not be read. */
-export interface SetAside {
+/** A task whose records could not be decoded. */
+export interface UnreadableTask {
   readonly taskId: TaskId;
   readonly reading: TaskRecords;
 }
 
-type ChoreOf<K extends Repair['kind']> = Extract<Repair, { kind: K }>;
+type RepairOfKind<K extends Repair['kind']> = Extract<Repair, { kind: K }>;
 
-/** Does the chores that the scheduler state finds, many of a kind in one write. */
+/** Runs the repairs that the scheduler state finds, batching each kind into one write. */
 export class RepairRunner {
-  readonly #parts: ChoreParts;
+  readonly #options: RepairRunnerOptions;
   #isBusy = false;
 
-  constructor(parts: ChoreParts) {
-    this.#parts = parts;
+  constructor(options: RepairRunnerOptions) {
+    this.#options = options;
   }
 
-  /** The chores to be done now, a bounded part of all. Each call must be followed by `run`. */
+  /** Returns the next bounded batch of repairs. Each call must be followed by `run`. */
   take(): readonly Repair[] {
-    return this.#isBusy ? [] : this.#parts.state.takeChores(CHORES_AT_ONCE);
+    return this.#isBusy ? [] : this.#options.state.takeRepairs(BATCH_SIZE);
   }
 
-  async run(chores: readonly Repair[]): Promise<void> {
+  async run(repairs: readonly Repair[]): Promise<void> {
     this.#isBusy = true;
-    await this.#endWaiting(ofKind(chores, 'end_waiting'));
-    const relays = ofKind(chores, 'relay_cancel');
-    const moves = ofKind(chores, 'move');
-    await this.#parts.assigner.separate([...relays, ...moves].map(({ view }) => view.taskId));
+    await this.#endWaiting(ofKind(repairs, 'end_waiting'));
+    const relays = ofKind(repairs, 'relay_cancel');
+    const moves = ofKind(repairs, 'move');
+    await this.#options.assigner.separate([...relays, ...moves].map(({ view }) => view.taskId));
     await this.#relay(relays);
     await this.#move(moves);
-    await this.#tidy(ofKind(chores, 'tidy'));
-    for (const chore of chores) this.#parts.state.done(chore);
+    await this.#tidy(ofKind(repairs, 'tidy'));
+    for (const repair of repairs) this.#options.state.done(repair);
     this.#isBusy = false;
   }
 
-  /** Ends tasks that nobody can ever run, and tells of those that a newer release may. */
-  async reject(tasks: readonly SetAside[]): Promise<void> {
+  /** Fails tasks with invalid records, and logs those that need a newer release. */
+  async reject(tasks: readonly UnreadableTask[]): Promise<void> {
     const ends: WaitingCompletion[] = [];
     for (const { taskId, reading } of tasks) {
-      const error = errorIn(reading);
+      const error = findError(reading);
       if (error === undefined) continue;
       const isInvalid = error.code === 'record_invalid';
-      const action = isInvalid ? 'it ends as failed' : 'skipping it';
-      this.#parts.logger.warn({ event: 'task_unreadable', taskId, ...error.facts }, `cannot read a task; ${action}`);
-      if (isInvalid) ends.push(rejected(taskId, error.message, this.#parts.clock.now()));
+      const action = isInvalid ? 'marking it as failed' : 'skipping it';
+      this.#options.logger.warn({ event: 'task_unreadable', taskId, ...error.facts }, `cannot read a task; ${action}`);
+      if (isInvalid) ends.push(rejected(taskId, error.message, this.#options.clock.now()));
     }
     if (ends.length > 0) await this.#end(ends, []);
   }
 
-  /** A cancelled workflow that has begun is assigned once more, to clean up. Only its spec tells that it is a workflow. */
-  async #excludeBegunWorkflows(repairs: readonly ChoreOf<'end_waiting'>[]): Promise<readonly ChoreOf<'end_waiting'>[]> {
-    const { state, store } = this.#parts;
+  /**
+   * A cancelled workflow that has started is assigned once more, to clean up. Only its spec shows that it is a
+   * workflow.
+   */
+  async #excludeBegunWorkflows(
+    repairs: readonly RepairOfKind<'end_waiting'>[],
+  ): Promise<readonly RepairOfKind<'end_waiting'>[]> {
+    const { state, store } = this.#options;
     const unread = repairs.flatMap(({ view: { retried, pending } }) =>
       retried && pending && !pending.requirements ? [pending] : [],
     );
@@ -96,21 +99,21 @@ export class RepairRunner {
     return repairs.filter(({ view }) => view.phase === 'waiting' && isCancelled(view));
   }
 
-  async #endWaiting(candidates: readonly ChoreOf<'end_waiting'>[]): Promise<void> {
-    const chores = candidates.length === 0 ? [] : await this.#excludeBegunWorkflows(candidates);
-    if (chores.length === 0) return;
-    const { store, clock, logger } = this.#parts;
-    const taskIds = chores.map(({ view }) => view.taskId);
+  async #endWaiting(candidates: readonly RepairOfKind<'end_waiting'>[]): Promise<void> {
+    const repairs = candidates.length === 0 ? [] : await this.#excludeBegunWorkflows(candidates);
+    if (repairs.length === 0) return;
+    const { store, clock, logger } = this.#options;
+    const taskIds = repairs.map(({ view }) => view.taskId);
     const cancellations = await store.readCancellations(taskIds);
-    const retried = chores.filter(({ view }) => view.retried).map(({ view }) => view.taskId);
+    const retried = repairs.filter(({ view }) => view.retried).map(({ view }) => view.taskId);
     const retries = new Map((await store.readRetries(retried)).map((record, i) => [retried[i], record]));
     const finishedAt = clock.now();
-    const ends = chores.map(({ view }, i): WaitingCompletion => {
+    const ends = repairs.map(({ view }, i): WaitingCompletion => {
       const cancellation = cancellations[i];
       if (cancellation?.replacedBy !== undefined) {
-        // It was never given to a worker.
+        // It was never assigned to a worker.
         const status = replacedStatus(cancellation.replacedBy, finishedAt);
-        return { taskId: view.taskId, status, wish: 'there' };
+        return { taskId: view.taskId, status, hasCancelRequest: true };
       }
       const error = { code: 'cancelled', message: `cancelled while it waited${describeCanceller(cancellation ?? {})}` };
       const { history, attempts = 0 } = retries.get(view.taskId) ?? {};
@@ -118,46 +121,46 @@ export class RepairRunner {
       return {
         taskId: view.taskId,
         status: { outcome: 'cancelled', error, attempts, finishedAt, ...known },
-        wish: 'there',
+        hasCancelRequest: true,
       };
     });
-    await this.#end(ends, chores);
+    await this.#end(ends, repairs);
     logger.info(
       { event: 'waiting_tasks_cancelled', count: ends.length, epoch: store.epoch },
       'cancelled waiting tasks',
     );
   }
 
-  async #end(ends: readonly WaitingCompletion[], chores: readonly Repair[]): Promise<void> {
-    const counted = this.#countedAs(chores);
-    const refusals = await this.#parts.store.endWaiting(ends);
+  async #end(ends: readonly WaitingCompletion[], repairs: readonly Repair[]): Promise<void> {
+    const counted = this.#countedAs(repairs);
+    const refusals = await this.#options.store.endWaiting(ends);
     for (const [i, { taskId, status }] of ends.entries()) {
       if (refusals[i] === undefined) this.#count(status.outcome, counted.get(taskId));
     }
   }
 
-  /** What is known of tasks before they end: afterwards it is forgotten. */
-  #countedAs(chores: readonly Repair[]): ReadonlyMap<TaskId, CountedTask> {
-    const { workerLoads } = this.#parts.state;
-    return new Map(chores.map(({ view }) => [view.taskId, countedAs(view, workerLoads)]));
+  /** Captures the metric labels before the tasks finish, when that information is dropped. */
+  #countedAs(repairs: readonly Repair[]): ReadonlyMap<TaskId, CountedTask> {
+    const { workerLoads } = this.#options.state;
+    return new Map(repairs.map(({ view }) => [view.taskId, toCountedTask(view, workerLoads)]));
   }
 
-  #count(outcome: Outcome, task: CountedTask = countedAs(undefined, [])): void {
-    this.#parts.onCount({ kind: 'finished', outcome, ...task });
+  #count(outcome: Outcome, task: CountedTask = toCountedTask(undefined, [])): void {
+    this.#options.onCount({ kind: 'finished', outcome, ...task });
   }
 
-  async #relay(chores: readonly ChoreOf<'relay_cancel'>[]): Promise<void> {
-    if (chores.length > 0) await this.#parts.store.relayCancels(chores.map(keyOf));
+  async #relay(repairs: readonly RepairOfKind<'relay_cancel'>[]): Promise<void> {
+    if (repairs.length > 0) await this.#options.store.relayCancels(repairs.map(toKey));
   }
 
-  async #tidy(chores: readonly ChoreOf<'tidy'>[]): Promise<void> {
-    if (chores.length > 0) await this.#parts.store.tidy(chores.map(({ view }) => view));
+  async #tidy(repairs: readonly RepairOfKind<'tidy'>[]): Promise<void> {
+    if (repairs.length > 0) await this.#options.store.tidy(repairs.map(({ view }) => view));
   }
 
-  async #move(chores: readonly ChoreOf<'move'>[]): Promise<void> {
-    if (chores.length === 0) return;
-    const { store, clock } = this.#parts;
-    const keys = chores.map((chore) => ({ ...keyOf(chore), place: chore.place }));
+  async #move(repairs: readonly RepairOfKind<'move'>[]): Promise<void> {
+    if (repairs.length === 0) return;
+    const { store, clock } = this.#options;
+    const keys = repairs.map((repair) => ({ ...toKey(repair), place: repair.place }));
     const now = clock.now();
     const found = await store.readAssignments(keys);
     const unstarted = keys.filter((_, i) => neverStarted(found[i]));
@@ -165,47 +168,47 @@ export class RepairRunner {
     const begun = keys.flatMap((key, i) => (neverStarted(found[i]) ? [] : [{ ...key, found: found[i] }]));
     const later = begun.filter((one) => one.found?.kind === 'found' && one.found.value.attempt > 1);
     const retries = await store.readRetries(later.map(({ taskId }) => taskId));
-    const endings = begun.flatMap((one) => endingOf(one, retries[later.indexOf(one)]?.history, now));
-    const counted = this.#countedAs(chores);
-    const refusals = await store.end(endings);
-    const written = endings.filter((_, i) => refusals[i] === undefined);
+    const completions = begun.flatMap((one) => toCompletion(one, retries[later.indexOf(one)]?.history, now));
+    const counted = this.#countedAs(repairs);
+    const refusals = await store.end(completions);
+    const written = completions.filter((_, i) => refusals[i] === undefined);
     this.#report(written, unstarted);
-    for (const { ending } of written)
-      if (ending.kind === 'final') this.#count(ending.status.outcome, counted.get(ending.taskId));
-    for (const [i, { ending, workerId }] of endings.entries()) {
+    for (const { completion } of written)
+      if (completion.kind === 'final') this.#count(completion.status.outcome, counted.get(completion.taskId));
+    for (const [i, { completion, workerId }] of completions.entries()) {
       const refusal = refusals[i];
-      if (refusal === undefined || provesGone(ending, refusal)) continue;
-      this.#parts.logger.error(
-        { event: 'task_move_failed', workerId, taskId: ending.taskId, code: refusal.code },
-        'cannot take a task from its lost worker; retrying',
+      if (refusal === undefined || provesGone(completion, refusal)) continue;
+      this.#options.logger.error(
+        { event: 'task_move_failed', workerId, taskId: completion.taskId, code: refusal.code },
+        'cannot reclaim a task from its lost worker; retrying',
       );
     }
   }
 
   #report(written: readonly OwnedCompletion[], unstarted: readonly AssignmentKey[]): void {
-    const { logger, store } = this.#parts;
-    const byWorker = new Map<string, { again: number; over: number }>();
-    const count = (workerId: string, what: 'again' | 'over') => {
-      const counts = byWorker.get(workerId) ?? { again: 0, over: 0 };
+    const { logger, store } = this.#options;
+    const byWorker = new Map<string, { requeued: number; lost: number }>();
+    const count = (workerId: string, what: 'requeued' | 'lost') => {
+      const counts = byWorker.get(workerId) ?? { requeued: 0, lost: 0 };
       counts[what] += 1;
       byWorker.set(workerId, counts);
     };
-    for (const { workerId } of unstarted) count(workerId, 'again');
-    for (const { ending, workerId } of written) {
-      count(workerId, ending.kind === 'retry' ? 'again' : 'over');
+    for (const { workerId } of unstarted) count(workerId, 'requeued');
+    for (const { completion, workerId } of written) {
+      count(workerId, completion.kind === 'retry' ? 'requeued' : 'lost');
     }
-    for (const [workerId, { again, over }] of byWorker) {
-      const facts = { workerId, moved: again, lost: over, epoch: store.epoch };
-      logger.info({ event: 'worker_lost', ...facts }, 'worker lost; its tasks move to other workers');
+    for (const [workerId, { requeued, lost }] of byWorker) {
+      const facts = { workerId, moved: requeued, lost, epoch: store.epoch };
+      logger.info({ event: 'worker_lost', ...facts }, 'worker lost; reassigning its tasks');
     }
   }
 }
 
-function ofKind<K extends Repair['kind']>(chores: readonly Repair[], kind: K): readonly ChoreOf<K>[] {
-  return chores.filter((chore): chore is ChoreOf<K> => chore.kind === kind);
+function ofKind<K extends Repair['kind']>(repairs: readonly Repair[], kind: K): readonly RepairOfKind<K>[] {
+  return repairs.filter((repair): repair is RepairOfKind<K> => repair.kind === kind);
 }
 
-function keyOf({ view, workerId }: { readonly view: TaskView; readonly workerId: string }): AssignmentKey {
+function toKey({ view, workerId }: { readonly view: TaskView; readonly workerId: string }): AssignmentKey {
   return { taskId: view.taskId, workerId };
 }
 
@@ -213,29 +216,29 @@ function neverStarted(found: RecordResult<Assignment> | undefined): boolean {
   return found?.kind === 'found' && found.value.started === 'not_yet';
 }
 
-/** A task that a lost worker has, and where that ran. */
-type LostTask = AssignmentKey & Pick<ChoreOf<'move'>, 'place'>;
+/** A task of a lost worker, and where that worker ran. */
+type LostTask = AssignmentKey & Pick<RepairOfKind<'move'>, 'place'>;
 
-/** Nobody can say how often a task may run whose assignment cannot be read: then once. */
+/** A task with an unreadable assignment is treated as at-most-once. */
 const unreadable: Assignment = { attempt: 1, workersLost: 0, repeat: 'once' };
 
-function endingOf(
+function toCompletion(
   { taskId, workerId, place, found }: LostTask & { readonly found: RecordResult<Assignment> | undefined },
   history: readonly PastAttempt[] | undefined,
   now: number,
 ): OwnedCompletion[] {
   if (found === undefined || found.kind === 'missing') return [];
   const assignment = found.kind === 'found' ? found.value : unreadable;
-  const ending: Completion = completeLostAttempt({ taskId, workerId, ...place, assignment, history }, now);
-  return [{ ending, workerId }];
+  const completion: Completion = completeLostAttempt({ taskId, workerId, ...place, assignment, history }, now);
+  return [{ completion, workerId }];
 }
 
-function errorIn({ spec, retry }: TaskRecords): RecordError | undefined {
+function findError({ spec, retry }: TaskRecords): RecordError | undefined {
   if (spec?.kind === 'unreadable') return spec.error;
   return retry?.kind === 'unreadable' ? retry.error : undefined;
 }
 
 function rejected(taskId: TaskId, message: string, now: number): WaitingCompletion {
   const error = { code: 'spec_invalid', message };
-  return { taskId, status: { outcome: 'failed', error, attempts: 0, finishedAt: now }, wish: 'none' };
+  return { taskId, status: { outcome: 'failed', error, attempts: 0, finishedAt: now }, hasCancelRequest: false };
 }

@@ -12,7 +12,7 @@ import type {
 } from '@reeve/scheduler';
 import type { PrimaryStore, SpecCache } from '@reeve/task-store';
 import type { RecordResult, WorkerRecord } from '@reeve/tasks';
-import type { Controller, WhatHappened } from '../controllers/controller.ts';
+import type { Controller, EventType } from '../controllers/controller.ts';
 import { type FleetSurvey, surveyFleets } from '../controllers/fleets/fleet-survey.ts';
 import { Janitor } from '../controllers/janitor.ts';
 import type { KeySweeper } from '../controllers/key-sweeper.ts';
@@ -20,86 +20,85 @@ import type { PrimaryCount } from '../election/master-count.ts';
 import type { MasterSettings } from '../master-options.ts';
 import type { Assigner } from './assigner.ts';
 import type { Limits } from './limits-follower.ts';
-import { RepairRunner, type SetAside } from './repair-runner.ts';
+import { RepairRunner, type UnreadableTask } from './repair-runner.ts';
 
-/** Writes of assignments under way: one is read by the workers while the next is written. */
+/** Assignment writes in flight, so that workers read one while the next is written. */
 const ASSIGNS_IN_FLIGHT = 4;
 const DECISIONS_PER_ASSIGN = 500;
 const READS_IN_FLIGHT = 4;
 const TASKS_PER_READ = 500;
-/** How often everything is looked at again, whatever events there were. */
+/** Interval of the full sweep, which does not depend on events. */
 const SWEEP_MS = 1_000;
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** What a primary knows of tasks and workers. */
+/** A primary's summary of tasks and workers. */
 export interface TermReport {
   readonly epoch: number;
   readonly workers: number;
   readonly slots: number;
-  /** Tasks that workers have. */
+  /** Number of tasks assigned to workers. */
   readonly assigned: number;
   readonly queues: readonly QueueBacklog[];
-  /** Tasks that wait in a queue that is not known yet. */
+  /** Number of waiting tasks whose specs, and so queues, are not read yet. */
   readonly unread: number;
-  /** Finished tasks that are still kept. */
+  /** Number of retained finished tasks. */
   readonly finished: number;
 }
 
-/** What only those want to know who collect figures. */
+/** Detailed statistics for metrics. */
 export interface TermSurvey {
   readonly queues: readonly QueueSurvey[];
   readonly fleets: readonly FleetSurvey[];
-  /** The time of the coordinators, milliseconds since the epoch. */
+  /** The coordinators' time in milliseconds since the epoch. */
   readonly now: number;
 }
 
-/** What a term of a primary works with. */
-export interface TermParts {
+export interface SchedulerOptions {
   readonly state: SchedulerState;
   readonly store: PrimaryStore;
   readonly assigner: Assigner;
   readonly specs: SpecCache;
-  readonly keepers: readonly Controller[];
+  readonly controllers: readonly Controller[];
   readonly keys: KeySweeper;
   readonly settings: Retention & Pick<MasterSettings, 'clock' | 'logger' | 'lookahead' | 'prefetchMs' | 'prefetchMax'>;
   readonly onCount: (count: PrimaryCount) => void;
-  /** Called once when the term ends by itself, with the failure that ended it. */
+  /** Called once if the term ends because of a failure. */
   readonly onFailure: (reason: unknown) => void;
 }
 
 /**
- * One term of a primary: gives tasks to workers and puts right what has to be, until it is stopped or a write fails.
- * Any failure ends the term: nothing is repaired in flight, a new term begins with what is there.
+ * One term of a primary: assigns tasks and runs repairs until it is stopped or a write fails. Any failure ends the
+ * term. Nothing is recovered in flight; the next term starts from the state in the tree.
  */
 export class Scheduler {
   readonly #state: SchedulerState;
   readonly #store: PrimaryStore;
   readonly #assigner: Assigner;
   readonly #specs: SpecCache;
-  readonly #keepers: readonly Controller[];
+  readonly #controllers: readonly Controller[];
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #lookahead: number;
   readonly #limits: PlanLimits;
-  readonly #chores: RepairRunner;
+  readonly #repairs: RepairRunner;
   readonly #janitor: Janitor;
   readonly #sweeping: NodeJS.Timeout;
   #assigns = 0;
   #reads = 0;
-  #turn: NodeJS.Immediate | undefined;
-  #alarm: NodeJS.Timeout | undefined;
-  #phase: 'running' | 'stopped' = 'running';
+  #nextPass: NodeJS.Immediate | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #isStopped = false;
   readonly #onFailure: (reason: unknown) => void;
   readonly #onCount: (count: PrimaryCount) => void;
 
-  constructor({ state, store, assigner, specs, keepers, keys, settings, onFailure, onCount }: TermParts) {
+  constructor({ state, store, assigner, specs, controllers, keys, settings, onFailure, onCount }: SchedulerOptions) {
     const { clock, logger, lookahead, prefetchMs, prefetchMax } = settings;
     this.#state = state;
     this.#store = store;
     this.#assigner = assigner;
     this.#specs = specs;
-    this.#keepers = keepers;
+    this.#controllers = controllers;
     this.#clock = clock;
     this.#logger = logger;
     this.#lookahead = lookahead;
@@ -109,18 +108,17 @@ export class Scheduler {
     };
     this.#onFailure = onFailure;
     this.#onCount = onCount;
-    this.#chores = new RepairRunner({ state, store, assigner, clock, logger, onCount });
+    this.#repairs = new RepairRunner({ state, store, assigner, clock, logger, onCount });
     this.#janitor = new Janitor({ state, store, clock, logger, retention: settings, keys });
     this.#sweeping = setInterval(() => this.#sweep(), SWEEP_MS);
     this.wake();
   }
 
-  /** The fence of this term. */
+  /** The fencing token of this term. */
   get epoch(): number {
     return this.#store.epoch;
   }
 
-  /** What is known at this moment. */
   report(): TermReport {
     const loads = [...this.#state.workerLoads];
     const { unread, finished } = this.#state.counts;
@@ -135,56 +133,56 @@ export class Scheduler {
     };
   }
 
-  /** The same in detail: it looks at every ready task. */
+  /** Returns detailed statistics. Scans every ready task. */
   survey(): TermSurvey {
     const fleets = surveyFleets(this.#state.workerLoads);
     return { queues: this.#state.survey(), fleets, now: this.#clock.now() };
   }
 
-  /** A znode of the platform has changed. */
-  changed(path: string, what: WhatHappened): void {
-    for (const keeper of this.#keepers) keeper.changed(path, what);
+  /** Handles a change below the root. */
+  changed(path: string, type: EventType): void {
+    for (const controller of this.#controllers) controller.changed(path, type);
     this.wake();
   }
 
-  /** Something has changed: there will be a turn, one for all that changes until then. */
+  /** Schedules a pass. All changes until then share that pass. */
   wake(): void {
-    if (this.#phase === 'stopped' || this.#turn !== undefined) return;
-    this.#turn = setImmediate(() => {
-      this.#turn = undefined;
-      this.#takeTurn();
+    if (this.#isStopped || this.#nextPass !== undefined) return;
+    this.#nextPass = setImmediate(() => {
+      this.#nextPass = undefined;
+      this.#runPass();
     });
   }
 
-  /** Limits how many tasks of a queue, or with the same key, are assigned at the same time, from the next turn on. */
+  /** Applies concurrency limits and pauses from the next pass on. */
   limit(limits: Limits): void {
-    limitState(this.#state, limits);
+    applyLimits(this.#state, limits);
     this.wake();
   }
 
-  /** Begins nothing any more. What is under way may still take effect, unless another term begins first. */
+  /** Starts no more work. Writes in flight may still take effect, unless another term starts first. */
   stop(): void {
-    if (this.#phase === 'stopped') return;
-    this.#phase = 'stopped';
+    if (this.#isStopped) return;
+    this.#isStopped = true;
     this.#countSubmitted();
     clearInterval(this.#sweeping);
-    clearTimeout(this.#alarm);
-    clearImmediate(this.#turn);
+    clearTimeout(this.#timer);
+    clearImmediate(this.#nextPass);
   }
 
-  #takeTurn(): void {
-    this.#count();
+  #runPass(): void {
+    this.#loadUncounted();
     this.#assign();
-    // What is learnt without a question can be assigned at once.
-    if (this.#read() === 'learned') this.#assign();
-    this.#meet();
-    this.#doChores();
-    this.#keep();
-    this.#setAlarm();
+    // Specs found in the cache can be assigned immediately.
+    if (this.#read()) this.#assign();
+    this.#loadWorkers();
+    this.#runRepairs();
+    this.#runControllers();
+    this.#setTimer();
   }
 
-  /** Finds out the queues of tasks that an earlier term has assigned, where some queue is limited. */
-  #count(): void {
+  /** Reads the specs of tasks assigned in an earlier term, to count them towards concurrency limits. */
+  #loadUncounted(): void {
     const tasks = this.#state.takeUncounted(TASKS_PER_READ);
     if (tasks.length === 0) return;
     this.#run(async () => {
@@ -205,22 +203,23 @@ export class Scheduler {
     }
   }
 
-  #read(): 'learned' | 'asked' {
-    let progress: 'learned' | 'asked' = 'asked';
+  /** Reads the specs of waiting tasks. Returns whether any came from the cache. */
+  #read(): boolean {
+    let hasCacheHits = false;
     while (this.#reads < READS_IN_FLIGHT) {
       const tasks = this.#state.takeUnread(TASKS_PER_READ, this.#lookahead);
       if (tasks.length === 0) break;
-      const known = this.#specs.readingsOf(tasks);
-      if (known === undefined) this.#ask(tasks);
+      const known = this.#specs.getRecords(tasks);
+      if (known === undefined) this.#readFromStore(tasks);
       else {
         this.#learn(tasks, known);
-        progress = 'learned';
+        hasCacheHits = true;
       }
     }
-    return progress;
+    return hasCacheHits;
   }
 
-  #ask(tasks: readonly PendingTask[]): void {
+  #readFromStore(tasks: readonly PendingTask[]): void {
     this.#reads += 1;
     this.#run(async () => {
       this.#learn(tasks, await this.#store.readTasks(tasks));
@@ -229,18 +228,18 @@ export class Scheduler {
   }
 
   #learn(tasks: readonly PendingTask[], found: readonly TaskRecords[]): void {
-    const setAside: SetAside[] = [];
+    const setAside: UnreadableTask[] = [];
     for (const [i, task] of tasks.entries()) {
       const reading = found[i] as TaskRecords;
       if (this.#state.learnTask(task, reading) === 'set aside') {
         setAside.push({ taskId: task.taskId, reading });
       }
     }
-    if (setAside.length > 0) this.#run(() => this.#chores.reject(setAside));
+    if (setAside.length > 0) this.#run(() => this.#repairs.reject(setAside));
   }
 
-  /** Reads the records of workers that came or changed. */
-  #meet(): void {
+  /** Reads the records of new or changed workers. */
+  #loadWorkers(): void {
     const newcomers = this.#state.takeNewcomers();
     if (newcomers.length === 0) return;
     this.#run(async () => {
@@ -255,7 +254,7 @@ export class Scheduler {
     if (found?.kind === 'unreadable') {
       this.#logger.warn(
         { event: 'worker_unreadable', workerId, ...found.error.facts },
-        'cannot read the registration of a worker; ignoring it',
+        "cannot read a worker's registration; ignoring the worker",
       );
     }
     if (found?.kind !== 'found' || this.#state.learnWorker(worker, found.value) === 'known') return;
@@ -264,24 +263,27 @@ export class Scheduler {
     this.#logger.info({ event: 'worker_joined', ...facts }, 'worker joined');
   }
 
-  #doChores(): void {
-    const chores = this.#chores.take();
-    if (chores.length > 0) this.#run(() => this.#chores.run(chores));
+  #runRepairs(): void {
+    const repairs = this.#repairs.take();
+    if (repairs.length > 0) this.#run(() => this.#repairs.run(repairs));
   }
 
-  #keep(): void {
-    for (const keeper of this.#keepers) {
-      const work = keeper.work();
+  #runControllers(): void {
+    for (const controller of this.#controllers) {
+      const work = controller.work();
       if (work !== undefined) this.#run(work);
     }
   }
 
-  /** Wakes when the next delayed task, or something of a keeper, becomes due. */
-  #setAlarm(): void {
-    clearTimeout(this.#alarm);
-    const dueAt = Math.min(this.#state.dueAt ?? NEVER, ...this.#keepers.map((keeper) => keeper.dueAt ?? NEVER));
+  /** Sets a timer for the next delayed task or controller deadline. */
+  #setTimer(): void {
+    clearTimeout(this.#timer);
+    const dueAt = Math.min(
+      this.#state.dueAt ?? NEVER,
+      ...this.#controllers.map((controller) => controller.dueAt ?? NEVER),
+    );
     if (dueAt === NEVER) return;
-    this.#alarm = setTimeout(() => this.wake(), Math.min(SWEEP_MS, Math.max(1, dueAt - this.#clock.now())));
+    this.#timer = setTimeout(() => this.wake(), Math.min(SWEEP_MS, Math.max(1, dueAt - this.#clock.now())));
   }
 
   #sweep(): void {
@@ -290,11 +292,11 @@ export class Scheduler {
     for (const taskId of this.#state.takeAssignedTwice()) {
       this.#logger.error(
         { event: 'task_assigned_twice', taskId, epoch: this.#store.epoch },
-        'a task is assigned to two workers; the first counts',
+        'task is assigned to two workers; keeping the first assignment',
       );
     }
     this.wake();
-    if (!this.#assigner.isTidying) this.#run(() => this.#assigner.tidy());
+    if (!this.#assigner.isDissolving) this.#run(() => this.#assigner.dissolveExpired());
     if (!this.#janitor.isBusy) this.#run(() => this.#janitor.run());
   }
 
@@ -302,9 +304,9 @@ export class Scheduler {
     for (const [queue, count] of this.#state.submitted.take()) this.#onCount({ kind: 'submitted', queue, count });
   }
 
-  /** Does something that waits for the engine. Whatever fails ends the term. */
+  /** Runs asynchronous work. Any failure ends the term. */
   #run(work: () => Promise<void>): void {
-    if (this.#phase === 'stopped') return;
+    if (this.#isStopped) return;
     work().then(
       () => this.wake(),
       (error: unknown) => this.#fail(error),
@@ -312,14 +314,14 @@ export class Scheduler {
   }
 
   #fail(reason: unknown): void {
-    if (this.#phase === 'stopped') return;
+    if (this.#isStopped) return;
     this.stop();
     this.#onFailure(reason);
   }
 }
 
-/** Tells a primary what people have limited and paused. */
-export function limitState(state: SchedulerState, { queues, keys, pausedHandlers }: Limits): void {
+/** Applies the configured limits and pauses to the scheduler state. */
+export function applyLimits(state: SchedulerState, { queues, keys, pausedHandlers }: Limits): void {
   state.limitQueues(queues);
   state.limitKeys(keys);
   state.pauseHandlers(pausedHandlers);

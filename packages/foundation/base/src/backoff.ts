@@ -1,21 +1,21 @@
 import type { Random } from './ports.ts';
 
-/** How long to wait between tries: exponential growth, a ceiling, and a share of it drawn by chance. */
+/** Exponential backoff with a ceiling and jitter. */
 export interface Backoff {
-  /** The wait after the first failure, milliseconds. */
+  /** The wait after the first failure. */
   readonly baseMs: number;
   /** Growth per failure; 1 keeps the wait constant. */
   readonly factor: number;
-  /** The longest wait, milliseconds. */
+  /** The maximum wait. */
   readonly ceilingMs: number;
-  /** Share of the wait that chance may take away, 0 (none) to 1 (all of it). */
+  /** The fraction of the wait that is randomly subtracted, from 0 to 1. */
   readonly jitter: number;
 }
 
 /**
- * The wait before the next try.
+ * Returns the wait before the next attempt.
  *
- * @param failures how many tries have failed so far, at least 1
+ * @param failures the number of failed attempts so far, at least 1
  */
 export function backoffMs(backoff: Backoff, failures: number, random: Random): number {
   const full = Math.min(backoff.ceilingMs, backoff.baseMs * backoff.factor ** (failures - 1));

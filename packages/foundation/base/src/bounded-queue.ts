@@ -1,13 +1,13 @@
 import { invariant } from './assert.ts';
 
 const FIRST_SLOTS = 16;
-/** More slots than this are not kept when nothing is left in them. */
+/** A larger buffer shrinks when the queue becomes empty. */
 const KEPT_SLOTS_MAX = 4096;
 
-/** A first-in first-out queue that refuses more than `limit` items: every queue has a bound. A ring, which leaves no garbage. */
+/** A FIFO queue with a capacity of `limit` items. A ring buffer, so steady use does not allocate. */
 export class BoundedQueue<T> {
   readonly limit: number;
-  /** As many as a power of two, or none. */
+  /** The length is zero or a power of two. */
   #slots: (T | undefined)[] = [];
   #head = 0;
   #length = 0;
@@ -21,7 +21,7 @@ export class BoundedQueue<T> {
     return this.#length;
   }
 
-  /** Adds `item` and says `true`, or says `false` when the queue is full. */
+  /** Adds `item`. Returns false if the queue is full. */
   offer(item: T): boolean {
     if (this.#length >= this.limit) return false;
     if (this.#length === this.#slots.length) this.#resize(Math.max(FIRST_SLOTS, this.#length * 2));
@@ -44,7 +44,7 @@ export class BoundedQueue<T> {
     return item;
   }
 
-  /** Takes back the item that was offered last. */
+  /** Removes and returns the newest item. */
   takeLast(): T | undefined {
     if (this.#length === 0) return undefined;
     this.#length -= 1;
@@ -54,13 +54,13 @@ export class BoundedQueue<T> {
     return item;
   }
 
-  /** All items, the oldest first; they stay. */
+  /** Returns all items, oldest first, without removing them. */
   toArray(): T[] {
     const mask = this.#slots.length - 1;
     return Array.from({ length: this.#length }, (_, at) => this.#slots[(this.#head + at) & mask] as T);
   }
 
-  /** All items, the oldest first; none stays. */
+  /** Removes and returns all items, oldest first. */
   takeAll(): T[] {
     const all = this.toArray();
     this.#length = 0;

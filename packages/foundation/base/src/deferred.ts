@@ -1,11 +1,11 @@
-/** A promise, and its ends. */
+/** A promise with its `resolve` and `reject` functions. */
 export interface Deferred<T> {
   readonly promise: Promise<T>;
   readonly resolve: (value: T) => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** A promise with its ends; rejected while nobody waits for it, it stays silent. */
+/** Creates a `Deferred`. A rejection with no listener is not reported as unhandled. */
 export function deferred<T = void>(): Deferred<T> {
   let resolve: (value: T) => void = () => undefined;
   let reject: (error: unknown) => void = () => undefined;

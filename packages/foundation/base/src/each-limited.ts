@@ -1,6 +1,6 @@
 /**
- * Runs `work` on every element, at most `inFlightMax` at a time, each taken when it is its turn. Rejects with the first
- * failure; what has begun by then goes on, and nothing more begins.
+ * Runs `work` on every element with a concurrency of `inFlightMax`, reading the elements lazily. Rejects with the first
+ * failure. Work in flight then continues, but no more is started.
  */
 export async function eachLimited<T>(
   elements: Iterable<T>,
@@ -8,12 +8,12 @@ export async function eachLimited<T>(
   work: (element: T) => Promise<void>,
 ): Promise<void> {
   const left = elements[Symbol.iterator]();
-  let state: 'going' | 'failed' = 'going';
+  let hasFailed = false;
   const runner = async () => {
     try {
-      for (let next = left.next(); state === 'going' && next.done !== true; next = left.next()) await work(next.value);
+      for (let next = left.next(); !hasFailed && next.done !== true; next = left.next()) await work(next.value);
     } catch (error) {
-      state = 'failed';
+      hasFailed = true;
       throw error;
     }
   };

@@ -1,14 +1,14 @@
-/** What every coded error carries: a stable code, and facts a program or a log can use. */
+/** A stable error code, plus machine-readable details in subtypes. */
 export interface Facts {
   readonly code: string;
 }
 
 /**
- * The only base class of errors in Reeve: a stable `code`, machine-readable `facts`, and a message for people
- * that says what was wrong, where, and how to mend it.
+ * The base class of all errors in Reeve: a stable `code`, machine-readable `facts`, and a message that says what failed
+ * and how to fix it.
  *
  * @example
- * throw new CodedError({ code: 'port_in_use', port: 2181 }, 'port 2181 is in use: choose another with --port');
+ * throw new CodedError({ code: 'port_in_use', port: 2181 }, 'Port 2181 is in use. Choose another with --port.');
  */
 export class CodedError<F extends Facts = Facts> extends Error {
   readonly code: F['code'];
@@ -22,13 +22,13 @@ export class CodedError<F extends Facts = Facts> extends Error {
   }
 }
 
-/** The code of an error, ours or Node's; `undefined` for anything that carries none. */
+/** Returns the code of a Reeve or Node.js error, or `undefined` if it has none. */
 export function codeOf(error: unknown): string | undefined {
   if (typeof error !== 'object' || error === null || !('code' in error)) return undefined;
   return typeof error.code === 'string' ? error.code : undefined;
 }
 
-/** The message of whatever was thrown, an `Error` or not. */
+/** Returns the message of any thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

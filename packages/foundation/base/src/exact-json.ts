@@ -1,18 +1,18 @@
 import { isNestedDeeper, jsonStringEnd, NESTING_MAX } from './json-text.ts';
 import { jsonProblem } from './secrets.ts';
 
-/** A value, or what is wrong with the text that should be one, in words that follow its name. */
+/** The parsed value, or a problem phrased to follow the name of the input. */
 export type JsonReading =
   | { readonly value: unknown }
   | { readonly problem: string; readonly kind: 'syntax' | 'changed' | 'nested' };
 
-/** What can be a number that changes: more digits than each number keeps, or an exponent. */
+/** Matches numbers that may lose precision: more than 15 digits, or an exponent. */
 const SUSPICIOUS = /[\d.]{16}|\d[eE]/;
 const QUOTE_OR_NUMBER = /"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
-/** The most digits that `toPrecision` gives. */
+/** The maximum precision of `toPrecision`. */
 const DIGITS_MAX = 100;
 
-/** Reads JSON; refuses what would silently become something else, or cannot be carried. */
+/** Parses JSON, rejecting numbers that would lose precision and excessive nesting. */
 export function readJson(text: string): JsonReading {
   let value: unknown;
   try {
@@ -29,29 +29,29 @@ export function readJson(text: string): JsonReading {
   return { kind: 'changed', problem };
 }
 
-/** The first number in a JSON text whose digits would not be kept. */
+/** Returns the first number in a JSON text that would lose precision. */
 export function changedNumber(json: string): string | undefined {
   QUOTE_OR_NUMBER.lastIndex = 0;
   for (let found = QUOTE_OR_NUMBER.exec(json); found !== null; found = QUOTE_OR_NUMBER.exec(json)) {
     if (found[0] === '"') QUOTE_OR_NUMBER.lastIndex = jsonStringEnd(json, found.index) + 1;
-    else if (!isKept(found[0])) return found[0];
+    else if (!roundTrips(found[0])) return found[0];
   }
   return undefined;
 }
 
-/** Whether a number is written again as the same: `1.50` may become 1.5. */
-function isKept(literal: string): boolean {
+/** Whether a number survives a round trip. `1.50` becoming 1.5 counts as surviving. */
+function roundTrips(literal: string): boolean {
   const number = Number(literal);
   if (!Number.isFinite(number)) return false;
   const wanted = decimal(literal);
   if (decimal(String(number)) === wanted) return true;
-  // Other languages print a fraction with all of its 17 digits, or more: it is the same number.
+  // Other languages print doubles with 17 or more digits, which still denote the same number.
   const digits = wanted.split('e')[0]?.length ?? 0;
   const isFraction = /[.eE]/.test(literal);
   return isFraction && digits >= 17 && digits <= DIGITS_MAX && decimal(number.toPrecision(digits)) === wanted;
 }
 
-/** Digits without zeros around them, and the power of ten: the same for all ways to write a number. */
+/** Returns a canonical form of a number: its significant digits and exponent. */
 function decimal(literal: string): string {
   const [, whole = '', fraction = '', exponent = '0'] = /^-?(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i.exec(literal) ?? [];
   const digits = `${whole}${fraction}`.replace(/^0+/, '');

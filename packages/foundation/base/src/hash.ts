@@ -1,4 +1,4 @@
-/** 32 bits of a text: FNV-1a from a seed, then the finalizer of MurmurHash3. The same in every release. */
+/** A 32-bit string hash: seeded FNV-1a, then the MurmurHash3 finalizer. Must not change between releases. */
 export function hash32(text: string, seed: number): number {
   let hash = 0x811c9dc5 ^ seed;
   for (let at = 0; at < text.length; at += 1) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);

@@ -1,4 +1,4 @@
-/** A binary heap: the item that `before` puts first is at hand. Not stable: let `before` decide every tie. */
+/** A binary heap ordered by `before`. Not stable, so `before` should break every tie. */
 export class Heap<T> {
   readonly #items: T[] = [];
   readonly #before: (a: T, b: T) => boolean;
@@ -11,7 +11,7 @@ export class Heap<T> {
     return this.#items.length;
   }
 
-  /** All that it holds, in no particular order. */
+  /** Returns all items in arbitrary order. */
   items(): Iterable<T> {
     return this.#items.values();
   }
@@ -41,12 +41,12 @@ export class Heap<T> {
     return first;
   }
 
-  /** Puts the first item, whose order has changed, where it belongs now. */
+  /** Restores the heap order after the first item's key has changed. */
   settleFirst(): void {
     if (this.#items.length > 1) this.#sink(this.#items[0] as T);
   }
 
-  /** Places `item` from the top downwards. */
+  /** Sifts `item` down from the root. */
   #sink(item: T): void {
     const items = this.#items;
     const half = items.length >> 1;

@@ -1,4 +1,4 @@
-/** Ports, coded errors, invariants, bounded queues and bounded concurrency: what every package stands on; knows nothing of our domain. */
+/** Domain-independent utilities: ports, coded errors, invariants, bounded queues and bounded concurrency. */
 export * from './assert.ts';
 export * from './backoff.ts';
 export * from './bounded-queue.ts';

@@ -1,4 +1,4 @@
-/** The most levels of arrays and objects in a payload, a result or a value: JSON in many languages bears no more. */
+/** Maximum nesting depth of a payload, result or value. Many JSON parsers support no more. */
 export const NESTING_MAX = 1_000;
 
 const QUOTE = '"'.charCodeAt(0);
@@ -6,7 +6,7 @@ const BACKSLASH = '\\'.charCodeAt(0);
 const OPENING = ['[', '{'].map((bracket) => bracket.charCodeAt(0));
 const CLOSING = [']', '}'].map((bracket) => bracket.charCodeAt(0));
 
-/** Whether a JSON text has more levels of arrays and objects than `levelsMax`. */
+/** Whether a JSON text is nested deeper than `levelsMax`. */
 export function isNestedDeeper(json: string, levelsMax: number): boolean {
   // Each level takes two characters.
   if (json.length <= levelsMax * 2) return false;
@@ -23,12 +23,12 @@ export function isNestedDeeper(json: string, levelsMax: number): boolean {
   return false;
 }
 
-/** Whether JSON could not be written for the depth of a value: its levels take the stack of whoever writes it. */
+/** Whether `JSON.stringify` overflowed the stack on a deeply nested value. */
 export function isTooDeepToWrite(error: unknown): boolean {
   return error instanceof RangeError && error.message.includes('call stack');
 }
 
-/** Where the string ends that begins at `start` of a JSON text: the places of both quotes. */
+/** Returns the index of the closing quote of the JSON string that opens at `start`. */
 export function jsonStringEnd(json: string, start: number): number {
   let end = json.indexOf('"', start + 1);
   while (end >= 0 && isEscaped(json, end)) end = json.indexOf('"', end + 1);

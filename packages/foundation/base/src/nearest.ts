@@ -1,4 +1,4 @@
-/** The word of `words` that is most like `word`, unless none is much like it. */
+/** Returns the entry of `words` closest to `word`, or undefined if none is close. For "did you mean" hints. */
 export function nearest(word: string, words: readonly string[]): string | undefined {
   const distanceMax = Math.max(2, Math.floor(word.length / 3));
   let best: string | undefined;
@@ -12,7 +12,7 @@ export function nearest(word: string, words: readonly string[]): string | undefi
   return best;
 }
 
-/** How many characters must be inserted, deleted or replaced to make `b` of `a` (Levenshtein). */
+/** The Levenshtein distance. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 1; i <= a.length; i += 1) {

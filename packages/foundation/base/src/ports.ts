@@ -1,4 +1,4 @@
-/** Milliseconds since the epoch. A core function receives `now`; only shells hold a clock. */
+/** Milliseconds since the epoch. Pure functions take `now`; only I/O code holds a clock. */
 export interface Clock {
   now(): number;
 }
@@ -6,7 +6,7 @@ export interface Clock {
 /** A uniform random number in [0, 1). */
 export type Random = () => number;
 
-/** The part of a pino logger that our packages use; facts first, then one short sentence. */
+/** The subset of a pino logger that Reeve uses: fields first, then a short message. */
 export interface Logger {
   debug(facts: object, message: string): void;
   info(facts: object, message: string): void;
@@ -14,5 +14,5 @@ export interface Logger {
   error(facts: object, message: string): void;
 }
 
-/** A logger that says nothing: the default of an embedded library. */
+/** A logger that discards everything. The default for embedded use. */
 export const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} };

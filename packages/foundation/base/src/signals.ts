@@ -1,35 +1,35 @@
-/** Who wants to know of a signal, and what tells them. */
-interface Audience {
+/** A signal's listeners, and the one event listener that calls them. */
+interface Subscribers {
   readonly listeners: Set<() => void>;
-  readonly tell: () => void;
+  readonly dispatch: () => void;
 }
 
 /**
- * Who wants to know of each signal. A signal takes time in proportion to its listeners to add one more, and Node warns of a
- * leak from the eleventh on: so it has one for all.
+ * Multiplexes listeners onto one event listener per signal. Adding a native listener takes linear time, and Node.js
+ * warns of a leak after ten.
  */
-const audiences = new WeakMap<AbortSignal, Audience>();
+const subscribersBySignal = new WeakMap<AbortSignal, Subscribers>();
 
-/** Calls `listener` when `signal` fires, until the returned function is called; any number may share a signal. */
+/** Calls `listener` when `signal` aborts. Returns a function that unsubscribes. Scales to many listeners. */
 export function onAbort(signal: AbortSignal, listener: () => void): () => void {
-  const audience = audiences.get(signal) ?? gather(signal);
-  const { listeners, tell } = audience;
+  const subscribers = subscribersBySignal.get(signal) ?? subscribe(signal);
+  const { listeners, dispatch } = subscribers;
   listeners.add(listener);
   return () => {
     if (!listeners.delete(listener) || listeners.size > 0) return;
-    // Node keeps signals in memory that somebody listens to.
-    signal.removeEventListener('abort', tell);
-    audiences.delete(signal);
+    // Node.js retains a signal while it has listeners.
+    signal.removeEventListener('abort', dispatch);
+    subscribersBySignal.delete(signal);
   };
 }
 
-function gather(signal: AbortSignal): Audience {
+function subscribe(signal: AbortSignal): Subscribers {
   const listeners = new Set<() => void>();
-  const tell = () => {
+  const dispatch = () => {
     for (const listener of listeners) listener();
   };
-  signal.addEventListener('abort', tell, { once: true });
-  const audience = { listeners, tell };
-  audiences.set(signal, audience);
-  return audience;
+  signal.addEventListener('abort', dispatch, { once: true });
+  const subscribers = { listeners, dispatch };
+  subscribersBySignal.set(signal, subscribers);
+  return subscribers;
 }

@@ -1,22 +1,21 @@
 import { CodedError } from './errors.ts';
 
-/** How text was saved: its encoding, and how many bytes at its beginning only say so. */
+/** A text's encoding and the length of its byte order mark. */
 export interface TextForm {
   readonly encoding: 'UTF-8' | 'UTF-16LE' | 'UTF-16BE' | 'UTF-32';
   readonly markBytes: number;
 }
 
-/** So many bytes at the beginning decide about the form. */
+/** Number of leading bytes needed to detect the encoding. */
 export const TEXT_HEAD_BYTES = 4;
 
-/** Facts of a text that cannot be read. */
 export interface TextFacts {
   readonly code: 'text_unreadable';
   readonly source: string;
   readonly advice: string;
 }
 
-/** Text in an encoding that cannot be told for sure, or is not read. */
+/** The text's encoding is unknown or unsupported. */
 export class TextError extends CodedError<TextFacts> {
   constructor(source: string, reason: string) {
     const advice = 'Save it as UTF-8, or convert it with iconv.';
@@ -24,13 +23,13 @@ export class TextError extends CodedError<TextFacts> {
   }
 }
 
-/** Where bytes come from, and what they are where they are no Unicode: nothing that is read, unless told otherwise. */
+/** The input's name for errors, and a fallback encoding for invalid UTF-8. Without one, such input is rejected. */
 export interface TextSource {
   readonly source: string;
   readonly otherwise?: 'Latin-1';
 }
 
-/** The form of text that begins with `head`: editors of Windows save a byte order mark, its shells UTF-16. */
+/** Detects the encoding from the first bytes. Windows editors write a byte order mark, and its shells write UTF-16. */
 export function textForm(head: Uint8Array): TextForm {
   const [a, b, c, d] = head;
   if (a === 0xef && b === 0xbb && c === 0xbf) return { encoding: 'UTF-8', markBytes: 3 };
@@ -39,16 +38,16 @@ export function textForm(head: Uint8Array): TextForm {
   }
   if (a === 0xfe && b === 0xff) return { encoding: 'UTF-16BE', markBytes: 2 };
   if (a === 0 && b === 0 && c === 0xfe && d === 0xff) return { encoding: 'UTF-32', markBytes: 4 };
-  // Without a mark, text that begins with ASCII has a zero beside each character.
+  // Without a mark, UTF-16 text that starts with ASCII has a zero byte beside each character.
   if (a !== 0 && b === 0 && c !== 0 && d === 0) return { encoding: 'UTF-16LE', markBytes: 0 };
   if (a === 0 && b !== 0 && c === 0 && d !== 0) return { encoding: 'UTF-16BE', markBytes: 0 };
   return { encoding: 'UTF-8', markBytes: 0 };
 }
 
 /**
- * The text in a file: UTF-8 or UTF-16, with or without a byte order mark.
+ * Decodes UTF-8 or UTF-16, with or without a byte order mark.
  *
- * @throws TextError where it is in another encoding
+ * @throws TextError for any other encoding
  */
 export function decodeText(bytes: Buffer, { source, otherwise }: TextSource): string {
   const { encoding, markBytes } = textForm(bytes);
@@ -58,27 +57,27 @@ export function decodeText(bytes: Buffer, { source, otherwise }: TextSource): st
   const text = decodeUtf8(body);
   if (text !== undefined) return text;
   if (otherwise === 'Latin-1') return body.toString('latin1');
-  throw new TextError(source, reasonOf(body));
+  throw new TextError(source, describeInvalidUtf8(body));
 }
 
-/** Text in UTF-8; undefined when it is none. */
+/** Decodes UTF-8. Returns undefined if the bytes are invalid. */
 export function decodeUtf8(bytes: Buffer): string | undefined {
   const text = bytes.toString('utf8');
-  // What stands for bytes that cannot be read may also be there itself.
+  // The text may contain a genuine replacement character.
   return !text.includes('\uFFFD') || Buffer.from(text).equals(bytes) ? text : undefined;
 }
 
-/** Why bytes are not read that are no UTF-8, in words that follow the place. */
+/** Describes bytes that are not UTF-8, phrased to follow their location. */
 export function notUtf8(bytes: Buffer): string {
-  return bytes.indexOf(0) >= 0 ? 'is no text' : 'is not UTF-8, but perhaps Windows-1252 (ANSI)';
+  return bytes.indexOf(0) >= 0 ? 'is binary data' : 'is not UTF-8, but perhaps Windows-1252 (ANSI)';
 }
 
 function decodeUtf16(body: Buffer, { source, encoding }: { source: string; encoding: string }): string {
-  if (body.length % 2 !== 0) throw new TextError(source, `it is ${encoding}, and cut off`);
+  if (body.length % 2 !== 0) throw new TextError(source, `it is truncated ${encoding}`);
   return (encoding === 'UTF-16LE' ? body : Buffer.from(body).swap16()).toString('utf16le');
 }
 
-function reasonOf(body: Buffer): string {
+function describeInvalidUtf8(body: Buffer): string {
   for (let start = 0, line = 1; start < body.length; line += 1) {
     const end = body.indexOf(10, start);
     const bytes = body.subarray(start, end < 0 ? body.length : end);

@@ -1,47 +1,46 @@
 /*
- * The timers of Node, for waits of any length. Its own fire at once when they are to wait longer than 24.8 days; these go
- * several laps then. They are the only ones in use: `tools/check-style.ts` refuses the others.
+ * Node.js timers for delays of any length. The built-in ones fire immediately for delays over 24.8 days; these wait in
+ * several laps. `tools/check-style.ts` rejects any other timers.
  */
 
 import { onAbort } from './signals.ts';
 
-/** The longest wait that a timer of Node can have, milliseconds. */
+/** The longest delay that a Node.js timer supports. */
 const LAP_MS_MAX = 2 ** 31 - 1;
 
-/** As the global function, for a wait of any length: an infinite one never ends. `clearTimeout` ends it. */
-export function setTimeout(act: () => void, ms: number): NodeJS.Timeout {
-  const { laps, lapMs } = lapsOf(ms);
-  if (laps === 1) return globalThis.setTimeout(act, lapMs);
+/** Like the global function, for any delay. An infinite delay never fires. Cancel it with `clearTimeout`. */
+export function setTimeout(callback: () => void, ms: number): NodeJS.Timeout {
+  const { laps, lapMs } = splitDelay(ms);
+  if (laps === 1) return globalThis.setTimeout(callback, lapMs);
   let left = laps;
   const timer = globalThis.setTimeout(() => {
     left -= 1;
-    if (left === 0) act();
+    if (left === 0) callback();
     else timer.refresh();
   }, lapMs);
   return timer;
 }
 
-/** As the global function, for a pause of any length. `clearInterval` ends it. */
-export function setInterval(act: () => void, ms: number): NodeJS.Timeout {
-  const { laps, lapMs } = lapsOf(ms);
-  let gone = 0;
+/** Like the global function, for any interval. Cancel it with `clearInterval`. */
+export function setInterval(callback: () => void, ms: number): NodeJS.Timeout {
+  const { laps, lapMs } = splitDelay(ms);
+  let elapsedLaps = 0;
   return globalThis.setInterval(() => {
-    gone += 1;
-    if (gone < laps) return;
-    gone = 0;
-    act();
+    elapsedLaps += 1;
+    if (elapsedLaps < laps) return;
+    elapsedLaps = 0;
+    callback();
   }, lapMs);
 }
 
-/** What may end a sleep early, and whether the process stays alive for it. */
 export interface SleepOptions {
-  /** Fires to end it: it rejects with the reason. */
+  /** Aborts the sleep, which rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** `false` lets the process end meanwhile. */
+  /** `false` lets the process exit during the sleep. */
   readonly ref?: boolean;
 }
 
-/** Waits `ms`, however long that is. */
+/** Waits for `ms`, which may be any length. */
 export function sleep(ms: number, { signal, ref = true }: SleepOptions = {}): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted === true) return reject(signal.reason);
@@ -58,7 +57,7 @@ export function sleep(ms: number, { signal, ref = true }: SleepOptions = {}): Pr
   });
 }
 
-/** As `AbortSignal.timeout`, for a wait of any length. The process does not stay alive for it. */
+/** Like `AbortSignal.timeout`, for any delay. It does not keep the process alive. */
 export function timeoutSignal(ms: number): AbortSignal {
   if (ms <= LAP_MS_MAX) return AbortSignal.timeout(Math.ceil(ms));
   const controller = new AbortController();
@@ -67,7 +66,7 @@ export function timeoutSignal(ms: number): AbortSignal {
   return controller.signal;
 }
 
-function lapsOf(ms: number): { readonly laps: number; readonly lapMs: number } {
+function splitDelay(ms: number): { readonly laps: number; readonly lapMs: number } {
   if (ms === Number.POSITIVE_INFINITY) return { laps: ms, lapMs: LAP_MS_MAX };
   if (!(ms > LAP_MS_MAX)) return { laps: 1, lapMs: ms };
   const laps = Math.ceil(ms / LAP_MS_MAX);

@@ -1,17 +1,17 @@
 import { CodedError } from '@reeve/base';
 
-/** What can go wrong with roles. */
+/** The access control errors. */
 export type AccessFacts =
-  /** Nobody would be left who may change anything. */
+  /** The change would leave no operator. */
   | { readonly code: 'no_operator'; readonly advice: string }
-  /** Whoever closes the tree could not open it again. */
+  /** The caller is not an operator, and would lock itself out. */
   | { readonly code: 'not_an_operator'; readonly advice: string }
-  /** The coordinators do not know the scheme of an identity. */
+  /** The coordinators do not support an identity's scheme. */
   | { readonly code: 'scheme_unknown'; readonly advice: string }
-  /** Somebody else has changed it meanwhile, again and again. */
+  /** Concurrent changes kept conflicting. */
   | { readonly code: 'access_contended' }
-  /** The record of roles is not readable by this release. */
+  /** This release cannot read the access record. */
   | { readonly code: 'access_unreadable'; readonly issue: string };
 
-/** Roles could not be read, given or put into effect. */
+/** Roles could not be read, granted or applied. */
 export class AccessError extends CodedError<AccessFacts> {}

@@ -1,4 +1,4 @@
-/** Where the record of roles lies. */
+/** Returns the path of a namespace's access record. */
 export function accessPath(root: string): string {
   return `${root}/access`;
 }

@@ -4,15 +4,15 @@ import type { RoleHolders } from './rights.ts';
 
 const VERSION = 1;
 
-/** Who may do what in a namespace. */
+/** The roles of a namespace. */
 export interface AccessRecord {
   readonly roles: RoleHolders;
-  /** Whether it is in effect: until then, everything is open. */
+  /** Until the roles are in effect, the namespace is open to everyone. */
   readonly state: 'planned' | 'in effect';
 }
 
-/** What holds where nobody has said anything. */
-export const NOTHING_SAID: AccessRecord = { roles: {}, state: 'planned' };
+/** The record of a namespace in which no role was ever granted. */
+export const NO_ROLES: AccessRecord = { roles: {}, state: 'planned' };
 
 const identities = z.array(z.string()).exactOptional();
 
@@ -28,20 +28,19 @@ const schema = z.object({
   }),
 });
 
-/** The bytes of the record. */
 export function encodeAccess(record: AccessRecord): Buffer {
   return Buffer.from(JSON.stringify({ v: VERSION, ...record }));
 }
 
 /** @throws AccessError `access_unreadable` */
 export function decodeAccess(data: Uint8Array | null): AccessRecord {
-  const parsed = schema.safeParse(jsonOf(data));
+  const parsed = schema.safeParse(tryParseJson(data));
   if (parsed.success) return { state: parsed.data.state, roles: parsed.data.roles };
   const issue = z.prettifyError(parsed.error);
-  throw new AccessError({ code: 'access_unreadable', issue }, `cannot read who may do what: ${issue}`);
+  throw new AccessError({ code: 'access_unreadable', issue }, `Cannot read the access record: ${issue}`);
 }
 
-function jsonOf(data: Uint8Array | null): unknown {
+function tryParseJson(data: Uint8Array | null): unknown {
   try {
     return JSON.parse(Buffer.from(data ?? []).toString());
   } catch {

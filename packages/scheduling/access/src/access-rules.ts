@@ -1,51 +1,51 @@
 import type { Acl, Coordination } from '@reeve/client';
 import { accessPath } from './access-path.ts';
 import { decodeAccess } from './access-record.ts';
-import { aclOf, kindOf, type RoleHolders } from './rights.ts';
-import { tellingStrangers } from './telling-strangers.ts';
+import { aclOf, classifyPath, type RoleHolders } from './rights.ts';
+import { withRoleCheck } from './telling-strangers.ts';
 
 const INNER = /^namespaces\/[^/]+\//;
 
 /**
- * The access lists that new znodes of namespaces get. Give `aclOf` to the client that creates them; until roles are in
- * effect it says nothing, and znodes are open.
+ * Computes the ACLs for new znodes. Pass `aclOf` to the client that creates them. Until roles are in effect it returns
+ * undefined, and znodes are open.
  */
 export class AccessRules {
   readonly #known = new Map<string, Rules>();
 
-  /** The access list of a znode that is to be created; undefined where no roles are in effect. */
+  /** Returns the ACL for a new znode, or undefined if no roles are in effect. */
   readonly aclOf = (path: string): readonly Acl[] | undefined => {
     for (const [root, rules] of this.#known) {
       const below = path.slice(root.length + 1);
-      // A namespace inside of another one has roles of its own.
+      // A nested namespace has its own roles.
       const isOurs = (path === root || path.startsWith(`${root}/`)) && !INNER.test(below);
       if (isOurs) return rules.aclOf(below);
     }
     return undefined;
   };
 
-  /** Whether roles hold in the namespace at `root`. */
+  /** Whether roles are in effect in the namespace at `root`. */
   areInEffect(root: string): boolean {
     return this.#known.has(root);
   }
 
-  /** The same as `follow` for a session that may not be there yet. */
+  /** Like `follow`, in the background, for a client that may not be connected yet. */
   followSoon(client: Coordination, root: string): void {
     this.follow(client, root).catch(() => this.#followLater(client, root));
   }
 
-  /** Learns the roles of the namespace at `root`, and every change of them as long as the session lasts. */
+  /** Loads the roles of the namespace at `root`, and watches them for the rest of the session. */
   async follow(client: Coordination, root: string): Promise<void> {
     const path = accessPath(root);
     const changed = () => this.followSoon(client, root);
-    const isThere = (await client.exists(path, { watch: changed })) !== undefined;
-    if (!isThere) return void this.#known.delete(root);
+    const exists = (await client.exists(path, { watch: changed })) !== undefined;
+    if (!exists) return void this.#known.delete(root);
     const { roles, state } = decodeAccess((await client.getData(path)).data);
     if (state === 'planned') this.#known.delete(root);
     else this.#known.set(root, new Rules(roles));
   }
 
-  /** What went wrong was the connection, or its session is over and nothing will be created by it. */
+  /** Retries on reconnect. If the session has ended instead, it creates no more znodes. */
   #followLater(client: Coordination, root: string): void {
     const stop = client.onSession(({ to }) => {
       if (to !== 'connected') return;
@@ -56,7 +56,7 @@ export class AccessRules {
 }
 
 /**
- * Opens a session that makes znodes with the access lists of the namespace at `root`.
+ * Opens a session that creates znodes with the ACLs of the namespace at `root`.
  *
  * @example
  * const client = await openAt('/reeve', (aclOf) => connect({ servers, aclOf }));
@@ -69,14 +69,14 @@ export async function openAt<Session extends Coordination & { close(): Promise<v
   const client = await open(access.aclOf);
   try {
     await access.follow(client, root);
-    return tellingStrangers(client, root);
+    return withRoleCheck(client, root);
   } catch (error) {
     await client.close();
     throw error;
   }
 }
 
-/** The access lists of one namespace, each made once. */
+/** Caches the ACLs of one namespace. */
 class Rules {
   readonly #holders: RoleHolders;
   readonly #lists = new Map<string, readonly Acl[]>();
@@ -86,11 +86,11 @@ class Rules {
   }
 
   aclOf(path: string): readonly Acl[] {
-    const kind = kindOf(path);
+    const kind = classifyPath(path);
     const known = this.#lists.get(kind);
     if (known !== undefined) return known;
-    const made = aclOf(this.#holders, kind);
-    this.#lists.set(kind, made);
-    return made;
+    const acl = aclOf(this.#holders, kind);
+    this.#lists.set(kind, acl);
+    return acl;
   }
 }

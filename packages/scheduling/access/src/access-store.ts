@@ -2,42 +2,41 @@ import { codeOf } from '@reeve/base';
 import type { Acl, Coordination, RequestOptions } from '@reeve/client';
 import { AccessError } from './access-error.ts';
 import { accessPath } from './access-path.ts';
-import { type AccessRecord, decodeAccess, encodeAccess, NOTHING_SAID } from './access-record.ts';
+import { type AccessRecord, decodeAccess, encodeAccess, NO_ROLES } from './access-record.ts';
 import { adviceOnRole } from './missing-role.ts';
-import { aclOf, kindOf, type RoleHolders } from './rights.ts';
+import { aclOf, classifyPath, type RoleHolders } from './rights.ts';
 import type { Role } from './roles.ts';
-import { znodesOf } from './znode-walk.ts';
+import { walkZnodes } from './znode-walk.ts';
 
-/** Folders that not every role may make, and every role may need. */
+/** Folders that any role may need but not every role may create. */
 const FOLDERS = ['config', 'config/followers', 'services', 'queues', 'locks', 'semaphores', 'barriers', 'elections'];
 const TRIES_MAX = 10;
 const PASSES_MAX = 5;
-const AT_ONCE = 500;
+const BATCH_SIZE = 500;
 const READ = 1;
 
-/** What closing a tree has come to so far. */
+/** The progress of applying roles to a tree. */
 export interface Closing {
   readonly looked: number;
   readonly changed: number;
-  /** Whoever made these has given them access lists that let no operator change them: they stay as they are. */
+  /** Znodes whose ACLs do not let an operator change them. They are left unchanged. */
   readonly refused?: { readonly znodes: number; readonly first: string };
 }
 
-type Closed = 'changed' | 'as it was' | 'gone' | 'refused';
+type AclUpdate = 'changed' | 'unchanged' | 'gone' | 'refused';
 
-/** Options of putting roles into effect. */
 export interface ApplyOptions extends RequestOptions {
   readonly onProgress?: (closing: Closing) => void;
 }
 
-/** How open a tree is. */
+/** The result of sampling a tree for open znodes. */
 export interface Openness {
   readonly looked: number;
-  /** Znodes that everybody may change. */
+  /** Number of znodes that anyone may change. */
   readonly open: number;
 }
 
-/** Who may do what in one namespace: the record, and the access lists of what exists. */
+/** Manages a namespace's access record and the ACLs of its existing znodes. */
 export class AccessStore {
   readonly #client: Coordination;
   readonly #root: string;
@@ -48,11 +47,11 @@ export class AccessStore {
   }
 
   async read(options?: RequestOptions): Promise<AccessRecord> {
-    return (await this.#find(options))?.record ?? NOTHING_SAID;
+    return (await this.#find(options))?.record ?? NO_ROLES;
   }
 
   /**
-   * Gives a role to identities. Without effect until `apply`.
+   * Grants a role to identities. Takes effect on `apply`.
    *
    * @throws AccessError `scheme_unknown`
    */
@@ -65,18 +64,18 @@ export class AccessStore {
   }
 
   /**
-   * Says who has which role; whoever is not named has none any more. Without effect until `apply`.
+   * Replaces all role assignments. Takes effect on `apply`.
    *
-   * @throws AccessError `not_an_operator` when that is to be whoever says it: he could not apply it
+   * @throws AccessError `not_an_operator` if the caller would not be an operator, and so could not apply them
    */
   async assign(roles: RoleHolders, options: RequestOptions = {}): Promise<AccessRecord> {
     const next = (record: AccessRecord) => withOperator({ ...record, roles });
-    await this.#tryAcl(aclOf(next(NOTHING_SAID).roles, ''), async () => {}, options);
-    await this.#proveOperator(roles, options);
+    await this.#tryAcl(aclOf(next(NO_ROLES).roles, ''), async () => {}, options);
+    await this.#verifyOperator(roles, options);
     return this.#change(next, options);
   }
 
-  /** Takes a role from identities. Without effect until `apply`. @throws AccessError as `assign` */
+  /** Revokes a role from identities. Takes effect on `apply`. @throws AccessError like `assign` */
   async revoke(role: Role, identities: readonly string[], options: RequestOptions = {}): Promise<AccessRecord> {
     const next = (record: AccessRecord) => {
       const left = (record.roles[role] ?? []).filter((identity) => !identities.includes(identity));
@@ -84,38 +83,38 @@ export class AccessStore {
       return record.state === 'in effect' ? withOperator(changed) : changed;
     };
     const { roles, state } = next(await this.read(options));
-    if (state === 'in effect') await this.#proveOperator(roles, options);
+    if (state === 'in effect') await this.#verifyOperator(roles, options);
     return this.#change(next, options);
   }
 
   /**
-   * Gives every znode the access list that follows from the roles. May be interrupted, and goes on where it was. While it
-   * runs, and after it, all who have a role go on.
+   * Sets every znode's ACL according to the roles. Safe to interrupt and rerun. Clients with a role keep working
+   * throughout.
    *
-   * @throws AccessError `not_an_operator` before anything is closed
+   * @throws AccessError `not_an_operator`, before any ACL is changed
    */
   async apply({ onProgress, ...options }: ApplyOptions = {}): Promise<Closing> {
     let { roles } = withOperator(await this.read(options));
-    await this.#proveOperator(roles, options);
+    await this.#verifyOperator(roles, options);
     await this.#makeFolders(roles, options);
-    // From here on, whoever creates something closes it.
+    // From here on, clients create znodes with restricted ACLs.
     await this.#change((record) => ({ ...record, state: 'in effect' }), options);
     let looked = 0;
     let changed = 0;
     const refused = new Set<string>();
     for (let pass = 1; pass <= PASSES_MAX; pass += 1) {
       const before = changed;
-      for await (const paths of znodesOf(this.#client, this.#root, options)) {
-        for (let at = 0; at < paths.length; at += AT_ONCE) {
-          const some = paths.slice(at, at + AT_ONCE);
-          const closed = await Promise.all(some.map((path) => this.#close(path, roles, options)));
-          for (const [at, path] of some.entries()) if (closed[at] === 'refused') refused.add(path);
+      for await (const paths of walkZnodes(this.#client, this.#root, options)) {
+        for (let at = 0; at < paths.length; at += BATCH_SIZE) {
+          const some = paths.slice(at, at + BATCH_SIZE);
+          const updates = await Promise.all(some.map((path) => this.#updateAcl(path, roles, options)));
+          for (const [at, path] of some.entries()) if (updates[at] === 'refused') refused.add(path);
           looked += some.length;
-          changed += closed.filter((one) => one === 'changed').length;
+          changed += updates.filter((one) => one === 'changed').length;
           onProgress?.({ looked, changed });
         }
       }
-      // What was made by somebody who had not heard of it yet is found by the next pass, and what others have granted.
+      // Another pass catches znodes created by clients that had not seen the change yet, and concurrent grants.
       if (changed === before) break;
       ({ roles } = await this.read(options));
     }
@@ -123,14 +122,14 @@ export class AccessStore {
     return { looked, changed, ...(first !== undefined && { refused: { znodes: refused.size, first } }) };
   }
 
-  /** Counts what everybody may change, among `looksMax` znodes at most. */
+  /** Counts the znodes that anyone may change, among at most `looksMax`. */
   async openness(looksMax: number, options?: RequestOptions): Promise<Openness> {
     let looked = 0;
     let open = 0;
-    for await (const paths of znodesOf(this.#client, this.#root, options)) {
-      const some = paths.slice(0, Math.min(AT_ONCE, looksMax - looked));
-      // What this one may not see is not open to everybody.
-      const lists = await Promise.all(some.map((path) => this.#aclOf(path, options).catch(unlessCode('no_auth'))));
+    for await (const paths of walkZnodes(this.#client, this.#root, options)) {
+      const some = paths.slice(0, Math.min(BATCH_SIZE, looksMax - looked));
+      // A znode that this client may not read is not open.
+      const lists = await Promise.all(some.map((path) => this.#readAcl(path, options).catch(unlessCode('no_auth'))));
       looked += some.length;
       open += lists.filter((acl) => acl?.some(isOpen)).length;
       if (looked >= looksMax) break;
@@ -152,7 +151,7 @@ export class AccessStore {
     const path = accessPath(this.#root);
     for (let tries = 0; tries < TRIES_MAX; tries += 1) {
       const found = await this.#find(options);
-      const record = next(found?.record ?? NOTHING_SAID);
+      const record = next(found?.record ?? NO_ROLES);
       const data = encodeAccess(record);
       try {
         if (found === undefined) await this.#client.create(path, data, options);
@@ -162,11 +161,11 @@ export class AccessStore {
         if (!['node_exists', 'bad_version', 'no_node'].includes(codeOf(error) ?? '')) throw error;
       }
     }
-    throw new AccessError({ code: 'access_contended' }, 'others change who may do what at the same time: try again');
+    throw new AccessError({ code: 'access_contended' }, 'The roles are being changed concurrently. Try again.');
   }
 
-  /** Makes a znode for operators alone, and reads it. */
-  async #proveOperator(roles: RoleHolders, options: RequestOptions): Promise<void> {
+  /** Verifies that the caller is an operator, by reading a temporary znode that only operators may read. */
+  async #verifyOperator(roles: RoleHolders, options: RequestOptions): Promise<void> {
     try {
       const acl = aclOf({ operator: roles.operator ?? [] }, '');
       await this.#tryAcl(acl, (path) => this.#client.getData(path, options), options);
@@ -179,7 +178,7 @@ export class AccessStore {
     return notAnOperator(await this.read(options));
   }
 
-  /** Does something with a znode that has this access list, and goes again. */
+  /** Runs `work` on a temporary znode with this ACL. */
   async #tryAcl(
     acl: readonly Acl[],
     work: (path: string) => Promise<unknown>,
@@ -201,29 +200,29 @@ export class AccessStore {
 
   async #makeFolders(roles: RoleHolders, options: RequestOptions): Promise<void> {
     for (const folder of FOLDERS) {
-      const acl = aclOf(roles, kindOf(folder));
+      const acl = aclOf(roles, classifyPath(folder));
       await this.#client.create(`${this.#root}/${folder}`, null, { ...options, acl }).catch(unlessCode('node_exists'));
     }
   }
 
-  async #close(path: string, roles: RoleHolders, options: RequestOptions): Promise<Closed> {
-    const wanted = aclOf(roles, kindOf(path.slice(this.#root.length + 1)));
+  async #updateAcl(path: string, roles: RoleHolders, options: RequestOptions): Promise<AclUpdate> {
+    const wanted = aclOf(roles, classifyPath(path.slice(this.#root.length + 1)));
     try {
-      const found = await this.#aclOf(path, options);
+      const found = await this.#readAcl(path, options);
       if (found === undefined) return 'gone';
-      if (isSame(found, wanted)) return 'as it was';
+      if (isSame(found, wanted)) return 'unchanged';
       await this.#client.setAcl(path, wanted, options);
       return 'changed';
     } catch (error) {
       const code = codeOf(error);
       if (code === 'no_node') return 'gone';
-      // One of many is not to keep an operator from closing the others.
+      // One inaccessible znode must not stop the others from being restricted.
       if (code === 'no_auth') return 'refused';
       throw error;
     }
   }
 
-  async #aclOf(path: string, options?: RequestOptions): Promise<readonly Acl[] | undefined> {
+  async #readAcl(path: string, options?: RequestOptions): Promise<readonly Acl[] | undefined> {
     try {
       return (await this.#client.getAcl(path, options)).acl;
     } catch (error) {
@@ -233,7 +232,7 @@ export class AccessStore {
   }
 }
 
-/** Gives a new namespace the operators and masters of another, where roles are in effect there. */
+/** Copies operators and masters to a new namespace, if roles are in effect in the source. */
 export async function inheritRoles(
   client: Coordination,
   { from, to }: { readonly from: string; readonly to: string },
@@ -255,16 +254,16 @@ function withOperator(record: AccessRecord): AccessRecord {
   const advice = 'reeve access grant operator IDENTITY';
   throw new AccessError(
     { code: 'no_operator', advice },
-    'there would be no operator, and nobody could change anything',
+    'This change would leave no operator, so no one could change the roles again.',
   );
 }
 
 function schemeUnknown(acl: readonly Acl[]): AccessError {
   const schemes = [...new Set(acl.map(({ id }) => id.scheme))].join(' or ');
-  const advice = 'Schemes sasl and x509 are known where the settings of the coordinators turn them on.';
+  const advice = "The sasl and x509 schemes must be enabled in the coordinators' configuration.";
   return new AccessError(
     { code: 'scheme_unknown', advice },
-    `the coordinators know no identities of scheme ${schemes}`,
+    `The coordinators do not support the identity scheme ${schemes}.`,
   );
 }
 
@@ -272,8 +271,8 @@ function notAnOperator({ state }: AccessRecord): AccessError {
   const advice =
     state === 'in effect'
       ? adviceOnRole('operator')
-      : 'Say who you are with --auth, or grant the role to yourself first: reeve access grant operator IDENTITY';
-  const message = 'this needs the role operator: nothing was changed';
+      : 'Authenticate with --auth, or grant yourself the role first: reeve access grant operator IDENTITY';
+  const message = 'This requires the operator role. Nothing was changed.';
   return new AccessError({ code: 'not_an_operator', advice }, message);
 }
 

@@ -1,4 +1,4 @@
-/** Who may do what: roles, and the access lists of znodes that follow from them. */
+/** Access control: roles, and the znode ACLs derived from them. */
 export { AccessError, type AccessFacts } from './access-error.ts';
 export { accessPath } from './access-path.ts';
 export type { AccessRecord } from './access-record.ts';
@@ -7,4 +7,4 @@ export { AccessStore, type ApplyOptions, type Closing, inheritRoles, type Openne
 export { type MissingRole, missingRole, missingRoleFor, type Refused } from './missing-role.ts';
 export { type Letter, mayDo, type RoleHolders, rolesFor } from './rights.ts';
 export { isRole, ROLE_MEANINGS, ROLES, type Role } from './roles.ts';
-export { tellingStrangers } from './telling-strangers.ts';
+export { withRoleCheck } from './telling-strangers.ts';

@@ -1,7 +1,7 @@
 import type { Acl } from '@reeve/client';
 import { ROLES, type Role } from './roles.ts';
 
-/** What one may do with a znode, by the letters of ZooKeeper: `c` and `d` are about its children. */
+/** A ZooKeeper permission letter. `c` and `d` apply to the znode's children. */
 export type Letter = 'r' | 'w' | 'c' | 'd' | 'a';
 
 const BITS: Readonly<Record<Letter, number>> = { r: 1, w: 2, c: 4, d: 8, a: 16 };
@@ -20,16 +20,20 @@ const BUCKET_FOLDERS = [
   'ticks',
 ] as const;
 
-/** What roles may do with a znode besides reading it, which all may but for `CONFIDENTIAL`. Operators may do everything. */
+/**
+ * Each role's permissions beyond reading. All roles may read everything but `CONFIDENTIAL`, and operators may do
+ * everything.
+ */
 type Rights = Partial<Record<Exclude<Role, 'operator'>, string>>;
 
 /**
- * The znodes below the root of a namespace, by their folder; `*` is one name, `**` any number of them. What is not here
- * is only read. A master writes nothing but what decisions are made of; a worker nothing that decides who runs what.
+ * The permissions on the znodes of a namespace, by path pattern: `*` is one segment, `**` any number. Unlisted znodes
+ * are read-only. Masters write only scheduling state, and workers nothing that decides who runs what.
  */
 const RIGHTS: ReadonlyMap<string, Rights> = new Map(
   Object.entries<Rights>({
-    // Folders that a newer release needs are made by its first master. It deletes nothing here: not the roles, above all.
+    // The first master of a new release creates the folders it needs. It may delete nothing here, especially not the
+    // roles.
     '': { master: 'c' },
     full: { master: 'w' },
     primary: { master: 'w' },
@@ -41,28 +45,28 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
     'assignments/*': { master: 'cd', worker: 'd' },
     'assignments/*/*': { master: 'w', worker: 'w' },
     batches: { master: 'cd' },
-    // Whichever of these a newer release adds, its first master fills with buckets.
+    // When a new release adds one of these, its first master creates the buckets.
     ...Object.fromEntries(BUCKET_FOLDERS.map((folder) => [folder, { master: 'c' }])),
     'batches/*': { master: 'cd' },
-    // Masters submit what schedules make.
+    // Masters submit the tasks of schedules.
     'tasks/*': { master: 'cd', submitter: 'c' },
     'statuses/*': { master: 'cd', worker: 'c' },
     'retries/*': { master: 'cd', worker: 'c' },
     'retries/*/*': { master: 'w', worker: 'w' },
-    // Masters cancel what newer tasks of the same schedule replace.
+    // Masters cancel tasks that a newer run of the same schedule replaces.
     'cancels/*': { master: 'cd', submitter: 'c' },
     'checkpoints/*': { master: 'd', worker: 'c' },
     'checkpoints/*/*': { worker: 'w' },
     progress: { master: 'd', worker: 'cd' },
     'progress/*': { worker: 'w' },
     'uniques/*': { master: 'cd', submitter: 'c' },
-    // Masters make the tasks that tell of an end.
+    // Masters create notification tasks.
     'notices/*': { master: 'cd', submitter: 'c' },
     'uniques/*/*': { master: 'cdw', submitter: 'cdw' },
     'schedules/*/*': { master: 'w' },
     'ticks/*': { master: 'cd' },
     'ticks/*/*': { master: 'w' },
-    // Masters go back to the revision before one that failed, and end what hosts were drained for.
+    // Masters roll back failed revisions and end expired drains.
     'fleets/*': { master: 'w' },
     hosts: { master: 'd' },
     'fleet-states': { master: 'cd' },
@@ -85,16 +89,16 @@ const RIGHTS: ReadonlyMap<string, Rights> = new Map(
 );
 
 /**
- * What only operators read: who is told of problems, at addresses that may be secrets, and what signs that; and what opens
- * the leases of workers that speak HTTP, which have their sessions in them.
+ * Readable only by operators: notification targets, whose addresses may be secret, with their signing keys; and the key
+ * for the leases of HTTP workers, which contain their sessions.
  */
 const CONFIDENTIAL: ReadonlySet<string> = new Set(['notify/**', 'lease-key']);
 
-/** Who has which role: identities as in access lists, `sasl:ada`. */
+/** The identities that hold each role, in ACL notation such as `sasl:ada`. */
 export type RoleHolders = Readonly<Partial<Record<Role, readonly string[]>>>;
 
-/** The kind of a znode, by its path below the root of its namespace: all of one kind have the same access list. */
-export function kindOf(path: string): string {
+/** Returns the `RIGHTS` pattern for a path relative to the namespace root. Znodes of one kind share an ACL. */
+export function classifyPath(path: string): string {
   const [folder = '', second, ...rest] = path.split('/').filter((name) => name !== '');
   if (second === undefined) return RIGHTS.has(`${folder}/**`) ? `${folder}/**` : folder;
   const stars = rest.map(() => '/*').join('');
@@ -102,37 +106,37 @@ export function kindOf(path: string): string {
   return candidates.find((kind) => RIGHTS.has(kind)) ?? `${folder}/*${stars}`;
 }
 
-/** Whether a role may do this with znodes of a kind. */
+/** Whether a role has a permission on znodes of a kind. */
 export function mayDo(role: Role, letter: Letter, kind: string): boolean {
   if (role === 'operator') return true;
   if (letter === 'r') return !CONFIDENTIAL.has(kind);
   return RIGHTS.get(kind)?.[role]?.includes(letter) ?? false;
 }
 
-/** The access list of all znodes of a kind. */
+/** Builds the ACL for znodes of a kind. */
 export function aclOf(holders: RoleHolders, kind: string): readonly Acl[] {
-  const permsOf = new Map<string, number>();
+  const permsByIdentity = new Map<string, number>();
   for (const role of ROLES) {
     const letters = (Object.keys(BITS) as Letter[]).filter((letter) => mayDo(role, letter, kind));
     const perms = role === 'operator' ? ALL : letters.reduce((sum, letter) => sum | BITS[letter], 0);
-    for (const identity of holders[role] ?? []) permsOf.set(identity, (permsOf.get(identity) ?? 0) | perms);
+    for (const identity of holders[role] ?? [])
+      permsByIdentity.set(identity, (permsByIdentity.get(identity) ?? 0) | perms);
   }
-  return [...permsOf].filter(([, perms]) => perms !== 0).map(([identity, perms]) => ({ perms, id: idOf(identity) }));
+  return [...permsByIdentity]
+    .filter(([, perms]) => perms !== 0)
+    .map(([identity, perms]) => ({ perms, id: parseIdentity(identity) }));
 }
 
-/** `sasl:ada` as a ZooKeeper id. */
-function idOf(identity: string): Acl['id'] {
+/** Parses an identity such as `sasl:ada`. */
+function parseIdentity(identity: string): Acl['id'] {
   const colon = identity.indexOf(':');
   return { scheme: identity.slice(0, colon), id: identity.slice(colon + 1) };
 }
 
-/**
- * What people change, and masters only look after: whoever is refused there wants to be an operator. Nobody is to become
- * a master for it.
- */
-const OF_OPERATORS = /^(?:schedules|ticks|fleets|hosts)(?:\/|$)/;
+/** Paths that users edit and masters only maintain. A denial here should suggest the operator role, never master. */
+const OPERATOR_PATHS = /^(?:schedules|ticks|fleets|hosts)(?:\/|$)/;
 
-/** What an operation needs, and of which znode. */
+/** The permission that each operation needs, and on which znode. */
 const NEEDS: Readonly<Record<string, { readonly letter: Letter; readonly of: 'itself' | 'its parent' }>> = {
   create: { letter: 'c', of: 'its parent' },
   delete: { letter: 'd', of: 'its parent' },
@@ -140,14 +144,16 @@ const NEEDS: Readonly<Record<string, { readonly letter: Letter; readonly of: 'it
   setACL: { letter: 'a', of: 'itself' },
 };
 
-/** The roles that may do what was refused: `op` as in the facts of a ClientError, `path` below the root. */
+/**
+ * Returns the roles that may perform an operation. `op` is as in a ClientError's facts; `path` is relative to the root.
+ */
 export function rolesFor(op: string, path: string): readonly Role[] {
   const name = op.replace(/^multi(Read)? /, '').replace(/^create.*/, 'create');
   const { letter, of } = NEEDS[name] ?? { letter: 'r' as const, of: 'itself' as const };
-  if (letter !== 'r' && OF_OPERATORS.test(path)) return ['operator'];
-  // A folder is made for what is to be in it.
-  if (name === 'create' && !path.includes('/')) return ROLES.filter((role) => mayChange(role, kindOf(path)));
-  const kind = kindOf(of === 'itself' ? path : path.slice(0, Math.max(0, path.lastIndexOf('/'))));
+  if (letter !== 'r' && OPERATOR_PATHS.test(path)) return ['operator'];
+  // A folder is created in order to hold something, so name the roles that may write in it.
+  if (name === 'create' && !path.includes('/')) return ROLES.filter((role) => mayChange(role, classifyPath(path)));
+  const kind = classifyPath(of === 'itself' ? path : path.slice(0, Math.max(0, path.lastIndexOf('/'))));
   return ROLES.filter((role) => mayDo(role, letter, kind));
 }
 

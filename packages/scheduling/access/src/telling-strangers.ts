@@ -3,11 +3,11 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 import { accessPath } from './access-path.ts';
 
 /**
- * The same client for somebody who may have no role in the namespace at `root`, or lose it. Answers of many reads leave
- * out what was refused, so that all there is would look like nothing, and a watch would never tell anything: whoever may not
- * even read who may do what is refused. One znode that somebody has closed is left out as before.
+ * Wraps a client so that a caller without a role in the namespace gets an error. Otherwise multiRead would omit the
+ * denied znodes and show an empty namespace, and a watch would never fire. A caller has no role if it cannot read the
+ * access record. A single restricted znode is still omitted.
  */
-export function tellingStrangers<Session extends Coordination>(client: Session, root: string): Session {
+export function withRoleCheck<Session extends Coordination>(client: Session, root: string): Session {
   const requireRole = async (options?: RequestOptions) => {
     await client.getData(accessPath(root), options).catch((error: unknown) => {
       if (codeOf(error) !== 'no_node') throw error;

@@ -2,14 +2,11 @@ import type { Coordination, RequestOptions } from '@reeve/client';
 
 const FOLDERS_PER_READ = 100;
 
-/** Other namespaces have roles of their own. */
+/** Nested namespaces have their own roles. */
 const NAMESPACES = 'namespaces';
 
-/**
- * All znodes of the namespace at `root`, folders before what is in them, some at a time. What comes meanwhile may be
- * missed.
- */
-export async function* znodesOf(
+/** Yields the paths of all znodes in a namespace in batches, parents first. May miss znodes created meanwhile. */
+export async function* walkZnodes(
   client: Coordination,
   root: string,
   options?: RequestOptions,

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import { AccessRules, AccessStore, openAt, ROLES, type Role, tellingStrangers } from '@reeve/access';
+import { AccessRules, AccessStore, openAt, ROLES, type Role, withRoleCheck } from '@reeve/access';
 import { type Client, connect, createClient } from '@reeve/client';
 import { FleetPlaces } from '@reeve/fleets';
 import { SchedulePaths } from '@reeve/schedules';
@@ -130,7 +130,7 @@ describe('roles', () => {
     const acl = [{ perms: 31, id: { scheme: 'digest', id: 'nobody:x' } }];
     await (clients.get('submitter') as Client).create(closed, null, { acl });
     const read = (role: string) =>
-      tellingStrangers(clients.get(role) as Client, ROOT).multiRead([
+      withRoleCheck(clients.get(role) as Client, ROOT).multiRead([
         { op: 'getData', path: closed },
         { op: 'getData', path: `${ROOT}/config` },
       ]);
@@ -140,7 +140,7 @@ describe('roles', () => {
 
   test('refuse a watch to whoever has none, who would never hear anything', async () => {
     const watch = (role: string) =>
-      tellingStrangers(clients.get(role) as Client, ROOT).watch(ROOT, 'persistent_recursive', () => {});
+      withRoleCheck(clients.get(role) as Client, ROOT).watch(ROOT, 'persistent_recursive', () => {});
     await (await watch('viewer')).close();
     await expect(watch('stranger')).rejects.toMatchObject({ code: 'no_auth' });
   });

@@ -1,18 +1,18 @@
 import type { WorkerOrigin } from '@reeve/tasks';
 import type { TaskView } from './cluster/task-view.ts';
 
-/** Something that has to be put right, beside giving tasks to workers. */
+/** Work that the primary does besides assigning tasks. */
 export type Repair =
-  /** Somebody wants a waiting task cancelled. */
+  /** A waiting task has a cancellation request. */
   | { readonly kind: 'end_waiting'; readonly view: TaskView }
-  /** Somebody wants an assigned task cancelled: its worker is to know. */
+  /** An assigned task has a cancellation request, which must be relayed to its worker. */
   | { readonly kind: 'relay_cancel'; readonly view: TaskView; readonly workerId: string }
-  /** The worker of an assignment is gone. */
+  /** The assigned worker is gone. */
   | {
       readonly kind: 'move';
       readonly view: TaskView;
       readonly workerId: string;
       readonly place: WorkerOrigin | undefined;
     }
-  /** A wish, a retry record or an assignment has outlived its task. */
+  /** A cancellation request, retry record or assignment has outlived its task. */
   | { readonly kind: 'tidy'; readonly view: TaskView };

@@ -1,16 +1,16 @@
 import { unreachable } from '@reeve/base';
-import type {
-  KeyLimits,
-  NewTask,
-  RecordResult,
-  Refusal,
-  RetryRecord,
-  TaskId,
-  TaskRequirements,
-  TaskSpec,
-  WorkerRecord,
+import {
+  hasSerialKey,
+  type KeyLimits,
+  type NewTask,
+  type RecordResult,
+  type Refusal,
+  type RetryRecord,
+  type TaskId,
+  type TaskRequirements,
+  type TaskSpec,
+  type WorkerRecord,
 } from '@reeve/tasks';
-import { hasSerialKey } from '@reeve/tasks';
 import { PendingTask, type StoredSpec } from './backlog/pending-task.ts';
 import { TaskBacklog } from './backlog/task-backlog.ts';
 import type { ClusterState, ClusterStateListener } from './cluster/cluster-state.ts';
@@ -22,56 +22,56 @@ import type { WorkerLoad } from './placement/worker-load.ts';
 import { type HeldBack, WorkerLoads } from './placement/worker-loads.ts';
 import type { Repair } from './repair.ts';
 import { FinishedTasks } from './retention/finished-tasks.ts';
-import { backlogsOf, type QueueBacklog } from './statistics/queue-backlog.ts';
+import { type QueueBacklog, summarizeBacklogs } from './statistics/queue-backlog.ts';
 import { type QueueSurvey, surveyQueues } from './statistics/queue-survey.ts';
 import { QueueTally } from './statistics/queue-tally.ts';
 
 export type { QueueBacklog, Repair };
 
-/** What reading one waiting task gave: only what was asked for. */
+/** The records read for one waiting task. Only the requested ones are present. */
 export interface TaskRecords {
   readonly spec?: RecordResult<TaskSpec>;
   readonly retry?: RecordResult<RetryRecord>;
 }
 
-/** How many tasks stand where. */
+/** Task counts by stage. */
 export interface SchedulerCounts {
   readonly unread: number;
   readonly ready: number;
-  /** Of the ready ones, those that some worker serves. */
+  /** Ready tasks that some worker is eligible for. */
   readonly served: number;
   readonly finished: number;
 }
 
 /**
- * What the primary knows and has under way: the tasks that wait, the load of workers, what is to be put right, and the
- * finished tasks. Lives as long as one term of a primary; built from the cluster state, and follows its changes.
+ * The primary's in-memory state: waiting tasks, worker loads, pending repairs and finished tasks. It lives for one
+ * term, is built from the cluster state, and follows its changes.
  */
 export class SchedulerState implements ClusterStateListener {
   readonly #cluster: ClusterState;
   readonly #backlog: TaskBacklog;
   readonly #workerLoads: WorkerLoads;
-  readonly #taskLoads = new ConcurrencyCounts();
+  readonly #concurrency = new ConcurrencyCounts();
   /** Finished tasks, for retention. */
   readonly finishedTasks = new FinishedTasks((taskId) => this.#cluster.task(taskId));
-  /** Views that may need a chore; looked at when chores are taken. */
-  readonly #care = new Set<TaskView>();
-  /** Views whose chore did not settle the matter: `sweep` looks at them again. */
-  readonly #later = new Set<TaskView>();
+  /** Views that may need a repair. Checked by `takeRepairs`. */
+  readonly #dirty = new Set<TaskView>();
+  /** Views that still needed a repair after one was attempted. `sweep` checks them again. */
+  readonly #recheck = new Set<TaskView>();
   /** How many operations of the primary have locked each task; see `lock`. */
   readonly #locks = new Map<TaskId, number>();
   /** Views that may need a repair once they are unlocked. */
   readonly #blocked = new Set<TaskView>();
-  /** Assigned tasks whose worker was told of the wish to cancel. */
+  /** Assigned tasks whose cancellation request was relayed to the worker. */
   readonly #relayed = new Set<TaskView>();
-  /** Living workers whose record is to be read. */
+  /** Live workers whose record must be read. */
   readonly #newcomers = new Set<WorkerView>();
-  readonly #twice: TaskId[] = [];
-  /** Assigned by an earlier primary: their queues are still to be read. */
+  readonly #assignedTwice: TaskId[] = [];
+  /** Tasks assigned by an earlier primary, whose queues are unread. */
   #inherited: PendingTask[] = [];
-  /** Tasks that were submitted while this primary led, once they are read. */
+  /** Counts the tasks submitted in this term, once they are read. */
   readonly submitted = new QueueTally();
-  /** What this primary itself submits at the moment. */
+  /** The specs of tasks that this primary is submitting. */
   readonly #submitting = new Map<TaskId, TaskSpec>();
   #arrivals = 0;
   #now: number;
@@ -87,7 +87,6 @@ export class SchedulerState implements ClusterStateListener {
     cluster.listener = this;
   }
 
-  /** How many tasks wait, as far as they are known to suit a worker or not. */
   get counts(): SchedulerCounts {
     let ready = 0;
     let served = 0;
@@ -98,7 +97,7 @@ export class SchedulerState implements ClusterStateListener {
     return { unread: this.#backlog.unread, ready, served, finished: this.finishedTasks.count };
   }
 
-  /** How many tasks wait or run. */
+  /** Number of waiting and running tasks. */
   get unfinished(): number {
     let count = this.#backlog.unread;
     for (const { ready, delayed, parked } of this.#backlog.readyQueues()) count += ready + delayed + parked;
@@ -106,32 +105,32 @@ export class SchedulerState implements ClusterStateListener {
     return count;
   }
 
-  /** What waits in each queue that has tasks or is served by a worker. */
+  /** The backlog of each queue that has tasks or workers. */
   get queues(): readonly QueueBacklog[] {
-    return backlogsOf(this.#workerLoads.all(), this.#backlog.readyQueues());
+    return summarizeBacklogs(this.#workerLoads.all(), this.#backlog.readyQueues());
   }
 
-  /** How it stands with each queue, in detail. Looks at every ready task. */
+  /** Returns detailed statistics per queue. Scans every ready task. */
   survey(): readonly QueueSurvey[] {
     return surveyQueues({
       readyQueues: this.#backlog.readyQueues(),
       loads: [...this.#workerLoads.all()],
       pendingOf: (taskId) => this.#cluster.task(taskId)?.pending,
-      rooms: this.#taskLoads.rooms(),
-      isPaused: (queue) => this.#taskLoads.isPaused(queue),
+      rooms: this.#concurrency.rooms(),
+      isPaused: (queue) => this.#concurrency.isPaused(queue),
     });
   }
 
-  /** How many tasks could start if there were a worker for them, of those with requirements that `suits` admits. */
+  /** Counts the ready, unpaused tasks whose requirements pass `suits`. */
   readyWhere(suits: (requirements: TaskRequirements) => boolean): number {
     let count = 0;
     for (const { requirements, ready, isPaused } of this.#backlog.readyQueues()) {
-      if (!isPaused && !this.#taskLoads.isPaused(requirements.queue) && suits(requirements)) count += ready;
+      if (!isPaused && !this.#concurrency.isPaused(requirements.queue) && suits(requirements)) count += ready;
     }
     return count;
   }
 
-  /** When a delayed task becomes due next, milliseconds since the epoch. */
+  /** When the next delayed task is due, in milliseconds since the epoch. */
   get dueAt(): number | undefined {
     return this.#backlog.dueAt;
   }
@@ -140,7 +139,7 @@ export class SchedulerState implements ClusterStateListener {
     return this.#workerLoads.all();
   }
 
-  /** Decides who runs what; see `plan`. */
+  /** Assigns ready tasks to workers; see `plan`. */
   plan(limits: PlanLimits, now: number): Plan {
     this.#now = now;
     this.#backlog.wake(now);
@@ -149,94 +148,94 @@ export class SchedulerState implements ClusterStateListener {
       const input = {
         readyQueues: this.#backlog.readyQueues(),
         workers: this.#workerLoads.all(),
-        rooms: this.#taskLoads.rooms(),
-        roomOfKey: (key: string) => this.#taskLoads.roomOfKey(key),
+        rooms: this.#concurrency.rooms(),
+        roomOfKey: (key: string) => this.#concurrency.roomOfKey(key),
         isNext: (task: PendingTask, key: string) => this.#backlog.serialOrder.isNext(task, key),
       };
       const decided = plan(input, limits, now);
-      if (this.#taskLoads.isCounting)
-        for (const { taskId } of decided.decisions) this.#counted(this.#cluster.task(taskId));
+      if (this.#concurrency.isCounting)
+        for (const { taskId } of decided.decisions) this.#updateConcurrency(this.#cluster.task(taskId));
       this.#room = decided.room;
-      // A place that a parked task has left may be for another one.
+      // Parking a task may free its other keys for another task.
       if (!this.#park(decided.parked) || decided.decisions.length > 0) return decided;
     }
   }
 
-  /** Limits how many tasks of a queue are assigned at the same time; what is assigned already stays. */
+  /** Sets the queue concurrency limits. Existing assignments are unaffected. */
   limitQueues(limits: QueueLimits): void {
-    this.#taskLoads.limitQueues(limits, this.#cluster.tasks());
+    this.#concurrency.limitQueues(limits, this.#cluster.tasks());
   }
 
-  /** Limits how many tasks with the same key are assigned at the same time; what is assigned already stays. */
+  /** Sets the per-key concurrency limits. Existing assignments are unaffected. */
   limitKeys(limits: KeyLimits): void {
-    this.#taskLoads.limitKeys(limits);
+    this.#concurrency.limitKeys(limits);
   }
 
-  /** Has nobody be given tasks of these handlers; what is assigned already stays. */
+  /** Sets the paused handlers. Existing assignments are unaffected. */
   pauseHandlers(handlers: ReadonlySet<string>): void {
     this.#backlog.pauseHandlers(handlers);
   }
 
-  /** Assigned tasks whose specification is to be read, as their queue is not known. */
+  /** Takes assigned tasks whose spec must be read to learn their queue. */
   takeUncounted(countMax: number): readonly PendingTask[] {
-    // Where tasks are counted, all are asked for that are not known.
-    if (this.#taskLoads.isCounting) return this.#taskLoads.takeUnknown(countMax).map(pendingTaskOf);
+    // While limits are counted, every unknown task must be read.
+    if (this.#concurrency.isCounting) return this.#concurrency.takeUnknown(countMax).map(ensurePending);
     return this.#inherited.splice(0, countMax).filter(({ requirements }) => requirements === undefined);
   }
 
-  /** What reading an uncounted task gave. */
+  /** Applies the spec of a task from `takeUncounted`. */
   learnQueue(task: PendingTask, { spec }: TaskRecords): void {
     const view = this.#cluster.task(task.taskId);
-    // Otherwise the task has finished meanwhile, and this is of another time.
+    // Otherwise the task has finished meanwhile, and the read is stale.
     if (view?.pending !== task) return;
     if (spec?.kind === 'found') this.#backlog.learnSpec(task, spec);
     // It may have lost its worker meanwhile.
     if (view.phase === 'waiting') this.#backlog.serialOrder.add(task);
-    this.#taskLoads.learned(view);
+    this.#concurrency.learned(view);
   }
 
-  /** The write of a decision was refused: the task waits again, at least `until`, unless it changed meanwhile. */
+  /** Handles a rejected assignment: the task waits again, at least `until`, unless it has changed meanwhile. */
   release(taskId: TaskId, { part }: Refusal, until: number): void {
     const view = this.#cluster.task(taskId);
     const task = view?.pending;
     if (view === undefined || task?.stage !== 'reserved') return;
     task.unreserve();
-    // The mark was gone, and that another took its place would have been seen before: some worker was given it.
+    // The never-assigned marker is gone. A replacement would have been seen already, so a worker once had the task.
     if (part > 0) task.unstarted = undefined;
     this.#backlog.leave(task);
     // A delay would let later tasks of a serial key pass.
     if (!hasSerialKey(task)) task.notBefore = Math.max(task.notBefore, until);
-    if (task.spec === 'outdated') this.#readAnew(view);
-    else if (view.phase === 'waiting') this.#waits(view);
-    // Somebody may have wished it cancelled meanwhile.
-    this.#consider(view);
-    this.#counted(view);
+    if (task.spec === 'outdated') this.#reread(view);
+    else if (view.phase === 'waiting') this.#onWaiting(view);
+    // A cancellation request may have arrived meanwhile.
+    this.#markDirty(view);
+    this.#updateConcurrency(view);
   }
 
-  /** This primary is about to submit these tasks: they need not be read. Call `endSubmit` when they are written, or not. */
+  /** Registers tasks that this primary is about to submit, which saves reading them. Always follow with `endSubmit`. */
   beginSubmit(tasks: readonly NewTask[]): void {
-    // The order of serial tasks depends on the zxid, which only a read tells.
+    // The order of serial tasks depends on the zxid, which only a read reveals.
     for (const { taskId, spec } of tasks) if (!hasSerialKey(spec)) this.#submitting.set(taskId, spec);
   }
 
-  /** The write is over, and its events were taken. */
+  /** Call after the write has settled and its events have been applied. */
   endSubmit(tasks: readonly NewTask[]): void {
     for (const { taskId } of tasks) this.#submitting.delete(taskId);
   }
 
   /**
-   * The tasks to be read next, oldest first. Nobody needs more while `lookahead` tasks that some worker serves are
-   * ready, unless workers have room that none of these suits.
+   * Takes the next tasks to read, oldest first. Reading pauses while `lookahead` servable tasks are ready, unless
+   * workers have capacity that none of them can use.
    */
   takeUnread(countMax: number, lookahead: number): readonly PendingTask[] {
     if (this.#backlog.unread === 0) return NONE;
-    if (this.#room === 'none' && !this.#backlog.serialOrder.awaitsReads && this.#isEnough(lookahead)) return NONE;
+    if (this.#room === 'none' && !this.#backlog.serialOrder.awaitsReads && this.#hasEnoughReady(lookahead)) return NONE;
     return this.#backlog.takeUnread(countMax);
   }
 
-  /** What reading a task gave. A task that cannot be read stays away; says whether that is for good. */
+  /** Applies the records read for a task. An unreadable task is set aside. */
   learnTask(task: PendingTask, found: TaskRecords): 'learned' | 'set aside' {
-    // Whatever happened to the task meanwhile has ended its stage of being read.
+    // Any change to the task meanwhile has ended its `reading` stage.
     if (task.stage !== 'reading') return 'learned';
     const { spec, retry } = found;
     if (spec?.kind === 'unreadable' || retry?.kind === 'unreadable') {
@@ -255,10 +254,10 @@ export class SchedulerState implements ClusterStateListener {
       task.arrival = 'earlier';
       this.submitted.add(spec.value.queue);
     }
-    if (task.keys.length > 0) this.#taskLoads.keysSeen(this.#cluster.tasks());
+    if (task.keys.length > 0) this.#concurrency.keysSeen(this.#cluster.tasks());
   }
 
-  /** Living workers whose record is to be read now. */
+  /** Takes the live workers whose record must be read. */
   takeNewcomers(): readonly WorkerView[] {
     if (this.#newcomers.size === 0) return NONE;
     const taken = [...this.#newcomers];
@@ -266,14 +265,14 @@ export class SchedulerState implements ClusterStateListener {
     return taken;
   }
 
-  /** What a worker says of itself; says whether it is new to this term. */
+  /** Applies a worker's record. Returns whether the worker is new in this term. */
   learnWorker(worker: WorkerView, record: WorkerRecord): 'new' | 'known' {
     const isKnown = this.#workerLoads.get(worker.workerId) !== undefined;
     if (worker.alive) this.#workerLoads.learn(worker, record);
     return isKnown ? 'known' : 'new';
   }
 
-  /** Has some workers take nothing new, whatever they say of themselves; they finish what they have. */
+  /** Treats the matching workers as draining, regardless of their records. */
   holdBack(isHeldBack: HeldBack): void {
     this.#workerLoads.isHeldBack = isHeldBack;
     for (const worker of this.#cluster.workers.values()) if (worker.alive) this.#newcomers.add(worker);
@@ -293,20 +292,20 @@ export class SchedulerState implements ClusterStateListener {
       if (locks > 0) this.#locks.set(taskId, locks);
       else this.#locks.delete(taskId);
       const view = this.#cluster.task(taskId);
-      if (view?.phase === 'waiting') this.#waits(view);
+      if (view?.phase === 'waiting') this.#onWaiting(view);
     }
-    for (const view of this.#blocked) this.#care.add(view);
+    for (const view of this.#blocked) this.#dirty.add(view);
     this.#blocked.clear();
   }
 
   /** At most `countMax` repairs. Their tasks are locked until `done` is called. */
-  takeChores(countMax: number): readonly Repair[] {
-    if (this.#care.size === 0) return NONE;
+  takeRepairs(countMax: number): readonly Repair[] {
+    if (this.#dirty.size === 0) return NONE;
     const repairs: Repair[] = [];
-    for (const view of this.#care) {
+    for (const view of this.#dirty) {
       if (repairs.length >= countMax) break;
-      this.#care.delete(view);
-      const repair = this.#choreOf(view);
+      this.#dirty.delete(view);
+      const repair = this.#findRepair(view);
       if (repair === undefined) continue;
       if (this.#locks.has(view.taskId)) this.#blocked.add(view);
       else repairs.push(repair);
@@ -315,62 +314,62 @@ export class SchedulerState implements ClusterStateListener {
     return repairs;
   }
 
-  /** A repair was carried out, or was refused because the task had changed. */
+  /** Call after a repair was carried out, or was rejected because the task had changed. */
   done({ kind, view }: Repair): void {
     // A task that is still in a batch has no assignment that could carry the cancellation.
     const isRelayed =
       kind === 'relay_cancel' && view.phase === 'assigned' && this.#cluster.batches.of([view.taskId]).length === 0;
     if (isRelayed) this.#relayed.add(view);
-    else if (this.#needsCare(view)) this.#later.add(view);
+    else if (this.#mayNeedRepair(view)) this.#recheck.add(view);
     this.unlock([view.taskId]);
   }
 
-  /** Takes the spec of a cancelled task, which tells whether it is a workflow that must still clean up. */
+  /** Applies the spec of a cancelled task, which shows whether it is a workflow that must still clean up. */
   learnCancelled(task: PendingTask, { spec }: TaskRecords): void {
     if (spec?.kind === 'found' && this.#cluster.task(task.taskId)?.pending === task) this.#learnSpec(task, spec);
   }
 
-  /** Looks again at all that might have been overlooked: level-triggered, whatever events there were. */
+  /** Rechecks everything that events might have missed. This keeps the scheduler level-triggered. */
   sweep(): void {
     for (const worker of this.#cluster.workers.values()) {
-      for (const taskId of worker.tasks) this.#lookAgain(this.#cluster.task(taskId));
+      for (const taskId of worker.tasks) this.#markIfRepairable(this.#cluster.task(taskId));
     }
-    for (const view of this.#later) this.#lookAgain(view);
-    this.#later.clear();
-    // Whoever was let in for a free place may have been cancelled since, or wait for a worker that is busy.
-    if (this.#room === 'left') this.#taskLoads.freeAll();
+    for (const view of this.#recheck) this.#markIfRepairable(view);
+    this.#recheck.clear();
+    // A task unparked for a free slot may since have been cancelled, or may be waiting for a busy worker.
+    if (this.#room === 'left') this.#concurrency.freeAll();
   }
 
-  /** Folders that dead workers left behind, empty. */
+  /** Returns the dead workers whose assignment folders are empty. */
   emptyFolders(): readonly string[] {
     const dead = [...this.#cluster.workers.values()].filter((worker) => !worker.alive && worker.hasFolder);
     return dead.filter((worker) => worker.tasks.size === 0).map((worker) => worker.workerId);
   }
 
-  /** Tasks that were seen with two assignments since the last call: invariant I3 is broken. */
+  /** Returns the tasks seen with two assignments since the last call, which violates invariant I3. */
   takeAssignedTwice(): readonly TaskId[] {
-    return this.#twice.splice(0);
+    return this.#assignedTwice.splice(0);
   }
 
   taskChanged(view: TaskView, before: Phase): void {
-    this.#consider(view);
-    this.#moved(view, before);
-    this.#counted(view);
+    this.#markDirty(view);
+    this.#onPhaseChange(view, before);
+    this.#updateConcurrency(view);
   }
 
-  #moved(view: TaskView, before: Phase): void {
+  #onPhaseChange(view: TaskView, before: Phase): void {
     const phase = view.phase;
     if (before === 'finished' && phase !== 'finished') this.finishedTasks.remove(view);
     if (phase === 'finished' || phase === 'absent') this.finishedTasks.release(view);
     switch (phase) {
       case 'waiting':
-        if (before === 'absent') this.#arrived(pendingTaskOf(view));
-        if (before === 'assigned' && view.pending?.spec === 'outdated') return this.#readAnew(view);
-        return this.#waits(view);
+        if (before === 'absent') this.#arrived(ensurePending(view));
+        if (before === 'assigned' && view.pending?.spec === 'outdated') return this.#reread(view);
+        return this.#onWaiting(view);
       case 'assigned':
-        return this.#isAssigned(view);
+        return this.#onAssigned(view);
       case 'finished':
-        return before === 'finished' ? undefined : this.#hasFinished(view, before);
+        return before === 'finished' ? undefined : this.#onFinished(view, before);
       case 'absent':
         return this.#forget(view);
       default:
@@ -378,80 +377,80 @@ export class SchedulerState implements ClusterStateListener {
     }
   }
 
-  /** It was put into another queue or is to start at once, perhaps while it was given to a worker: that has it then. */
+  /** Handles a task that was moved to another queue or promoted. If it is being assigned, the assignment stands. */
   specWritten(view: TaskView): void {
     const task = view.pending;
     if (task === undefined) return;
     if (view.phase === 'assigned' || task.stage === 'reserved') task.spec = 'outdated';
-    else if (view.phase === 'waiting') this.#readAnew(view);
+    else if (view.phase === 'waiting') this.#reread(view);
   }
 
-  #readAnew(view: TaskView): void {
+  #reread(view: TaskView): void {
     const { arrival = 'earlier', arrivedAs = 0 } = view.pending ?? {};
     this.#forget(view);
-    Object.assign(pendingTaskOf(view), { arrival, arrivedAs });
-    this.#waits(view);
+    Object.assign(ensurePending(view), { arrival, arrivedAs });
+    this.#onWaiting(view);
   }
 
   retryWritten(view: TaskView): void {
     view.pending?.retryWritten();
   }
 
-  workerChanged(worker: WorkerView, what: 'came' | 'written' | 'went' | 'folder'): void {
+  workerChanged(worker: WorkerView, what: 'joined' | 'written' | 'left' | 'folder'): void {
     if (what === 'folder') return;
-    if (what !== 'went') {
+    if (what !== 'left') {
       this.#newcomers.add(worker);
       return;
     }
     this.#newcomers.delete(worker);
     this.#workerLoads.remove(worker.workerId);
-    for (const taskId of worker.tasks) this.#consider(this.#cluster.task(taskId));
+    for (const taskId of worker.tasks) this.#markDirty(this.#cluster.task(taskId));
   }
 
   assignedTwice(view: TaskView): void {
-    this.#twice.push(view.taskId);
+    this.#assignedTwice.push(view.taskId);
   }
 
-  #counted(view: TaskView | undefined): void {
-    if (view !== undefined) this.#taskLoads.update(view);
+  #updateConcurrency(view: TaskView | undefined): void {
+    if (view !== undefined) this.#concurrency.update(view);
   }
 
-  /** Puts tasks aside whose keys are full; says whether that may let others start. */
+  /** Parks the blocked tasks. Returns whether that may let others start. */
   #park(parked: Plan['parked']): boolean {
     let isFreeing = false;
     for (const { task, key } of parked) {
       this.#backlog.park(task, key);
       for (const other of task.keys) {
         if (other === key) continue;
-        this.#taskLoads.free(other);
+        this.#concurrency.free(other);
         isFreeing = true;
       }
     }
     return isFreeing;
   }
 
-  /** Lets tasks take part again for which a place may be free. */
+  /** Unparks the tasks whose keys may have capacity. */
   #unpark(): void {
-    const freed = this.#taskLoads.takeFreed();
-    const isHeld = (queue: string) => this.#taskLoads.isHeld(queue);
+    const freed = this.#concurrency.takeFreed();
+    const isHeld = (queue: string) => this.#concurrency.isHeld(queue);
     for (const key of freed === 'all' ? this.#backlog.parkedKeys : freed) {
-      this.#backlog.unpark(key, { countMax: this.#taskLoads.roomOfKey(key), isHeld, now: this.#now });
+      this.#backlog.unpark(key, { countMax: this.#concurrency.roomOfKey(key), isHeld, now: this.#now });
     }
-    this.#backlog.unparkSerial((key) => this.#taskLoads.roomOfKey(key) > 0, this.#now);
+    this.#backlog.unparkSerial((key) => this.#concurrency.roomOfKey(key) > 0, this.#now);
   }
 
-  #isEnough(lookahead: number): boolean {
+  #hasEnoughReady(lookahead: number): boolean {
     const { ready, served } = this.counts;
     return (this.#workerLoads.isEmpty ? ready : served) >= lookahead;
   }
 
-  /** Takes a task as it is found when the term begins. */
+  /** Adds a task that exists at the start of the term. */
   #adopt(view: TaskView): void {
     view.pending = undefined;
-    this.#consider(view);
+    this.#markDirty(view);
     if (view.phase === 'finished') this.finishedTasks.find(view, this.#now);
-    if (view.phase === 'waiting') this.#waits(view);
-    if (view.phase === 'assigned') this.#inherited.push(pendingTaskOf(view));
+    if (view.phase === 'waiting') this.#onWaiting(view);
+    if (view.phase === 'assigned') this.#inherited.push(ensurePending(view));
   }
 
   #arrived(task: PendingTask): void {
@@ -460,9 +459,9 @@ export class SchedulerState implements ClusterStateListener {
     task.arrivedAs = this.#arrivals;
   }
 
-  /** Puts a waiting task where its current state says, whichever change led here. */
-  #waits(view: TaskView): void {
-    const task = pendingTaskOf(view);
+  /** Files a waiting task according to its current state, whichever change led here. */
+  #onWaiting(view: TaskView): void {
+    const task = ensurePending(view);
     const own = this.#submitting.get(view.taskId);
     if (own !== undefined) this.#learnSpec(task, { value: own, czxid: 0 });
     if (task.stage === 'reserved') return;
@@ -472,7 +471,7 @@ export class SchedulerState implements ClusterStateListener {
     else this.#backlog.enter(task, this.#now);
   }
 
-  #isAssigned(view: TaskView): void {
+  #onAssigned(view: TaskView): void {
     const task = view.pending;
     if (task === undefined) return;
     task.unstarted = undefined;
@@ -480,7 +479,7 @@ export class SchedulerState implements ClusterStateListener {
     this.#backlog.leave(task);
   }
 
-  #hasFinished(view: TaskView, before: Phase): void {
+  #onFinished(view: TaskView, before: Phase): void {
     const load = before === 'assigned' ? this.#workerLoads.get(view.workerId) : undefined;
     if (load !== undefined) load.ended += 1;
     this.finishedTasks.add(view, this.#now);
@@ -495,35 +494,37 @@ export class SchedulerState implements ClusterStateListener {
     view.pending = undefined;
   }
 
-  /** Marks a task that may need a chore. Cheap: called at every change of every task. */
-  #consider(view: TaskView | undefined): void {
+  /** Marks a task that may need a repair. Runs on every change of every task, so it must be cheap. */
+  #markDirty(view: TaskView | undefined): void {
     if (view === undefined) return;
     if (this.#relayed.size > 0 && view.phase !== 'assigned') this.#relayed.delete(view);
-    if (this.#needsCare(view)) this.#care.add(view);
+    if (this.#mayNeedRepair(view)) this.#dirty.add(view);
   }
 
-  #lookAgain(view: TaskView | undefined): void {
-    if (view !== undefined && this.#choreOf(view) !== undefined) this.#care.add(view);
+  #markIfRepairable(view: TaskView | undefined): void {
+    if (view !== undefined && this.#findRepair(view) !== undefined) this.#dirty.add(view);
   }
 
-  /** Cheap and generous; an assignment that outlives its task by the events of one write is left to `sweep`. */
-  #needsCare(view: TaskView): boolean {
-    if (view.cancelWanted) return true;
-    if (view.finished) return view.retried || view.saved;
-    if (view.workerId === undefined) return (view.retried || view.saved) && !view.asked;
+  /**
+   * A cheap over-approximation. An assignment that outlives its task only within one write's events is left to `sweep`.
+   */
+  #mayNeedRepair(view: TaskView): boolean {
+    if (view.cancelRequested) return true;
+    if (view.finished) return view.retried || view.hasCheckpoint;
+    if (view.workerId === undefined) return (view.retried || view.hasCheckpoint) && !view.hasSpec;
     return this.#cluster.workers.get(view.workerId)?.alive !== true;
   }
 
-  #choreOf(view: TaskView): Repair | undefined {
+  #findRepair(view: TaskView): Repair | undefined {
     const { phase, workerId } = view;
     switch (phase) {
       case 'waiting':
         return isCancelled(view) && view.pending?.stage !== 'reserved' ? { kind: 'end_waiting', view } : undefined;
       case 'assigned':
-        return workerId === undefined ? undefined : this.#choreOfAssigned(view, workerId);
+        return workerId === undefined ? undefined : this.#findAssignedRepair(view, workerId);
       case 'finished':
       case 'absent':
-        return view.cancelWanted || view.retried || view.saved || workerId !== undefined
+        return view.cancelRequested || view.retried || view.hasCheckpoint || workerId !== undefined
           ? { kind: 'tidy', view }
           : undefined;
       default:
@@ -531,16 +532,16 @@ export class SchedulerState implements ClusterStateListener {
     }
   }
 
-  #choreOfAssigned(view: TaskView, workerId: string): Repair | undefined {
+  #findAssignedRepair(view: TaskView, workerId: string): Repair | undefined {
     const worker = this.#cluster.workers.get(workerId);
     if (worker?.alive !== true) return { kind: 'move', view, workerId, place: worker?.place };
-    return view.cancelWanted && !this.#relayed.has(view) ? { kind: 'relay_cancel', view, workerId } : undefined;
+    return view.cancelRequested && !this.#relayed.has(view) ? { kind: 'relay_cancel', view, workerId } : undefined;
   }
 }
 
 const NONE: readonly never[] = [];
 
-function pendingTaskOf(view: TaskView): PendingTask {
+function ensurePending(view: TaskView): PendingTask {
   if (view.pending !== undefined) return view.pending;
   const task = new PendingTask(view.taskId);
   if (view.retried) task.retryWritten();

@@ -128,8 +128,8 @@ function listings(paths: ReadonlySet<string>): readonly { folder: Folder; names:
 
 function shown(cluster: ClusterState): unknown {
   const tasks = [...cluster.tasks()].map((view) => {
-    const { taskId, asked, finished, retried, cancelWanted, workerId } = view;
-    return { taskId, asked, finished, retried, cancelWanted, isAssigned: workerId !== undefined };
+    const { taskId, hasSpec, finished, retried, cancelRequested, workerId } = view;
+    return { taskId, hasSpec, finished, retried, cancelRequested, isAssigned: workerId !== undefined };
   });
   const seen = [...cluster.workers.values()].map(({ workerId, alive, hasFolder, tasks: owned }) => {
     return { workerId, alive, hasFolder, owned: [...owned].toSorted() };

@@ -6,12 +6,12 @@ import { FakeTree, limits } from './fake-tree.ts';
 const [a, b, c] = [idOf(1), idOf(2), idOf(3)];
 
 function choresOf(tree: FakeTree): readonly string[] {
-  return tree.state.takeChores(100).map(describeChore);
+  return tree.state.takeRepairs(100).map(describeChore);
 }
 
-function describeChore(chore: Repair): string {
-  const name = { [a]: 'a', [b]: 'b', [c]: 'c' }[chore.view.taskId];
-  return 'workerId' in chore ? `${chore.kind} ${name} ${chore.workerId}` : `${chore.kind} ${name}`;
+function describeChore(repair: Repair): string {
+  const name = { [a]: 'a', [b]: 'b', [c]: 'c' }[repair.view.taskId];
+  return 'workerId' in repair ? `${repair.kind} ${name} ${repair.workerId}` : `${repair.kind} ${name}`;
 }
 
 test('what waits is counted by queue: ready, delayed, and served without a task', () => {
@@ -125,8 +125,8 @@ describe('the chores of a primary', () => {
     tree.submit(a);
     tree.assign(a, 'w');
     tree.created(tree.layout.cancel(a));
-    const [chore] = tree.state.takeChores(1);
-    if (chore !== undefined) tree.state.done(chore);
+    const [repair] = tree.state.takeRepairs(1);
+    if (repair !== undefined) tree.state.done(repair);
     tree.state.sweep();
     expect(choresOf(tree)).toEqual([]);
   });
@@ -136,9 +136,9 @@ describe('the chores of a primary', () => {
     tree.worker('w', { workflows: 'run' });
     tree.submit(a, { work: { kind: 'handler', handler: 'workflow:flow', payload: null } });
     const relay = () => {
-      const chores = tree.state.takeChores(100);
-      for (const chore of chores) tree.state.done(chore);
-      return chores.map(describeChore);
+      const repairs = tree.state.takeRepairs(100);
+      for (const repair of repairs) tree.state.done(repair);
+      return repairs.map(describeChore);
     };
     expect(tree.plan(1)).toEqual({ w: [a] });
     tree.assign(a, 'w');
@@ -157,7 +157,7 @@ describe('the chores of a primary', () => {
     tree.submit(a);
     tree.assign(a, 'w');
     tree.finish(a, 'w');
-    tree.state.takeChores(10);
+    tree.state.takeRepairs(10);
     tree.created(tree.layout.cancel(a));
     tree.created(tree.layout.cancel(b));
     expect(choresOf(tree)).toEqual(['tidy a', 'tidy b']);
@@ -178,9 +178,9 @@ describe('the chores of a primary', () => {
     const tree = new FakeTree();
     tree.submit(a);
     tree.created(tree.layout.cancel(a));
-    const [chore] = tree.state.takeChores(1);
+    const [repair] = tree.state.takeRepairs(1);
     expect(choresOf(tree)).toEqual([]);
-    if (chore !== undefined) tree.state.done(chore);
+    if (repair !== undefined) tree.state.done(repair);
     tree.state.sweep();
     expect(choresOf(tree)).toEqual(['end_waiting a']);
   });
@@ -206,7 +206,7 @@ describe('a task that comes back', () => {
     tree.assign(a, 'w');
     tree.retry(a, 'w', { attempts: 1, workersLost: 0, notBefore: 900 });
     expect(tree.plan(899)).toEqual({});
-    tree.state.takeChores(10);
+    tree.state.takeRepairs(10);
     const { decisions } = tree.state.plan(limits, 900);
     expect(decisions).toMatchObject([{ taskId: a, assignment: { attempt: 2, workersLost: 0 } }]);
   });

@@ -109,7 +109,7 @@ describe('a manually retried task', () => {
 
   test('is not assigned while a repair of its last run is in flight', () => {
     const tree = cancelledAndFinished();
-    const repairs = tree.state.takeChores(10);
+    const repairs = tree.state.takeRepairs(10);
     tree.deleted(tree.layout.cancel(taskId));
     tree.deleted(tree.layout.status(taskId));
     expect(tree.plan(11)).toEqual({});

@@ -1,7 +1,6 @@
 import { eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import type { Decision, GivenBatch } from '@reeve/scheduler';
-import type { Layout } from '@reeve/tasks';
 import {
   type Assignment,
   type BatchRecord,
@@ -9,32 +8,35 @@ import {
   encodeAssignment,
   encodeBatch,
   FIRST_ATTEMPT,
+  type Layout,
   type TaskId,
 } from '@reeve/tasks';
 import { countFitting, ITEM_BYTES_MAX, measureParts, REQUESTS_IN_FLIGHT } from './multi-write.ts';
 import type { PrimaryStore } from './primary-store.ts';
 import { existAll, readAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 
-/** The fewest tasks that are worth a batch. */
+/** The minimum size of a batch. */
 const BATCH_TASKS_MIN = 16;
 
-/** A batch as it lies there; `since` by the coordinators' clock. */
+/** A stored batch. `since` is on the coordinators' clock. */
 export interface FoundBatch extends GivenBatch {
   /** The fencing token of its attempts. */
   readonly fence: number;
 }
 
-/** Decisions, sorted by how they are to be written. */
+/** Decisions grouped by how they are written. */
 export interface SortedDecisions {
   readonly single: readonly Decision[];
-  /** By worker. */
+  /** One group per worker. */
   readonly together: readonly (readonly Decision[])[];
 }
 
-/** `too_large` happens to a batch that was made before the ACLs grew; it fits again when enough of its tasks have ended. */
+/**
+ * `too_large` happens to a batch created before the ACLs grew. It fits again once enough of its tasks have finished.
+ */
 export type DissolveResult = 'dissolved' | 'refused' | 'too_large';
 
-/** What a primary reads and writes of batches; each write is fenced. */
+/** The primary's fenced writes of batches. */
 export class BatchStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
@@ -47,15 +49,15 @@ export class BatchStore {
     this.#primary = store;
   }
 
-  /** Makes the folders of workers that take batches, where they are missing. */
+  /** Creates the missing batch folders of these workers. */
   async addFolders(workerIds: readonly string[]): Promise<void> {
     const layout = this.#layout;
-    const there = await existAll(
+    const exists = await existAll(
       this.#client,
       workerIds.map((workerId) => layout.batchesOf(workerId)),
     );
-    const items = workerIds.filter((_, at) => there[at] !== true);
-    // Of a worker that is gone the folders may have been removed: nobody would look for another one.
+    const items = workerIds.filter((_, at) => exists[at] !== true);
+    // Check that the worker is alive: a dead worker's folders may already be cleaned up, and a new one would leak.
     const partsOf = (workerId: string) => [
       { op: 'check' as const, path: layout.worker(workerId) },
       { op: 'create' as const, path: layout.batchesOf(workerId), data: null },
@@ -63,7 +65,7 @@ export class BatchStore {
     await this.#primary.write({ items, partsOf });
   }
 
-  /** Gives tasks to a worker. Refused when the worker is gone. */
+  /** Assigns a batch to a worker. Rejected if the worker is gone. */
   async give(
     given: BatchRecord & { readonly workerId: string; readonly since: number },
   ): Promise<GivenBatch | 'refused'> {
@@ -75,7 +77,7 @@ export class BatchStore {
     return refusal === undefined ? batch : 'refused';
   }
 
-  /** The most tasks of one batch: the multi that dissolves it creates an assignment for each, with its ACL. */
+  /** The maximum batch size: the multi that dissolves it creates an assignment, with its ACL, for each task. */
   tasksMax({ workerId, taskId }: Pick<Decision, 'workerId' | 'taskId'>): number {
     return countFitting(
       this.#client,
@@ -110,7 +112,7 @@ export class BatchStore {
     return taskIds.map((taskId) => ({ op: 'create', path: this.#layout.assignment(workerId, taskId), data }));
   }
 
-  /** Removes batches: what is left of them is nobody's. */
+  /** Deletes batches, which leaves their remaining tasks unassigned. */
   async remove(batches: readonly GivenBatch[]): Promise<void> {
     const partsOf = ({ workerId, name }: GivenBatch) => [
       { op: 'delete' as const, path: this.#layout.batch(workerId, name) },
@@ -119,14 +121,13 @@ export class BatchStore {
   }
 }
 
-/** What a store of batches is made of. */
 export interface BatchStoreOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly store: PrimaryStore;
 }
 
-/** Which decisions are worth a batch. */
+/** Splits decisions into batches and single assignments. */
 export function sortDecisions(decisions: readonly Decision[]): SortedDecisions {
   const byWorker = new Map<string, Decision[]>();
   const single: Decision[] = [];
@@ -148,8 +149,8 @@ export function sortDecisions(decisions: readonly Decision[]): SortedDecisions {
 }
 
 /**
- * All batches that are there, the newest of each worker first. One that cannot be read has no tasks: a primary removes it
- * like any other, and what was in it is given anew.
+ * Reads all batches, newest first for each worker. An unreadable batch is returned as empty: the primary removes it
+ * like any other, and its tasks are reassigned.
  */
 export async function readBatches(
   client: Coordination,
@@ -178,7 +179,7 @@ export async function readBatches(
   });
 }
 
-/** The tasks of the batch at `path`; none when it is gone. */
+/** Returns the tasks of the batch at `path`, or none if it is gone. */
 export async function readBatchAt(
   client: Coordination,
   path: string,
@@ -189,7 +190,7 @@ export async function readBatchAt(
   return found.kind === 'found' ? found.value.taskIds : [];
 }
 
-/** Who has a task by a batch, that has neither ended nor an assignment of its own. */
+/** Finds the batch assignment of a task that is unfinished and has no assignment of its own. */
 export async function findBatched(
   client: Coordination,
   { layout, taskId, living }: { readonly layout: Layout; readonly taskId: TaskId; readonly living: readonly string[] },
@@ -204,7 +205,7 @@ export async function findBatched(
   return { ...FIRST_ATTEMPT, workerId, since, fence };
 }
 
-/** The tasks that living workers have by a batch alone, and which worker that is. */
+/** Maps each task that a live worker holds only through a batch to that worker. */
 export async function readBatchedTasks(
   client: Coordination,
   layout: Layout,
@@ -234,7 +235,7 @@ async function listAll(
   return results.map((result) => ('children' in result ? result.children : []));
 }
 
-/** Names are two numbers, the term and the place in it. */
+/** A name is the epoch and a sequence number. */
 function newestFirst(a: string, b: string): number {
   const [[termA = 0, placeA = 0], [termB = 0, placeB = 0]] = [a, b].map((name) => name.split('-').map(Number)) as [
     number[],

@@ -3,9 +3,9 @@ import { BUCKET_FOLDERS, buckets, Layout, namespaceAt } from '@reeve/tasks';
 import { failedMultiPart, takeFitting } from './multi-write.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
-/** Makes the folders below the root where they are missing. Idempotent; many masters may do it at once. */
+/** Creates the missing folders below the root. Idempotent, and safe for concurrent masters. */
 export async function initialise(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
-  // The znode made last: where it is, all others are, but for those that older releases did not make.
+  // This znode is created last, so all others exist, except those that older releases did not create.
   if ((await client.exists(layout.primary, options)) !== undefined) {
     await addFolders(client, [layout.uniques, layout.checkpoints, layout.notices]);
     return addPlainFolders(client, [layout.progress, layout.batches]);
@@ -14,7 +14,7 @@ export async function initialise(client: Coordination, layout: Layout, options?:
   await createMissing(client, [...ancestors(layout.root), ...listRequiredFolders(layout)], options);
 }
 
-/** All folders below a root that is made anew, parents first. */
+/** Lists the folders of a new root, parents first. */
 export function listRequiredFolders(layout: Layout): readonly string[] {
   const ofWorkers = [layout.workers, layout.assignments, layout.batches, layout.progress];
   const plain = [layout.masters, ...ofWorkers];
@@ -22,25 +22,25 @@ export function listRequiredFolders(layout: Layout): readonly string[] {
   return [...plain, ...filled, layout.primary];
 }
 
-/** A namespace is made by who wants it, and by nobody who still uses one that was deleted. */
+/** Namespaces are created explicitly, never by a client that still uses a deleted one. */
 async function refuseLostNamespace(client: Coordination, layout: Layout, options?: RequestOptions): Promise<void> {
-  const place = namespaceAt(layout.root);
-  if (place === undefined || (await client.exists(new Layout(place.root).primary, options)) === undefined) return;
-  throw new TaskStoreError({ code: 'namespace_unknown', namespace: place.namespace });
+  const location = namespaceAt(layout.root);
+  if (location === undefined || (await client.exists(new Layout(location.root).primary, options)) === undefined) return;
+  throw new TaskStoreError({ code: 'namespace_unknown', namespace: location.namespace });
 }
 
-/** Makes folders with all their buckets where they are missing: those that installations of earlier releases lack. */
+/** Creates missing bucketed folders, which installations of earlier releases lack. */
 export async function addFolders(client: Coordination, folders: readonly string[]): Promise<void> {
   for (const folder of folders) {
-    // The one made last: where it is, all others are.
+    // The last bucket is created last, so all others exist.
     if ((await client.exists(`${folder}/${buckets.at(-1)}`)) !== undefined) continue;
     await createMissing(client, withBuckets(folder));
   }
 }
 
-/** Makes folders without buckets where they are missing. */
+/** Creates missing folders that have no buckets. */
 export async function addPlainFolders(client: Coordination, folders: readonly string[]): Promise<void> {
-  await createMissing(client, await missingOf(client, folders, undefined));
+  await createMissing(client, await findMissing(client, folders, undefined));
 }
 
 function withBuckets(folder: string): readonly string[] {
@@ -56,7 +56,7 @@ async function createMissing(
   paths: readonly string[],
   options: RequestOptions | undefined = undefined,
 ): Promise<void> {
-  for (let missing = paths; missing.length > 0; missing = await missingOf(client, missing, options)) {
+  for (let missing = paths; missing.length > 0; missing = await findMissing(client, missing, options)) {
     const creates = missing.map((path) => ({ op: 'create' as const, path, data: null }));
     const parts = takeFitting(client, creates);
     try {
@@ -75,7 +75,7 @@ async function createMissing(
   }
 }
 
-async function missingOf(
+async function findMissing(
   client: Coordination,
   paths: readonly string[],
   options: RequestOptions | undefined,

@@ -2,23 +2,23 @@ import { eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import type { Refusal } from '@reeve/tasks';
 
-/** The most items that one multi carries. */
+/** Maximum number of items per multi. */
 const BATCH_ITEMS_MAX = 500;
 /** The target size of one multi: half of the 1 MB request limit. */
 export const MULTI_BYTES_TARGET = 512 * 1024;
 /** The largest item that can be written at all, with room for a fence. */
 export const ITEM_BYTES_MAX = 1_000_000;
-/** How many multis or multiReads of one call are under way together. */
+/** Maximum concurrent multis or multiReads per call. */
 export const REQUESTS_IN_FLIGHT = 4;
 
-/** What the state of a znode can refuse; anything else (an ACL, a quota) is no matter of one item, and fails the batch. */
+/** Errors caused by one znode's state. Any other error, such as an ACL or quota, fails the whole write. */
 const refusalCodes: ReadonlySet<string> = new Set(['node_exists', 'no_node', 'bad_version', 'not_empty']);
 
-/** Items to be written: each has one or more parts that happen together, in multis with as many others as fit. */
+/** Items to write. Each item's operations are atomic, and share a multi with as many other items as fit. */
 export interface MultiWrite<T> {
   readonly items: readonly T[];
   partsOf(item: T): readonly TransactionPart[];
-  /** Opens every multi, such as a fence; when it is refused, the whole batch fails with the engine's error. */
+  /** Starts every multi, for example with a fence. If it is rejected, the whole write fails with that error. */
   readonly prefix?: readonly TransactionPart[];
   /** Sends one multi at a time, so that the items commit in order even when the connection breaks. */
   readonly ordered?: boolean;
@@ -28,9 +28,9 @@ type Written = { readonly index: number; readonly parts: readonly TransactionPar
 type Refusals = (Refusal | undefined)[];
 
 /**
- * Writes all items, and says of each whether it was refused. A multi that fails at an item is repeated without it, so
- * one bad item costs two more requests and never its neighbours. Rejects with the first error that is no refusal of an
- * item (a lost connection, a fence): then nothing is known of the items, and only an idempotent batch may be repeated.
+ * Writes all items and returns each one's refusal, if any. A multi that fails on an item is repeated without it, so a
+ * bad item costs two more requests and never affects its neighbours. Any other error, such as a lost connection or a
+ * fence, rejects the call. The outcome is then unknown, and only an idempotent write may be repeated.
  */
 export async function writeMulti<T>(
   client: Coordination,
@@ -49,7 +49,7 @@ type Target = {
   readonly client: Coordination;
   readonly prefix: readonly TransactionPart[];
   readonly options: RequestOptions | undefined;
-  /** Of all items, by their position. */
+  /** Indexed by item. */
   readonly refusals: Refusals;
 };
 
@@ -68,7 +68,7 @@ async function writeChunk(target: Target, chunk: readonly Written[]): Promise<vo
   }
 }
 
-/** Items beyond a refused one go in halves: where many are refused, each costs few bytes more. */
+/** Writes the items after a refused one in halves, so that many refusals do not resend many bytes. */
 async function writeRest(target: Target, rest: readonly Written[]): Promise<void> {
   const half = Math.ceil(rest.length / 2);
   await writeChunk(target, rest.slice(0, half));
@@ -90,7 +90,7 @@ function refusedItem(
   return undefined;
 }
 
-/** The facts of a multi that certainly failed, at a part of it. */
+/** Returns the error and failed operation of a multi that definitely failed. */
 export function failedMultiPart(error: unknown): { readonly code: string; readonly failedPart: number } | undefined {
   if (typeof error !== 'object' || error === null || !('facts' in error)) return undefined;
   const facts = error.facts as { code?: unknown; failedPart?: unknown; outcome?: unknown };
@@ -98,7 +98,7 @@ export function failedMultiPart(error: unknown): { readonly code: string; readon
   return { code: facts.code, failedPart: facts.failedPart };
 }
 
-/** The items in portions that one multi may carry, each made when it is asked for. */
+/** Lazily splits the items into groups that fit into one multi. */
 function* splitIntoMultis<T>(client: Coordination, { items, partsOf }: MultiWrite<T>): Generator<readonly Written[]> {
   let chunk: Written[] = [];
   let bytes = 0;

@@ -1,14 +1,13 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, RequestOptions } from '@reeve/client';
-import type { Layout, NamespaceBounds } from '@reeve/tasks';
-import { decodeNamespace, namespaceAt } from '@reeve/tasks';
+import { decodeNamespace, type Layout, type NamespaceBounds, namespaceAt } from '@reeve/tasks';
 import { addPlainFolders } from './initialise.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
-/** Where the coordinators keep what they count below a path. */
+/** The coordinators' quota subtree. */
 const QUOTAS = '/zookeeper/quota';
 
-/** The bounds of the namespace at this root; none for the default one. */
+/** Reads the bounds of the namespace at `root`. The default namespace has none. */
 export async function readBounds(
   client: Coordination,
   root: string,
@@ -19,7 +18,7 @@ export async function readBounds(
   return data === null ? {} : (decodeNamespace(data).bounds ?? {});
 }
 
-/** Refuses another worker where there are as many as there may be. @throws TaskStoreError `namespace_full` */
+/** Rejects a new worker if the namespace is at its worker bound. @throws TaskStoreError `namespace_full` */
 export async function requireRoomForWorker(client: Coordination, layout: Layout): Promise<void> {
   const { workers: max } = await readBounds(client, layout.root);
   if (max === undefined || (await client.getChildren(layout.workers)).length < max) return;
@@ -27,13 +26,13 @@ export async function requireRoomForWorker(client: Coordination, layout: Layout)
   throw new TaskStoreError({ code: 'namespace_full', namespace, bound: 'workers', max });
 }
 
-/** Has the coordinators count the bytes below a root: a quota that refuses nothing. Idempotent. */
+/** Makes the coordinators count the bytes below a root, with a quota that has no limit. Idempotent. */
 export async function countBytes(client: Coordination, root: string): Promise<void> {
   const names = `${QUOTAS}${root}`.split('/').slice(1);
   const folders = names.map((_, at) => `/${names.slice(0, at + 1).join('/')}`).slice(2);
   await addPlainFolders(client, folders);
   const unlimited = Buffer.from('count=-1,bytes=-1');
-  // In this order: the second one shows what the first has counted.
+  // The order matters: the stats znode shows what the limits znode has counted.
   for (const name of ['zookeeper_limits', 'zookeeper_stats']) {
     await client.create(`${QUOTAS}${root}/${name}`, unlimited).catch((error: unknown) => {
       if (codeOf(error) !== 'node_exists') throw error;
@@ -41,18 +40,18 @@ export async function countBytes(client: Coordination, root: string): Promise<vo
   }
 }
 
-/** The bytes below a root, as the coordinators count them; undefined where they do not. */
+/** Returns the bytes below a root, or undefined if the coordinators do not count them. */
 export async function countedBytes(client: Coordination, root: string): Promise<number | undefined> {
   const [stats] = await client.multiRead([{ op: 'getData', path: `${QUOTAS}${root}/zookeeper_stats` }]);
   const [, bytes] = /bytes=(\d+)/.exec(stats !== undefined && 'data' in stats ? String(stats.data) : '') ?? [];
   return bytes === undefined ? undefined : Number(bytes);
 }
 
-/** Takes the count back. Idempotent. */
+/** Removes the counting quota. Idempotent. */
 export async function forgetBytes(client: Coordination, root: string): Promise<void> {
   for (const name of ['/zookeeper_stats', '/zookeeper_limits', '']) {
     await client.delete(`${QUOTAS}${root}${name}`).catch((error: unknown) => {
-      // Somebody may have set a quota below it.
+      // An operator may have set a quota below it.
       if (codeOf(error) !== 'no_node' && codeOf(error) !== 'not_empty') throw error;
     });
   }

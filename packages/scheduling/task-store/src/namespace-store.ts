@@ -1,11 +1,12 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, ReadResult, RequestOptions } from '@reeve/client';
-import type { NamespaceBounds, NamespaceRecord } from '@reeve/tasks';
 import {
   decodeNamespace,
   encodeNamespace,
   Layout,
   NAMESPACE_DEFAULT,
+  type NamespaceBounds,
+  type NamespaceRecord,
   namespaceRoot,
   namespacesFolder,
 } from '@reeve/tasks';
@@ -15,37 +16,36 @@ import { countBytes, forgetBytes } from './namespace-bounds.ts';
 import { readAll } from './read-records.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
-/** A namespace as it is stored. */
 export interface StoredNamespace {
   readonly name: string;
   readonly record: NamespaceRecord;
-  /** When it was made, by the coordinators' clock; undefined for the default one, which nobody makes. */
+  /** The creation time on the coordinators' clock. Undefined for the default namespace. */
   readonly createdAt?: number;
   readonly version: number;
 }
 
-/** Other bounds for a namespace: those that are named. `null` takes one away. */
+/** A partial update of a namespace's bounds. `null` removes a bound. */
 export type BoundsChange = { readonly [Bound in keyof NamespaceBounds]: number | null | undefined };
 
-/** The record of a namespace of which nothing special is to be said. */
+/** The record of an ordinary namespace. */
 export const IN_USE: NamespaceRecord = { phase: 'in_use' };
 
-/** That of a new one. */
-const MADE: NamespaceRecord = { ...IN_USE, roles: 'to_inherit' };
+/** The record of a new namespace. */
+const NEW_NAMESPACE: NamespaceRecord = { ...IN_USE, roles: 'to_inherit' };
 
-/** What was read of a znode that may be a namespace. */
+/** The result of reading a znode that may be a namespace. */
 interface Found {
   readonly own: Extract<ReadResult, { readonly data: Buffer | null }>;
-  /** Whether it has the folder that is made last, and deleted last. */
-  readonly isWhole: boolean;
+  /** Whether it has the folder that is created last and deleted last. */
+  readonly isComplete: boolean;
 }
 
-/** A lock that is still held when its namespace is deleted, or the like, may make folders anew: that is no namespace. */
+/** A lock still held during a namespace's deletion may recreate folders. Those do not make a namespace. */
 function isNamespace(found: Found | undefined): boolean {
-  return found !== undefined && (found.isWhole || found.own.data !== null);
+  return found !== undefined && (found.isComplete || found.own.data !== null);
 }
 
-/** The namespaces of a platform as znodes: each is a root of its own, whose data says how it stands with it. */
+/** Stores namespaces. Each is its own root znode, whose data holds its record. */
 export class NamespaceStore {
   readonly #client: Coordination;
   readonly #root: string;
@@ -57,14 +57,14 @@ export class NamespaceStore {
     this.#options = options;
   }
 
-  /** The names of all, the default one first. */
+  /** Returns all names, the default namespace first. */
   async names(): Promise<readonly string[]> {
     const children = (await this.#children()).filter((name) => name !== NAMESPACE_DEFAULT).toSorted();
     const found = await this.#readSome(children);
     return [NAMESPACE_DEFAULT, ...children.filter((_, at) => isNamespace(found[at]))];
   }
 
-  /** One namespace; undefined when there is none of this name. */
+  /** Reads a namespace. Returns undefined if it does not exist. */
   async read(name: string): Promise<StoredNamespace | undefined> {
     if (name === NAMESPACE_DEFAULT) return { name, record: IN_USE, version: 0 };
     const [found] = await this.#readSome([name]);
@@ -78,33 +78,33 @@ export class NamespaceStore {
     };
   }
 
-  /** One namespace. @throws TaskStoreError `namespace_unknown` */
+  /** Reads a namespace. @throws TaskStoreError `namespace_unknown` */
   async known(name: string): Promise<StoredNamespace> {
     const found = await this.read(name);
     if (found !== undefined) return found;
-    await this.#requireSeen(name);
+    await this.#requireReadable(name);
     throw new TaskStoreError({ code: 'namespace_unknown', namespace: name, known: await this.names() });
   }
 
-  /** One namespace that can be used. @throws TaskStoreError `namespace_unknown`, `namespace_deleting` */
+  /** Reads a usable namespace. @throws TaskStoreError `namespace_unknown`, `namespace_deleting` */
   async existing(name: string): Promise<StoredNamespace> {
     const found = await this.known(name);
     if (found.record.phase === 'deleting') throw new TaskStoreError({ code: 'namespace_deleting', namespace: name });
     return found;
   }
 
-  /** Makes a namespace with all its folders, in one step. `exists`: it was there, and nothing has changed. */
+  /** Creates a namespace and its folders atomically. Returns `exists`, changing nothing, if it already exists. */
   async create(name: string): Promise<'created' | 'exists'> {
     if ((await this.read(name)) !== undefined) return 'exists';
     await initialise(this.#client, new Layout(this.#root), this.#options);
     await this.#makeFolder();
-    const path = this.#pathOf(name);
+    const path = this.#namespacePath(name);
     const folders = listRequiredFolders(new Layout(path)).map((folder) => ({
       op: 'create' as const,
       path: folder,
       data: null,
     }));
-    const own = { op: 'create' as const, path, data: encodeNamespace(MADE) };
+    const own = { op: 'create' as const, path, data: encodeNamespace(NEW_NAMESPACE) };
     try {
       await this.#client.multi([own, ...folders], this.#options);
       return 'created';
@@ -115,17 +115,17 @@ export class NamespaceStore {
         throw new TaskStoreError({ code: 'not_initialisable', path, reason: facts.code });
       }
     }
-    // Somebody else has made it meanwhile, or there are remains of an earlier one.
+    // It was created concurrently, or remains of an earlier one exist.
     if ((await this.read(name)) !== undefined) return 'exists';
     await addPlainFolders(this.#client, listRequiredFolders(new Layout(path)));
-    await this.#client.setData(path, encodeNamespace(MADE), this.#options);
+    await this.#client.setData(path, encodeNamespace(NEW_NAMESPACE), this.#options);
     return 'created';
   }
 
-  /** Writes what is said of a namespace over the version that was read. Says whether nobody was faster. */
+  /** Replaces a namespace's record if it is unchanged since it was read. */
   async write({ name, version }: StoredNamespace, record: NamespaceRecord): Promise<'written' | 'changed_meanwhile'> {
     try {
-      await this.#client.setData(this.#pathOf(name), encodeNamespace(record), { ...this.#options, version });
+      await this.#client.setData(this.#namespacePath(name), encodeNamespace(record), { ...this.#options, version });
       return 'written';
     } catch (error) {
       const code = codeOf(error);
@@ -134,7 +134,7 @@ export class NamespaceStore {
     }
   }
 
-  /** It has the roles that it was to inherit. */
+  /** Records that a namespace has inherited its roles. */
   async rolesInherited(name: string): Promise<void> {
     for (;;) {
       const stored = await this.existing(name);
@@ -143,15 +143,15 @@ export class NamespaceStore {
     }
   }
 
-  /** Changes the bounds of a namespace: those that are named, `null` takes one away. @throws as `existing` */
+  /** Updates a namespace's bounds. `null` removes a bound. @throws like `existing` */
   async limit(name: string, change: BoundsChange): Promise<void> {
     for (;;) {
       const stored = await this.existing(name);
       const bounds = Object.fromEntries(
         Object.entries({ ...stored.record.bounds, ...change }).filter(([, max]) => max !== undefined && max !== null),
       );
-      const root = this.#pathOf(name);
-      // It is counted before it can count.
+      const root = this.#namespacePath(name);
+      // Start counting before the bound takes effect.
       if (bounds.bytes !== undefined) await countBytes(this.#client, root);
       const { bounds: _, ...record } = stored.record;
       const next = Object.keys(bounds).length === 0 ? record : { ...record, bounds };
@@ -172,19 +172,19 @@ export class NamespaceStore {
   }
 
   async #readSome(names: readonly string[]): Promise<readonly (Found | undefined)[]> {
-    const paths = names.flatMap((name) => [this.#pathOf(name), new Layout(this.#pathOf(name)).primary]);
+    const paths = names.flatMap((name) => [this.#namespacePath(name), new Layout(this.#namespacePath(name)).primary]);
     const results = await readAll(this.#client, paths, this.#options);
     return names.map((_, at) => {
       const [own, primary] = [results[2 * at], results[2 * at + 1]];
       if (own === undefined || !('data' in own)) return undefined;
-      return { own, isWhole: primary !== undefined && 'data' in primary };
+      return { own, isComplete: primary !== undefined && 'data' in primary };
     });
   }
 
-  /** One that may not be read looks like none. @throws ClientError `no_auth` */
-  async #requireSeen(name: string): Promise<void> {
+  /** An inaccessible namespace looks like a missing one, so check. @throws ClientError `no_auth` */
+  async #requireReadable(name: string): Promise<void> {
     try {
-      await this.#client.getData(this.#pathOf(name), this.#options);
+      await this.#client.getData(this.#namespacePath(name), this.#options);
     } catch (error) {
       if (codeOf(error) !== 'no_node') throw error;
     }
@@ -198,7 +198,7 @@ export class NamespaceStore {
     }
   }
 
-  #pathOf(name: string): string {
+  #namespacePath(name: string): string {
     return namespaceRoot({ root: this.#root, namespace: name });
   }
 }

@@ -1,19 +1,10 @@
 import { codeOf, eachLimited } from '@reeve/base';
 import type { Coordination, RequestOptions, TransactionPart } from '@reeve/client';
 import type { Decision, PendingTask, TaskRecords, TaskView } from '@reeve/scheduler';
-import type {
-  Assignment,
-  Cancellation,
-  CancellationRequest,
-  Layout,
-  PrimaryRecord,
-  RetryRecord,
-  TaskId,
-  TaskSpec,
-  TaskStatus,
-  WorkerRecord,
-} from '@reeve/tasks';
 import {
+  type Assignment,
+  type Cancellation,
+  type CancellationRequest,
   decodeAssignment,
   decodeCancellation,
   decodeRetry,
@@ -22,8 +13,15 @@ import {
   encodeAssignment,
   encodePrimary,
   encodeStatus,
+  type Layout,
+  type PrimaryRecord,
   type RecordResult,
   type Refusal,
+  type RetryRecord,
+  type TaskId,
+  type TaskSpec,
+  type TaskStatus,
+  type WorkerRecord,
 } from '@reeve/tasks';
 import { type OwnedCompletion, writeCompletions } from './completion-store.ts';
 import { failedMultiPart, type MultiWrite, writeMulti } from './multi-write.ts';
@@ -31,47 +29,45 @@ import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import type { SpecCache } from './spec-cache.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
-/** What a master needs to take over. */
 export interface TakeOverOptions {
   readonly layout: Layout;
   readonly record: PrimaryRecord;
-  /** Its own candidate: an ephemeral that must still be there, so that only a living master takes over. */
+  /** Its ephemeral candidate znode, which must still exist, so that only a live master takes over. */
   readonly candidatePath: string;
 }
 
-/** An assignment, by its worker and task. */
 export interface AssignmentKey {
   readonly taskId: TaskId;
   readonly workerId: string;
 }
 
-/** How a task that waits is to end. */
+/** The final status for a waiting task. */
 export interface WaitingCompletion {
   readonly taskId: TaskId;
   readonly status: TaskStatus;
-  /** Whether somebody wished it cancelled. */
-  readonly wish: 'there' | 'none';
+  /** Whether the task has a cancellation request, which is deleted with the write. */
+  readonly hasCancelRequest: boolean;
 }
 
-/** Single reads under way together. */
+/** Maximum concurrent single reads. */
 const READS_IN_FLIGHT = 64;
 
-/** How often a wish to cancel is written into an assignment that somebody else writes at the same time. */
+/** Attempts to write a cancellation into an assignment that its worker updates concurrently. */
 const RELAY_TRIES = 3;
 
 type Refusals = readonly (Refusal | undefined)[];
 
 /**
- * What a primary reads and writes. Each of its writes is a multi that begins with a check of the version of
- * `/reeve/primary` (invariant I2): once another master has taken over, all of them reject with `deposed`.
+ * The primary's reads and writes. Every write is a multi that first checks the version of `/reeve/primary` (invariant
+ * I2). Once another master has taken over, all writes reject with `deposed`.
  */
 export class PrimaryStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
   readonly #fence: readonly TransactionPart[];
-  /** The version of `/reeve/primary` since this master took over. */
+  /** The version of `/reeve/primary` that this master wrote: its fencing token. */
   readonly epoch: number;
-  /** When it took over, by the coordinators' clock. */
+  /** When it took over, on the coordinators' clock. */
   readonly since: number;
 
   private constructor(client: Coordination, layout: Layout, { epoch, since }: Pick<PrimaryStore, 'epoch' | 'since'>) {
@@ -83,8 +79,8 @@ export class PrimaryStore {
   }
 
   /**
-   * Begins a term: from now on no write of an earlier term takes effect, not even one of this master that is still under
-   * way. When it resolves, all that was written before has been seen by the watches of the same client.
+   * Starts a term. From now on no write of an earlier term takes effect, even one of this master that is still in
+   * flight. When it resolves, this client's watches have seen all earlier writes.
    */
   static async takeOver(
     client: Coordination,
@@ -100,9 +96,9 @@ export class PrimaryStore {
   }
 
   /**
-   * Assigns tasks. A refusal means that the worker is gone or the task is assigned already; of its second part, that the
-   * task is no longer marked as given to nobody: another with the same unique key may have taken its place. What is known
-   * of `specs` goes along.
+   * Assigns tasks, embedding the specs found in `specs`. A refusal of the first operation means that the worker is gone
+   * or the task is already assigned. A refusal of the second means that the task's never-assigned marker is gone, so a
+   * task with the same deduplication key may have replaced it.
    */
   assign(decisions: readonly Decision[], options?: RequestOptions & { readonly specs?: SpecCache }): Promise<Refusals> {
     const partsOf = ({ taskId, workerId, assignment, unstarted }: Decision): TransactionPart[] => [
@@ -116,13 +112,13 @@ export class PrimaryStore {
     return this.write({ items: decisions, partsOf }, options);
   }
 
-  /** Ends attempts on behalf of workers that are gone. `provesGone` says which refusals mean that it comes too late. */
-  async end(endings: readonly OwnedCompletion[], options?: RequestOptions): Promise<Refusals> {
-    const batch = { layout: this.#layout, endings, prefix: this.#fence };
+  /** Completes attempts on behalf of lost workers. Use `provesGone` to interpret a refusal. */
+  async end(completions: readonly OwnedCompletion[], options?: RequestOptions): Promise<Refusals> {
+    const batch = { layout: this.#layout, completions, prefix: this.#fence };
     return this.#fenced(() => writeCompletions(this.#client, batch, options));
   }
 
-  /** Takes assignments back that were never started: their tasks wait again, as if nothing had been. */
+  /** Deletes assignments that never started. Their tasks wait again, with no attempt counted. */
   async takeBack(keys: readonly AssignmentKey[], options?: RequestOptions): Promise<void> {
     const partsOf = ({ workerId, taskId }: AssignmentKey) => [
       { op: 'delete' as const, path: this.#layout.assignment(workerId, taskId) },
@@ -130,27 +126,27 @@ export class PrimaryStore {
     await this.write({ items: keys, partsOf }, options);
   }
 
-  /** Ends tasks that wait, such as cancelled ones. The wish to cancel goes with it where `wish` says that there is one. */
+  /** Finishes waiting tasks, such as cancelled ones, and deletes their cancellation requests. */
   endWaiting(tasks: readonly WaitingCompletion[], options?: RequestOptions): Promise<Refusals> {
     const layout = this.#layout;
-    const partsOf = ({ taskId, status, wish }: WaitingCompletion): TransactionPart[] => [
+    const partsOf = ({ taskId, status, hasCancelRequest }: WaitingCompletion): TransactionPart[] => [
       { op: 'create', path: layout.status(taskId), data: encodeStatus(status) },
-      ...(wish === 'there' ? [{ op: 'delete' as const, path: layout.cancel(taskId) }] : []),
+      ...(hasCancelRequest ? [{ op: 'delete' as const, path: layout.cancel(taskId) }] : []),
     ];
     return this.write({ items: tasks, partsOf }, options);
   }
 
-  /** Tells workers that their attempts are to end as cancelled: they see a `data_changed`. */
+  /** Writes cancellation requests into assignments. Workers see a `data_changed` event. */
   async relayCancels(keys: readonly AssignmentKey[], options?: RequestOptions): Promise<void> {
     let left = keys;
-    // Its worker may have announced a start meanwhile, once.
+    // A worker may update its assignment once, to announce the start.
     for (let tries = 0; left.length > 0 && tries < RELAY_TRIES; tries += 1) left = await this.#relay(left, options);
   }
 
-  /** Gives those whose assignment was written by somebody else meanwhile. */
+  /** Returns the assignments that were modified concurrently. */
   async #relay(keys: readonly AssignmentKey[], options?: RequestOptions): Promise<readonly AssignmentKey[]> {
     const found = await this.readAssignments(keys, options);
-    const wishes = await this.readCancellations(
+    const requests = await this.readCancellations(
       keys.map(({ taskId }) => taskId),
       options,
     );
@@ -158,7 +154,7 @@ export class PrimaryStore {
     for (const [i, key] of keys.entries()) {
       const read = found[i];
       if (read?.kind !== 'found' || read.value.cancel === 'requested') continue;
-      const data = encodeAssignment({ ...read.value, cancel: 'requested', ...cancellationField(wishes[i]) });
+      const data = encodeAssignment({ ...read.value, cancel: 'requested', ...cancellationField(requests[i]) });
       open.push({ key, path: this.#layout.assignment(key.workerId, key.taskId), data, version: read.version });
     }
     const partsOf = ({ key, path, data, version }: Relay): TransactionPart[] => [
@@ -182,45 +178,45 @@ export class PrimaryStore {
     await this.write({ items, partsOf: (parts) => parts }, options);
   }
 
-  /** Requests the cancellation of tasks. A request that exists already stays. */
+  /** Requests the cancellation of tasks. An existing request is kept. */
   async requestCancels(taskIds: readonly TaskId[], options?: RequestOptions): Promise<void> {
     const partsOf = (taskId: TaskId) => [{ op: 'create' as const, path: this.#layout.cancel(taskId), data: null }];
     await this.write({ items: taskIds, partsOf }, options);
   }
 
-  /** Deletes finished tasks with all that belongs to them. One that is no longer finished stays. */
+  /** Deletes finished tasks with all their records. A task that is no longer finished is kept. */
   sweep(views: readonly TaskView[], options?: RequestOptions): Promise<Refusals> {
     const layout = this.#layout;
     const partsOf = (view: TaskView): TransactionPart[] => {
-      // The status goes last: without it the task would be taken for one that waits.
-      const task = view.asked ? [layout.task(view.taskId)] : [];
+      // Delete the status last, or the task would appear to be waiting.
+      const task = view.unread ? [layout.task(view.taskId)] : [];
       const paths = [...task, ...leftovers(layout, view), layout.status(view.taskId)];
       return paths.map((path) => ({ op: 'delete', path }));
     };
     return this.write({ items: views, partsOf }, options);
   }
 
-  /** Removes the folders of workers that are gone; one that is not empty stays. */
+  /** Deletes the folders of dead workers, unless they are not empty. */
   async removeFolders(workerIds: readonly string[], options?: RequestOptions): Promise<void> {
     const partsOf = (path: string) => [{ op: 'delete' as const, path }];
     const batches = workerIds.map((workerId) => this.#layout.batchesOf(workerId));
     const refusals = await this.write({ items: batches, partsOf }, options);
-    // The other folder goes last: whoever finds it looks for both.
+    // Delete the assignment folder last, because finding it triggers the cleanup of both.
     const left = workerIds.filter((_, at) => refusals[at]?.code !== 'not_empty');
     await this.write({ items: left.map((workerId) => this.#layout.assignmentsOf(workerId)), partsOf }, options);
   }
 
-  /** Reads what placement needs of waiting tasks, in one go. */
+  /** Reads the unread records of waiting tasks in bulk. */
   async readTasks(tasks: readonly PendingTask[], options?: RequestOptions): Promise<readonly TaskRecords[]> {
-    // Until the answers come, attempts end and tasks are forgotten: what is unread of them then is another matter.
-    const asked = tasks.map(({ taskId, requirements, retryUnread }) => ({
+    // Capture what is unread now, because the tasks may change before the replies arrive.
+    const unread = tasks.map(({ taskId, requirements, retryUnread }) => ({
       spec: requirements === undefined ? [this.#layout.task(taskId)] : [],
       retry: retryUnread ? [this.#layout.retry(taskId)] : [],
     }));
-    const paths = asked.flatMap(({ spec, retry }) => [...spec, ...retry]);
+    const paths = unread.flatMap(({ spec, retry }) => [...spec, ...retry]);
     const results = await readAll(this.#client, paths, options);
     let at = 0;
-    return asked.map(({ spec, retry }) => ({
+    return unread.map(({ spec, retry }) => ({
       ...(spec.length > 0 && { spec: toSpecResult(results[at++]) }),
       ...(retry.length > 0 && { retry: toRecordResult('retry', results[at++], decodeRetry) }),
     }));
@@ -247,7 +243,7 @@ export class PrimaryStore {
     return results.map((result) => toRecordResult('assignment', result, decodeAssignment));
   }
 
-  /** The retry record of each task; undefined where it is missing or unreadable. */
+  /** Reads each task's retry record; undefined if it is missing or unreadable. */
   async readRetries(
     taskIds: readonly TaskId[],
     options?: RequestOptions,
@@ -259,19 +255,19 @@ export class PrimaryStore {
     });
   }
 
-  /** Who wants these tasks cancelled; undefined where that was not said. */
+  /** Reads each task's cancellation request; undefined if it is missing or unreadable. */
   async readCancellations(
     taskIds: readonly TaskId[],
     options?: RequestOptions,
   ): Promise<readonly (CancellationRequest | undefined)[]> {
     const paths = taskIds.map((taskId) => this.#layout.cancel(taskId));
     return (await readAll(this.#client, paths, options)).map((result) => {
-      const wish = toRecordResult('cancellation', result, decodeCancellation);
-      return wish.kind === 'found' ? wish.value : undefined;
+      const request = toRecordResult('cancellation', result, decodeCancellation);
+      return request.kind === 'found' ? request.value : undefined;
     });
   }
 
-  /** What has come of tasks, and whose children they are. */
+  /** Reads the statuses of tasks, including their parents. */
   async readStatuses(
     taskIds: readonly TaskId[],
     options?: RequestOptions,
@@ -279,14 +275,14 @@ export class PrimaryStore {
     const read = (paths: readonly string[]) => readAll(this.#client, paths, options);
     const found = await read(taskIds.map((taskId) => this.#layout.status(taskId)));
     const statuses = found.map((result) => toRecordResult('status', result, decodeStatus));
-    const untold = taskIds.filter((_, i) => mayHideParent(statuses[i]));
-    if (untold.length === 0) return statuses;
-    const specs = await read(untold.map((taskId) => this.#layout.task(taskId)));
-    const specOf = new Map(specs.map((result, i) => [untold[i], toSpecResult(result)]));
-    return statuses.map((status, i) => withParent(status, specOf.get(taskIds[i])));
+    const parentUnknown = taskIds.filter((_, i) => mayHideParent(statuses[i]));
+    if (parentUnknown.length === 0) return statuses;
+    const specs = await read(parentUnknown.map((taskId) => this.#layout.task(taskId)));
+    const specById = new Map(specs.map((result, i) => [parentUnknown[i], toSpecResult(result)]));
+    return statuses.map((status, i) => withParent(status, specById.get(taskIds[i])));
   }
 
-  /** How many bytes the specification and the status of each task have. */
+  /** Returns the combined size of each task's spec and status. */
   async readSizes(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly number[]> {
     const sizes = taskIds.map(() => 0);
     await eachLimited(taskIds.entries(), READS_IN_FLIGHT, async ([i, taskId]) => {
@@ -297,7 +293,7 @@ export class PrimaryStore {
     return sizes;
   }
 
-  /** Writes items of any kind, fenced. Says of each whether it was refused. */
+  /** Writes arbitrary items behind the fence, and returns each one's refusal, if any. */
   write<T>(batch: Omit<MultiWrite<T>, 'prefix'>, options?: RequestOptions): Promise<Refusals> {
     return this.#fenced(() => writeMulti(this.#client, { ...batch, prefix: this.#fence }, options));
   }
@@ -315,8 +311,8 @@ export class PrimaryStore {
 type Relay = { readonly key: AssignmentKey; readonly path: string; readonly data: Buffer; readonly version: number };
 
 /**
- * A worker says with the end of a task on which host it was, and whose child. Who ends one without a worker does not know the
- * latter, nor did workers of earlier releases: only the specification tells.
+ * A worker records the host and the parent in a status. A status written without a worker, or by a worker of an earlier
+ * release, lacks the parent, which is then only in the spec.
  */
 function mayHideParent(status: RecordResult<TaskStatus> | undefined): boolean {
   if (status?.kind !== 'found' || status.value.parent !== undefined) return false;
@@ -331,16 +327,19 @@ function withParent(
   return { ...status, value: { ...status.value, parent: spec.value.parent } };
 }
 
-/** The field that says so, in records. */
+/** Returns the optional `cancellation` field of a record. */
 export function cancellationField(cancellation: Cancellation | undefined): { readonly cancellation?: Cancellation } {
   return cancellation === undefined ? {} : { cancellation };
 }
 
-function leftovers(layout: Layout, { taskId, workerId, retried, cancelWanted, saved }: TaskView): readonly string[] {
+function leftovers(
+  layout: Layout,
+  { taskId, workerId, retried, cancelRequested, hasCheckpoint }: TaskView,
+): readonly string[] {
   const paths: string[] = [];
   if (workerId !== undefined) paths.push(layout.assignment(workerId, taskId));
   if (retried) paths.push(layout.retry(taskId));
-  if (cancelWanted) paths.push(layout.cancel(taskId));
-  if (saved) paths.push(layout.checkpoint(taskId));
+  if (cancelRequested) paths.push(layout.cancel(taskId));
+  if (hasCheckpoint) paths.push(layout.checkpoint(taskId));
   return paths;
 }

@@ -1,15 +1,21 @@
 import { eachLimited } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, RequestOptions, Znode } from '@reeve/client';
-import type { RecordName, RecordResult, TaskSpec } from '@reeve/tasks';
-import { decodeCarriedSpec, decodeSpec, RecordError } from '@reeve/tasks';
+import {
+  decodeCarriedSpec,
+  decodeSpec,
+  RecordError,
+  type RecordName,
+  type RecordResult,
+  type TaskSpec,
+} from '@reeve/tasks';
 import { REQUESTS_IN_FLIGHT } from './multi-write.ts';
 
-/** So many records of `RECORD_BYTES_MAX` fit into the longest reply that a client takes unless told otherwise, 16 MiB. */
+/** This many records of `RECORD_BYTES_MAX` fit into a client's default reply limit of 16 MiB. */
 const READS_PER_REQUEST = 60;
-/** The same for what takes a few hundred bytes at most. */
+/** Likewise for results of at most a few hundred bytes. */
 export const SMALL_READS_PER_REQUEST = 500;
 
-/** The data of many znodes, in the order of `paths`, with few requests. */
+/** Reads the data of many znodes with few requests. Results are in the order of `paths`. */
 export function readAll(
   client: Coordination,
   paths: readonly string[],
@@ -19,7 +25,7 @@ export function readAll(
   return readParts(client, { parts, perRequest: READS_PER_REQUEST }, options);
 }
 
-/** Whether each of these znodes is there; for such as have no children. What they hold is not read. */
+/** Checks whether each childless znode exists, without reading its data. */
 export async function existAll(
   client: Coordination,
   paths: readonly string[],
@@ -27,11 +33,11 @@ export async function existAll(
 ): Promise<readonly boolean[]> {
   const parts = paths.map((path): ReadPart => ({ op: 'getChildren', path }));
   const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
-  // Whatever else keeps it from being read does not prove it gone.
+  // Any other error does not prove that the znode is gone.
   return results.map((result) => result.ok || result.code !== 'no_node');
 }
 
-/** Reads in portions that fit into one reply each, several at a time; the answers are in the order of the parts. */
+/** Reads in concurrent chunks that each fit into one reply. Results are in the order of `parts`. */
 export async function readParts(
   client: Coordination,
   { parts, perRequest }: { readonly parts: readonly ReadPart[]; readonly perRequest: number },
@@ -47,7 +53,7 @@ export async function readParts(
   return results;
 }
 
-/** Makes a record of what a read answered. */
+/** Decodes a read result into a record. */
 export function toRecordResult<T>(
   record: RecordName,
   result: ReadResult | undefined,
@@ -63,30 +69,30 @@ export function toRecordResult<T>(
   }
 }
 
-/** So long a specification is on its way to the coordinators, milliseconds. Beyond it, clocks differ. */
-const ON_THE_WAY_MS_MAX = 100;
+/** The maximum plausible time for a spec to reach the coordinators. A larger difference is clock skew. */
+const TRANSIT_MS_MAX = 100;
 
 /**
- * Makes a specification of what a read answered. Its delay counts from when the coordinators took it, by their clock: the
- * submitter's may be wrong. Where both agree, the moment stays as it was written.
+ * Decodes a spec. Its delay counts from its creation on the coordinators' clock, because the submitter's clock may be
+ * wrong. If both clocks agree, the written due time is kept.
  */
 export function toSpecResult(result: ReadResult | undefined): RecordResult<TaskSpec> {
-  return byTheirClock(toRecordResult('spec', result, decodeSpec));
+  return correctClockSkew(toRecordResult('spec', result, decodeSpec));
 }
 
-/** What an assignment carries of its task; undefined where it must be read. */
+/** Decodes the spec embedded in an assignment. Returns undefined if it must be read separately. */
 export function toCarriedSpecResult(assignment: Znode): RecordResult<TaskSpec> | undefined {
   const found = toRecordResult('assignment', { ok: true, ...assignment }, decodeCarriedSpec);
   if (found.kind !== 'found' || found.value === undefined) return undefined;
   const { spec, ...stat } = found.value;
-  return byTheirClock({ kind: 'found', value: spec, ...stat });
+  return correctClockSkew({ kind: 'found', value: spec, ...stat });
 }
 
-function byTheirClock(found: RecordResult<TaskSpec>): RecordResult<TaskSpec> {
+function correctClockSkew(found: RecordResult<TaskSpec>): RecordResult<TaskSpec> {
   if (found.kind !== 'found' || found.value.notBefore === 0) return found;
   const { notBefore, submittedAt } = found.value;
   const lateMs = found.ctime - submittedAt;
-  if (lateMs >= 0 && lateMs <= ON_THE_WAY_MS_MAX) return found;
+  if (lateMs >= 0 && lateMs <= TRANSIT_MS_MAX) return found;
   const delayMs = Math.max(0, notBefore - submittedAt);
   return { ...found, value: { ...found.value, notBefore: found.ctime + delayMs } };
 }

@@ -4,7 +4,7 @@ import { writeMulti } from './multi-write.ts';
 import { readAll, toSpecResult } from './read-records.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
-/** How often a change is planned again because the task changed between the read and the write. */
+/** Maximum number of times a change is replanned because the task changed between the read and the write. */
 const CONFLICTS_MAX = 20;
 
 /** A task as it was read. A run lasts from the submit, or from a manual retry, to the final status. */
@@ -15,7 +15,9 @@ export interface TaskRun {
   readonly spec: TaskSpec | undefined;
 }
 
-/** Counts manual retries: they raise the version of the task's znode, and so do moves, which the spec counts. */
+/**
+ * Counts manual retries. Both retries and moves raise the version of the task's znode, and the spec counts the moves.
+ */
 export function runNumber(version: number, spec: TaskSpec | undefined): number {
   return version - (spec?.moved ?? 0);
 }
@@ -39,14 +41,14 @@ export interface GuardedOptions extends RequestOptions {
   readonly guard?: RunGuard;
 }
 
-/** A write that applies only to the task as it was read: one of its parts must expect the version of that znode. */
+/** A conditional write. One of its operations must expect the version of the task's znode as it was read. */
 export interface RunWrite {
   readonly run: TaskRun;
   readonly parts: readonly TransactionPart[];
 }
 
 export interface RunChange {
-  /** Returns the writes for those of the tasks that the change applies to. */
+  /** Returns the writes for the tasks that the change applies to. */
   plan(runs: readonly TaskRun[]): Promise<readonly RunWrite[]>;
   /** Whether a write of unknown outcome must not be repeated, given the task then and now (undefined: deleted). */
   isDone(before: TaskRun, now: TaskRun | undefined): boolean;
@@ -63,7 +65,7 @@ export async function changeRuns(
   { taskIds, change }: { readonly taskIds: readonly TaskId[]; readonly change: RunChange },
   { guard = new RunGuard(), ...request }: GuardedOptions = {},
 ): Promise<readonly TaskId[]> {
-  // A lagging server would hide acknowledged writes, the caller's own write in doubt among them.
+  // A lagging server would hide acknowledged writes, including the caller's own write in doubt.
   await client.sync(layout.root, request);
   let open = [...new Set(taskIds)].filter((taskId) => !guard.applied.has(taskId));
   for (let conflicts = 0; open[0] !== undefined; conflicts += 1) {

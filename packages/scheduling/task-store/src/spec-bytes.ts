@@ -1,14 +1,13 @@
 import { isNestedDeeper, isTooDeepToWrite, messageOf, NESTING_MAX } from '@reeve/base';
-import type { TaskId, TaskSpec } from '@reeve/tasks';
-import { encodeSpec, RECORD_BYTES_MAX } from '@reeve/tasks';
+import { encodeSpec, RECORD_BYTES_MAX, type TaskId, type TaskSpec } from '@reeve/tasks';
 import { TaskStoreError } from './task-store-error.ts';
 
-/** The record, and what it says of the work, stand around the payload. */
+/** The payload is nested inside the record and its `work` field. */
 const LEVELS_AROUND = 2;
 
-/** A specification as it is stored. @throws TaskStoreError `spec_too_large`, `spec_invalid` */
+/** Encodes and validates a spec for storage. @throws TaskStoreError `spec_too_large`, `spec_invalid` */
 export function specBytes(taskId: TaskId, spec: TaskSpec): Buffer {
-  const data = encoded(taskId, spec);
+  const data = tryEncode(taskId, spec);
   if (data.length > RECORD_BYTES_MAX) {
     throw new TaskStoreError({ code: 'spec_too_large', taskId, bytes: data.length, bytesMax: RECORD_BYTES_MAX });
   }
@@ -16,7 +15,7 @@ export function specBytes(taskId: TaskId, spec: TaskSpec): Buffer {
   return data;
 }
 
-function encoded(taskId: TaskId, spec: TaskSpec): Buffer {
+function tryEncode(taskId: TaskId, spec: TaskSpec): Buffer {
   try {
     return encodeSpec(spec);
   } catch (error) {

@@ -3,13 +3,10 @@ import type { PendingTask, TaskRecords } from '@reeve/scheduler';
 import type { Layout } from '@reeve/tasks';
 import { toSpecResult } from './read-records.ts';
 
-/** So many are kept: whoever is told of more at once asks for all of them together. */
-const KEPT_MAX = 16;
+/** The cache size. For larger bursts, one batched read is cheaper. */
+const SIZE_MAX = 16;
 
-/**
- * Specifications that came along with the news of their tasks. Where little happens they spare the primary a question, and
- * the worker another.
- */
+/** Caches specs delivered in watch events. At low load this saves the primary one read, and the worker another. */
 export class SpecCache {
   readonly #folder: string;
   readonly #contents = new Map<string, Znode>();
@@ -18,36 +15,36 @@ export class SpecCache {
     this.#folder = `${layout.tasks}/`;
   }
 
-  /** Something has changed. What was known of a task that came or changed without its content counts no more. */
-  told({ path, content }: Pick<WatchedEvent, 'path' | 'content'>): void {
+  /** Applies a watch event. An event without content invalidates the cached spec. */
+  apply({ path, content }: Pick<WatchedEvent, 'path' | 'content'>): void {
     if ((content === undefined && this.#contents.size === 0) || !path.startsWith(this.#folder)) return;
     const taskId = path.slice(path.lastIndexOf('/') + 1);
     this.#contents.delete(taskId);
     if (content === undefined) return;
     this.#contents.set(taskId, content);
-    if (this.#contents.size <= KEPT_MAX) return;
+    if (this.#contents.size <= SIZE_MAX) return;
     const [oldest = ''] = this.#contents.keys();
     this.#contents.delete(oldest);
   }
 
-  /** Changes may be missed from now on. */
+  /** Clears the cache, because events may be missed from now on. */
   forget(): void {
     this.#contents.clear();
   }
 
-  /** What placement needs of these tasks; undefined when any of it must be read. */
-  readingsOf(tasks: readonly PendingTask[]): readonly TaskRecords[] | undefined {
+  /** Returns the records of these tasks, or undefined if any of them must be read. */
+  getRecords(tasks: readonly PendingTask[]): readonly TaskRecords[] | undefined {
     if (tasks.length > this.#contents.size) return undefined;
-    const readings: TaskRecords[] = [];
+    const records: TaskRecords[] = [];
     for (const { taskId, requirements, retryUnread } of tasks) {
       const content = this.#contents.get(taskId);
       if (content === undefined || requirements !== undefined || retryUnread) return undefined;
-      readings.push({ spec: toSpecResult({ ok: true, ...content }) });
+      records.push({ spec: toSpecResult({ ok: true, ...content }) });
     }
-    return readings;
+    return records;
   }
 
-  /** The specification of a task as it lies there. */
+  /** Returns the cached znode of a task. */
   of(taskId: string): Znode | undefined {
     return this.#contents.get(taskId);
   }

@@ -1,23 +1,21 @@
 import type { Coordination, ReadPart, RequestOptions } from '@reeve/client';
-import type { FoundKey, Layout, TaskId } from '@reeve/tasks';
-import { decodeUnique } from '@reeve/tasks';
+import { decodeUnique, type FoundKey, type Layout, type TaskId } from '@reeve/tasks';
 import type { PrimaryStore } from './primary-store.ts';
 import { readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './read-records.ts';
 import { readKeys } from './unique-store.ts';
 
-/** What a search for stale keys works with. */
 export interface KeySearch {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly store: PrimaryStore;
   /** One of `buckets`. */
   readonly bucket: string;
-  /** What the primary believes: it saves reads, and is checked before anything is deleted. */
+  /** The primary's cached view. It saves reads, and is verified before anything is deleted. */
   readonly isGone: (taskId: TaskId) => boolean;
   readonly now: number;
 }
 
-/** Deletes the unique keys of a bucket whose tasks are gone. Says how many keys it has looked at. */
+/** Deletes a bucket's deduplication keys whose tasks are gone. Returns the number of keys checked. */
 export async function sweepKeys(search: KeySearch, options?: RequestOptions): Promise<number> {
   const { client, layout, store, bucket, isGone, now } = search;
   const [listed] = await client.multiRead([{ op: 'getChildren', path: `${layout.uniques}/${bucket}` }], options);

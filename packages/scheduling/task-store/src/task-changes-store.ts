@@ -41,7 +41,10 @@ export class TaskChangesStore {
     this.#layout = layout;
   }
 
-  /** Requests the cancellation of unfinished tasks. A waiting task ends at once, a running one when its handler stops. */
+  /**
+   * Requests the cancellation of unfinished tasks. A waiting task finishes at once, a running one when its handler
+   * stops.
+   */
   async cancel(
     taskIds: readonly TaskId[],
     { by, reason, ...options }: GuardedOptions & Cancellation = {},
@@ -60,7 +63,7 @@ export class TaskChangesStore {
       });
     };
     const changed = await this.#change(taskIds, { plan, isDone: isRunOver }, options);
-    // The plan skips a task that has finished, which is what a request with a lost reply may have caused.
+    // The plan skips finished tasks, but a request with a lost reply may be what finished them.
     return [...new Set([...changed, ...(options.guard?.inDoubt.keys() ?? [])])];
   }
 
@@ -81,7 +84,7 @@ export class TaskChangesStore {
     const existing = await this.#findExisting([run], ['status', 'notice', ...LEFTOVERS], options);
     if (!existing.has(layout.status(taskId))) throw new TaskStoreError({ code: 'task_not_finished', taskId });
     const claim = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
-    // The new run needs a notice mark too. The mark of the last run serves, unless the primary removes it first.
+    // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
     const marks = spec === undefined ? [] : noticeMark(layout, { taskId, spec });
     const parts: TransactionPart[] = [
       { op: 'setData', path: layout.task(taskId), data: withRetried(znode.data, retried), version: znode.stat.version },
@@ -111,7 +114,10 @@ export class TaskChangesStore {
     return this.#change(taskIds, { plan, isDone }, options);
   }
 
-  /** Ends the delay or the retry backoff of tasks. The spec is always written, as that makes the primary read the task again. */
+  /**
+   * Ends the delay or retry backoff of tasks. The spec is always written, because that makes the primary reread the
+   * task.
+   */
   start(taskIds: readonly TaskId[], options?: GuardedOptions): Promise<ChangedTasks> {
     const plan: RunChange['plan'] = async (runs) => {
       const paths = runs.map(({ taskId }) => this.#layout.retry(taskId));
@@ -157,13 +163,13 @@ export class TaskChangesStore {
     return { op: 'setData', path: this.#layout.task(taskId), data: changedSpec(znode.data, change), version };
   }
 
-  /** The status goes last: watchers take a task without one for a waiting task. */
+  /** Deletes the status last, because watchers treat a task without one as waiting. */
   #deleteEnd(taskId: TaskId, existing: ReadonlySet<string>): readonly TransactionPart[] {
     const paths = [...LEFTOVERS, 'status' as const].map((kind) => this.#layout[kind](taskId));
     return paths.filter((path) => existing.has(path)).map((path) => ({ op: 'delete', path }));
   }
 
-  /** The paths of those records of the tasks that exist. */
+  /** Returns the paths of the tasks' records that exist. */
   async #findExisting(
     runs: readonly TaskRun[],
     kinds: readonly RecordKind[],
@@ -175,7 +181,7 @@ export class TaskChangesStore {
   }
 }
 
-/** Records that may outlive the run that they belong to, until the primary removes them. */
+/** Records that may outlive their run until the primary removes them. */
 const LEFTOVERS = ['retry', 'cancel', 'checkpoint'] as const;
 type RecordKind = (typeof LEFTOVERS)[number] | 'status' | 'notice';
 

@@ -1,96 +1,95 @@
 import { CodedError, unreachable } from '@reeve/base';
 import type { NamespaceBounds, TaskId } from '@reeve/tasks';
 
-/** So many names a message tells. */
+/** Maximum number of names listed in a message. */
 const NAMES_SHOWN = 20;
 
 const BOUND_NAMES = { tasks: 'unfinished tasks', bytes: 'bytes', workers: 'workers' } as const;
 
-/** Why a request about tasks was not carried out. */
+/** The reasons why a task request fails. */
 export type TaskStoreFacts =
-  /** No master has ever made the znodes below this root. */
+  /** No master has initialized this root. */
   | { readonly code: 'not_initialised'; readonly root: string }
-  /** The engine refused to make a folder, by the protocol's name of the error. */
+  /** The coordinator refused to create a folder. `reason` is the protocol's error name. */
   | { readonly code: 'not_initialisable'; readonly path: string; readonly reason: string }
-  /** There is no task of this id (any more). */
+  /** No task has this id. */
   | { readonly code: 'task_unknown'; readonly taskId: TaskId }
-  /** Only a finished task can be redriven. */
+  /** Only a finished task can be retried. */
   | { readonly code: 'task_not_finished'; readonly taskId: TaskId }
-  /** Not an id as `newTaskId` makes them: it would lie in no bucket. */
+  /** The id is not a UUIDv7, so it maps to no bucket. */
   | { readonly code: 'task_id_invalid'; readonly taskId: TaskId }
-  /** What is asked takes more bytes than `RECORD_BYTES_MAX`. */
+  /** The spec exceeds `RECORD_BYTES_MAX`. */
   | { readonly code: 'spec_too_large'; readonly taskId: TaskId; readonly bytes: number; readonly bytesMax: number }
-  /** What is asked cannot be written as JSON that everybody can read. */
+  /** The spec cannot be encoded as portable JSON. */
   | { readonly code: 'spec_invalid'; readonly taskId: TaskId; readonly reason: string }
-  /** Older masters made the znodes below this root: there is no folder for unique keys. */
+  /** Older masters initialized this root, so it has no folder for deduplication keys. */
   | { readonly code: 'uniques_missing'; readonly root: string }
-  /** The same for marks of tasks whose end somebody is to be told of. */
+  /** Likewise for notification markers. */
   | { readonly code: 'notices_missing'; readonly root: string }
-  /** A task with this unique key is not finished, so no other one can be run again. */
+  /** An unfinished task holds this deduplication key, so another task with it cannot be retried. */
   | { readonly code: 'key_taken'; readonly taskId: TaskId; readonly key: string }
-  /** The task or its unique key changed between every read and write of a change. */
+  /** The task or its deduplication key changed between every read and write of a change. */
   | { readonly code: 'task_contended'; readonly taskId: TaskId }
-  /** There is no namespace of this name below the root. */
+  /** No namespace has this name. */
   | { readonly code: 'namespace_unknown'; readonly namespace: string; readonly known?: readonly string[] }
-  /** Somebody deletes it, or began to. */
+  /** The namespace is being deleted. */
   | { readonly code: 'namespace_deleting'; readonly namespace: string }
-  /** It has as much as it may of something. */
+  /** The namespace has reached one of its bounds. */
   | {
       readonly code: 'namespace_full';
       readonly namespace: string;
       readonly bound: keyof NamespaceBounds;
       readonly max: number;
     }
-  /** Another master has become primary: whatever this one wrote since has changed nothing. */
+  /** Another master has become primary. This master's later writes had no effect. */
   | { readonly code: 'deposed'; readonly epoch: number };
 
-/** A request about tasks that was not carried out. */
 export class TaskStoreError extends CodedError<TaskStoreFacts> {
   constructor(facts: TaskStoreFacts, options?: ErrorOptions) {
-    super(facts, sentence(facts), options);
+    super(facts, formatMessage(facts), options);
   }
 }
 
-function sentence(facts: TaskStoreFacts): string {
+function formatMessage(facts: TaskStoreFacts): string {
   switch (facts.code) {
     case 'not_initialised':
-      return `there is nothing below ${facts.root}: start a master first, or mend the root`;
+      return `No cluster is initialized at ${facts.root}. Start a master first, or check the root path.`;
     case 'not_initialisable':
-      return `${facts.path} could not be made: ${facts.reason}`;
+      return `Cannot create ${facts.path}: ${facts.reason}.`;
     case 'task_unknown':
-      return `there is no task ${facts.taskId}: it was never submitted, or its time of retention is over`;
+      return `Task ${facts.taskId} not found. It was never submitted, or its retention has expired.`;
     case 'task_not_finished':
-      return `task ${facts.taskId} is not finished: only a finished task can be run again`;
+      return `Task ${facts.taskId} has not finished. Only a finished task can be retried.`;
     case 'task_id_invalid':
-      return `${facts.taskId} is no task id: take a UUID version 7, in lower case`;
+      return `Invalid task id ${facts.taskId}: expected a lowercase UUIDv7.`;
     case 'spec_too_large':
-      return `task ${facts.taskId} takes ${facts.bytes} bytes, at most ${facts.bytesMax}: submit the address of a large payload`;
+      return `Task ${facts.taskId} is ${facts.bytes} bytes; the limit is ${facts.bytesMax}. Store a large payload elsewhere and submit its address.`;
     case 'spec_invalid':
-      return `task ${facts.taskId} cannot be stored: ${facts.reason}`;
+      return `Task ${facts.taskId} cannot be stored: ${facts.reason}`;
     case 'uniques_missing':
-      return `there is no ${facts.root}/uniques, which unique keys need: restart a master, of this release or a newer one`;
+      return `Unique tasks need ${facts.root}/uniques, which does not exist. Restart a master of this release or newer.`;
     case 'notices_missing':
-      return `there is no ${facts.root}/notices, which "notify" needs: restart a master, of this release or a newer one`;
+      return `"notify" needs ${facts.root}/notices, which does not exist. Restart a master of this release or newer.`;
     case 'key_taken':
-      return `the unique key ${JSON.stringify(facts.key)} is taken by task ${facts.taskId}, which is not finished`;
+      return `The unique key ${JSON.stringify(facts.key)} is held by unfinished task ${facts.taskId}.`;
     case 'task_contended':
-      return `task ${facts.taskId} was not changed because other clients keep changing it or its unique key; try again`;
+      return `Task ${facts.taskId} was not changed because other clients keep changing it or its unique key. Try again.`;
     case 'namespace_unknown':
-      return `there is no namespace "${facts.namespace}"${knownNames(facts.known)}: "reeve namespaces create ${facts.namespace}" makes it`;
+      return `Namespace "${facts.namespace}" not found${knownNames(facts.known)}. Create it with "reeve namespaces create ${facts.namespace}".`;
     case 'namespace_deleting':
-      return `the namespace "${facts.namespace}" is being deleted`;
+      return `Namespace "${facts.namespace}" is being deleted.`;
     case 'namespace_full':
-      return `the namespace "${facts.namespace}" has as many ${BOUND_NAMES[facts.bound]} as it may, ${facts.max}: an operator raises that by "reeve namespaces limit ${facts.namespace} --${facts.bound} …"`;
+      return `Namespace "${facts.namespace}" has reached its limit of ${facts.max} ${BOUND_NAMES[facts.bound]}. An operator can raise it with "reeve namespaces limit ${facts.namespace} --${facts.bound} …".`;
     case 'deposed':
-      return `another master is primary: epoch ${facts.epoch} is over`;
+      return `Another master is primary; epoch ${facts.epoch} has ended.`;
     default:
       return unreachable(facts);
   }
 }
 
-/** A mistyped name is found more easily beside the right ones. */
+/** Lists the existing names, which makes a typo easy to spot. */
 function knownNames(names: readonly string[] = []): string {
   if (names.length === 0) return '';
   const more = names.length > NAMES_SHOWN ? `, and ${names.length - NAMES_SHOWN} more` : '';
-  return `, only ${names.slice(0, NAMES_SHOWN).join(', ')}${more}`;
+  return ` (available: ${names.slice(0, NAMES_SHOWN).join(', ')}${more})`;
 }

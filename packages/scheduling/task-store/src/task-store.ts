@@ -1,16 +1,6 @@
 import type { Coordination, RequestOptions, Znode } from '@reeve/client';
-import type {
-  Assignment,
-  NewTask,
-  PastAttempt,
-  Progress,
-  ProgressRecord,
-  RetryRecord,
-  TaskId,
-  TaskSpec,
-  TaskStatus,
-} from '@reeve/tasks';
 import {
+  type Assignment,
   decodeAssignment,
   decodeProgress,
   decodeRetried,
@@ -19,11 +9,19 @@ import {
   hasSerialKey,
   isTaskId,
   Layout,
+  type NewTask,
   newTaskParts,
+  type PastAttempt,
+  type Progress,
+  type ProgressRecord,
   pastAttempts,
   type RecordResult,
   type Refusal,
   type Retried,
+  type RetryRecord,
+  type TaskId,
+  type TaskSpec,
+  type TaskStatus,
 } from '@reeve/tasks';
 import { findBatched } from './batch-store.ts';
 import { writeMulti } from './multi-write.ts';
@@ -31,28 +29,28 @@ import { readAll, toRecordResult, toSpecResult } from './read-records.ts';
 import { specBytes } from './spec-bytes.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
-/** All that is known of one task. */
+/** The full state of one task. */
 export interface TaskDescription {
   readonly taskId: TaskId;
   readonly state: 'waiting' | 'running' | TaskStatus['outcome'];
   readonly spec: TaskSpec;
-  /** Present when it is finished. */
+  /** Present once it has finished. */
   readonly status?: TaskStatus;
-  /** Present while it runs: who is on it since when (the engine's clock), with which fencing token. */
+  /** Present while it runs: its worker, start time on the coordinators' clock, and fencing token. */
   readonly assignment?: Assignment & { readonly workerId: string; readonly since: number; readonly fence: number };
-  /** How far it is, where its handler says so. */
+  /** The progress that its handler last reported. */
   readonly progress?: Progress;
-  /** What earlier attempts left behind. */
+  /** The retry record of earlier attempts. */
   readonly retry?: RetryRecord;
-  /** The last attempts that are over, the oldest first. */
+  /** The most recent finished attempts, oldest first. */
   readonly attempts: readonly PastAttempt[];
-  /** Present when somebody wants it cancelled and it has not ended yet. */
+  /** Present if cancellation was requested and it has not finished yet. */
   readonly cancel?: 'requested';
-  /** Present when somebody had it run again after it was finished: the last time. */
+  /** The last manual retry, if any. */
   readonly retried?: Retried;
 }
 
-/** Tasks as znodes, for whoever asks for them: submit, look, cancel, redrive. Knows no master and no worker. */
+/** The client's view of tasks: submits and reads them. Independent of masters and workers. */
 export class TaskStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
@@ -63,9 +61,8 @@ export class TaskStore {
   }
 
   /**
-   * Submits tasks; when it resolves each of them will be done. Idempotent: a task whose id is there already counts as
-   * submitted, so after an unknown outcome call again with the same ids. Gives those that were there. Rejects with a
-   * `TaskStoreError`, before anything is written where a specification cannot be stored.
+   * Submits tasks durably, and returns the ids that already existed. Idempotent: after an unknown outcome, call it
+   * again with the same ids. Rejects with a `TaskStoreError`; an invalid spec is rejected before anything is written.
    */
   async submit(tasks: readonly NewTask[], options?: RequestOptions): Promise<readonly TaskId[]> {
     const items = tasks.map(({ taskId, spec }) => ({ taskId: checkedId(taskId), spec, data: specBytes(taskId, spec) }));
@@ -78,7 +75,10 @@ export class TaskStore {
     return items.flatMap(({ taskId }, at) => (refusals[at] === undefined ? [] : [taskId]));
   }
 
-  /** All that is known of a task, undefined when there is none of that id. Reads more than once: while it changes, what is said of it may be of two moments. */
+  /**
+   * Returns the full state of a task, or undefined if it does not exist. It takes several reads, so the result is not
+   * an atomic snapshot.
+   */
   async describe(taskId: TaskId, options?: RequestOptions): Promise<TaskDescription | undefined> {
     if (!isTaskId(taskId)) return undefined;
     const layout = this.#layout;
@@ -97,7 +97,7 @@ export class TaskStore {
     };
     const first = value(toRecordResult('status', status, decodeStatus));
     const assignment = first === undefined ? await this.#findAssignment(taskId, options) : undefined;
-    // No longer assigned may mean that it has finished since.
+    // The task may have finished between the two reads.
     const final = first ?? (assignment === undefined ? await this.#readStatus(taskId, options) : undefined);
     if (final !== undefined)
       return {
@@ -106,8 +106,8 @@ export class TaskStore {
         status: final,
         attempts: pastAttempts({ status: final, retry: record }),
       };
-    const [told] = assignment === undefined ? [] : await this.readProgress([assignment.workerId], options);
-    const progress = told?.tasks[taskId];
+    const [reported] = assignment === undefined ? [] : await this.readProgress([assignment.workerId], options);
+    const progress = reported?.tasks[taskId];
     return {
       ...known,
       ...(progress && { progress }),
@@ -117,13 +117,13 @@ export class TaskStore {
     };
   }
 
-  /** What was asked, for each of `taskIds`. */
+  /** Reads the spec of each task. */
   async readSpecs(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly RecordResult<TaskSpec>[]> {
     const paths = taskIds.map((taskId) => this.#layout.task(taskId));
     return (await readAll(this.#client, paths, options)).map((result) => toSpecResult(result));
   }
 
-  /** What has come of each of `taskIds`: missing while it is not finished. */
+  /** Reads the final status of each task. It is missing while the task is unfinished. */
   async readStatuses(
     taskIds: readonly TaskId[],
     options?: RequestOptions,
@@ -134,7 +134,7 @@ export class TaskStore {
     );
   }
 
-  /** What earlier attempts of each of `taskIds` left behind: missing where there were none. */
+  /** Reads the retry record of each task. It is missing if there was no earlier attempt. */
   async readRetries(
     taskIds: readonly TaskId[],
     options?: RequestOptions,
@@ -143,7 +143,7 @@ export class TaskStore {
     return (await readAll(this.#client, paths, options)).map((result) => toRecordResult('retry', result, decodeRetry));
   }
 
-  /** How far the tasks of workers are. It is no more than a hint: what cannot be read says nothing. */
+  /** Reads the progress records of workers. Progress is only a hint, so an unreadable record counts as empty. */
   async readProgress(workerIds: readonly string[], options?: RequestOptions): Promise<readonly ProgressRecord[]> {
     const paths = workerIds.map((workerId) => this.#layout.progressOf(workerId));
     return (await readAll(this.#client, paths, options)).map((result) => {
@@ -163,12 +163,12 @@ export class TaskStore {
   }
 
   async #findAssignment(taskId: TaskId, options?: RequestOptions): Promise<TaskDescription['assignment']> {
-    // What a lost worker had waits again, even if no primary has taken note of it yet.
+    // A lost worker's tasks count as waiting, even before a primary has noticed.
     const living = await this.#client.getChildren(this.#layout.workers, options);
     const findOwn = () => this.#findOwnAssignment(taskId, living, options);
     const sought = { layout: this.#layout, taskId, living };
     const found = (await findOwn()) ?? (await findBatched(this.#client, sought, options));
-    // Between the two, assignments may have been made of its batch.
+    // The batch may have been dissolved into assignments between the two reads.
     return found ?? findOwn();
   }
 
@@ -198,7 +198,7 @@ function value<T>(found: RecordResult<T>): T | undefined {
   return found.kind === 'found' ? found.value : undefined;
 }
 
-/** A final status by its content, which came with the news of it; undefined where it must be asked for. */
+/** Decodes a final status delivered in a watch event. Returns undefined if it must be read. */
 export function decodeStatusEvent(content: Znode): TaskStatus | undefined {
   const found = toRecordResult('status', { ok: true, ...content }, decodeStatus);
   return found.kind === 'found' ? found.value : undefined;

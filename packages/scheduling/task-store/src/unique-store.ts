@@ -1,6 +1,5 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, ReadPart, ReadResult, RequestOptions, TransactionPart } from '@reeve/client';
-import type { Layout, NewTask, TaskId, TaskSpec } from '@reeve/tasks';
 import {
   buildClaimedSpec,
   buildClaimParts,
@@ -9,8 +8,12 @@ import {
   decodeUnique,
   type FoundKey,
   hasSerialKey,
+  type Layout,
+  type NewTask,
   newTaskParts,
   type Refusal,
+  type TaskId,
+  type TaskSpec,
   type UniqueKey,
   type UniqueRecord,
 } from '@reeve/tasks';
@@ -19,21 +22,21 @@ import { existAll, readParts, SMALL_READS_PER_REQUEST, toRecordResult } from './
 import { specBytes } from './spec-bytes.ts';
 import { TaskStoreError } from './task-store-error.ts';
 
-/** A task with a unique key, before it is submitted. */
+/** A task with a deduplication key, before it is submitted. */
 export interface UniqueTask extends NewTask {
   readonly spec: TaskSpec & { readonly unique: UniqueKey };
 }
 
 /**
- * What came of one try to submit a task: it is submitted; its key is taken by another task; or neither, as somebody else
- * was faster while it was to replace others, or its key was being tidied up: then try again.
+ * The result of one submit attempt. `taken`: another task holds the key. `open`: a replacement lost a race, or the key
+ * was being cleaned up, so try again.
  */
 export type UniqueOutcome =
   | { readonly kind: 'submitted' }
   | { readonly kind: 'taken'; readonly by: TaskId }
   | { readonly kind: 'open' };
 
-/** Submits tasks of which at most one with the same key may be unfinished. */
+/** Submits deduplicated tasks: at most one unfinished task per key. */
 export class UniqueStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
@@ -44,48 +47,48 @@ export class UniqueStore {
   }
 
   /**
-   * Tries once to submit tasks. Idempotent: a task whose id is there already counts as submitted, so after an unknown
-   * outcome call again with the same ids. Tasks that are `open` are to be tried again, until none is.
+   * Makes one attempt to submit tasks. Idempotent: after an unknown outcome, call it again with the same ids. Repeat
+   * for the `open` tasks until none remain.
    */
   async submit(tasks: readonly UniqueTask[], options?: RequestOptions): Promise<readonly UniqueOutcome[]> {
-    // All of them can be stored, or nothing is written.
+    // Validate all specs before writing any.
     for (const { taskId, spec } of tasks) specBytes(taskId, spec);
-    const keys = await readKeys(this.#client, { layout: this.#layout, hashes: tasks.map(hashOf) }, options);
+    const keys = await readKeys(this.#client, { layout: this.#layout, hashes: tasks.map(keyHash) }, options);
     const claims = new Map<string, Claim & { readonly at: number }>();
     const holders = tasks.map((task, at): TaskId | undefined => {
-      const hash = hashOf(task);
+      const hash = keyHash(task);
       const found = keys.get(hash);
       if (decideClaim(task.spec.unique, found, task.spec.submittedAt) === 'taken') return found?.taskId;
       if (!claims.has(hash)) claims.set(hash, { ...task, at, found });
       return undefined;
     });
-    const there = await this.#write([...claims.values()], options);
-    const isLate = (at: number) => holders[at] === undefined && !there.has(at);
+    const existing = await this.#write([...claims.values()], options);
+    const isLate = (at: number) => holders[at] === undefined && !existing.has(at);
     const late = tasks.filter(({ spec }, at) => isLate(at) && spec.unique.ifTaken === undefined);
     const winners = await this.#winners(late, keys, options);
     for (const [at, task] of tasks.entries()) if (isLate(at)) holders[at] = winners.get(task.taskId);
-    for (const at of await this.#submittedBefore(tasks, holders, options)) there.add(at);
+    for (const at of await this.#submittedBefore(tasks, holders, options)) existing.add(at);
     return holders.map((by, at) => {
-      if (there.has(at)) return { kind: 'submitted' };
+      if (existing.has(at)) return { kind: 'submitted' };
       return by === undefined ? { kind: 'open' } : { kind: 'taken', by };
     });
   }
 
   /**
-   * Who was faster than these tasks. Whoever took a key since it was read has seen all that they have, so they join that
-   * task, whatever has become of it since: nobody tries for ever where many want the same.
+   * Finds the tasks that won the race for these keys. A winner was submitted after the key was read, so the losers join
+   * it whatever its state. This bounds the retries under contention.
    */
   async #winners(
     late: readonly UniqueTask[],
     before: ReadonlyMap<string, FoundKey>,
     options?: RequestOptions,
   ): Promise<ReadonlyMap<TaskId, TaskId>> {
-    const parts = late.map((task): ReadPart => ({ op: 'getData', path: this.#layout.unique(hashOf(task)) }));
+    const parts = late.map((task): ReadPart => ({ op: 'getData', path: this.#layout.unique(keyHash(task)) }));
     const results = await readParts(this.#client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
     const winners = new Map<TaskId, TaskId>();
     for (const [i, task] of late.entries()) {
       const after = toRecordResult('unique', results[i], decodeUnique);
-      const known = before.get(hashOf(task));
+      const known = before.get(keyHash(task));
       if (after.kind !== 'found') continue;
       const isNew = after.value.taskId !== known?.taskId || after.version !== known.version;
       if (isNew) winners.set(task.taskId, after.value.taskId);
@@ -93,7 +96,7 @@ export class UniqueStore {
     return winners;
   }
 
-  /** Of the tasks that found their keys taken, those that an earlier try had submitted. */
+  /** Returns the indexes of tasks that found their key taken, but that an earlier attempt had submitted. */
   async #submittedBefore(
     tasks: readonly UniqueTask[],
     holders: readonly (TaskId | undefined)[],
@@ -101,11 +104,11 @@ export class UniqueStore {
   ): Promise<readonly number[]> {
     const late = [...tasks.keys()].filter((at) => holders[at] !== undefined);
     const paths = late.map((at) => this.#layout.task((tasks[at] as UniqueTask).taskId));
-    const there = await existAll(this.#client, paths, options);
-    return late.filter((_, i) => there[i]);
+    const existing = await existAll(this.#client, paths, options);
+    return late.filter((_, i) => existing[i]);
   }
 
-  /** Writes tasks together with their keys; gives the positions of those that are there. */
+  /** Writes tasks with their keys. Returns the indexes of those that now exist. */
   async #write(claims: readonly (Claim & { readonly at: number })[], options?: RequestOptions): Promise<Set<number>> {
     const write = (ends?: 'primary') => {
       const partsOf = (claim: Claim) => claimParts(this.#layout, { ...claim, ends });
@@ -118,18 +121,20 @@ export class UniqueStore {
     const refusals = await write().catch((error: unknown) => {
       const isReplacing = claims.some(({ found }) => found?.task === 'waiting');
       if (codeOf(error) !== 'no_auth' || !isReplacing) throw error;
-      // Where roles are in effect, submitters write no status. What was written already is recognised.
+      // With roles in effect, submitters may not write a status. Items that were already written are recognized.
       return write('primary');
     });
     const written = new Set<number>();
     for (const [i, claim] of claims.entries()) {
-      if (isThere(refusals[i], claim, this.#layout)) written.add(claim.at);
+      if (wasSubmitted(refusals[i], claim, this.#layout)) written.add(claim.at);
     }
     return written;
   }
 }
 
-/** A task and its key: both or neither. The task comes after its key, so that nobody ever sees two of a key unfinished. */
+/**
+ * Writes a task and its key atomically. The key comes first, so that watchers never see two unfinished tasks for it.
+ */
 function claimParts(layout: Layout, claim: Claim): readonly TransactionPart[] {
   const spec = buildClaimedSpec(claim);
   return [
@@ -138,24 +143,24 @@ function claimParts(layout: Layout, claim: Claim): readonly TransactionPart[] {
   ];
 }
 
-/** Whether a task is submitted, if not by this write then by an earlier one. Throws where a folder is missing. */
-function isThere(refusal: Refusal | undefined, claim: Claim, layout: Layout): boolean {
+/** Whether a task was submitted, by this write or an earlier one. Throws if a folder is missing. */
+function wasSubmitted(refusal: Refusal | undefined, claim: Claim, layout: Layout): boolean {
   if (refusal === undefined) return true;
   const isOfTask = refusal.part === buildClaimParts(layout, claim).length;
   if (refusal.part > buildClaimParts(layout, claim).length)
     throw new TaskStoreError({ code: 'notices_missing', root: layout.root });
   if (isOfTask && refusal.code === 'node_exists') return true;
   if (isOfTask) throw new TaskStoreError({ code: 'not_initialised', root: layout.root });
-  // A new znode needs nothing but its folder.
+  // Creating a new key can only fail with `no_node` if its folder is missing.
   if (refusal.code === 'no_node' && claim.found === undefined)
     throw new TaskStoreError({ code: 'uniques_missing', root: layout.root });
   return false;
 }
 
 /**
- * What gives a finished task its key back, so that it can be run again: refused when another has taken it meanwhile.
+ * Builds the operations that return a finished task's key to it for a manual retry.
  *
- * @throws TaskStoreError `key_taken`
+ * @throws TaskStoreError `key_taken` if another task holds the key
  */
 export async function reclaimParts(
   client: Coordination,
@@ -165,22 +170,19 @@ export async function reclaimParts(
   const { unique } = spec;
   if (unique === undefined) return [];
   const found = (await readKeys(client, { layout, hashes: [unique.hash] }, options)).get(unique.hash);
-  // A person decides: no time for which the key is to be kept is in the way, and nobody is replaced.
+  // A manual retry ignores the key's minimum hold time, and replaces no task.
   if (found !== undefined && decideClaim({}, found, Number.POSITIVE_INFINITY) === 'taken')
     throw new TaskStoreError({ code: 'key_taken', taskId: found.taskId, key: unique.key });
   return buildClaimParts(layout, { taskId, spec, found });
 }
 
-/**
- * Who holds each of these keys, and where their tasks stand, as of now at the earliest. A key without an entry was never
- * taken, or is tidied up.
- */
+/** Reads the current holder of each key and the state of its task. A key without an entry is free. */
 export async function readKeys(
   client: Coordination,
   { layout, hashes }: { readonly layout: Layout; readonly hashes: readonly string[] },
   options?: RequestOptions,
 ): Promise<ReadonlyMap<string, FoundKey>> {
-  // A server that lags behind would still show tasks as unfinished whose results are known.
+  // A lagging server could show a task as unfinished although its result is known.
   await client.sync(layout.root, options);
   const names = [...new Set(hashes)];
   const parts = names.flatMap((hash): ReadPart[] => {
@@ -192,17 +194,19 @@ export async function readKeys(
   });
   const results = await readParts(client, { parts, perRequest: SMALL_READS_PER_REQUEST }, options);
   const found = names.flatMap((hash, i) => heldBy(hash, results[2 * i], results[2 * i + 1]));
-  // The status is read first: a task without one that is there afterwards was not finished.
+  // Read the status first: a task that has none, and exists afterwards, was unfinished.
   const paths = found.flatMap(({ taskId }) => [layout.status(taskId), layout.task(taskId)]);
-  const there = await existAll(client, paths, options);
-  return new Map(found.map(({ hash, ...held }, i) => [hash, { ...held, task: stageOf(held, there.slice(2 * i)) }]));
+  const existing = await existAll(client, paths, options);
+  return new Map(
+    found.map(({ hash, ...held }, i) => [hash, { ...held, task: toHolderState(held, existing.slice(2 * i)) }]),
+  );
 }
 
 type Held = UniqueRecord & Pick<FoundKey, 'version' | 'marks'>;
 
-function stageOf({ taskId, marks }: Held, [isFinished, isAsked]: readonly boolean[]): FoundKey['task'] {
+function toHolderState({ taskId, marks }: Held, [isFinished, hasSpec]: readonly boolean[]): FoundKey['task'] {
   if (isFinished === true) return 'finished';
-  if (isAsked !== true) return 'gone';
+  if (hasSpec !== true) return 'gone';
   return marks.includes(taskId) ? 'waiting' : 'started';
 }
 
@@ -218,6 +222,6 @@ function heldBy(
   return [{ ...found.value, hash, version: found.version, marks: children as readonly TaskId[] }];
 }
 
-function hashOf({ spec }: UniqueTask): string {
+function keyHash({ spec }: UniqueTask): string {
   return spec.unique.hash;
 }

@@ -1,8 +1,8 @@
 import type { Coordination, RequestOptions, TransactionPart, Znode } from '@reeve/client';
-import type { Completion } from '@reeve/tasks';
 import {
   type Assignment,
   type CheckpointRecord,
+  type Completion,
   decodeAssignment,
   decodeBatch,
   decodeCheckpoint,
@@ -26,23 +26,23 @@ import { writeMulti } from './multi-write.ts';
 import { existAll, readAll, toCarriedSpecResult, toRecordResult, toSpecResult } from './read-records.ts';
 import { runNumber } from './run-guard.ts';
 
-/** A worker's assignment with all it needs to start; `assignment.czxid` is the fencing token of the attempt. */
+/** An assignment with everything needed to start it. `assignment.czxid` is the attempt's fencing token. */
 export interface AssignedTask {
   readonly taskId: TaskId;
-  /** Missing when it was taken away meanwhile. */
+  /** `missing` if it was revoked meanwhile. */
   readonly assignment: RecordResult<Assignment>;
   readonly spec: RecordResult<TaskSpec>;
-  /** What an earlier attempt has saved. */
+  /** The checkpoint of an earlier attempt. */
   readonly checkpoint?: CheckpointRecord;
-  /** What is remembered of earlier attempts. */
+  /** The history of earlier attempts. */
   readonly history?: readonly PastAttempt[];
-  /** The batch in which it was given. */
+  /** The batch that assigned it. */
   readonly batch?: string;
-  /** Its attempt has ended already, in the batch that the assignment was made of. */
+  /** The attempt already finished in the batch that this assignment came from. */
   readonly attempt?: 'over';
 }
 
-/** A task of a worker, and the batch in which it was given. */
+/** A worker's task, and the batch that assigned it. */
 export interface HeldTask {
   readonly taskId: TaskId;
   readonly batch?: string | undefined;
@@ -56,16 +56,16 @@ export interface AttemptIdentity extends HeldTask {
   readonly run: number | undefined;
 }
 
-/** What lies in the folders of a worker. */
+/** The contents of a worker's folders. */
 export interface AssignedNames {
   readonly taskIds: readonly TaskId[];
   readonly batches: readonly string[];
 }
 
-/** `taken`: the assignment was no longer this worker's; nothing was written (invariant I4). */
+/** `taken`: the worker no longer owned the assignment, and nothing was written (invariant I4). */
 export type CompletionResult = 'written' | 'taken';
 
-/** One worker's view of its tasks as znodes. A workerId serves one session; a new session takes a new one. */
+/** One worker's reads and writes. A workerId belongs to one session; a new session takes a new id. */
 export class WorkerStore {
   readonly #client: Coordination;
   readonly #layout: Layout;
@@ -77,19 +77,19 @@ export class WorkerStore {
     this.workerId = workerId;
   }
 
-  /** The folder of this worker's assignments: watch it, recursively, before `register`. */
+  /** The folder of this worker's assignments. Watch it recursively before `register`. */
   get assignmentsPath(): string {
     return this.#layout.assignmentsOf(this.workerId);
   }
 
-  /** The folder of the batches of this worker: watch it in the same way. A master makes it when it meets the worker. */
+  /** The folder of this worker's batches. Watch it likewise. The primary creates it when the worker joins. */
   get batchesPath(): string {
     return this.#layout.batchesOf(this.workerId);
   }
 
-  /** Announces the worker; it is given tasks from now on. Rejects with `node_exists` when the id was used before. */
+  /** Registers the worker for assignments. Rejects with `node_exists` if the id was used before. */
   async register(record: WorkerRecord, options?: RequestOptions): Promise<void> {
-    // The ephemeral comes first: a folder without it is taken for what a dead worker left behind, and removed.
+    // Create the ephemeral first: a folder without it looks like a dead worker's, and is removed.
     const parts: TransactionPart[] = [
       { op: 'create', path: this.#layout.worker(this.workerId), data: encodeWorker(record), mode: 'ephemeral' },
       { op: 'create', path: this.assignmentsPath, data: null },
@@ -97,14 +97,14 @@ export class WorkerStore {
     await this.#client.multi(parts, options);
   }
 
-  /** When it last said something of itself, by the coordinators' clock; undefined when it is not registered. */
+  /** When its record was last written, on the coordinators' clock. Undefined if it is not registered. */
   async announcedAt(options?: RequestOptions): Promise<number | undefined> {
     return (await this.#client.exists(this.#layout.worker(this.workerId), options))?.mtime;
   }
 
   /**
-   * Announces that an attempt is about to start: from now on it counts as begun. `withheld`: it must not start, as the
-   * assignment is gone or to be cancelled. Idempotent.
+   * Marks an attempt as started, just before it starts. Returns `withheld` if it must not start because the assignment
+   * is gone or cancelled. Idempotent.
    */
   async announceStart(
     { taskId, fence }: Pick<AttemptIdentity, 'taskId' | 'fence'>,
@@ -122,17 +122,17 @@ export class WorkerStore {
     }
   }
 
-  /** Changes what the worker says of itself, such as `phase: 'draining'`. */
+  /** Updates the worker's record, for example to `phase: 'draining'`. */
   async update(record: WorkerRecord, options?: RequestOptions): Promise<void> {
     await this.#client.setData(this.#layout.worker(this.workerId), encodeWorker(record), options);
   }
 
-  /** The ids under this worker's assignments now. */
+  /** Lists the ids of this worker's single assignments. */
   async assigned(options?: RequestOptions): Promise<readonly TaskId[]> {
     return (await this.#client.getChildren(this.assignmentsPath, options)) as readonly TaskId[];
   }
 
-  /** All that it has been given and has not ended, and batches that may hold no such task any more. */
+  /** Lists this worker's assignments and batches. A batch may have no unfinished tasks left. */
   async assignedNames(options?: RequestOptions): Promise<AssignedNames> {
     const folders = [this.assignmentsPath, this.batchesPath];
     const parts = folders.map((path) => ({ op: 'getChildren', path }) as const);
@@ -142,7 +142,7 @@ export class WorkerStore {
     return { taskIds: (taskIds ?? []) as readonly TaskId[], batches: batches ?? [] };
   }
 
-  /** Reads the tasks of a batch with what they ask; none when it is gone. */
+  /** Reads the tasks of a batch with their specs. Returns none if the batch is gone. */
   async readBatch(batch: string, options?: RequestOptions): Promise<readonly AssignedTask[]> {
     const [result] = await readAll(this.#client, [this.#layout.batch(this.workerId, batch)], options);
     const found = toRecordResult('batch', result, decodeBatch);
@@ -155,7 +155,7 @@ export class WorkerStore {
     return taskIds.map((taskId, at) => ({ taskId, assignment, spec: toSpecResult(specs[at]), batch }));
   }
 
-  /** Reads assignments and what they ask, in the order of `taskIds`. */
+  /** Reads assignments with their specs, in the order of `taskIds`. */
   async read(taskIds: readonly TaskId[], options?: RequestOptions): Promise<readonly AssignedTask[]> {
     const paths = taskIds.flatMap((id) => [this.#layout.assignment(this.workerId, id), this.#layout.task(id)]);
     const results = await readAll(this.#client, paths, options);
@@ -164,10 +164,10 @@ export class WorkerStore {
       assignment: toRecordResult('assignment', results[2 * i], decodeAssignment),
       spec: toSpecResult(results[2 * i + 1]),
     }));
-    return this.#withLegacy(await this.#withEnds(tasks, options), options);
+    return this.#withEarlierAttempts(await this.#markFinishedInBatch(tasks, options), options);
   }
 
-  /** A task by the content of its assignment, which came with the news of it; undefined when more must be read. */
+  /** Decodes a task from an assignment delivered in a watch event. Returns undefined if more must be read. */
   carried(taskId: TaskId, content: Znode): AssignedTask | undefined {
     const spec = toCarriedSpecResult(content);
     const assignment = toRecordResult('assignment', { ok: true, ...content }, decodeAssignment);
@@ -176,20 +176,26 @@ export class WorkerStore {
     return isFirst && spec !== undefined ? { taskId, assignment, spec } : undefined;
   }
 
-  /** A task that was in a batch has ended there when it has a status or a retry record. */
-  async #withEnds(tasks: readonly AssignedTask[], options?: RequestOptions): Promise<readonly AssignedTask[]> {
+  /** A task from a batch has already finished its attempt if it has a status or a retry record. */
+  async #markFinishedInBatch(
+    tasks: readonly AssignedTask[],
+    options?: RequestOptions,
+  ): Promise<readonly AssignedTask[]> {
     const given = tasks.filter(({ assignment }) => assignment.kind === 'found' && assignment.value.batch !== undefined);
     if (given.length === 0) return tasks;
     const paths = given.flatMap(({ taskId }) => [this.#layout.status(taskId), this.#layout.retry(taskId)]);
-    const there = await existAll(this.#client, paths, options);
+    const exists = await existAll(this.#client, paths, options);
     const ended = new Set(
-      given.filter(({ spec }, at) => spec.kind === 'missing' || there[2 * at] === true || there[2 * at + 1] === true),
+      given.filter(({ spec }, at) => spec.kind === 'missing' || exists[2 * at] === true || exists[2 * at + 1] === true),
     );
     return tasks.map((task) => (ended.has(task) ? { ...task, attempt: 'over' } : task));
   }
 
-  /** Only later attempts can find anything: the first ones, nearly all, cost no read. */
-  async #withLegacy(tasks: readonly AssignedTask[], options?: RequestOptions): Promise<readonly AssignedTask[]> {
+  /** Adds checkpoints and histories. First attempts, which are nearly all, have none and cost no read. */
+  async #withEarlierAttempts(
+    tasks: readonly AssignedTask[],
+    options?: RequestOptions,
+  ): Promise<readonly AssignedTask[]> {
     const later = tasks.filter(({ assignment }) => assignment.kind === 'found' && assignment.value.attempt > 1);
     if (later.length === 0) return tasks;
     const paths = later.flatMap(({ taskId }) => [this.#layout.checkpoint(taskId), this.#layout.retry(taskId)]);
@@ -209,10 +215,11 @@ export class WorkerStore {
   }
 
   /**
-   * Replaces the checkpoint for the next attempt. Idempotent. `taken` means that the attempt is over and nothing was written.
+   * Replaces the checkpoint for the next attempt. Idempotent. `taken` means that the attempt is over and nothing was
+   * written.
    *
-   * @param task `isActive` must return false once the worker has begun to complete the attempt: from then on the same path
-   * may name a later assignment
+   * @param task `isActive` must return false once the worker has started to complete the attempt, because the same path
+   * may then name a later assignment
    */
   async save(
     task: HeldTask & { readonly isActive: () => boolean },
@@ -238,7 +245,7 @@ export class WorkerStore {
     return batch === undefined ? 'taken' : this.save({ taskId, isActive }, record, options);
   }
 
-  /** Tells how far the tasks of this worker are. It goes with the worker. */
+  /** Publishes the progress of this worker's tasks in an ephemeral znode. */
   async tellProgress(record: ProgressRecord, options?: RequestOptions): Promise<void> {
     const write = { path: this.#layout.progressOf(this.workerId), data: encodeProgress(record) };
     const partsOf = (part: TransactionPart) => [part];
@@ -247,7 +254,7 @@ export class WorkerStore {
     await writeMulti(this.#client, { items: [{ op: 'create', mode: 'ephemeral', ...write }], partsOf }, options);
   }
 
-  /** Reads assignments alone, for instance to see `cancel` after a `data_changed`. */
+  /** Reads only the assignments, for example to see `cancel` after a `data_changed` event. */
   async readAssignments(
     taskIds: readonly TaskId[],
     options?: RequestOptions,
@@ -261,13 +268,13 @@ export class WorkerStore {
    * Completes attempts: each writes a final status or a retry record and deletes its assignment, atomically. After a
    * rejection, repeat only the completions that `areOpen` confirms: the paths may name a later attempt by then.
    */
-  async finish(endings: readonly Completion[], options?: RequestOptions): Promise<readonly CompletionResult[]> {
+  async finish(completions: readonly Completion[], options?: RequestOptions): Promise<readonly CompletionResult[]> {
     const refusals = await writeCompletions(
       this.#client,
-      { layout: this.#layout, endings: endings.map((ending) => ({ ending, workerId: this.workerId })) },
+      { layout: this.#layout, completions: completions.map((completion) => ({ completion, workerId: this.workerId })) },
       options,
     );
-    return endings.map((ending, i) => this.#resultOf(ending, refusals[i]));
+    return completions.map((completion, i) => this.#toResult(completion, refusals[i]));
   }
 
   /** Whether each attempt still awaits its completion. Only this worker completes it, so the answer stays true. */
@@ -312,13 +319,16 @@ export class WorkerStore {
     });
   }
 
-  #resultOf(ending: Completion, refusal: Refusal | undefined): CompletionResult {
+  #toResult(completion: Completion, refusal: Refusal | undefined): CompletionResult {
     if (refusal === undefined) return 'written';
-    if (provesGone(ending, refusal)) return 'taken';
-    throw new CompletionError({ code: 'ending_refused', taskId: ending.taskId, reason: refusal.code }, this.#layout);
+    if (provesGone(completion, refusal)) return 'taken';
+    throw new CompletionError(
+      { code: 'ending_refused', taskId: completion.taskId, reason: refusal.code },
+      this.#layout,
+    );
   }
 
-  /** Gives assignments back that were never started: their tasks wait again. Idempotent. */
+  /** Returns assignments that never started, so that their tasks wait again. Idempotent. */
   async handBack(taskIds: readonly TaskId[], options?: RequestOptions): Promise<void> {
     await writeMulti(
       this.#client,
@@ -327,7 +337,7 @@ export class WorkerStore {
     );
   }
 
-  /** Leaves: no task is given to this worker any more. What is still assigned is moved to others. */
+  /** Deregisters the worker. The primary reassigns any tasks that it still has. */
   async unregister(options?: RequestOptions): Promise<void> {
     await writeMulti(
       this.#client,

@@ -15,31 +15,31 @@ const unread = (taskId: string, retryUnread = false) =>
 
 test('tasks that came with what they ask need no question', () => {
   const specs = new SpecCache(layout);
-  for (const n of [1, 2]) specs.told({ path: pathOf(n), content });
+  for (const n of [1, 2]) specs.apply({ path: pathOf(n), content });
   const reading = { spec: { kind: 'found', value: spec, ...stat } };
-  expect(specs.readingsOf([unread(first), unread(second)])).toEqual([reading, reading]);
+  expect(specs.getRecords([unread(first), unread(second)])).toEqual([reading, reading]);
   expect(specs.of(first)).toBe(content);
 });
 
 test.each<[string, (specs: SpecCache) => unknown, PendingTask[]]>([
   ['one came without it', () => {}, [unread(first), unread(second)]],
-  ['it was changed since', (specs) => specs.told({ path: pathOf(1) }), [unread(first)]],
+  ['it was changed since', (specs) => specs.apply({ path: pathOf(1) }), [unread(first)]],
   ['changes may have been missed since', (specs) => specs.forget(), [unread(first)]],
   ['earlier attempts have left something', () => {}, [unread(first, true)]],
   ['many others came since', tellOfMany, [unread(first)]],
 ])('tasks are asked for where %s', (_why, happens, tasks) => {
   const specs = new SpecCache(layout);
-  specs.told({ path: pathOf(1), content });
+  specs.apply({ path: pathOf(1), content });
   happens(specs);
-  expect(specs.readingsOf(tasks)).toBeUndefined();
+  expect(specs.getRecords(tasks)).toBeUndefined();
 });
 
 test('what else changes is no task', () => {
   const specs = new SpecCache(layout);
-  specs.told({ path: layout.status(first), content });
+  specs.apply({ path: layout.status(first), content });
   expect(specs.of(first)).toBeUndefined();
 });
 
 function tellOfMany(specs: SpecCache): void {
-  for (let n = 10; n < 50; n += 1) specs.told({ path: pathOf(n), content });
+  for (let n = 10; n < 50; n += 1) specs.apply({ path: pathOf(n), content });
 }

@@ -202,7 +202,7 @@ function replacedIn(moment: Moment): readonly TaskId[] {
 /** What a janitor knows of a finished task. */
 function viewOf(taskId: TaskId, moment: Moment): Parameters<PrimaryStore['sweep']>[0][number] {
   const retried = moment.has(layout.retry(taskId));
-  return { taskId, asked: true, retried, cancelWanted: false, workerId: undefined } as Parameters<
+  return { taskId, hasSpec: true, retried, cancelRequested: false, workerId: undefined } as Parameters<
     PrimaryStore['sweep']
   >[0][number];
 }

@@ -8,7 +8,7 @@ import {
   type TaskStatus,
 } from './task.ts';
 
-/** An attempt that has just ended. */
+/** An attempt that has just finished. */
 interface EndedAttempt {
   readonly assignment: Assignment;
   readonly workerId: string;
@@ -18,15 +18,15 @@ interface EndedAttempt {
   readonly history?: readonly PastAttempt[] | undefined;
 }
 
-/** Who has cancelled a task and why, to be put behind the sentence that says so. */
+/** Formats who cancelled a task and why, as a suffix for a message. */
 export function describeCanceller({ by, reason }: Cancellation): string {
   return `${by === undefined ? '' : ` by ${by}`}${reason === undefined ? '' : `: ${reason}`}`;
 }
 
-/** So much of an error is remembered, characters. */
-const FIRST_WORDS = 100;
+/** The length of an error message in the history. */
+const MESSAGE_LENGTH_MAX = 100;
 
-/** What is remembered of an attempt that has just ended, and of those before it. */
+/** Returns the history with a just-finished attempt appended. */
 export function historyWith(ended: EndedAttempt, { code, message }: TaskError, now: number): readonly PastAttempt[] {
   const { assignment, workerId, host, release, startedAt, history = [] } = ended;
   const last: PastAttempt = {
@@ -37,21 +37,21 @@ export function historyWith(ended: EndedAttempt, { code, message }: TaskError, n
     ...(startedAt !== undefined && { startedAt }),
     endedAt: now,
     code,
-    message: firstWords(message),
+    message: abbreviate(message),
   };
   return [...history, last].slice(-HISTORY_MAX);
 }
 
-function firstWords(message: string): string {
+function abbreviate(message: string): string {
   const line = message.trim().replaceAll(/\s+/g, ' ');
-  return line.length <= FIRST_WORDS ? line : `${line.slice(0, FIRST_WORDS - 1)}…`;
+  return line.length <= MESSAGE_LENGTH_MAX ? line : `${line.slice(0, MESSAGE_LENGTH_MAX - 1)}…`;
 }
 
-/** What is known of the attempts of a task that are over, the oldest first. */
+/** Returns a task's finished attempts, oldest first. */
 export function pastAttempts({ status, retry }: PastRecords): readonly PastAttempt[] {
   if (status === undefined) return retry?.history ?? [];
   const { attempts, workerId, host, release, startedAt, finishedAt, error } = status;
-  // A worker of an older release leaves what was remembered where it is.
+  // A worker of an older release leaves the history in the retry record.
   const history = status.history ?? retry?.history ?? [];
   if (workerId === undefined) return history;
   const last: PastAttempt = {
@@ -62,7 +62,7 @@ export function pastAttempts({ status, retry }: PastRecords): readonly PastAttem
     ...(startedAt !== undefined && { startedAt }),
     endedAt: finishedAt,
     code: error?.code ?? status.outcome,
-    ...(error && { message: firstWords(error.message) }),
+    ...(error && { message: abbreviate(error.message) }),
   };
   return [...history, last].slice(-HISTORY_MAX);
 }

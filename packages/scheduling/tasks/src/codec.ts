@@ -27,39 +27,37 @@ import type { UniqueRecord } from './unique-key.ts';
 
 export { RECORD_BYTES_MAX } from './task.ts';
 
-/** The version of every payload that this release writes, and the newest that it reads. */
+/** The record version that this release writes, and the newest that it reads. */
 export const PAYLOAD_VERSION = 1;
 
 /**
- * The most levels of arrays and objects in a record that is read. Fewer are accepted today, but earlier releases stored more;
- * a process that wrote out one much deeper than this would run out of stack.
+ * The maximum nesting depth when reading. New records are limited to less, but earlier releases stored deeper ones.
+ * Encoding a much deeper record would overflow the stack.
  */
 const LEVELS_READ_MAX = 3_000;
 
-/** Facts of a payload that cannot be read. */
 export interface RecordFacts {
   /**
-   * `record_invalid`: not a record of this kind; `record_newer`: written by a later release; `record_refused`: the
-   * engine did not let us read it (its ACL).
+   * `record_invalid`: malformed. `record_newer`: written by a later release. `record_refused`: its ACL denies the read.
    */
   readonly code: 'record_invalid' | 'record_newer' | 'record_refused';
   readonly record: RecordName;
-  /** What is wrong, and where in the record. */
+  /** The problem and its location in the record. */
   readonly issue: string;
 }
 
-/** A znode of ours holds what we cannot read. */
+/** A znode holds a record that cannot be read. */
 export class RecordError extends CodedError<RecordFacts> {
   constructor(facts: RecordFacts) {
-    super(facts, `not a readable ${facts.record}: ${facts.issue}`);
+    super(facts, `Cannot read the ${facts.record} record: ${facts.issue}`);
   }
 }
 
-/** A specification's bytes; what equals its default is left out. */
+/** Encodes a spec, omitting fields that have their default value. */
 export function encodeSpec(spec: TaskSpec): Buffer {
   const { work, queue, priority, notBefore, timeoutMs, retry, repeat, submittedAt } = spec;
   const { keys, unique, on, memoryMb, tags, schedule, parent, retryOf, by, notify, trace, moved, position } = spec;
-  return bytesOf({
+  return toBytes({
     v: PAYLOAD_VERSION,
     work,
     queue: queue === SPEC_DEFAULTS.queue ? undefined : queue,
@@ -85,12 +83,12 @@ export function encodeSpec(spec: TaskSpec): Buffer {
   } satisfies Unchecked<TaskSpec> & { readonly v: number });
 }
 
-/** Reads a specification; throws a `RecordError`. */
+/** Decodes a spec. Like all decoders here, it throws a `RecordError`. */
 export function decodeSpec(data: Uint8Array | null): TaskSpec {
-  return specOf(open('spec', data));
+  return toSpec(open('spec', data));
 }
 
-function specOf(raw: Raw): TaskSpec {
+function toSpec(raw: Raw): TaskSpec {
   const spec: Unchecked<TaskSpec> = {
     work: raw.work,
     queue: raw.queue ?? SPEC_DEFAULTS.queue,
@@ -114,183 +112,164 @@ function specOf(raw: Raw): TaskSpec {
     position: raw.position,
     submittedAt: raw.submittedAt,
   };
-  return plainSpec(spec) ?? validate('spec', definedOf(spec));
+  return plainSpec(spec) ?? validate('spec', omitUndefined(spec));
 }
 
-/** What people change of a task that waits: its queue, or that it waits for its time. */
+/** A manual change to a waiting task: a new queue, or the removal of its delay. */
 export type SpecChange = { readonly queue: string } | { readonly notBefore: 0 };
 
-/** The same specification, changed by hand. Whatever a later release has written into it stays. */
+/** Applies a manual change to an encoded spec, preserving fields from later releases. */
 export function changedSpec(data: Uint8Array | null, change: SpecChange): Buffer {
   const { v: _, moved, ...raw } = open('spec', data);
   return encode({ ...raw, ...change, moved: (isCount(moved) ? moved : 0) + 1 });
 }
 
-/** What is wrong with a specification, and where: what whoever reads it would stumble over. Nothing: `undefined`. */
+/** Returns the first problem that a reader would find in a spec, or `undefined` if it is valid. */
 export function validateSpec(spec: TaskSpec): string | undefined {
-  return plainSpec(spec as Unchecked<TaskSpec>) === undefined ? faultOf('spec', spec) : undefined;
+  return plainSpec(spec as Unchecked<TaskSpec>) === undefined ? findIssue('spec', spec) : undefined;
 }
 
-/** An assignment's bytes. It may carry the znode of its task: then the worker need not read it. */
+/** Encodes an assignment. Embedding the task's znode saves the worker a read. */
 export function encodeAssignment(assignment: Assignment, task?: Znode): Buffer {
   if (task === undefined) return encode(assignment);
   const { czxid, ctime, version } = task.stat;
   return encode({ ...assignment, task: { czxid, ctime, version, spec: open('spec', task.data) } });
 }
 
-/** A specification, and what its znode says of it. */
+/** An embedded spec with the stat fields of its znode. */
 export interface CarriedSpec extends Pick<Stat, 'czxid' | 'ctime' | 'version'> {
   readonly spec: TaskSpec;
 }
 
-/** Reads what an assignment carries of its task; undefined where that is nothing. */
+/** Decodes the spec embedded in an assignment, if there is one. */
 export function decodeCarriedSpec(data: Uint8Array | null): CarriedSpec | undefined {
   const task = open('assignment', data).task as Unchecked<CarriedSpec> | undefined;
   if (typeof task !== 'object' || task === null || typeof task.spec !== 'object' || task.spec === null) return;
   const { czxid, ctime, version, spec } = task;
   if (!isCount(czxid) || !isCount(ctime) || !isCount(version)) return;
-  return { czxid, ctime, version, spec: specOf(spec as Raw) };
+  return { czxid, ctime, version, spec: toSpec(spec as Raw) };
 }
 
-/** Reads an assignment; throws a `RecordError`. */
 export function decodeAssignment(data: Uint8Array | null): Assignment {
   const raw = open('assignment', data);
   return plainAssignment(raw) ?? validate('assignment', raw);
 }
 
-/** The bytes of a batch. */
 export function encodeBatch(record: BatchRecord): Buffer {
   return encode(record);
 }
 
-/** Reads a batch; throws a `RecordError`. */
 export function decodeBatch(data: Uint8Array | null): BatchRecord {
   return validate('batch', open('batch', data));
 }
 
-/** A final status' bytes. */
 export function encodeStatus(status: TaskStatus): Buffer {
   return encode(status);
 }
 
-/** Reads a final status; throws a `RecordError`. */
 export function decodeStatus(data: Uint8Array | null): TaskStatus {
   return validate('status', open('status', data));
 }
 
-/** A retry record's bytes. */
 export function encodeRetry(record: RetryRecord): Buffer {
   return encode(record);
 }
 
-/** The same retry record for an attempt that need not wait. Whatever a later release has written into it stays. */
+/** Removes the backoff from an encoded retry record, preserving fields from later releases. */
 export function dueRetry(data: Uint8Array | null): Buffer {
   const { v: _, ...raw } = open('retry', data);
   return encode({ ...raw, notBefore: 0 });
 }
 
-/** Reads a retry record; throws a `RecordError`. */
 export function decodeRetry(data: Uint8Array | null): RetryRecord {
   return validate('retry', open('retry', data));
 }
 
-/** A worker's bytes. */
 export function encodeWorker(record: WorkerRecord): Buffer {
   return encode(record);
 }
 
-/** Reads a worker; throws a `RecordError`. */
 export function decodeWorker(data: Uint8Array | null): WorkerRecord {
   return validate('worker', open('worker', data));
 }
 
-/** The bytes of who holds a unique key. */
 export function encodeUnique(record: UniqueRecord): Buffer {
   return encode(record);
 }
 
-/** Reads who holds a unique key; throws a `RecordError`. */
 export function decodeUnique(data: Uint8Array | null): UniqueRecord {
   return validate('unique', open('unique', data));
 }
 
-/** A primary's bytes. */
 export function encodePrimary(record: PrimaryRecord): Buffer {
   return encode(record);
 }
 
-/** Reads a primary; throws a `RecordError`. */
 export function decodePrimary(data: Uint8Array | null): PrimaryRecord {
   return validate('primary', open('primary', data));
 }
 
-/** The bytes of what is said of a namespace. */
 export function encodeNamespace(record: NamespaceRecord): Buffer {
   return encode(record);
 }
 
-/** Reads what is said of a namespace; throws a `RecordError`. */
 export function decodeNamespace(data: Uint8Array | null): NamespaceRecord {
   return validate('namespace', open('namespace', data));
 }
 
-/** The bytes of why a namespace is full. */
 export function encodeFullness(record: Fullness): Buffer {
   return encode(record);
 }
 
-/** Reads why a namespace is full; throws a `RecordError`. */
 export function decodeFullness(data: Uint8Array | null): Fullness {
   return validate('fullness', open('fullness', data));
 }
 
-/** The bytes of what an attempt has saved. */
 export function encodeCheckpoint(record: CheckpointRecord): Buffer {
   return encode(record);
 }
 
-/** Reads what an attempt has saved; throws a `RecordError`. */
 export function decodeCheckpoint(data: Uint8Array | null): CheckpointRecord {
   return validate('checkpoint', open('checkpoint', data));
 }
 
-/** The bytes of a wish that a task be cancelled. */
 export function encodeCancellation(record: CancellationRequest): Buffer {
   return encode(record);
 }
 
-/** Reads who wants a task cancelled; throws a `RecordError`. */
 export function decodeCancellation(data: Uint8Array | null): CancellationRequest {
   return validate('cancellation', open('cancellation', data));
 }
 
-/** The bytes of how far the tasks of a worker are. */
 export function encodeProgress(record: ProgressRecord): Buffer {
   return encode(record);
 }
 
-/** Reads how far the tasks of a worker are; throws a `RecordError`. */
 export function decodeProgress(data: Uint8Array | null): ProgressRecord {
   return validate('progress', open('progress', data));
 }
 
 function encode(record: object): Buffer {
-  return bytesOf({ v: PAYLOAD_VERSION, ...record });
+  return toBytes({ v: PAYLOAD_VERSION, ...record });
 }
 
-function bytesOf<T extends { readonly v: number }>(record: T): Buffer {
+function toBytes<T extends { readonly v: number }>(record: T): Buffer {
   return Buffer.from(JSON.stringify(record), 'utf8');
 }
 
 type Raw = Record<string, unknown>;
 
-/** The JSON object in `data`, whose version is checked. */
+/** Parses a record and checks its version. */
 function open(record: RecordName, data: Uint8Array | null): Raw {
-  if (data === null) throw new RecordError({ code: 'record_invalid', record, issue: 'it holds no data' });
+  if (data === null) throw new RecordError({ code: 'record_invalid', record, issue: 'it has no data' });
   const raw = parse(record, data);
   const version = raw.v;
   if (typeof version === 'number' && version > PAYLOAD_VERSION) {
-    throw new RecordError({ code: 'record_newer', record, issue: `version ${version}, ours is ${PAYLOAD_VERSION}` });
+    throw new RecordError({
+      code: 'record_newer',
+      record,
+      issue: `it has version ${version}, and this release supports ${PAYLOAD_VERSION}`,
+    });
   }
   if (version !== PAYLOAD_VERSION) {
     throw new RecordError({ code: 'record_invalid', record, issue: `its version is ${JSON.stringify(version)}` });
@@ -309,36 +288,36 @@ function parse(record: RecordName, data: Uint8Array): Raw {
   } catch (error) {
     throw new RecordError({ code: 'record_invalid', record, issue: `it is not JSON (${jsonProblem(error)})` });
   }
-  throw new RecordError({ code: 'record_invalid', record, issue: 'it is no JSON object' });
+  throw new RecordError({ code: 'record_invalid', record, issue: 'it is not a JSON object' });
 }
 
-/** Optional fields are absent, not undefined. */
-function definedOf(raw: object): object {
+/** Optional fields must be absent, not undefined. */
+function omitUndefined(raw: object): object {
   return Object.fromEntries(Object.entries(raw).filter(([, value]) => value !== undefined));
 }
 
 function validate<K extends RecordName>(record: K, raw: object): Records[K] {
   const parsed = schemas[record].safeParse(raw);
   if (parsed.success) return parsed.data;
-  throw new RecordError({ code: 'record_invalid', record, issue: issueOf(parsed.error) });
+  throw new RecordError({ code: 'record_invalid', record, issue: formatIssue(parsed.error) });
 }
 
-function faultOf(record: RecordName, raw: object): string | undefined {
+function findIssue(record: RecordName, raw: object): string | undefined {
   const { error } = schemas[record].safeParse(raw);
-  return error === undefined ? undefined : issueOf(error);
+  return error === undefined ? undefined : formatIssue(error);
 }
 
-function issueOf({ issues: [first] }: ZodError): string {
+function formatIssue({ issues: [first] }: ZodError): string {
   const where = first === undefined || first.path.length === 0 ? '' : `${first.path.join('.')}: `;
   return `${where}${first?.message ?? 'unknown'}`;
 }
 
-/** The fields of a record before they are checked: all of them, so that a new one does not compile until it is here. */
+/** A record's fields before validation. All are required, so that a new field fails to compile until it is handled. */
 type Unchecked<T> = { readonly [K in keyof T]-?: unknown };
 
 /*
- * Specifications and assignments are read for every task. Their plain cases are recognised here, at a fraction of the
- * price of a full validation; undefined means that it has to decide. A field that is missing here does not compile.
+ * Specs and assignments are decoded for every task, so their common cases take these fast paths. Undefined falls back
+ * to full validation. A field that is not handled here fails to compile.
  */
 function plainSpec(spec: Unchecked<TaskSpec>): TaskSpec | undefined {
   const { queue, priority, notBefore, timeoutMs, repeat, submittedAt } = spec;

@@ -1,14 +1,14 @@
 import type { Clock } from '@reeve/base';
 
-/** What the coordinators' clock showed, and a clock of this process that never jumps, at the same moment. */
+/** Simultaneous readings of the coordinators' clock and of this process's monotonic clock. */
 export interface ClockReading {
   readonly theirMs: number;
   readonly ownMs: number;
 }
 
 /**
- * The coordinators' clock as one process knows it. Those who submit, decide and work may have clocks that differ by hours:
- * delays and waits between retries are kept by this one.
+ * Estimates the coordinators' clock. Submitters, masters and workers may have clocks that differ by hours, so delays
+ * and retry backoffs use this one.
  */
 export function coordinatorClock({ theirMs, ownMs }: ClockReading, own: Clock): Clock {
   return { now: () => Math.round(own.now() - ownMs + theirMs) };

@@ -4,39 +4,39 @@ import type { RetryRecord, TaskId, TaskSpec, WorkerRecord } from './task.ts';
 import { offers, runsWork, type TaskRequirements, toRequirements } from './task-requirements.ts';
 import { hasLabels } from './worker-demands.ts';
 
-/** A worker and how many tasks it has. */
+/** A worker and its number of assigned tasks. */
 export interface BusyWorker {
   readonly record: WorkerRecord;
   readonly assigned: number;
-  /** How many of these have submitted tasks that wait; where that is known. */
+  /** How many of those are parents of waiting tasks, if known. */
   readonly parents?: number;
 }
 
-/** A key of a task that has no place left, and who holds its places. */
+/** A concurrency key at its limit, and the tasks that hold it. */
 export interface FullKey {
   readonly key: string;
   readonly limit: number;
   readonly holders: readonly TaskId[];
 }
 
-/** A task that waits. */
+/** A waiting task, with the limits and pauses that apply to it. */
 export interface WaitingTask {
   readonly spec: TaskSpec;
   readonly retry?: RetryRecord;
   readonly cancel?: 'requested';
-  /** How many tasks of its queue may be assigned at the same time, where that is limited. */
+  /** Its queue's concurrency limit, if any. */
   readonly limit?: number | undefined;
   /** Present while its queue is paused. */
   readonly paused?: QueuePause | undefined;
   /** Present while its handler is paused. */
   readonly pausedHandler?: QueuePause | undefined;
-  /** A key of it that is full. */
+  /** One of its keys that is at its limit. */
   readonly fullKey?: FullKey | undefined;
   /** A key or queue whose whole limit is used by ancestors of the tasks that wait for it. */
   readonly heldByAncestors?: string | undefined;
 }
 
-/** Why a task waits: a code for programs, a sentence for people. */
+/** Why a task is waiting: a stable code and a readable message. */
 export interface WaitingReason {
   readonly code:
     | 'cancel_requested'
@@ -59,7 +59,7 @@ export interface WaitingReason {
   readonly message: string;
 }
 
-/** Says why a task waits, given all workers that live. */
+/** Explains why a task is waiting, given all live workers. */
 export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[], now: number): WaitingReason {
   if (task.cancel !== undefined) return { code: 'cancel_requested', message: 'it is about to be cancelled' };
   const notBefore = Math.max(task.spec.notBefore, task.retry?.notBefore ?? 0);
@@ -68,7 +68,7 @@ export function explainWaiting(task: WaitingTask, workers: readonly BusyWorker[]
   if (task.paused !== undefined) return { code: 'queue_paused', message: pauseMessage(`queue ${queue}`, task.paused) };
   if (task.pausedHandler !== undefined && work.kind === 'handler')
     return { code: 'handler_paused', message: pauseMessage(`handler ${work.handler}`, task.pausedHandler) };
-  return describeMissingWorker(toRequirements(task.spec), workers) ?? whoIsBusy(task, workers);
+  return describeMissingWorker(toRequirements(task.spec), workers) ?? describeCapacity(task, workers);
 }
 
 function notDue(notBefore: number, retry: RetryRecord | undefined): WaitingReason {
@@ -83,39 +83,42 @@ function pauseMessage(what: string, { since, by, reason }: QueuePause): string {
   return `${what} is paused${who} since ${dateText(since)}${reason === undefined ? '' : `: ${reason}`}`;
 }
 
-/** A moment as text; a record may hold one that no date can say. */
+/** Formats a timestamp. A record may hold one that is out of range for a Date. */
 function dateText(ms: number): string {
   const date = new Date(ms);
-  return Number.isNaN(date.getTime()) ? 'a time beyond all dates' : date.toISOString();
+  return Number.isNaN(date.getTime()) ? 'a date too far in the future' : date.toISOString();
 }
 
-/** What no worker offers that a task needs; undefined when some worker could run it. */
+/** Explains which requirement no worker meets. Returns undefined if some worker could run the task. */
 export function describeMissingWorker(
   requirements: TaskRequirements,
   workers: readonly BusyWorker[],
 ): WaitingReason | undefined {
-  if (workers.length === 0) return { code: 'no_worker', message: 'no worker is there' };
+  if (workers.length === 0) return { code: 'no_worker', message: 'no worker is running' };
   const { queue, handler } = requirements;
   if (workers.some(({ record }) => offers(record, requirements))) return undefined;
   if (!workers.some(({ record }) => record.queues.includes(queue)))
     return { code: 'queue_not_served', message: `no worker serves queue ${queue}` };
-  const able = workers.map(({ record }) => record).filter((record) => runsWork(record, requirements));
-  if (able.length > 0) return whatIsMissing(requirements, able);
+  const eligible = workers.map(({ record }) => record).filter((record) => runsWork(record, requirements));
+  if (eligible.length > 0) return describeUnmetDemand(requirements, eligible);
   if (handler === undefined) return { code: 'commands_not_run', message: `no worker of queue ${queue} runs commands` };
   return { code: 'handler_not_loaded', message: `no worker of queue ${queue} has handler ${handler}` };
 }
 
-/** Names what none of the workers offers that have what the task runs. */
-function whatIsMissing({ on = {}, memoryMb }: TaskRequirements, able: readonly WorkerRecord[]): WaitingReason {
-  const labelled = able.filter((record) => hasLabels(record, { on }));
+/** Names the labels or memory that none of the otherwise eligible workers offers. */
+function describeUnmetDemand(
+  { on = {}, memoryMb }: TaskRequirements,
+  eligible: readonly WorkerRecord[],
+): WaitingReason {
+  const labelled = eligible.filter((record) => hasLabels(record, { on }));
   if (labelled.length === 0) {
-    const absent = Object.entries(on).filter(([name, value]) => able.every(({ labels }) => labels[name] !== value));
-    // Where each of them is to be found, it is all at once that no worker has.
+    const absent = Object.entries(on).filter(([name, value]) => eligible.every(({ labels }) => labels[name] !== value));
+    // If each label exists on some worker, it is the combination that is missing.
     const missing = labelText(absent.length > 0 ? absent : Object.entries(on));
     return { code: 'labels_not_offered', message: `no worker that could run it has ${missing}` };
   }
   const most = Math.max(...labelled.map((record) => record.memoryMb ?? 0));
-  const found = most === 0 ? 'none says how much a task may take, with --memory' : `the most is ${most} MiB`;
+  const found = most === 0 ? 'none declares its memory per task with --memory' : `the most is ${most} MiB`;
   const where = Object.keys(on).length === 0 ? '' : ` with ${labelText(Object.entries(on))}`;
   const message = `no worker${where} that could run it offers ${memoryMb} MiB of memory: ${found}`;
   return { code: 'memory_not_offered', message };
@@ -125,7 +128,7 @@ function labelText(labels: readonly (readonly [name: string, value: string])[]):
   return labels.map(([name, value]) => `${name}=${value}`).join(' and ');
 }
 
-function whoIsBusy(
+function describeCapacity(
   { spec, limit, fullKey, heldByAncestors }: WaitingTask,
   workers: readonly BusyWorker[],
 ): WaitingReason {
@@ -134,10 +137,13 @@ function whoIsBusy(
     const message = `parent tasks use the whole concurrency limit of ${name}, which is a deadlock if they wait for their children; give the children another key or queue, or raise the limit`;
     return { code: 'limit_held_by_parents', message };
   }
-  const able = workers.filter(({ record }) => offers(record, toRequirements(spec)));
-  const accepting = able.filter(({ record }) => record.phase === 'accepting');
+  const eligible = workers.filter(({ record }) => offers(record, toRequirements(spec)));
+  const accepting = eligible.filter(({ record }) => record.phase === 'accepting');
   if (accepting.length === 0)
-    return { code: 'workers_draining', message: 'every worker that could run it is leaving, or its host is drained' };
+    return {
+      code: 'workers_draining',
+      message: 'every worker that could run it is shutting down or on a drained host',
+    };
   const slots = accepting.reduce((sum, { record }) => sum + record.slots, 0);
   const isBusy = accepting.every(({ record, assigned }) => assigned >= record.slots);
   if (!isBusy && fullKey !== undefined) return { code: 'key_limited', message: keyMessage(fullKey) };
@@ -153,16 +159,16 @@ function whoIsBusy(
 }
 
 const HELD_BY_PARENTS =
-  'held by tasks that have submitted such as this one. If they wait for it, nothing moves: add workers, or give it a queue with workers of its own';
+  'held by parents of waiting tasks, which is a deadlock if they wait for their children; add workers, or give the children a queue with its own workers';
 
 function keyMessage({ key, limit, holders }: FullKey): string {
-  if (limit === 0) return `${key} is held: its limit is 0`;
+  if (limit === 0) return `${key} is blocked: its concurrency limit is 0`;
   const [holder] = holders;
-  if (limit === 1) return `${key} admits one task at a time: ${holder} is before it`;
-  return `${key} is limited to ${limit} at a time: ${holders.length} run`;
+  if (limit === 1) return `${key} allows one task at a time, and ${holder} holds it`;
+  return `${key} is limited to ${limit} at a time: ${holders.length} running`;
 }
 
 function limitMessage(queue: string, limit: number): string {
-  if (limit === 0) return `queue ${queue} is held: its limit is 0`;
+  if (limit === 0) return `queue ${queue} is blocked: its concurrency limit is 0`;
   return `queue ${queue} is limited to ${limit} at a time`;
 }

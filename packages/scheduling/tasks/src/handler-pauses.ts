@@ -1,22 +1,22 @@
 import type { QueuePause } from './live-settings.ts';
 
-/** The tree of the configuration that says which handlers are paused. */
+/** The configuration subtree of paused handlers. */
 export const HANDLER_PAUSES = 'handler-pauses';
 
-/** A longer name does not fit into a key, which has 512 characters: such a handler cannot be paused. */
+/** A handler with a longer name cannot be paused, because a config key has at most 512 characters. */
 export const PAUSABLE_BYTES_MAX = 372;
 
 const PLAIN = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
-/** No plain name begins with it. */
+/** The prefix of encoded names. No plain name starts with it. */
 const CODED = '_';
 
-/** Where the pause of a handler lies in the configuration. Handlers may be called anything, and keys may not. */
+/** Returns the config key of a handler's pause. Handler names are encoded if they are not valid in a key. */
 export function toPauseKey(handler: string): string {
   const name = PLAIN.test(handler) ? handler : `${CODED}${Buffer.from(handler).toString('base64url')}`;
   return `${HANDLER_PAUSES}/${name}`;
 }
 
-/** The paused handlers by name, from what that tree holds. */
+/** Decodes the subtree into pauses by handler name. */
 export function parseHandlerPauses(settings: Readonly<Record<string, QueuePause>>): ReadonlyMap<string, QueuePause> {
   return new Map(
     Object.entries(settings).map(([name, pause]) => {

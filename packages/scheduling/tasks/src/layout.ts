@@ -1,26 +1,26 @@
 import type { TaskId } from './task.ts';
 
-/** How many buckets tasks, statuses and retries are spread over: no child list nears the 1 MB packet limit. */
+/** Tasks, statuses and retries are spread over this many buckets, so that no child list nears the 1 MB packet limit. */
 export const BUCKETS = 256;
 
 /** The names of all buckets, `00` … `ff`. */
 export const buckets: readonly string[] = Array.from({ length: BUCKETS }, (_, i) => i.toString(16).padStart(2, '0'));
 
-/** The bucket of a task: its last byte, the random end of a UUID version 7. */
+/** Returns a task's bucket: the last byte of its UUIDv7, which is random. */
 export function bucketOf(taskId: TaskId): string {
   return taskId.slice(-2);
 }
 
-/** What a znode below the root is. */
+/** The meaning of a path below the root. */
 export type PathKind =
   | { readonly kind: 'task' | 'status' | 'retry' | 'cancel' | 'checkpoint'; readonly taskId: TaskId }
   | { readonly kind: 'worker' | 'assignments' | 'progress'; readonly workerId: string }
   | { readonly kind: 'assignment'; readonly workerId: string; readonly taskId: TaskId };
 
-/** The folders whose children are tasks, by bucket. */
+/** The bucketed folders whose children are named by task id. */
 export const BUCKET_FOLDERS = ['tasks', 'statuses', 'retries', 'cancels', 'checkpoints'] as const;
 
-const KIND_OF: Readonly<Record<string, 'task' | 'status' | 'retry' | 'cancel' | 'checkpoint'>> = {
+const KIND_BY_FOLDER: Readonly<Record<string, 'task' | 'status' | 'retry' | 'cancel' | 'checkpoint'>> = {
   tasks: 'task',
   statuses: 'status',
   retries: 'retry',
@@ -28,9 +28,9 @@ const KIND_OF: Readonly<Record<string, 'task' | 'status' | 'retry' | 'cancel' | 
   checkpoints: 'checkpoint',
 };
 
-/** Where the platform's records live as znodes, under one root. */
+/** The znode paths of all records below one root. */
 export class Layout {
-  /** Without a final slash; the empty string is the top of the tree. */
+  /** Has no trailing slash. The empty string is the top of the tree. */
   readonly root: string;
   readonly masters: string;
   readonly primary: string;
@@ -44,9 +44,9 @@ export class Layout {
   readonly checkpoints: string;
   readonly progress: string;
   readonly uniques: string;
-  /** Marks of tasks whose end somebody is to be told of. */
+  /** Markers of tasks that need a completion notification. */
   readonly notices: string;
-  /** Says why a namespace takes no tasks; empty, or not there, while it takes some. */
+  /** Holds the reason why a namespace rejects tasks. Empty or missing while it accepts them. */
   readonly full: string;
 
   constructor(root = '/reeve') {
@@ -79,32 +79,34 @@ export class Layout {
     return `${this.retries}/${bucketOf(taskId)}/${taskId}`;
   }
 
-  /** The wish that a task be cancelled: created by anyone, removed with the final status. */
+  /** A cancellation request. Created by a client, and removed with the final status. */
   cancel(taskId: TaskId): string {
     return `${this.cancels}/${bucketOf(taskId)}/${taskId}`;
   }
 
-  /** What attempts of a task have saved for the next one. */
+  /** The checkpoint for a task's next attempt. */
   checkpoint(taskId: TaskId): string {
     return `${this.checkpoints}/${bucketOf(taskId)}/${taskId}`;
   }
 
-  /** How far the tasks of a worker are. */
+  /** The progress of a worker's tasks. */
   progressOf(workerId: string): string {
     return `${this.progress}/${workerId}`;
   }
 
-  /** Who holds a unique key, by its hash. */
+  /** The holder of a deduplication key, by its hash. */
   unique(hash: string): string {
     return `${this.uniques}/${hash.slice(-2)}/${hash}`;
   }
 
-  /** That somebody is to be told of the end of a task, and was not yet. */
+  /** The marker of a pending completion notification. */
   notice(taskId: TaskId): string {
     return `${this.notices}/${bucketOf(taskId)}/${taskId}`;
   }
 
-  /** That no worker was given a task yet that has this key. Whoever deletes it decides: the primary, or who replaces the task. */
+  /**
+   * Marks a key's task as never assigned. The primary assigning it and a client replacing it race to delete the marker.
+   */
   unstarted(hash: string, taskId: TaskId): string {
     return `${this.unique(hash)}/${taskId}`;
   }
@@ -121,7 +123,7 @@ export class Layout {
     return `${this.assignments}/${workerId}/${taskId}`;
   }
 
-  /** The tasks that a worker was given together. */
+  /** The folder of a worker's batches. */
   batchesOf(workerId: string): string {
     return `${this.batches}/${workerId}`;
   }
@@ -130,14 +132,14 @@ export class Layout {
     return `${this.batches}/${workerId}/${name}`;
   }
 
-  /** The worker that a batch at `path` is for; undefined when no batch lies there. */
+  /** Returns the worker of the batch at `path`, or undefined if the path is not a batch. */
   ownerOfBatch(path: string): string | undefined {
     if (!path.startsWith(this.batches)) return undefined;
     const [workerId, name] = path.slice(this.batches.length + 1).split('/');
     return name === undefined ? undefined : workerId;
   }
 
-  /** What `path` is; undefined for folders and for what is not ours. */
+  /** Parses a path. Returns undefined for folders and unrelated paths. */
   locate(path: string): PathKind | undefined {
     const start = this.root.length + 1;
     const afterFolder = path.indexOf('/', start);
@@ -146,17 +148,17 @@ export class Layout {
     const afterGroup = path.indexOf('/', afterFolder + 1);
     const group = afterGroup < 0 ? path.slice(afterFolder + 1) : path.slice(afterFolder + 1, afterGroup);
     const leaf = afterGroup < 0 ? undefined : path.slice(afterGroup + 1);
-    return leaf === undefined ? ofWorker(folder, group) : ofTask(folder, group, leaf as TaskId);
+    return leaf === undefined ? parseWorkerPath(folder, group) : parseTaskPath(folder, group, leaf as TaskId);
   }
 }
 
-function ofWorker(folder: string, workerId: string): PathKind | undefined {
+function parseWorkerPath(folder: string, workerId: string): PathKind | undefined {
   if (folder === 'workers') return { kind: 'worker', workerId };
   return folder === 'assignments' || folder === 'progress' ? { kind: folder, workerId } : undefined;
 }
 
-function ofTask(folder: string, group: string, taskId: TaskId): PathKind | undefined {
+function parseTaskPath(folder: string, group: string, taskId: TaskId): PathKind | undefined {
   if (folder === 'assignments') return { kind: 'assignment', workerId: group, taskId };
-  const kind = KIND_OF[folder];
+  const kind = KIND_BY_FOLDER[folder];
   return kind !== undefined && group === bucketOf(taskId) ? { kind, taskId } : undefined;
 }

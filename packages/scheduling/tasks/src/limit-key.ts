@@ -1,32 +1,32 @@
-/** The most keys that one task names. */
+/** Maximum number of concurrency keys per task. */
 export const KEYS_MAX = 4;
-/** What a limit key is made of, for messages. */
+/** The format of a concurrency key, for messages. */
 export const LIMIT_KEY_RULE =
   'a family and a value, such as customer:42: letters, digits, ".", "_", "-", then ":" and at most 256 characters';
-/** Its keys admit one task at a time, without any setting. */
+/** Keys of this family have a fixed limit of 1. */
 const SERIAL = 'serial';
 const LIMIT_KEY = /^[A-Za-z0-9._-]{1,64}:[^\p{Cc}\u2028\u2029]{1,256}$/u;
 
-/** How many tasks with the same key of a family may be assigned at the same time, and exceptions for single values. */
+/** The concurrency limit for each key of a family, with overrides for single values. */
 export interface FamilyLimit {
   readonly atOnce?: number | undefined;
   readonly of?: Readonly<Record<string, { readonly atOnce?: number | undefined }>> | undefined;
 }
 
-/** The limits of keys, by family. A family without an entry has no limit. */
+/** The per-key concurrency limits, by family. A family without an entry is unlimited. */
 export type KeyLimits = ReadonlyMap<string, FamilyLimit>;
 
-/** Whether `text` may limit tasks: `family:value`. */
+/** Whether `text` is a valid concurrency key: `family:value`. */
 export function isLimitKey(text: unknown): text is string {
   return typeof text === 'string' && LIMIT_KEY.test(text);
 }
 
-/** What a name in a key of the configuration may be. */
+/** A valid segment of a config key. */
 const SETTING = /^(?!\.+$)(?!__proto__$)[A-Za-z0-9._-]+$/;
 
 /**
- * The key of the configuration that limits tasks with this key, `customer:42`, or with each one of a family, `customer`.
- * `undefined`: there is none, as the value has other characters than names of settings, or the family is limited anyway.
+ * Returns the config key for the limit of one concurrency key (`customer:42`) or a whole family (`customer`). Returns
+ * `undefined` for `serial`, and for names that are not valid in a config key.
  */
 export function toLimitSetting(name: string): string | undefined {
   const colon = name.indexOf(':');
@@ -36,7 +36,7 @@ export function toLimitSetting(name: string): string | undefined {
   return value === undefined ? `limits/${family}/atOnce` : `limits/${family}/of/${value}/atOnce`;
 }
 
-/** How many tasks with this key may be assigned at the same time; undefined without a limit. */
+/** Returns a key's concurrency limit, or undefined if it has none. */
 export function findKeyLimit(key: string, limits: KeyLimits): number | undefined {
   const colon = key.indexOf(':');
   const family = key.slice(0, colon);

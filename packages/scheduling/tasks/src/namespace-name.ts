@@ -1,35 +1,34 @@
-/** The namespace that is the root itself: it is always there. */
+/** The namespace at the root itself, which always exists. */
 export const NAMESPACE_DEFAULT = 'default';
 
-/** What a namespace may be called. */
+/** A valid namespace name. */
 export const NAMESPACE_NAME = /^(?!\.{1,2}$)[A-Za-z0-9._-]{1,64}$/;
 
-/** The same in words, for messages. */
+/** The format of a namespace name, for messages. */
 export const NAMESPACE_NAME_RULE = 'letters, digits, ".", "_" and "-", at most 64';
 
-/** A namespace of a platform. */
+/** A namespace and its cluster root. */
 export interface NamespaceLocation {
-  /** The root of the platform, such as `/reeve`. */
+  /** The cluster root, such as `/reeve`. */
   readonly root: string;
   readonly namespace: string;
 }
 
-/** Whether a namespace may be called so. */
 export function isNamespaceName(name: unknown): name is string {
   return typeof name === 'string' && NAMESPACE_NAME.test(name);
 }
 
-/** The folder of all namespaces but the default one. */
+/** Returns the folder of all namespaces except the default one. */
 export function namespacesFolder(root: string): string {
   return `${root}/namespaces`;
 }
 
-/** The znode under which a namespace lives: a root like that of the platform. */
+/** Returns a namespace's root znode, which has the same layout as the cluster root. */
 export function namespaceRoot({ root, namespace }: NamespaceLocation): string {
   return namespace === NAMESPACE_DEFAULT ? root : `${namespacesFolder(root)}/${namespace}`;
 }
 
-/** Which namespace a root would be, by its path alone; undefined for all other roots. */
+/** Parses the root path of a non-default namespace. Returns undefined for any other path. */
 export function namespaceAt(path: string): NamespaceLocation | undefined {
   const [, root, namespace] = /^(\/.+)\/namespaces\/([^/]+)$/.exec(path) ?? [];
   return root === undefined || namespace === undefined ? undefined : { root, namespace };

@@ -5,46 +5,46 @@ import { programName } from './program-of.ts';
 import { type NewTask, SPEC_DEFAULTS, type TaskId, type TaskSpec, type TaskStatus, type WorkerRecord } from './task.ts';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from './task-id.ts';
 
-/** The queue of the tasks that tell somebody of something; consoles serve it. */
+/** The queue of notification tasks. Consoles serve it. */
 export const NOTICE_QUEUE = 'reeve-notify';
-/** The handler of these tasks. */
+/** The handler of notification tasks. */
 export const NOTICE_HANDLER = 'reeve.notify';
 
-/** Whether a worker is that of a console, which tells others of something and does nothing else. */
+/** Whether this is a console's worker, which only sends notifications. */
 export function isNotificationWorker({ queues }: Pick<WorkerRecord, 'queues'>): boolean {
   return queues.every((queue) => queue === NOTICE_QUEUE);
 }
 
-/** The longest address that can be told of the end of a task, characters. */
+/** Maximum length of a webhook URL. */
 export const NOTIFY_URL_MAX = 2_000;
 
-/** What is told, as the receiver gets it. */
+/** The body of a webhook. */
 export interface NoticeEvent {
   /** `task.succeeded`, `problems.changed`, … */
   readonly type: string;
-  /** When it happened, as ISO 8601. */
+  /** The event time in ISO 8601. */
   readonly timestamp: string;
-  /** The same for people: what chat programs show. */
+  /** A readable summary, which chat applications display. */
   readonly text: string;
   readonly data: object;
 }
 
-/** The payload of a task that tells somebody of something. */
+/** The payload of a notification task. */
 export interface Notice {
   readonly to: string;
   readonly event: NoticeEvent;
 }
 
-/** It is tried for hours: receivers have their maintenance, too. */
+/** Retries last for hours, to outlast a receiver's maintenance. */
 export const NOTICE_RETRY = { attemptsMax: 18, backoffMs: 5_000, backoffMaxMs: 3_600_000 };
 const TIMEOUT_MS = 30_000;
-/** A larger result is left out: whoever is told can ask for it. */
+/** A larger result is omitted. The receiver can fetch it. */
 const RESULT_BYTES_MAX = 16 * 1024;
 const TEXT_CHARACTERS_MAX = 500;
-/** Makes the id of a notice another one than that of its task, though both are made of the same random bits. */
+/** Makes a notification's id differ from its task's id, whose random bits it reuses. */
 const MASK = 0x55;
 
-/** The parts of a write that make a task: it, and the mark that somebody is to be told of its end. */
+/** Builds the operations that create a task: its znode and, if it has `notify`, its notification marker. */
 export function newTaskParts(
   layout: Layout,
   { taskId, spec }: NewTask,
@@ -53,12 +53,12 @@ export function newTaskParts(
   return [{ op: 'create', path: layout.task(taskId), data }, ...noticeMark(layout, { taskId, spec })];
 }
 
-/** The mark alone. It goes when the task is made that tells of the end, in the same write: so none is lost or told twice. */
+/** Builds the marker. It is deleted atomically with creating the notification task, so none is lost or duplicated. */
 export function noticeMark(layout: Layout, { taskId, spec }: NewTask): readonly TransactionPart[] {
   return spec.notify === undefined ? [] : [{ op: 'create', path: layout.notice(taskId), data: null }];
 }
 
-/** The task that tells `notice`; whoever makes it for the same thing gives it the same id. */
+/** Builds the task that delivers `notice`. Callers derive the id from the event, which deduplicates it. */
 export function buildNoticeTask(
   notice: Notice,
   { taskId, now }: { readonly taskId: TaskId; readonly now: number },
@@ -75,13 +75,13 @@ export function buildNoticeTask(
   return { taskId, spec };
 }
 
-/** The task that tells of the end of another one: always the same for the same end. */
+/** Builds the notification task for a finished task. The same completion always yields the same id. */
 export function buildCompletionNotice(
   { taskId, spec }: NewTask,
   { status, now }: { readonly status: TaskStatus; readonly now: number },
 ): NewTask | undefined {
   if (spec.notify === undefined) return undefined;
-  const event = eventOfEnd({ taskId, spec }, status);
+  const event = buildCompletionEvent({ taskId, spec }, status);
   return buildNoticeTask({ to: spec.notify, event }, { taskId: noticeId(taskId, status.finishedAt), now });
 }
 
@@ -93,7 +93,7 @@ function noticeId(taskId: TaskId, finishedAt: number): TaskId {
   );
 }
 
-function eventOfEnd({ taskId, spec }: NewTask, status: TaskStatus): NoticeEvent {
+function buildCompletionEvent({ taskId, spec }: NewTask, status: TaskStatus): NoticeEvent {
   const { work, queue, schedule } = spec;
   const { outcome, error, result, attempts, finishedAt, startedAt, workerId } = status;
   const isSmall = result === undefined || Buffer.byteLength(JSON.stringify(result)) <= RESULT_BYTES_MAX;
@@ -114,11 +114,11 @@ function eventOfEnd({ taskId, spec }: NewTask, status: TaskStatus): NoticeEvent 
     ...(!isSmall && { omitted: ['result'] }),
   };
   const why = error === undefined ? '' : `: ${error.message}`;
-  const text = `${name} ${WORDS[outcome]}${why}`.slice(0, TEXT_CHARACTERS_MAX);
+  const text = `${name} ${OUTCOME_TEXT[outcome]}${why}`.slice(0, TEXT_CHARACTERS_MAX);
   return { type: `task.${outcome}`, timestamp: new Date(finishedAt).toISOString(), text, data };
 }
 
-const WORDS = {
+const OUTCOME_TEXT = {
   succeeded: 'succeeded',
   failed: 'failed',
   cancelled: 'was cancelled',

@@ -1,43 +1,43 @@
 import { hash32 } from '@reeve/base';
 
-/** A master that stands for primary, as its place in the line tells. */
+/** A master's candidate in the election. */
 export interface ElectionCandidate {
   readonly masterId: string;
-  /** Lower goes first. Masters of earlier releases have none, and never let anybody pass. */
+  /** Lower ranks lead. Masters of earlier releases have no rank, and never yield. */
   readonly rank?: number;
-  /** Since when it is in line, by the coordinators' clock: it was up to date when it came. */
+  /** When it joined, on the coordinators' clock. It had loaded the tree by then. */
   readonly since: number;
 }
 
-/** What one master in the line knows when it looks whether it stands right. */
+/** One master's view of the election. */
 export interface ElectionView {
-  /** Everybody who stands, the primary first. */
+  /** All candidates in order, the primary first. */
   readonly line: readonly ElectionCandidate[];
-  /** Its own place. */
+  /** This master's index in `line`. */
   readonly own: number;
   readonly namespace: string;
   /**
-   * Who goes first among those of one rank: in each namespace another (`spread`), so that masters share the work; or
-   * whoever came first.
+   * The tie-break between equal ranks. `spread` orders them differently in each namespace, so that masters share the
+   * load. `by arrival` keeps the existing order.
    */
   readonly equals: 'spread' | 'by arrival';
-  /** By the coordinators' clock. */
+  /** On the coordinators' clock. */
   readonly now: number;
-  /** How long another must have stood before a primary lets it pass, milliseconds. */
+  /** How long a preferred master must have been a candidate before the primary yields to it. */
   readonly settledMs: number;
 }
 
 /**
- * What the master does. `step back`: to the end of the line; a primary hands over by that. `stay`: it stands right, or others
- * have to step back first; it looks again when the line changes, and at `again`.
+ * `step back`: rejoin at the back, which hands over if this is the primary. `stay`: the position is right, or others
+ * must step back first; check again when the candidates change, and at `again`.
  */
 export type ElectionStep = { readonly kind: 'step back' } | { readonly kind: 'stay'; readonly again?: number };
 
 const STAY: ElectionStep = { kind: 'stay' };
 
 /**
- * Brings the line into order, one step at a time. A backup lets pass who is to go before it. The primary lets only the very
- * first pass, and only when that comes next: so there is one hand-over, however many stand in line.
+ * Sorts the candidates, one step at a time. A standby yields to any preferred master behind it. The primary yields only
+ * to the best candidate, and only once that is next, so there is one handover however many candidates there are.
  */
 export function nextElectionStep(view: ElectionView): ElectionStep {
   const { line, own, now, settledMs } = view;
@@ -54,17 +54,17 @@ export function nextElectionStep(view: ElectionView): ElectionStep {
   return settledAt <= now ? { kind: 'step back' } : { kind: 'stay', again: settledAt };
 }
 
-/** Whether `a` is to stand before `b`. */
+/** Whether `a` is preferred to `b`. */
 function goesBefore({ namespace, equals }: ElectionView, a: ElectionCandidate, b: ElectionCandidate): boolean {
   if (a.rank === undefined) return false;
   if (b.rank === undefined) return true;
   if (a.rank !== b.rank) return a.rank < b.rank;
   if (equals === 'by arrival' || a.masterId === b.masterId) return false;
-  const [weightA, weightB] = [weightOf(namespace, a.masterId), weightOf(namespace, b.masterId)];
+  const [weightA, weightB] = [rendezvousWeight(namespace, a.masterId), rendezvousWeight(namespace, b.masterId)];
   return weightA === weightB ? a.masterId < b.masterId : weightA > weightB;
 }
 
-/** Depends on both names, so that each namespace has another order, and few change hands when a master comes or goes. */
-function weightOf(namespace: string, masterId: string): number {
+/** Rendezvous hashing: each namespace has its own order, and few change primary when a master joins or leaves. */
+function rendezvousWeight(namespace: string, masterId: string): number {
   return hash32(masterId, hash32(namespace, 0));
 }

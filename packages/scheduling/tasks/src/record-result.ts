@@ -1,20 +1,20 @@
 import type { RecordError } from './codec.ts';
 
-/** What reading one record gave. */
+/** The result of reading one record. */
 export type RecordResult<T> =
   | {
       readonly kind: 'found';
       readonly value: T;
-      /** The zxid that created the znode; for an assignment the fencing token. */
+      /** The zxid that created the znode. For an assignment, this is the fencing token. */
       readonly czxid: number;
-      /** When the znode was created, milliseconds since the epoch by the engine's clock. */
+      /** When the znode was created, in milliseconds since the epoch on the coordinators' clock. */
       readonly ctime: number;
       readonly version: number;
     }
   | { readonly kind: 'missing' }
   | { readonly kind: 'unreadable'; readonly error: RecordError };
 
-/** Why the engine refused an item: the code of the part that failed, and its position among the item's parts. */
+/** Why the coordinator rejected an item: the error code, and the index of the failed operation within the item. */
 export interface Refusal {
   readonly code: string;
   readonly part: number;

@@ -12,37 +12,37 @@ import type {
   TaskStatus,
 } from './task.ts';
 
-/** How many workers a repeatable task may lose before it is suspected of killing them, and ends `lost`. */
+/** A repeatable task that loses more workers than this is suspected of crashing them, and finishes as `lost`. */
 export const WORKERS_LOST_MAX = 5;
 
-// Half of each wait is left to chance, so that tasks that failed together do not come back together.
+// Half of each wait is random, so that tasks that failed together do not retry together.
 const RETRY_JITTER = 0.5;
 
-/** How an attempt ended, ready to be written: a final status, or what the next attempt needs to know. */
+/** The outcome of an attempt, ready to write: a final status or a retry record. */
 export type Completion = (
   | { readonly kind: 'final'; readonly taskId: TaskId; readonly status: TaskStatus }
   | { readonly kind: 'retry'; readonly taskId: TaskId; readonly record: RetryRecord }
 ) & {
-  /** The batch in which the worker was given the task. */
+  /** The batch that assigned the task. */
   readonly batch?: string | undefined;
 };
 
-/** One attempt, as its worker knows it. */
+/** One attempt, as seen by its worker. */
 export interface Attempt {
   readonly taskId: TaskId;
   readonly workerId: string;
   readonly assignment: Assignment;
-  /** When it was started, milliseconds since the epoch; none when it never was. */
+  /** The start time in milliseconds since the epoch. Absent if it never started. */
   readonly startedAt?: number | undefined;
   readonly host?: string | undefined;
   readonly release?: string | undefined;
-  /** The batch in which the worker was given the task. */
+  /** The batch that assigned the task. */
   readonly batch?: string | undefined;
-  /** The end of what it has written. */
+  /** The tail of its output. */
   readonly log?: string | undefined;
-  /** What is remembered of the attempts before. */
+  /** The history of earlier attempts. */
   readonly history?: readonly PastAttempt[] | undefined;
-  /** Whose child the task is. */
+  /** The task's parent. */
   readonly parent?: TaskId | undefined;
 }
 
@@ -67,7 +67,7 @@ export type AttemptResult = (
   readonly startedAt?: number;
 };
 
-/** When something ended, and the chance that spreads the next try. */
+/** The completion time, the retry policy and the source of jitter. */
 export interface CompletionContext {
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -75,36 +75,36 @@ export interface CompletionContext {
   readonly policy: RetryPolicy;
 }
 
-/** What an attempt's worker writes when the attempt has ended. */
-export function completeAttempt(attempt: Attempt, result: AttemptResult, moment: CompletionContext): Completion {
+/** Builds the record that a worker writes when an attempt finishes. */
+export function completeAttempt(attempt: Attempt, result: AttemptResult, context: CompletionContext): Completion {
   switch (result.kind) {
     case 'succeeded':
-      return finalEnding(attempt, 'succeeded', { result: result.result, now: moment.now });
+      return buildFinal(attempt, 'succeeded', { result: result.result, now: context.now });
     case 'failed':
-      if (result.error.code === 'cancelled') return cancelledEnding(attempt, result.error, moment.now);
+      if (result.error.code === 'cancelled') return buildCancelled(attempt, result.error, context.now);
       if (result.retry === 'reassign' && attempt.assignment.repeat === 'repeatable') {
-        return endOfStoppedWorker(attempt, moment.now);
+        return buildReassignment(attempt, context.now);
       }
-      return mayRunAgain(attempt, result, moment.policy)
-        ? retryEnding(attempt, result, moment)
-        : finalEnding(attempt, 'failed', { error: result.error, now: moment.now });
+      return shouldRetry(attempt, result, context.policy)
+        ? buildRetry(attempt, result, context)
+        : buildFinal(attempt, 'failed', { error: result.error, now: context.now });
     default:
       return unreachable(result);
   }
 }
 
-/** However often that happens, the task runs again: a long one may outlive many workers. */
-function endOfStoppedWorker(ended: Attempt, now: number): Completion {
+/** A graceful stop always retries the task, because a long task may outlive many workers. */
+function buildReassignment(ended: Attempt, now: number): Completion {
   const { taskId, workerId, assignment } = ended;
   const { attempt, workersLost, workersStopped = 0 } = assignment;
   const lastError = { code: 'worker_lost', message: `worker ${workerId} was stopped` };
   const counts = { attempts: attempt, workersLost: workersLost + 1, workersStopped: workersStopped + 1 };
   const history = historyWith(ended, lastError, now);
-  const record = { ...counts, notBefore: 0, lastError, ...logOf(ended), history };
+  const record = { ...counts, notBefore: 0, lastError, ...logField(ended), history };
   return { kind: 'retry', taskId, record, batch: ended.batch };
 }
 
-/** What the primary writes for an assignment whose worker is gone. */
+/** Builds the record that the primary writes for an assignment whose worker is gone. */
 export function completeLostAttempt(attempt: Attempt, now: number): Completion {
   const { taskId, workerId, assignment } = attempt;
   const { workersStopped = 0 } = assignment;
@@ -112,12 +112,12 @@ export function completeLostAttempt(attempt: Attempt, now: number): Completion {
   const workersLost = assignment.workersLost + 1;
   const code = 'worker_lost';
   if (assignment.repeat === 'once') {
-    const message = `worker ${workerId} was lost with this task, which may run only once: find out what it did, then retry or drop it`;
-    return finalEnding(attempt, 'lost', { error: { code, message }, now });
+    const message = `worker ${workerId} was lost while running this at-most-once task; check its side effects, then retry or delete it`;
+    return buildFinal(attempt, 'lost', { error: { code, message }, now });
   }
   if (workersLost - workersStopped > WORKERS_LOST_MAX) {
-    const message = `${workersLost - workersStopped} workers were lost with this task, the last was ${workerId}: it may be what ends them`;
-    return finalEnding(attempt, 'lost', { error: { code, message }, now });
+    const message = `${workersLost - workersStopped} workers were lost while running this task, most recently ${workerId}; the task may be crashing them`;
+    return buildFinal(attempt, 'lost', { error: { code, message }, now });
   }
   const lastError = { code, message: `worker ${workerId} was lost` };
   return {
@@ -136,16 +136,16 @@ export function completeLostAttempt(attempt: Attempt, now: number): Completion {
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
-function mayRunAgain({ assignment }: Attempt, { retry }: Failed, policy: RetryPolicy): boolean {
+function shouldRetry({ assignment }: Attempt, { retry }: Failed, policy: RetryPolicy): boolean {
   return retry === 'policy' && assignment.repeat === 'repeatable' && ownFailures(assignment) < policy.attemptsMax;
 }
 
-/** Failed attempts, this one included; those that ended with their worker do not use up the policy. */
+/** Counts failed attempts, including this one. Attempts lost with their worker do not use up retries. */
 function ownFailures({ attempt, workersLost }: Assignment): number {
   return Math.max(1, attempt - workersLost);
 }
 
-function retryEnding(
+function buildRetry(
   ended: Attempt,
   { error, tryAfterMs }: Failed,
   { now, random, policy }: CompletionContext,
@@ -156,18 +156,18 @@ function retryEnding(
   const { attempt, workersLost, workersStopped } = assignment;
   const counts = { attempts: attempt, workersLost, ...(workersStopped !== undefined && { workersStopped }) };
   const history = historyWith(ended, error, now);
-  const record = { ...counts, notBefore, lastError: error, ...logOf(ended), history };
+  const record = { ...counts, notBefore, lastError: error, ...logField(ended), history };
   return { kind: 'retry', taskId, record, batch: ended.batch };
 }
 
-function cancelledEnding(attempt: Attempt, error: TaskError, now: number): Completion {
+function buildCancelled(attempt: Attempt, error: TaskError, now: number): Completion {
   const { cancellation } = attempt.assignment;
-  if (cancellation === undefined) return finalEnding(attempt, 'cancelled', { error, now });
-  const told = { ...error, message: `${error.message}${describeCanceller(cancellation)}` };
-  return finalEnding(attempt, 'cancelled', { error: told, cancellation, now });
+  if (cancellation === undefined) return buildFinal(attempt, 'cancelled', { error, now });
+  const annotated = { ...error, message: `${error.message}${describeCanceller(cancellation)}` };
+  return buildFinal(attempt, 'cancelled', { error: annotated, cancellation, now });
 }
 
-function logOf({ log }: Attempt): { readonly log?: string } {
+function logField({ log }: Attempt): { readonly log?: string } {
   return log === undefined ? {} : { log };
 }
 
@@ -178,12 +178,12 @@ type Final = {
   readonly cancellation?: Cancellation;
 };
 
-type Unfinished = { -readonly [K in keyof TaskStatus]: TaskStatus[K] };
+type MutableStatus = { -readonly [K in keyof TaskStatus]: TaskStatus[K] };
 
-// Field by field: an object that is put together from parts takes several times as long, and this is done for each task.
-function finalEnding(attempt: Attempt, outcome: Outcome, { now, result, error, cancellation }: Final): Completion {
+// Assigns field by field, because spreading is several times slower and this runs for every task.
+function buildFinal(attempt: Attempt, outcome: Outcome, { now, result, error, cancellation }: Final): Completion {
   const { taskId, workerId, assignment, host, release, startedAt, log, history, parent, batch } = attempt;
-  const status: Unfinished = { outcome, attempts: assignment.attempt, workerId, finishedAt: now };
+  const status: MutableStatus = { outcome, attempts: assignment.attempt, workerId, finishedAt: now };
   if (result !== undefined) status.result = result;
   if (error !== undefined) status.error = error;
   if (host !== undefined) status.host = host;

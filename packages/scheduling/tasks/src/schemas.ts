@@ -25,7 +25,6 @@ import { isUniqueKey, UNIQUE_HASH, UNIQUE_KEY_RULE, type UniqueRecord } from './
 import { isLabel, LABEL_RULE, LABELS_MAX } from './worker-demands.ts';
 
 const count = z.int().min(0);
-/** The name of a queue. */
 export const queueName = z.string().regex(QUEUE_NAME, QUEUE_NAME_RULE);
 const strings = z.record(z.string(), z.string());
 
@@ -74,10 +73,10 @@ const spec = z.object({
     .exactOptional(),
   on: strings
     .refine((on) => Object.entries(on).every(([name, value]) => isLabel(name, value)), `a label is ${LABEL_RULE}`)
-    .refine((on) => Object.keys(on).length <= LABELS_MAX, `a task asks for at most ${LABELS_MAX} labels`)
+    .refine((on) => Object.keys(on).length <= LABELS_MAX, `a task may require at most ${LABELS_MAX} labels`)
     .exactOptional(),
   memoryMb: z.int().min(1).max(MEMORY_MB_MAX).exactOptional(),
-  // Nothing depends on them: a later release may allow more.
+  // Not validated strictly: nothing depends on them, and a later release may allow more.
   tags: strings.exactOptional(),
   schedule: tick.exactOptional(),
   parent: z.string().refine(isTaskId).exactOptional(),
@@ -236,7 +235,7 @@ const progress = z.object({
   tasks: z.record(z.string(), z.object({ fraction: z.number(), note: z.string().exactOptional(), at: z.number() })),
 });
 
-/** What each record must look like; unknown fields are dropped. */
+/** The schema of each record. Unknown fields are dropped. */
 export const schemas: { readonly [K in RecordName]: z.ZodType<Records[K]> } = {
   spec: exactly<TaskSpec>()(spec),
   assignment: exactly<Assignment>()(assignment),
@@ -255,7 +254,7 @@ export const schemas: { readonly [K in RecordName]: z.ZodType<Records[K]> } = {
   ),
 };
 
-/** Takes a schema of exactly `T`: one that lacks a field of `T`, or has it otherwise, does not compile. */
+/** Accepts only a schema of exactly `T`. A missing or different field fails to compile. */
 function exactly<T>(): <S extends z.ZodType>(schema: S & Check<T, z.output<S>>) => S {
   return (schema) => schema;
 }
@@ -266,5 +265,5 @@ type Differing<A, B> = {
 }[keyof A | keyof B];
 type IsSame<A, B> =
   (<T>() => T extends Writable<A> ? 1 : 2) extends <T>() => T extends Writable<B> ? 1 : 2 ? true : false;
-/** Schemas do not say `readonly`. */
+/** Schema output types are not `readonly`. */
 type Writable<T> = T extends object ? { -readonly [K in keyof T]: Writable<T[K]> } : T;

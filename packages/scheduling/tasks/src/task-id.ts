@@ -1,12 +1,12 @@
 import { invariant } from '@reeve/base';
 
-/** A task's identity: a UUID version 7 made by the submitter, so 128 bits in order of time; a submit is idempotent. */
+/** A task id: a UUIDv7, ordered by time. The submitter creates it, which makes submitting idempotent. */
 export type TaskId = string & { readonly brand: 'TaskId' };
 
-/** How many random bytes `newTaskId` needs. */
+/** Number of random bytes that `newTaskId` needs. */
 export const TASK_ID_RANDOM_BYTES = 10;
 
-/** The first 48 bits, with the hyphen among them. */
+/** The length of the 48-bit timestamp, including its hyphen. */
 const TIME_CHARACTERS = 13;
 const HYPHEN = 0x2d;
 const DIGIT_0 = 0x30;
@@ -15,9 +15,9 @@ const LETTER_A = 0x61;
 const PATTERN = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 
 /**
- * A new task id: a UUID version 7 (RFC 9562, section 5.7) of the time in milliseconds and 74 of the random bits.
+ * Creates a UUIDv7 (RFC 9562, section 5.7) from a time in milliseconds and 74 random bits.
  *
- * @param random `TASK_ID_RANDOM_BYTES` bytes, uniformly random
+ * @param random `TASK_ID_RANDOM_BYTES` uniformly random bytes
  */
 export function newTaskId(now: number, random: Uint8Array): TaskId {
   invariant(random.length >= TASK_ID_RANDOM_BYTES, 'a task id needs 10 random bytes');
@@ -27,15 +27,15 @@ export function newTaskId(now: number, random: Uint8Array): TaskId {
   return `${time.slice(0, 8)}-${time.slice(8)}-7${low.slice(1, 4)}-${variant.toString(16)}${low.slice(6, 8)}-${low.slice(8)}` as TaskId;
 }
 
-/** Whether `text` is a task id as `newTaskId` makes them. */
+/** Whether `text` is a lowercase UUIDv7. */
 export function isTaskId(text: string): text is TaskId {
   return PATTERN.test(text);
 }
 
-/** When the submitter made the id, milliseconds since the epoch by its clock. */
+/** Returns an id's timestamp, in milliseconds since the epoch on the submitter's clock. */
 export function taskIdTime(taskId: TaskId): number {
   let time = 0;
-  // Digit by digit: a primary that takes over does this for every task there is.
+  // Parsed by hand for speed: a new primary does this for every task.
   for (let at = 0; at < TIME_CHARACTERS; at += 1) {
     const code = taskId.charCodeAt(at);
     if (code !== HYPHEN) time = time * 16 + (code < LETTER_A ? code - DIGIT_0 : code - LETTER_A + 10);

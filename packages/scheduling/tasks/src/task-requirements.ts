@@ -2,23 +2,19 @@ import type { TaskSpec, WorkerRecord } from './task.ts';
 import { meets, type WorkerDemands } from './worker-demands.ts';
 import { parseWorkflowName } from './workflow-handler.ts';
 
-/**
- * What a worker must offer to be given a task: the queue, the handler or the right to run commands, and the labels and the
- * memory that it asks for.
- */
+/** What a worker must offer to run a task: the queue, the handler or permission to run commands, labels and memory. */
 export interface TaskRequirements extends WorkerDemands {
   readonly queue: string;
   /** The handler's name; undefined for a command. */
   readonly handler: string | undefined;
   readonly repeat: TaskSpec['repeat'];
   /**
-   * Whether it may wait at a worker for a slot. What may run once must not, nor what holds a place under a key. `no_slot`: it
-   * needs none, whatever else it says, as workflows only wait for their steps.
+   * Whether it may be queued at a worker before a slot is free. At-most-once tasks and tasks with concurrency keys may
+   * not. `no_slot` overrides that for workflows, which need no slot because they only wait for their steps.
    */
   readonly prefetch: 'allowed' | 'never' | 'no_slot';
 }
 
-/** What `spec` needs of a worker. */
 export function toRequirements({ work, queue, repeat, keys, on, memoryMb }: TaskSpec): TaskRequirements {
   const handler = work.kind === 'handler' ? work.handler : undefined;
   const isHeldBack = repeat === 'once' || keys !== undefined;
@@ -29,12 +25,12 @@ export function toRequirements({ work, queue, repeat, keys, on, memoryMb }: Task
   return { ...needs, ...(on && { on }), ...(memoryMb !== undefined && { memoryMb }) };
 }
 
-/** Whether a worker that says this of itself may run such a task, as far as it has room. */
+/** Whether a worker is eligible for such a task, regardless of free slots. */
 export function offers(record: WorkerRecord, requirements: TaskRequirements): boolean {
   return runsWork(record, requirements) && meets(record, requirements);
 }
 
-/** Whether a worker serves the queue and has what a task runs. */
+/** Whether a worker serves the queue and can run the handler or command. */
 export function runsWork(record: WorkerRecord, { queue, handler }: TaskRequirements): boolean {
   if (!record.queues.includes(queue)) return false;
   if (handler === undefined) return record.runs.includes('commands');

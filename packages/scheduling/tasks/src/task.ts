@@ -5,7 +5,9 @@ import type { UniqueKey, UniqueRecord } from './unique-key.ts';
 export { parseWorkflowName, workflowHandler } from './workflow-handler.ts';
 export type { TaskId };
 
-/** What a task runs: a handler that a worker has loaded, or a command (`argv`, no shell unless `shell` is given). */
+/**
+ * What a task runs: a handler that a worker has loaded, or a command. A command uses no shell unless `shell` is set.
+ */
 export type Work =
   | { readonly kind: 'handler'; readonly handler: string; readonly payload: unknown }
   | {
@@ -13,104 +15,105 @@ export type Work =
       readonly argv: readonly string[];
       readonly cwd?: string;
       readonly env?: Readonly<Record<string, string>>;
-      /** A line for `/bin/sh -c`; `argv` then becomes its `$0 $1 …`. */
+      /** A command line for `/bin/sh -c`. `argv` becomes its `$0 $1 …`. */
       readonly shell?: string;
     };
 
-/** A task with what it asks, before it is submitted. */
+/** A task to submit. */
 export interface NewTask {
   readonly taskId: TaskId;
   readonly spec: TaskSpec;
 }
 
-/** When a failed attempt is followed by another. */
+/** How failed attempts are retried. */
 export interface RetryPolicy {
-  /** The most attempts there may be, the first included; at least 1. */
+  /** Maximum number of attempts, including the first. At least 1. */
   readonly attemptsMax: number;
-  /** The wait after the first failure, milliseconds; it doubles with each further one, with jitter. */
+  /** The wait after the first failure, in milliseconds. It doubles with each further failure, with jitter. */
   readonly backoffMs: number;
-  /** The longest wait, milliseconds. */
+  /** The maximum wait, in milliseconds. */
   readonly backoffMaxMs: number;
 }
 
-/** A span, as W3C Trace Context writes it in headers. */
+/** A span in W3C Trace Context format. */
 export interface TraceContext {
   readonly traceparent: string;
   readonly tracestate?: string;
-  /** `child`: the spans of attempts are below it. Otherwise they link to it. */
+  /** `child` makes attempt spans children of this span. Otherwise they link to it. */
   readonly as?: 'child';
 }
 
-/** Both fields of it together have at most so many characters. */
+/** Maximum combined length of `traceparent` and `tracestate`. */
 export const TRACE_CHARACTERS_MAX = 512;
 
-/** The tick of a schedule that a task is for. */
+/** The schedule tick that a task runs for. */
 export interface ScheduleTick {
   readonly name: string;
-  /** The moment that was meant, milliseconds since the epoch; not when it runs. */
+  /** The scheduled time in milliseconds since the epoch, not the actual start time. */
   readonly at: number;
-  /** The tick before it. */
+  /** The scheduled time of the previous tick. */
   readonly previousAt?: number;
-  /** How much later it was submitted. */
+  /** How long after the scheduled time it was submitted. */
   readonly lateMs: number;
-  /** How many ticks it stands for beside its own. */
+  /** Number of missed ticks that this run also covers. */
   readonly missed: number;
   readonly reason: 'tick' | 'run' | 'backfill';
 }
 
-/** What was asked: immutable once submitted (znode `tasks/<bucket>/<taskId>`). */
+/** The task spec, stored in the znode `tasks/<bucket>/<taskId>`. Only manual moves change it after submission. */
 export interface TaskSpec {
   readonly work: Work;
-  /** The queue it waits in; `default` unless given. Letters, digits, `.`, `_`, `-`; at most 128. */
+  /** The queue name: up to 128 letters, digits, `.`, `_` and `-`. Default: `default`. */
   readonly queue: string;
-  /** Higher goes first among the waiting tasks of a worker's queues; -1000 … 1000, 0 unless given. */
+  /** From -1000 to 1000. Higher priorities start first among a worker's queues. Default: 0. */
   readonly priority: number;
   /**
-   * Not started before this time (milliseconds since the epoch); 0 = at once. Written by the submitter's clock, as
-   * `submittedAt` is; read by that of the coordinators (`readingOfSpec`), so that only the time between the two counts.
+   * The earliest start time in milliseconds since the epoch, or 0 for no delay. Like `submittedAt`, it is written on
+   * the submitter's clock. Readers convert it to the coordinators' clock, so only the difference between the two
+   * matters.
    */
   readonly notBefore: number;
-  /** The most milliseconds one attempt may run; 0 = no limit. */
+  /** The time limit of one attempt in milliseconds, or 0 for none. */
   readonly timeoutMs: number;
   readonly retry: RetryPolicy;
-  /** `once`: never started twice, whatever happens (invariant I5); it ends `lost` when nobody can know. */
+  /** `once` makes it an at-most-once task (invariant I5). It finishes as `lost` if its outcome is unknown. */
   readonly repeat: 'repeatable' | 'once';
-  /** Keys `family:value` that limit how many tasks run at the same time; at most 4. */
+  /** Up to 4 concurrency keys, each `family:value`. */
   readonly keys?: readonly string[];
-  /** Labels that its worker must have, each with this value; at most 8. */
+  /** Up to 8 labels that its worker must have. */
   readonly on?: Readonly<Record<string, string>>;
-  /** The memory that its worker must offer to each task, mebibytes. */
+  /** The memory per task that its worker must offer, in MiB. */
   readonly memoryMb?: number;
-  /** What people find it by; at most 16. */
+  /** Up to 16 searchable tags. */
   readonly tags?: Tags;
-  /** The schedule that made it, and the tick that it is for. */
+  /** The schedule and tick that submitted it. */
   readonly schedule?: ScheduleTick;
-  /** The task whose attempt has submitted it. */
+  /** The task that submitted it. */
   readonly parent?: TaskId;
-  /** The task that it repeats, with changes: that one stays as it is. */
+  /** The task that it reruns with changes. The original is left unchanged. */
   readonly retryOf?: TaskId;
-  /** Who has submitted it, where that was said. */
+  /** Who submitted it, if given. */
   readonly by?: string;
-  /** The key of which there is at most one unfinished task. */
+  /** Its deduplication key. At most one task per key is unfinished. */
   readonly unique?: UniqueKey;
-  /** Who is told of its end: an address that takes webhooks. */
+  /** The webhook URL to notify when it finishes. */
   readonly notify?: string;
-  /** The span that has submitted it. */
+  /** The span that submitted it. */
   readonly trace?: TraceContext;
-  /** How often somebody has changed it while it waited: put it into another queue, or had it start at once. */
+  /** Number of manual changes while it waited: moves to another queue, and immediate starts. */
   readonly moved?: number;
   /** Orders tasks with a serial key that were submitted in one transaction. */
   readonly position?: number;
-  /** When it was submitted, by the submitter's clock. */
+  /** The submission time on the submitter's clock. */
   readonly submittedAt: number;
 }
 
-/** Why an attempt did not succeed. */
+/** Why an attempt failed. */
 export interface TaskError {
   /**
    * `handler_failed` (it threw), `handler_exited` (process.exit, a crash, out of memory), `handler_unknown`,
-   * `command_failed` (exit code or signal), `timed_out`, `worker_lost`, `cancelled`, `payload_invalid`, `result_invalid`,
-   * `spec_invalid` (the primary could not read what was asked).
+   * `command_failed` (exit code or signal), `timed_out`, `worker_lost`, `cancelled`, `payload_invalid`,
+   * `result_invalid`, or `spec_invalid` (the primary could not read the spec).
    */
   readonly code: string;
   readonly message: string;
@@ -126,10 +129,10 @@ export interface TaskError {
   /** Set if the command wrote more than `stdout` holds. */
   readonly stdoutTruncated?: true;
   readonly stderrTruncated?: true;
-  /** For a command: what it exited with. */
+  /** A command's exit code. */
   readonly exitCode?: number;
   readonly signal?: string;
-  /** The last bytes of what a command wrote (at most 8 KiB each). */
+  /** The tail of a command's output, at most 8 KiB per stream. */
   readonly stdout?: string;
   readonly stderr?: string;
   /** For a workflow: how each step finished (`succeeded`, `failed`, or the reason why it was skipped). */
@@ -140,198 +143,204 @@ export interface TaskError {
 export interface ErrorDetail {
   readonly name?: string;
   readonly code?: string;
-  /** Cut after 500 characters. */
+  /** Truncated to 500 characters. */
   readonly message: string;
   readonly cause?: ErrorDetail;
   readonly errors?: readonly ErrorDetail[];
   readonly errorsOmitted?: number;
 }
 
-/** How a task can end. */
+/** The possible outcomes of a task. */
 export type Outcome = 'succeeded' | 'failed' | 'cancelled' | 'lost' | 'expired';
 
-/** The final status of a task (znode `statuses/<bucket>/<taskId>`): it exists once, and never changes. */
+/** A task's final status, stored in the znode `statuses/<bucket>/<taskId>`. Written once and never changed. */
 export interface TaskStatus {
   readonly outcome: Outcome;
-  /** What the handler returned, or for a command `{ exitCode, stdout, stderr }`. Only when succeeded. */
+  /** The handler's return value, or `{ exitCode, stdout, stderr }` for a command. Present only on success. */
   readonly result?: unknown;
   readonly error?: TaskError;
-  /** How many attempts were started. */
+  /** Number of attempts started. */
   readonly attempts: number;
   /** The worker of the last attempt. */
   readonly workerId?: string;
-  /** The host of that worker. */
+  /** That worker's host. */
   readonly host?: string;
-  /** The release that it ran: its label `release`. */
+  /** That worker's `release` label. */
   readonly release?: string;
   readonly startedAt?: number;
   readonly finishedAt: number;
-  /** The end of what the last attempt of a handler wrote, at most `LOG_BYTES_MAX`; less of one that succeeded. */
+  /** The tail of the last attempt's handler output: at most `LOG_BYTES_MAX`, and less on success. */
   readonly log?: string;
-  /** The attempts before the last, the oldest first: at most `HISTORY_MAX`. */
+  /** Up to `HISTORY_MAX` earlier attempts, oldest first. */
   readonly history?: readonly PastAttempt[];
-  /** Who did not want it any more, where that was said. */
+  /** Who cancelled it and why, if given. */
   readonly cancellation?: Cancellation;
   /**
-   * The task that has submitted it: as long as that is unfinished, this one is kept. Copied from the specification by its
-   * worker; missing where none has ended it, or one of an earlier release.
+   * The task that submitted it. This task is retained while its parent is unfinished. The worker copies it from the
+   * spec, so it is missing if no worker finished the task, or one of an earlier release did.
    */
   readonly parent?: TaskId;
 }
 
-/** An attempt that is over, in short. */
+/** A summary of a finished attempt. */
 export interface PastAttempt {
-  /** Counted from 1. */
+  /** Starts at 1. */
   readonly attempt: number;
   readonly workerId: string;
   readonly host?: string;
-  /** The label `release` of that worker. */
+  /** That worker's `release` label. */
   readonly release?: string;
-  /** Missing when it was not started, or nobody is left to say when. */
+  /** Missing if it never started, or its worker was lost. */
   readonly startedAt?: number;
   readonly endedAt: number;
-  /** `succeeded`, or the code of its error. */
+  /** `succeeded`, or its error code. */
   readonly code: string;
-  /** The first words of its error. */
+  /** The start of its error message. */
   readonly message?: string;
 }
 
-/** A wish that a task be cancelled (znode `cancels/<bucket>/<taskId>`, which may be empty). */
+/** A cancellation request, stored in the znode `cancels/<bucket>/<taskId>`, which may be empty. */
 export interface Cancellation {
   readonly by?: string;
   readonly reason?: string;
 }
 
-/** The same, as it stands in that znode. */
+/** A cancellation request as stored. */
 export interface CancellationRequest extends Cancellation {
-  /** The task that has taken its place, with the same unique key. */
+  /** The task with the same deduplication key that replaced it. */
   readonly replacedBy?: TaskId;
 }
 
-/** What earlier attempts left behind (znode `retries/<bucket>/<taskId>`): present only while a task waits or runs again. */
+/** The record of earlier attempts, stored in the znode `retries/<bucket>/<taskId>` until the task finishes. */
 export interface RetryRecord {
-  /** How many attempts were started so far. */
+  /** Number of attempts started so far. */
   readonly attempts: number;
-  /** How many of them ended with their worker rather than by their own fault; these do not use up the policy. */
+  /** Number of attempts that were lost with their worker. They do not use up retries. */
   readonly workersLost: number;
-  /** How many of those workers were stopped on purpose: that says nothing against the task. */
+  /** How many of those workers were stopped gracefully, which does not count against the task. */
   readonly workersStopped?: number;
-  /** The next attempt starts no earlier, by the coordinators' clock. */
+  /** The earliest start of the next attempt, on the coordinators' clock. */
   readonly notBefore: number;
   readonly lastError?: TaskError;
-  /** The end of what the last attempt of a handler wrote, at most `LOG_BYTES_MAX`. */
+  /** The tail of the last attempt's handler output, at most `LOG_BYTES_MAX`. */
   readonly log?: string;
-  /** These attempts, the oldest first: at most `HISTORY_MAX`. */
+  /** Up to `HISTORY_MAX` attempts, oldest first. */
   readonly history?: readonly PastAttempt[];
 }
 
-/** Who is on a task now (znode `assignments/<workerId>/<taskId>`); its czxid is the fencing token. */
+/**
+ * A task's current assignment, stored in the znode `assignments/<workerId>/<taskId>`. Its czxid is the fencing token.
+ */
 export interface Assignment {
-  /** Which attempt this is, counted from 1. */
+  /** The attempt number, starting at 1. */
   readonly attempt: number;
-  /** How many earlier attempts ended with their worker. */
+  /** Number of earlier attempts that were lost with their worker. */
   readonly workersLost: number;
-  /** How many of those workers were stopped on purpose. */
+  /** How many of those workers were stopped gracefully. */
   readonly workersStopped?: number;
-  /** Copied from the specification, so that a lost worker's assignments can be moved without reading those. */
+  /** Copied from the spec, so that a lost worker's tasks can be reassigned without reading their specs. */
   readonly repeat: TaskSpec['repeat'];
-  /** Set by the primary while the attempt runs (`data_changed` tells the worker): it is to end as `cancelled`. */
+  /** Set by the primary to cancel the running attempt. The worker sees a `data_changed` event. */
   readonly cancel?: 'requested';
-  /** Who wants that, where it was said. */
+  /** Who cancelled it and why, if given. */
   readonly cancellation?: Cancellation;
   /**
-   * Set by the primary for a task that may run only once, where the worker announces starts; the worker removes it before
-   * it starts the attempt. As long as it is there, the attempt has certainly not begun.
+   * Set by the primary for an at-most-once task, if the worker announces starts. The worker removes it before starting
+   * the attempt, so while it is present the attempt has definitely not started.
    */
   readonly started?: 'not_yet';
-  /** The batch in which the worker was given it: the same attempt goes on. */
+  /** The batch that first assigned the task. The same attempt continues. */
   readonly batch?: string;
 }
 
-/** What a batch says of each of its tasks. */
+/** The implicit assignment of every task in a batch. */
 export const FIRST_ATTEMPT: Assignment = { attempt: 1, workersLost: 0, repeat: 'repeatable' };
 
 /**
- * Tasks that a worker was given together, for a first attempt each (znode `batches/<workerId>/<name>`). A task is its worker's
- * as long as the znode is there, and the task has neither a status nor a retry record.
+ * Tasks assigned to a worker together for their first attempt, stored in the znode `batches/<workerId>/<name>`. The
+ * worker owns a task while this znode exists and the task has no status or retry record.
  */
 export interface BatchRecord {
   readonly taskIds: readonly TaskId[];
 }
 
 /**
- * What a worker says of itself (ephemeral znode `workers/<workerId>`). A workerId is never used again: a worker that has
- * lost its session registers under a new one, so whatever is assigned to an id that is gone has nobody working on it.
+ * A worker's registration, stored in the ephemeral znode `workers/<workerId>`. Ids are never reused: a worker that
+ * loses its session registers under a new one. So no worker is running the tasks assigned to a missing id.
  */
 export interface WorkerRecord {
   readonly host: string;
   readonly pid: number;
-  /** How many attempts it runs at the same time. */
+  /** Maximum number of concurrent attempts. */
   readonly slots: number;
   readonly queues: readonly string[];
   /** The handlers that it has loaded. */
   readonly handlers: readonly string[];
-  /** `commands` when it may run commands as well. */
+  /** Includes `commands` if it may run commands. */
   readonly runs: readonly ('handlers' | 'commands')[];
-  /** `draining`: it finishes what it has and takes nothing new. */
+  /** `draining`: it finishes its tasks and takes no new ones. */
   readonly phase: 'accepting' | 'draining';
   readonly labels: Readonly<Record<string, string>>;
-  /** The memory that each task may take, mebibytes, where that is known. */
+  /** The memory available to each task in MiB, if known. */
   readonly memoryMb?: number;
   readonly fleet: string;
   readonly startedAt: number;
   /** `starts`: it removes `started` from an assignment before it starts the attempt. */
   readonly announces?: 'starts';
-  /** Where what its tasks write can be asked for: `http://host:port`. */
+  /** The address that serves its tasks' output: `http://host:port`. */
   readonly logs?: string;
-  /** `batches`: it takes tasks in batches too. */
+  /** `batches`: it also accepts batch assignments. */
   readonly takes?: 'batches';
-  /** `run`: it runs workflows, of which it needs to have loaded nothing. */
+  /** `run`: it runs workflows, which need no loaded handler. */
   readonly workflows?: 'run';
 }
 
-/** Where a worker ran and what, for those who ask when it is gone. */
+/** A worker's host and release, kept for after it is gone. */
 export interface WorkerOrigin {
   readonly host: string;
   readonly release: string | undefined;
 }
 
-/** The place of a worker, by what it says of itself. */
 export function toWorkerOrigin({ host, labels }: Pick<WorkerRecord, 'host' | 'labels'>): WorkerOrigin {
   return { host, release: labels.release || undefined };
 }
 
-/** What attempts of a task have saved for the next one (znode `checkpoints/<bucket>/<taskId>`); gone when it is finished. */
+/** The state saved for a task's next attempt, stored in the znode `checkpoints/<bucket>/<taskId>` until it finishes. */
 export interface CheckpointRecord {
   readonly state: unknown;
-  /** Which attempt has saved it. */
+  /** The attempt that saved it. */
   readonly attempt: number;
 }
 
-/** How far a task is, as its handler says. */
+/** A task's progress, as reported by its handler. */
 export interface Progress {
   /** From 0 to 1. */
   readonly fraction: number;
   readonly note?: string;
-  /** When it was said, milliseconds since the epoch. */
+  /** When it was reported, in milliseconds since the epoch. */
   readonly at: number;
 }
 
-/** How far the tasks of a worker are (ephemeral znode `progress/<workerId>`). A hint: it may lag behind, or be missing. */
+/**
+ * The progress of a worker's tasks, in the ephemeral znode `progress/<workerId>`. Only a hint: it may lag or be
+ * missing.
+ */
 export interface ProgressRecord {
   readonly tasks: Readonly<Record<string, Progress>>;
 }
 
-/** Who decides now (znode `primary`); the version of that znode is the epoch, the fence of all it writes. */
+/**
+ * The current primary, stored in the znode `primary`. That znode's version is the epoch, which fences all its writes.
+ */
 export interface PrimaryRecord {
   readonly masterId: string;
   readonly host: string;
   readonly pid: number;
-  /** When it took over, by its own clock. */
+  /** When it took over, on its own clock. */
   readonly since: number;
-  /** Who leads when several could: lower goes first. Masters of earlier releases have none. */
+  /** Its election priority; lower ranks lead. Masters of earlier releases have none. */
   readonly rank?: number;
-  /** `batches`: it knows that the tasks of a batch are assigned. */
+  /** `batches`: it treats the tasks in a batch as assigned. */
   readonly knows?: 'batches';
   /** Present while the terms of this master keep failing. */
   readonly failing?: PrimaryFailure;
@@ -339,70 +348,70 @@ export interface PrimaryRecord {
 
 /** Why a primary is unhealthy. */
 export interface PrimaryFailure {
-  /** How many terms in a row have failed. */
+  /** Number of consecutive failed terms. */
   readonly terms: number;
   /** The last error. */
   readonly reason: string;
 }
 
-/** How it stands with a namespace (znode `namespaces/<name>`, under which it lives). */
+/** A namespace's state, stored in its root znode `namespaces/<name>`. */
 export interface NamespaceRecord {
-  /** `deleting`: somebody deletes it, or began to. No master stands there. */
+  /** `deleting`: its deletion has started, and masters have left it. */
   readonly phase: 'in_use' | 'deleting';
-  /** Until it has those of the default one: whoever makes it may be interrupted. */
+  /** Set until it has inherited the default namespace's roles, because its creation may be interrupted. */
   readonly roles?: 'to_inherit';
   readonly bounds?: NamespaceBounds;
 }
 
-/** How much a namespace may have; what is not named is not bounded. */
+/** A namespace's resource limits. An absent field means unlimited. */
 export interface NamespaceBounds {
-  /** Tasks that wait or run. */
+  /** Waiting and running tasks. */
   readonly tasks?: number;
-  /** Of all that it holds, finished tasks too. */
+  /** All stored data, including finished tasks. */
   readonly bytes?: number;
   readonly workers?: number;
 }
 
-/** Why a namespace takes no tasks for now (znode `full`, which is empty otherwise). */
+/** Why a namespace currently rejects tasks, stored in the znode `full`, which is otherwise empty. */
 export interface Fullness {
   readonly bound: 'tasks' | 'bytes';
   readonly max: number;
 }
 
-/** The longest specification or status, bytes: what is larger belongs into a store of its own, and its address here. */
+/** Maximum size of a spec or status. Store larger data elsewhere and pass its address. */
 export const RECORD_BYTES_MAX = 256 * 1024;
 
-/** The highest priority; its negative is the lowest. */
+/** The highest priority. Its negative is the lowest. */
 export const PRIORITY_MAX = 1_000;
 
-/** The most retries that may be asked for. */
+/** Maximum number of retries. */
 export const RETRIES_MAX = 1_000;
 
-/** The most memory that a worker may offer to a task, and a task ask for, mebibytes. */
+/** Maximum memory in MiB that a worker may offer or a task may require. */
 export const MEMORY_MB_MAX = 1_048_576;
 
-/** So much is kept of what an attempt wrote that did not succeed, bytes. */
+/** Bytes of output kept for a failed attempt. */
 export const LOG_BYTES_MAX = 16 * 1024;
 
-/** The same of one that succeeded: there are many, and few are ever looked at. */
+/** Bytes of output kept for a successful attempt. These are many, and rarely read. */
 export const SUCCESS_LOG_BYTES_MAX = 1024;
 
-/** So many attempts of a task are remembered. */
+/** Number of attempts kept in a task's history. */
 export const HISTORY_MAX = 10;
 
-/** The longest reason to cancel a task, characters. */
+/** Maximum length of a cancellation reason. */
 export const CANCEL_REASON_MAX = 500;
 
-/** The longest state that an attempt can save, bytes of JSON. */
+/** Maximum size of a checkpoint as JSON. */
 export const CHECKPOINT_BYTES_MAX = 64 * 1024;
 
-/** The longest note on the progress of a task, bytes. */
+/** Maximum size of a progress note. */
 export const PROGRESS_NOTE_BYTES_MAX = 120;
 
-/** So many tasks of a worker show how far they are, at most: those that said something last. */
+/** Maximum number of tasks per worker that show progress. The most recent reports are kept. */
 export const PROGRESS_TASKS_MAX = 500;
 
-/** What a specification means where it says nothing: one attempt, no limit of time, at once, in queue `default`. */
+/** The defaults of a spec: one attempt, no time limit, no delay, and the queue `default`. */
 export const SPEC_DEFAULTS = {
   queue: 'default',
   priority: 0,
@@ -412,7 +421,7 @@ export const SPEC_DEFAULTS = {
   retry: { attemptsMax: 1, backoffMs: 1000, backoffMaxMs: 60_000 },
 } as const satisfies Partial<TaskSpec>;
 
-/** The records that live in znodes, by kind. */
+/** The stored record types, by name. */
 export interface Records {
   readonly spec: TaskSpec;
   readonly assignment: Assignment;
@@ -429,5 +438,5 @@ export interface Records {
   readonly cancellation: CancellationRequest;
 }
 
-/** The kinds of record that live in znodes. */
+/** The name of a stored record type. */
 export type RecordName = keyof Records;

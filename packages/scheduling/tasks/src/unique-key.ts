@@ -1,52 +1,51 @@
 import type { TaskId } from './task-id.ts';
 
-/** The longest unique key, bytes of UTF-8. */
+/** Maximum size of a deduplication key in UTF-8. */
 export const UNIQUE_KEY_BYTES_MAX = 512;
-/** What a unique key is made of, for messages. */
+/** The format of a deduplication key, for messages. */
 export const UNIQUE_KEY_RULE = `1 to ${UNIQUE_KEY_BYTES_MAX} bytes of text without control characters`;
 /** The name of a key's znode. */
 export const UNIQUE_HASH = /^[0-9a-f]{40}$/;
 const TEXT = /^[^\p{Cc}\p{Cs}\u2028\u2029]+$/u;
 
-/** A key that a task takes: while it is taken, no other task of this key is accepted. */
+/** A deduplication key. While a task holds it, no other task with this key is accepted. */
 export interface UniqueKey {
-  /** As the submitter named it. */
+  /** The key as the submitter gave it. */
   readonly key: string;
-  /** The name of its znode: a hash of the key and of what it is unique among, 40 hexadecimal digits. */
+  /** The name of its znode: 40 hexadecimal digits that hash the key and its scope. */
   readonly hash: string;
-  /** `all`: unique among all tasks, not only among those of the same handler. */
+  /** `all`: unique across all tasks, not only those of the same handler. */
   readonly scope?: 'all';
-  /** `waiting`: it is taken until a worker is given the task, not until the task is finished. */
+  /** `waiting`: held until the task is assigned, rather than until it finishes. */
   readonly while?: 'waiting';
-  /** Milliseconds after the submission for which it is taken at least, however soon the task is finished. */
+  /** The minimum hold time after submission in milliseconds, even if the task finishes sooner. */
   readonly forMs?: number;
-  /** `replace`: this task takes the place of one that no worker was given yet. */
+  /** `replace`: this task replaces a holder that was never assigned (debounce). */
   readonly ifTaken?: 'replace';
-  /** It may start at the latest so many milliseconds after the first of those that replaced one another. */
+  /** The maximum debounce wait in milliseconds, counted from the first of the replaced tasks. */
   readonly replaceWithinMs?: number;
 }
 
-/** Who holds a unique key (znode `uniques/<bucket>/<hash>`). It means nothing once that task is finished or gone. */
+/** The holder of a deduplication key, stored in the znode `uniques/<bucket>/<hash>`. It may outlive its task. */
 export interface UniqueRecord {
   readonly taskId: TaskId;
   readonly while?: 'waiting';
-  /** It is taken until then at least (milliseconds since the epoch), whatever has become of the task. */
+  /** The key is held at least until this time, whatever happens to the task. */
   readonly takenUntil?: number;
-  /** When the first of those tasks was submitted that replaced one another. */
+  /** When the first of the replaced tasks was submitted. */
   readonly since?: number;
 }
 
-/** The holder of a key, and where its task stands. It is `started` from the first time on that a worker was given it. */
+/** A key's holder and the state of its task, which is `started` from its first assignment on. */
 export interface KeyHolder extends UniqueRecord {
   readonly task: 'waiting' | 'started' | 'finished' | 'gone';
 }
 
-/** Whether `text` can be a unique key. */
 export function isUniqueKey(text: unknown): text is string {
   return typeof text === 'string' && TEXT.test(text) && Buffer.byteLength(text) <= UNIQUE_KEY_BYTES_MAX;
 }
 
-/** What somebody may do with a key who comes at `now`: take it, take the place of its holder, or neither. */
+/** Decides whether a submit at `now` may take the key, replace its holder, or neither. */
 export function decideClaim(
   { ifTaken }: Pick<UniqueKey, 'ifTaken'>,
   holder: KeyHolder | undefined,

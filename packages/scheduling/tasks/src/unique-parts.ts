@@ -5,32 +5,33 @@ import type { Layout } from './layout.ts';
 import type { TaskId, TaskSpec, TaskStatus } from './task.ts';
 import type { KeyHolder, UniqueRecord } from './unique-key.ts';
 
-/** A key as it was found: who holds it, and what must not have changed when it is taken over. */
+/** A key as it was read, with the version that a takeover must expect. */
 export interface FoundKey extends KeyHolder {
   readonly version: number;
-  /** Tasks that are marked as given to no worker: the holder, or what is left of earlier ones. */
+  /** The tasks with a never-assigned marker: the holder, or leftovers of earlier holders. */
   readonly marks: readonly TaskId[];
 }
 
-/** A task that takes its unique key. */
+/** A task's claim on its deduplication key. */
 export interface Claim {
   readonly taskId: TaskId;
   readonly spec: TaskSpec;
-  /** Undefined where nobody has ever had the key, or the znode is tidied up. */
+  /** Undefined if the key was never taken or has been cleaned up. */
   readonly found: FoundKey | undefined;
-  /** Who writes that a task is replaced: submitters who may write no status ask the primary for it. */
+  /** `primary`: the submitter may not write a status, so it asks the primary to cancel the replaced task. */
   readonly ends?: 'primary' | undefined;
 }
 
 /**
- * What makes a task the holder of its key. A holder that waits ends as cancelled: it is replaced. Refused when another has
- * taken the key since it was found, as a finished holder does that is run again; or when a worker was given one that waited.
+ * Builds the operations that make a task the holder of its key. A waiting holder is replaced and cancelled. The write
+ * is rejected if the key changed since it was read, as when a finished holder is retried, or if a waiting holder was
+ * assigned.
  */
 export function buildClaimParts(layout: Layout, { taskId, spec, found, ends }: Claim): readonly TransactionPart[] {
   const { unique } = spec;
-  invariant(unique !== undefined, 'only a task with a unique key takes one');
+  invariant(unique !== undefined, 'only a task with a unique key claims one');
   const path = layout.unique(unique.hash);
-  const data = encodeUnique(recordOf({ taskId, spec, found }));
+  const data = encodeUnique(buildRecord({ taskId, spec, found }));
   const mark = { op: 'create', path: layout.unstarted(unique.hash, taskId), data: null } as const;
   if (found === undefined) return [{ op: 'create', path, data }, mark];
   return [
@@ -46,18 +47,18 @@ function endPart(layout: Layout, { taskId, spec, ends }: Omit<Claim, 'found'>, r
     const data = encodeStatus(replacedStatus(taskId, spec.submittedAt));
     return { op: 'create', path: layout.status(replaced), data };
   }
-  // Without its mark it is given to no worker any more, however late the primary hears of the wish.
+  // Without its marker the task can no longer be assigned, however late the primary sees the request.
   return { op: 'create', path: layout.cancel(replaced), data: encodeCancellation({ replacedBy: taskId }) };
 }
 
-/** The specification of a task that takes its key: where others were replaced before it, it may not put itself off for ever. */
+/** Caps the delay of a replacing task, so that debouncing cannot postpone it forever. */
 export function buildClaimedSpec({ spec, found }: Pick<Claim, 'spec' | 'found'>): TaskSpec {
   const withinMs = spec.unique?.replaceWithinMs;
   if (withinMs === undefined || found?.task !== 'waiting') return spec;
   return { ...spec, notBefore: Math.min(spec.notBefore, (found.since ?? spec.submittedAt) + withinMs) };
 }
 
-function recordOf({ taskId, spec: { unique, submittedAt }, found }: Claim): UniqueRecord {
+function buildRecord({ taskId, spec: { unique, submittedAt }, found }: Claim): UniqueRecord {
   const takenUntil = Math.max(found?.takenUntil ?? 0, unique?.forMs === undefined ? 0 : submittedAt + unique.forMs);
   const since = (found?.task === 'waiting' ? found.since : undefined) ?? submittedAt;
   return {
@@ -68,8 +69,8 @@ function recordOf({ taskId, spec: { unique, submittedAt }, found }: Claim): Uniq
   };
 }
 
-/** What becomes of a task that waited, when another takes its place. */
+/** Builds the status of a waiting task that another task replaced. */
 export function replacedStatus(taskId: TaskId, finishedAt: number): TaskStatus {
-  const error = { code: 'replaced', message: `task ${taskId}, which has the same unique key, took its place` };
+  const error = { code: 'replaced', message: `replaced by task ${taskId}, which has the same unique key` };
   return { outcome: 'cancelled', error, attempts: 0, finishedAt };
 }

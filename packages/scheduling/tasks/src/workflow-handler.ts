@@ -1,12 +1,15 @@
-/** A workflow is a task. Its handler is this and the name of the workflow: so lists, groups and pauses tell them apart. */
+/**
+ * A workflow runs as a task whose handler is this prefix plus its name, so that lists, groups and pauses can tell
+ * workflows apart.
+ */
 const PREFIX = 'workflow:';
 
-/** The handler of the task that a workflow is. */
+/** Returns the handler name for a workflow's task. */
 export function workflowHandler(workflow: string): string {
   return `${PREFIX}${workflow}`;
 }
 
-/** The workflow that a task with this handler is; undefined for all others. */
+/** Returns the workflow name in a handler name, or undefined for an ordinary handler. */
 export function parseWorkflowName(handler: string): string | undefined {
   return handler.startsWith(PREFIX) ? handler.slice(PREFIX.length) : undefined;
 }

@@ -2,18 +2,18 @@ import { type AgentRecord, type Demand, type FleetSpec, workerOffers } from '@re
 import type { SchedulerState } from '@reeve/scheduler';
 import { meets } from '@reeve/tasks';
 
-/** How long a task is taken to run as long as none has ended. */
-const RUN_MS = 1_000;
+/** The assumed task duration until one has finished. */
+const DEFAULT_RUN_MS = 1_000;
 
-/** A fleet whose number of workers follows what waits for them. */
+/** An autoscaled fleet. */
 export interface ScaledFleet {
   readonly name: string;
   readonly spec: FleetSpec;
-  /** The machines there are. */
+  /** The available hosts. */
   readonly agents: readonly AgentRecord[];
 }
 
-/** Finds out what waits for the workers of fleets, and how long their tasks run. */
+/** Measures each fleet's backlog and average task duration. */
 export class DemandMeter {
   readonly #state: SchedulerState;
   readonly #last = new Map<string, { readonly at: number; readonly ended: number }>();
@@ -22,7 +22,7 @@ export class DemandMeter {
     this.#state = state;
   }
 
-  /** How many tasks would start if the fleet had room for them. */
+  /** Returns the number of tasks that would start if the fleet had free slots. */
   startable({ spec, agents }: Omit<ScaledFleet, 'name'>): number {
     let offers: ReturnType<typeof workerOffers> | undefined;
     return this.#state.readyWhere((requirements) => {
@@ -41,13 +41,13 @@ export class DemandMeter {
     return {
       startable: this.startable({ spec, agents }),
       busy,
-      runMs: runMsOf(busy, last === undefined ? undefined : { ms: now - last.at, ended: ended - last.ended }),
+      runMs: estimateRunMs(busy, last === undefined ? undefined : { ms: now - last.at, ended: ended - last.ended }),
     };
   }
 }
 
-/** By Little's law: so many ran on average for as long as so many ended. */
-function runMsOf(busy: number, since: { readonly ms: number; readonly ended: number } | undefined): number {
-  if (since === undefined || busy === 0) return RUN_MS;
-  return since.ended > 0 ? (busy * since.ms) / since.ended : Math.max(RUN_MS, since.ms);
+/** Little's law: the average duration is the concurrency divided by the completion rate. */
+function estimateRunMs(busy: number, since: { readonly ms: number; readonly ended: number } | undefined): number {
+  if (since === undefined || busy === 0) return DEFAULT_RUN_MS;
+  return since.ended > 0 ? (busy * since.ms) / since.ended : Math.max(DEFAULT_RUN_MS, since.ms);
 }

@@ -21,9 +21,10 @@ import {
 import type { SchedulerState } from '@reeve/scheduler';
 import { type PrimaryStore, readAll } from '@reeve/task-store';
 import type { Layout } from '@reeve/tasks';
+import type { Controller } from '../controller.ts';
 import { DemandMeter } from './demand-meter.ts';
 
-/** How often the number of workers is fitted to what waits for them. */
+/** The autoscaling interval. */
 const SCALE_MS = 15_000;
 
 const RECORDS = {
@@ -39,8 +40,7 @@ type Known<Folder extends FleetFolder> = { readonly record: RecordIn<Folder>; re
 
 type AllKnown = { readonly [Folder in FleetFolder]: Map<string, Known<Folder>> };
 
-/** What a keeper works with. */
-export interface FleetKeeperParts {
+export interface FleetControllerOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly store: PrimaryStore;
@@ -49,35 +49,34 @@ export interface FleetKeeperParts {
   readonly logger: Logger;
 }
 
-/** Sees to it that hosts run what fleets want, for one term of a primary. It remembers nothing that is not in the tree. */
-export class FleetController {
-  readonly #parts: FleetKeeperParts;
-  readonly #places: FleetPlaces;
+/** Reconciles host plans with fleet specs during a primary's term. All of its state is in the tree. */
+export class FleetController implements Controller {
+  readonly #options: FleetControllerOptions;
+  readonly #paths: FleetPlaces;
   readonly #known: AllKnown;
   readonly #demand: DemandMeter;
-  /** Paths whose records are to be read. */
+  /** Paths to read again. */
   readonly #changed = new Set<string>();
-  /** Fleets that a newer release has written: their workers go on as they are. */
+  /** Fleets written by a newer release. Their workers are left unchanged. */
   readonly #unreadable = new Set<string>();
   #phase: 'to load' | 'idle' | 'busy' = 'to load';
   #isStale = true;
   #scaleAt = 0;
   #missing: ReadonlyMap<string, number> = new Map();
 
-  constructor(parts: FleetKeeperParts) {
-    this.#parts = parts;
-    this.#places = new FleetPlaces(parts.layout.root);
-    this.#demand = new DemandMeter(parts.state);
+  constructor(options: FleetControllerOptions) {
+    this.#options = options;
+    this.#paths = new FleetPlaces(options.layout.root);
+    this.#demand = new DemandMeter(options.state);
     const maps = FLEET_FOLDERS.map((folder) => [folder, new Map()]);
     this.#known = Object.fromEntries(maps) as AllKnown;
   }
 
-  /** How many workers each fleet wants for which no host has room. */
+  /** Number of workers per fleet that fit on no host. */
   get missing(): ReadonlyMap<string, number> {
     return this.#missing;
   }
 
-  /** When there is something to do; undefined while nothing is known to be due. */
   get dueAt(): number | undefined {
     if (this.#phase !== 'idle') return undefined;
     const dues = [...this.#known.hosts.values()].flatMap(({ record }) => record.drain?.until ?? []);
@@ -85,18 +84,16 @@ export class FleetController {
     return dues.length === 0 ? undefined : Math.min(...dues);
   }
 
-  /** Something below the root has changed. */
   changed(path: string): void {
-    if (this.#places.locate(path) !== undefined) this.#changed.add(path);
-    else if (path.startsWith(this.#parts.layout.workers)) this.#isStale = true;
+    if (this.#paths.locate(path) !== undefined) this.#changed.add(path);
+    else if (path.startsWith(this.#options.layout.workers)) this.#isStale = true;
   }
 
-  /** What is to be done now; undefined when there is nothing. Ends with everything written. */
   work(): (() => Promise<void>) | undefined {
     if (this.#phase === 'busy') return undefined;
-    const isDue = (this.dueAt ?? Number.POSITIVE_INFINITY) <= this.#parts.clock.now();
-    const isNews = this.#changed.size > 0 || (this.#isStale && this.#hasWork);
-    if (this.#phase === 'idle' && !isDue && !isNews && !this.#isWoken) return;
+    const isDue = (this.dueAt ?? Number.POSITIVE_INFINITY) <= this.#options.clock.now();
+    const hasChanges = this.#changed.size > 0 || (this.#isStale && this.#hasWork);
+    if (this.#phase === 'idle' && !isDue && !hasChanges && !this.#needsWakeUp) return;
     const isNew = this.#phase === 'to load';
     this.#phase = 'busy';
     return async () => {
@@ -117,11 +114,11 @@ export class FleetController {
     return [...this.#known.fleets.values()].some(({ record }) => latestOf(record).spec.scale !== undefined);
   }
 
-  /** Whether a task waits for a fleet that has no worker: it should not wait until the numbers are fitted again. */
-  get #isWoken(): boolean {
+  /** Whether a task waits for a fleet that is scaled to zero, which should not wait for the next autoscaling round. */
+  get #needsWakeUp(): boolean {
     return [...this.#known.fleets].some(([name, { record }]) => {
       const { spec } = latestOf(record);
-      return isAsleep(spec, this.#stateOf(name)) && this.#demand.startable({ spec, agents: this.#agents }) > 0;
+      return isAsleep(spec, this.#getState(name)) && this.#demand.startable({ spec, agents: this.#agents }) > 0;
     });
   }
 
@@ -130,29 +127,29 @@ export class FleetController {
   }
 
   async #load(): Promise<void> {
-    const folders = this.#places.folders.map((path) => ({ op: 'getChildren', path }) as const);
-    const listed = await this.#parts.client.multiRead(folders);
+    const folders = this.#paths.folders.map((path) => ({ op: 'getChildren', path }) as const);
+    const listed = await this.#options.client.multiRead(folders);
     for (const [at, result] of listed.entries()) {
       const names = 'children' in result ? result.children : [];
-      for (const name of names) this.#changed.add(`${this.#places.folders[at]}/${name}`);
+      for (const name of names) this.#changed.add(`${this.#paths.folders[at]}/${name}`);
     }
   }
 
   async #readChanged(): Promise<void> {
     const paths = [...this.#changed];
     this.#changed.clear();
-    const found = paths.length === 0 ? [] : await readAll(this.#parts.client, paths);
+    const found = paths.length === 0 ? [] : await readAll(this.#options.client, paths);
     for (const [at, path] of paths.entries()) {
-      const place = this.#places.locate(path);
+      const place = this.#paths.locate(path);
       const result = found[at];
       if (place === undefined) continue;
       this.#known[place.folder].delete(place.name);
       if (place.folder === 'fleets') this.#unreadable.delete(place.name);
-      if (result !== undefined && 'data' in result) this.#learn(place, result);
+      if (result !== undefined && 'data' in result) this.#decode(place, result);
     }
   }
 
-  #learn(
+  #decode(
     { folder, name }: { readonly folder: FleetFolder; readonly name: string },
     { data, stat }: { readonly data: Buffer | null; readonly stat: Pick<Stat, 'version' | 'mtime'> },
   ): void {
@@ -162,34 +159,34 @@ export class FleetController {
       (this.#known[folder] as Map<string, unknown>).set(name, { record, version: stat.version });
     } catch (error) {
       if (folder === 'fleets') this.#unreadable.add(name);
-      this.#parts.logger.warn(
+      this.#options.logger.warn(
         { event: 'fleet_record_unusable', record: RECORDS[folder], name, reason: messageOf(error) },
-        'cannot read a record of a fleet; what runs goes on',
+        'cannot read a fleet record; running workers are unaffected',
       );
     }
   }
 
   #plan(): FleetSteps {
-    const now = this.#parts.clock.now();
+    const now = this.#options.clock.now();
     const { fleets, hosts, agents } = this.#known;
     const states = this.#known['fleet-states'];
     const scaled = this.#scale(now);
-    const tasks = new Map([...this.#parts.state.workerLoads].map((load) => [nameOfWorker(load.worker), load.tasks]));
+    const tasks = new Map([...this.#options.state.workerLoads].map((load) => [nameOfWorker(load.worker), load.tasks]));
     const steps = planHosts({
       fleets: new Map([...fleets].map(([name, { record }]) => [name, { record, state: scaled.get(name) ?? {} }])),
       unreadable: this.#unreadable,
-      plans: recordsOf(this.#known['host-plans']),
-      agents: recordsOf(agents),
+      plans: toRecords(this.#known['host-plans']),
+      agents: toRecords(agents),
       drained: new Set([...hosts].flatMap(([host, { record }]) => (isDrained(record, now) ? [host] : []))),
       tasksOf: (name) => tasks.get(name),
     });
     this.#missing = steps.missing;
-    // What has been scaled is a change as well.
+    // Autoscaling changes must be written too.
     const changed = [...scaled].filter(([name, state]) => !isSame(state, states.get(name)?.record));
     return { ...steps, states: new Map([...changed, ...steps.states]) };
   }
 
-  /** The states of all fleets, with the number of workers that the backlog wants when that is due. */
+  /** Returns every fleet's state, with a new worker count where autoscaling is due. */
   #scale(now: number): ReadonlyMap<string, RecordIn<'fleet-states'>> {
     const isDue = now >= this.#scaleAt;
     const agents = this.#agents;
@@ -198,8 +195,8 @@ export class FleetController {
       const { spec } = latestOf(record);
       const { count, lowSince, ...rest } = this.#known['fleet-states'].get(name)?.record ?? {};
       const before = { ...rest, ...(count !== undefined && { count }), ...(lowSince !== undefined && { lowSince }) };
-      const isFitted = spec.scale !== undefined && (isDue || isAsleep(spec, before));
-      const demand = isFitted ? this.#demand.of({ name, spec, agents }, now) : undefined;
+      const shouldScale = spec.scale !== undefined && (isDue || isAsleep(spec, before));
+      const demand = shouldScale ? this.#demand.of({ name, spec, agents }, now) : undefined;
       states.set(name, demand === undefined ? before : { ...rest, ...howMany(spec, before, { demand, now }) });
     }
     if (isDue) this.#scaleAt = now + SCALE_MS;
@@ -207,19 +204,19 @@ export class FleetController {
   }
 
   async #write({ plans, lost, states, back }: FleetSteps): Promise<void> {
-    const now = this.#parts.clock.now();
+    const now = this.#options.clock.now();
     const { hosts } = this.#known;
-    const isOver = (host: string) => {
+    const isDrainOver = (host: string) => {
       const record = hosts.get(host)?.record;
       return record !== undefined && !isDrained(record, now);
     };
     const items: Item[] = [
       ...lost.flatMap((host) => this.#deletion('host-plans', host)),
-      ...[...hosts.keys()].filter(isOver).flatMap((host) => this.#deletion('hosts', host)),
+      ...[...hosts.keys()].filter(isDrainOver).flatMap((host) => this.#deletion('hosts', host)),
       ...[...plans].map(([host, plan]) => this.#item('host-plans', host, plan)),
       ...[...states].map(([name, state]) => this.#item('fleet-states', name, state)),
       ...[...back].flatMap(([name, { revision, spec }]) =>
-        this.#backItem(name, { revision, spec }, (states.get(name) ?? this.#stateOf(name)).failed?.reason),
+        this.#rollbackItem(name, { revision, spec }, (states.get(name) ?? this.#getState(name)).failed?.reason),
       ),
       ...[...this.#known['fleet-states'].keys()]
         .filter((name) => !this.#known.fleets.has(name) && !this.#unreadable.has(name))
@@ -227,25 +224,25 @@ export class FleetController {
     ];
     if (items.length === 0) return;
     const partsOf = ({ folder, name, part }: Item) => [
-      { ...part, path: this.#places.path(folder, name) } as TransactionPart,
+      { ...part, path: this.#paths.path(folder, name) } as TransactionPart,
     ];
-    await this.#parts.store.write({ items, partsOf });
-    // What was refused has changed meanwhile; what was written has another version.
-    for (const { folder, name } of items) this.#changed.add(this.#places.path(folder, name));
+    await this.#options.store.write({ items, partsOf });
+    // Read everything again: rejected items have changed, and written ones have a new version.
+    for (const { folder, name } of items) this.#changed.add(this.#paths.path(folder, name));
   }
 
-  #backItem(name: string, good: Pick<FleetRevision, 'revision' | 'spec'>, reason = 'not healthy'): readonly Item[] {
+  #rollbackItem(name: string, good: Pick<FleetRevision, 'revision' | 'spec'>, reason = 'not healthy'): readonly Item[] {
     const known = this.#known.fleets.get(name);
     if (known === undefined) return [];
     const { revision } = latestOf(known.record);
     const comment = `back to revision ${good.revision}, as revision ${revision} failed: ${reason}`;
     const facts = { fleet: name, revision, back: good.revision, reason };
-    this.#parts.logger.warn({ event: 'fleet_rolled_back', ...facts }, 'a revision of a fleet failed; going back');
-    const next = { spec: good.spec, at: this.#parts.clock.now(), author: 'reeve', comment };
+    this.#options.logger.warn({ event: 'fleet_rolled_back', ...facts }, 'fleet revision failed; rolling back');
+    const next = { spec: good.spec, at: this.#options.clock.now(), author: 'reeve', comment };
     return [this.#item('fleets', name, withRevision(known.record, next, good.revision))];
   }
 
-  #stateOf(name: string): RecordIn<'fleet-states'> {
+  #getState(name: string): RecordIn<'fleet-states'> {
     return this.#known['fleet-states'].get(name)?.record ?? {};
   }
 
@@ -271,7 +268,7 @@ interface Item {
     | { readonly op: 'delete'; readonly version: number };
 }
 
-function recordsOf<T>(known: ReadonlyMap<string, { readonly record: T }>): ReadonlyMap<string, T> {
+function toRecords<T>(known: ReadonlyMap<string, { readonly record: T }>): ReadonlyMap<string, T> {
   return new Map([...known].map(([name, { record }]) => [name, record]));
 }
 

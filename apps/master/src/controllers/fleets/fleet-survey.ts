@@ -1,10 +1,10 @@
 import type { WorkerLoad } from '@reeve/scheduler';
 
-/** The workers of a fleet that live, and their slots. */
+/** A fleet's live workers and their slots. */
 export interface FleetSurvey {
   readonly fleet: string;
   readonly workers: { accepting: number; draining: number };
-  /** `draining`: free, and to stay so. */
+  /** `draining` counts free slots of draining workers. */
   readonly slots: { busy: number; free: number; draining: number };
 }
 

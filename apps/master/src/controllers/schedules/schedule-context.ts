@@ -3,34 +3,37 @@ import type { QueuedSchedule, TakenKey } from '@reeve/schedules';
 import { readKeys, TaskStore } from '@reeve/task-store';
 import { decideClaim, type FoundKey, type Layout, type TaskId, type TaskStatus, type UniqueKey } from '@reeve/tasks';
 
-/** What the turns of schedules are decided from, beside these themselves. */
-export interface Surroundings {
+/** The inputs for planning ticks, besides the schedules themselves. */
+export interface ScheduleContext {
   readonly now: number;
-  /** Who has their unique keys. */
+  /** The current holders of their deduplication keys. */
   readonly keys: ReadonlyMap<string, FoundKey>;
-  /** What has come of their tasks, for those that count failures. */
+  /** The statuses of finished tasks, for schedules that count failures. */
   readonly ended: ReadonlyMap<TaskId, TaskStatus>;
 }
 
-/** What is asked. */
-interface Parts {
+interface ReadOptions {
   readonly client: Coordination;
   readonly layout: Layout;
   readonly isUnfinished: (taskId: TaskId) => boolean;
 }
 
-/** Reads what schedules depend on that are due; nothing for most of them. */
-export async function readAround(parts: Parts, due: readonly QueuedSchedule[], now: number): Promise<Surroundings> {
-  const { client, layout } = parts;
+/** Reads the state that the due schedules depend on. Most need no reads. */
+export async function readScheduleContext(
+  options: ReadOptions,
+  due: readonly QueuedSchedule[],
+  now: number,
+): Promise<ScheduleContext> {
+  const { client, layout } = options;
   const hashes = due.flatMap(({ schedule }) => schedule.task.unique?.hash ?? []);
   const keys = hashes.length === 0 ? new Map() : await readKeys(client, { layout, hashes });
-  return { now, keys, ended: await readEnded(parts, due) };
+  return { now, keys, ended: await readEnded(options, due) };
 }
 
 async function readEnded(
-  { client, layout, isUnfinished }: Parts,
+  { client, layout, isUnfinished }: ReadOptions,
   due: readonly QueuedSchedule[],
-): Promise<Surroundings['ended']> {
+): Promise<ScheduleContext['ended']> {
   const taskIds = due
     .filter(({ schedule }) => schedule.pauseAfterFailures !== undefined)
     .flatMap(({ ticks }) => ticks?.record.unfinished ?? [])
@@ -42,8 +45,12 @@ async function readEnded(
   );
 }
 
-/** Who keeps the tasks of a schedule from being made, as they have the same unique key. */
-export function takenBy(unique: UniqueKey | undefined, found: FoundKey | undefined, now: number): TakenKey | undefined {
+/** Returns the task that blocks a schedule by holding its deduplication key. */
+export function findKeyHolder(
+  unique: UniqueKey | undefined,
+  found: FoundKey | undefined,
+  now: number,
+): TakenKey | undefined {
   if (unique === undefined || found === undefined || decideClaim(unique, found, now) !== 'taken') return undefined;
   const isUnfinished = found.task === 'waiting' || found.task === 'started';
   return { taskId: found.taskId, task: isUnfinished ? 'unfinished' : 'finished' };

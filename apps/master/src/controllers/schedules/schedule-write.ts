@@ -10,34 +10,38 @@ import {
 } from '@reeve/schedules';
 import type { NewTask, Refusal } from '@reeve/tasks';
 
-/** A turn of a schedule that is to be written: all of it happens, or nothing. */
+/** The atomic write for one schedule's ticks. */
 export interface ScheduleWrite {
   readonly entry: QueuedSchedule;
   readonly record: TickRecord;
-  readonly made: readonly MadeTask[];
-  /** The definition with a pause, where too many of its tasks have failed. */
+  readonly made: readonly TickTask[];
+  /** The paused definition, if too many of its tasks have failed. */
   readonly paused?: Schedule;
 }
 
-/** A tick that has become a task. */
-export type MadeTask = PlannedTick &
+/** A tick with its task. */
+export type TickTask = PlannedTick &
   NewTask & {
-    /** What makes the task: its unique key where it has one, then its znode, and a mark where somebody is to be told of it. */
+    /**
+     * The operations that create the task: its deduplication key if any, its znode, and a notification marker if any.
+     */
     readonly parts: readonly TransactionPart[];
   };
 
-/** The parts of a write before its tasks: the definition, and how far it has come. */
+/** The operations before the tasks: the definition and the tick record. */
 const PARTS_BEFORE_TASKS = 2;
 
-/** The new cursor and the tasks, if the definition and the old cursor are still the same. */
+/**
+ * Builds the transaction that advances the cursor and creates the tasks, if the definition and cursor are unchanged.
+ */
 export function partsOf(
-  places: SchedulePaths,
+  paths: SchedulePaths,
   { entry, record, made, paused }: ScheduleWrite,
 ): readonly TransactionPart[] {
   const { name } = entry.schedule;
-  const path = places.ticks(name);
+  const path = paths.ticks(name);
   const data = encodeTicks(record);
-  const definition = { path: places.schedule(name), version: entry.version };
+  const definition = { path: paths.schedule(name), version: entry.version };
   return [
     paused === undefined
       ? { op: 'check', ...definition }
@@ -49,12 +53,12 @@ export function partsOf(
   ];
 }
 
-/** The tick whose task an earlier try has made: only the cursor is to move. */
-export function madeBefore({ made }: ScheduleWrite, { code, part }: Refusal): MadeTask | undefined {
+/** Returns the tick whose task an earlier attempt already created, so that only the cursor has to advance. */
+export function findAlreadyCreated({ made }: ScheduleWrite, { code, part }: Refusal): TickTask | undefined {
   let end = PARTS_BEFORE_TASKS;
   return made.find(({ parts, spec }) => {
     end += parts.length;
-    // Behind it, there may be the mark that somebody is to be told of its end.
+    // A notification marker may follow the task's znode.
     return code === 'node_exists' && part === end - (spec.notify === undefined ? 1 : 2);
   });
 }

@@ -3,12 +3,12 @@ import { Heap } from '@reeve/base';
 const COMPACT_AT = 1_024;
 
 /**
- * A priority queue for items that mostly arrive in order: one that belongs behind the last costs nothing to add or
- * take, any other costs what a heap costs. Among equals, those that arrived in order leave in order.
+ * A priority queue for items that mostly arrive in order. Those cost O(1) to push and pop; the others go into a heap.
+ * Equal items that arrive in order leave in order.
  */
 export class NearlySortedQueue<T> {
   readonly #before: (a: T, b: T) => boolean;
-  /** Arrived in order, first at `#head`. */
+  /** The items that arrived in order, starting at `#head`. */
   #run: T[] = [];
   #head = 0;
   readonly #strays: Heap<T>;
@@ -22,7 +22,7 @@ export class NearlySortedQueue<T> {
     return this.#run.length - this.#head + this.#strays.size;
   }
 
-  /** All that it holds, in no particular order. */
+  /** Yields all items in arbitrary order. */
   *items(): Iterable<T> {
     for (let at = this.#head; at < this.#run.length; at += 1) yield this.#run[at] as T;
     yield* this.#strays.items();

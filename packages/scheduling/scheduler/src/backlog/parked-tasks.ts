@@ -1,16 +1,16 @@
 import { Heap } from '@reeve/base';
 import { goesFirst, type PendingTask } from './pending-task.ts';
 
-/** The ready tasks that wait for a place under a key, in the order in which they are to start. */
+/** Ready tasks that are blocked by a concurrency key, in start order. */
 export class ParkedTasks {
   readonly #byKey = new Map<string, Heap<PendingTask>>();
 
-  /** The keys that tasks may wait for. */
+  /** The keys that may have parked tasks. */
   get keys(): Iterable<string> {
     return this.#byKey.keys();
   }
 
-  /** A task waits until `key` has room. */
+  /** Parks a task until `key` has capacity. */
   add(task: PendingTask, key: string): void {
     const tasks = this.#byKey.get(key) ?? new Heap<PendingTask>(goesFirst);
     if (tasks.peek() === undefined) this.#byKey.set(key, tasks);
@@ -18,8 +18,8 @@ export class ParkedTasks {
   }
 
   /**
-   * Takes the tasks that go first, until `countMax` of them can start: the others do not keep a place from them. Those that
-   * stopped waiting for the key fall out here.
+   * Takes tasks in order until `countMax` of them can start, so that those that cannot do not block the others. Drops
+   * stale entries.
    */
   take(key: string, countMax: number, canStart: (task: PendingTask) => boolean): readonly PendingTask[] {
     const tasks = this.#byKey.get(key);

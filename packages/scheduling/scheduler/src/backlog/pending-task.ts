@@ -1,27 +1,33 @@
-import type { Assignment, RetryRecord, TaskId, TaskRequirements, TaskSpec } from '@reeve/tasks';
-import { taskIdTime } from '@reeve/tasks';
+import {
+  type Assignment,
+  type RetryRecord,
+  type TaskId,
+  type TaskRequirements,
+  type TaskSpec,
+  taskIdTime,
+} from '@reeve/tasks';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
-/** How far a task that waits has come on its way to a worker. */
+/** A waiting task's stage on its way to a worker. */
 export type Stage =
-  /** Its specification or retry record is still to be read. */
+  /** Its spec or retry record has not been read yet. */
   | 'unread'
   | 'reading'
-  /** It may not start yet. */
+  /** It is not due yet. */
   | 'delayed'
   | 'ready'
-  /** One of its keys is full. */
+  /** One of its concurrency keys is at its limit. */
   | 'parked'
   /** Another write of the primary about the task is in flight. */
   | 'locked'
-  /** Planned; the write is under way. */
+  /** Planned, with the assignment write in flight. */
   | 'reserved'
-  /** It does not wait: assigned, finished, unwanted or unreadable. */
+  /** Not waiting: assigned, finished, cancelled or unreadable. */
   | 'away';
 
 const NO_KEYS: readonly string[] = [];
 
-/** A task's place in commit order. */
+/** A task's position in commit order. */
 interface Submission {
   readonly zxid: number;
   readonly position: number;
@@ -29,52 +35,52 @@ interface Submission {
 
 const UNORDERED: Submission = { zxid: 0, position: 0 };
 
-/** What is known of the earlier attempts of a task. */
-interface Earlier {
+/** A task's earlier attempts. */
+interface AttemptHistory {
   readonly attempts: number;
   readonly workersLost: number;
   readonly workersStopped: number;
-  /** How often its retry record was seen written; and how often it had been when the newest reading of it began. */
+  /** Retry record writes seen so far, and that count at the start of the last finished read and of the current one. */
   readonly writes: number;
   readonly readAt: number;
   readonly readingAt: number;
 }
 
-/** One for all that have not been tried, which are nearly all: a million of them may wait. */
-const UNTRIED: Earlier = { attempts: 0, workersLost: 0, workersStopped: 0, writes: 0, readAt: 0, readingAt: 0 };
+/** Shared by all tasks without attempts, which can be a million. */
+const UNTRIED: AttemptHistory = { attempts: 0, workersLost: 0, workersStopped: 0, writes: 0, readAt: 0, readingAt: 0 };
 
 export interface StoredSpec {
   readonly value: TaskSpec;
   readonly czxid: number;
 }
 
-/** What the primary has read of a task that is not finished: no more than placement needs. */
+/** The primary's copy of an unfinished task: only the fields that placement needs. */
 export class PendingTask {
   readonly taskId: TaskId;
-  /** When it was submitted, by its id: age decides among equal priorities. */
+  /** The submission time from its id. Breaks ties between equal priorities. */
   readonly time: number;
   stage: Stage = 'away';
-  /** What it needs of a worker; the same object for all tasks of a ready queue. Undefined until its specification is read. */
+  /** Its worker requirements, shared by all tasks of a ready queue. Undefined until its spec is read. */
   requirements: TaskRequirements | undefined = undefined;
-  /** What limits it beside its queue. */
+  /** Its concurrency keys. */
   keys: readonly string[] = NO_KEYS;
-  /** The hash of its unique key, as long as no worker was given the task: that is marked there. */
+  /** The hash of its deduplication key, while that key still marks the task as never assigned. */
   unstarted: string | undefined = undefined;
-  /** The key that it waits for while it is parked. */
+  /** The key that blocks it while it is parked. */
   parkedUnder: string | undefined = undefined;
-  /** Whether it came while this primary led, and was not counted yet. */
+  /** `to_count` if it was submitted in this term and is not counted yet. */
   arrival: 'earlier' | 'to_count' = 'earlier';
-  /** `outdated`: it was written anew since it was read. */
+  /** `outdated` if the spec was rewritten after it was read. */
   spec: 'current' | 'outdated' = 'current';
-  /** Counts the tasks that were submitted in this term; 0 for an inherited task. */
+  /** Its sequence number among the tasks submitted in this term; 0 for an inherited task. */
   arrivedAs = 0;
   /** Kept only for tasks with keys. */
   submission = UNORDERED;
   priority = 0;
   notBefore = 0;
-  /** Who it is reserved for, while the write is under way. */
+  /** The reserved worker, while the assignment write is in flight. */
   reservedFor: WorkerLoad | undefined = undefined;
-  #earlier = UNTRIED;
+  #history = UNTRIED;
 
   constructor(taskId: TaskId) {
     this.taskId = taskId;
@@ -90,7 +96,7 @@ export class PendingTask {
     this.notBefore = Math.max(this.notBefore, spec.notBefore);
   }
 
-  /** The worker is not to be given it any more, or has it. */
+  /** Releases the worker reservation, after the assignment was written or abandoned. */
   unreserve(): void {
     if (this.reservedFor === undefined) return;
     this.reservedFor.reserved -= 1;
@@ -98,56 +104,56 @@ export class PendingTask {
   }
 
   get attempts(): number {
-    return this.#earlier.attempts;
+    return this.#history.attempts;
   }
 
   get workersLost(): number {
-    return this.#earlier.workersLost;
+    return this.#history.workersLost;
   }
 
-  /** Whether its retry record is newer than what was read of it. */
+  /** Whether its retry record changed after it was last read. */
   get retryUnread(): boolean {
-    return this.#earlier.writes !== this.#earlier.readAt;
+    return this.#history.writes !== this.#history.readAt;
   }
 
-  /** Whether it was never given to anybody, as far as records tell: only such tasks go into batches. */
+  /** Whether it has no retry record. Only such tasks go into batches. */
   get isUntried(): boolean {
-    return this.#earlier.writes === 0;
+    return this.#history.writes === 0;
   }
 
   retryWritten(): void {
-    this.#earlier = { ...this.#earlier, writes: this.#earlier.writes + 1 };
+    this.#history = { ...this.#history, writes: this.#history.writes + 1 };
   }
 
-  /** What is to be read of it is asked for from now on. */
+  /** Marks the start of a read of its records. */
   beginReading(): void {
     this.stage = 'reading';
-    const { writes, readingAt } = this.#earlier;
-    if (readingAt !== writes) this.#earlier = { ...this.#earlier, readingAt: writes };
+    const { writes, readingAt } = this.#history;
+    if (readingAt !== writes) this.#history = { ...this.#history, readingAt: writes };
   }
 
-  /** The retry record was read as of `beginReading`; undefined when there is none any more. */
+  /** Applies the retry record as of `beginReading`; undefined if it no longer exists. */
   learnRetry(record: RetryRecord | undefined): void {
-    const { readingAt: readAt } = this.#earlier;
-    if (this.#earlier.readAt !== readAt) this.#earlier = { ...this.#earlier, readAt };
+    const { readingAt: readAt } = this.#history;
+    if (this.#history.readAt !== readAt) this.#history = { ...this.#history, readAt };
     if (record === undefined) return;
     const { attempts, workersLost, workersStopped = 0 } = record;
-    this.#earlier = { ...this.#earlier, attempts, workersLost, workersStopped };
+    this.#history = { ...this.#history, attempts, workersLost, workersStopped };
     this.unstarted = undefined;
     this.notBefore = Math.max(this.notBefore, record.notBefore);
   }
 
-  /** The record of the attempt that comes next. */
+  /** The assignment for its next attempt. */
   get assignment(): Assignment {
     const repeat = this.requirements?.repeat ?? 'repeatable';
-    const { attempts, workersLost, workersStopped } = this.#earlier;
+    const { attempts, workersLost, workersStopped } = this.#history;
     return { attempt: attempts + 1, workersLost, ...(workersStopped > 0 && { workersStopped }), repeat };
   }
 }
 
 /**
- * Whether `a` goes before `b`: the higher priority, then the older. Within a millisecond the one that has been tried
- * goes, so that what was taken from a lost worker never waits behind the rest of its batch; then the first to arrive.
+ * The start order: higher priority first, then older. Within a millisecond, a task with more attempts goes first, so
+ * that one reclaimed from a lost worker never waits behind the rest of its batch. Remaining ties are in arrival order.
  */
 export function goesFirst(a: PendingTask, b: PendingTask): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;

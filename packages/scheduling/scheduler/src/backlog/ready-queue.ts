@@ -3,20 +3,20 @@ import type { WorkerLoad } from '../placement/worker-load.ts';
 import { NearlySortedQueue } from './nearly-sorted-queue.ts';
 import { goesFirst, type PendingTask } from './pending-task.ts';
 
-/** All ready tasks with the same requirements, in the order in which they are to start: all suit the same workers. */
+/** The ready tasks with identical worker requirements, in start order. */
 export class ReadyQueue {
   readonly requirements: TaskRequirements;
-  /** The workers that may take from it, full or not; kept by `WorkerLoads`. */
+  /** The eligible workers, whether or not they have free slots. Maintained by `WorkerLoads`. */
   workers: WorkerLoad[] = [];
-  /** Whether nobody is to be given its tasks, as their handler is paused. */
+  /** Whether its handler is paused. */
   isPaused = false;
-  /** How many tasks are known to have these requirements, ready or not. */
+  /** Number of known tasks with these requirements, ready or not. */
   members = 0;
-  /** How many of its tasks are ready. */
+  /** Number of ready tasks. */
   ready = 0;
-  /** How many of its tasks may not start yet. */
+  /** Number of tasks that are not due yet. */
   delayed = 0;
-  /** How many of its tasks wait for a place under a key. */
+  /** Number of tasks blocked by a concurrency key. */
   parked = 0;
   readonly #tasks = new NearlySortedQueue<PendingTask>(goesFirst);
 
@@ -24,12 +24,12 @@ export class ReadyQueue {
     this.requirements = requirements;
   }
 
-  /** Whether some worker takes its tasks, sooner or later. */
+  /** Whether some worker will eventually take its tasks. */
   get isServed(): boolean {
     return !this.isPaused && this.workers.some(({ record }) => record.phase === 'accepting');
   }
 
-  /** Since when the one could start that has waited longest, milliseconds since the epoch. Looks at all of them. */
+  /** When the longest-waiting task became ready. Scans all tasks. */
   get readySince(): number {
     let since = Number.POSITIVE_INFINITY;
     for (const { stage, time, notBefore } of this.#tasks.items()) {
@@ -44,7 +44,7 @@ export class ReadyQueue {
     this.#tasks.push(task);
   }
 
-  /** The task that starts next. Those that stopped being ready in the meantime fall out here. */
+  /** Returns the next task to start. Drops entries that are no longer ready. */
   peek(): PendingTask | undefined {
     for (;;) {
       const first = this.#tasks.peek();
@@ -53,7 +53,7 @@ export class ReadyQueue {
     }
   }
 
-  /** Takes the task that starts next. */
+  /** Removes and returns the next task to start. */
   take(): PendingTask | undefined {
     const first = this.peek();
     if (first === undefined) return undefined;
@@ -62,7 +62,7 @@ export class ReadyQueue {
     return first;
   }
 
-  /** A ready task is no longer to start; its place in the order is given up later. */
+  /** Marks a task as no longer ready. Its entry is removed lazily. */
   drop(task: PendingTask): void {
     task.stage = 'away';
     this.ready -= 1;

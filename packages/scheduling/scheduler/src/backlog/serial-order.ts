@@ -31,12 +31,12 @@ export class SerialOrder {
     }
   }
 
-  /** A task has stopped waiting, or is delayed. */
+  /** Handles a task that has stopped waiting or is delayed. */
   remove({ keys }: PendingTask): void {
     for (const key of keys) if (isSerialKey(key)) this.#dirty.add(key);
   }
 
-  /** Has the first task of a key looked at again. */
+  /** Marks a key so that its first task is checked again. */
   recheck(key: string): void {
     this.#dirty.add(key);
   }
@@ -53,7 +53,7 @@ export class SerialOrder {
     return false;
   }
 
-  /** The parked tasks whose turn has come. */
+  /** Returns the parked tasks that are next for their key. */
   takeNext(hasRoom: (key: string) => boolean): readonly PendingTask[] {
     const firstUnread = this.#firstUnread();
     const next: PendingTask[] = [];

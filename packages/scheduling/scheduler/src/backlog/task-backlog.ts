@@ -6,32 +6,31 @@ import { isOlder, type PendingTask, type Stage, type StoredSpec } from './pendin
 import { ReadyQueue } from './ready-queue.ts';
 import { SerialOrder } from './serial-order.ts';
 
-/** Who is to take part again when a key has room. */
-export interface Unparking {
-  /** So many that can start. */
+export interface UnparkOptions {
+  /** The number of startable tasks to release. */
   readonly countMax: number;
-  /** Whether nothing of a queue is assigned. */
+  /** Whether a queue is paused. */
   readonly isHeld: (queue: string) => boolean;
   readonly now: number;
 }
 
 const ENTERS_FROM: ReadonlySet<Stage> = new Set(['away', 'locked', 'reading', 'reserved']);
 
-/** The tasks that wait, in the order in which they are read, become due, and start. */
+/** The waiting tasks, ordered for reading, for becoming due and for starting. */
 export class TaskBacklog {
-  /** One object for all tasks with the same requirements, by their key. */
+  /** Interned requirements, by their string key. */
   readonly #requirements = new Map<string, TaskRequirements>();
   readonly #readyQueues = new Map<TaskRequirements, ReadyQueue>();
   readonly #unread = new NearlySortedQueue<PendingTask>(isOlder);
   readonly #delayed = new Heap<Delay>((a, b) => a.until < b.until);
-  /** Ready tasks whose keys are full. */
+  /** Ready tasks blocked by a concurrency key. */
   readonly #parked = new ParkedTasks();
   readonly serialOrder = new SerialOrder();
   readonly #onQueue: (readyQueue: ReadyQueue) => void;
   #unreadCount = 0;
   #pausedHandlers: ReadonlySet<string> = new Set();
 
-  /** @param onQueue is called with each new ready queue, before a task enters it */
+  /** @param onQueue called with each new ready queue, before a task enters it */
   constructor(onQueue: (readyQueue: ReadyQueue) => void) {
     this.#onQueue = onQueue;
   }
@@ -40,18 +39,18 @@ export class TaskBacklog {
     return this.#readyQueues.values();
   }
 
-  /** Has nobody be given tasks of these handlers. */
+  /** Sets the paused handlers. */
   pauseHandlers(handlers: ReadonlySet<string>): void {
     this.#pausedHandlers = handlers;
     for (const readyQueue of this.#readyQueues.values()) readyQueue.isPaused = this.#isPaused(readyQueue.requirements);
   }
 
-  /** How many tasks wait whose specification or retry record was not read yet. */
+  /** Number of waiting tasks whose spec or retry record is unread. */
   get unread(): number {
     return this.#unreadCount;
   }
 
-  /** When the next delayed task becomes due; undefined when none is delayed. */
+  /** When the next delayed task is due, if there is one. */
   get dueAt(): number | undefined {
     return this.#firstDelayed()?.until;
   }
@@ -60,7 +59,7 @@ export class TaskBacklog {
   enter(task: PendingTask, now: number): void {
     if (!ENTERS_FROM.has(task.stage)) return;
     if (task.requirements === undefined || task.retryUnread) return this.#enterUnread(task);
-    const readyQueue = this.#queueOf(task);
+    const readyQueue = this.#findQueue(task);
     if (task.notBefore <= now) {
       this.serialOrder.add(task);
       return readyQueue?.add(task);
@@ -71,16 +70,16 @@ export class TaskBacklog {
     this.#delayed.push({ task, until: task.notBefore });
   }
 
-  /** Holds a task back that is not in the backlog. It keeps its place among the tasks of its serial keys. */
+  /** Holds back a task that is not in the backlog. It keeps its position in its serial keys. */
   lock(task: PendingTask): void {
     task.stage = 'locked';
     this.serialOrder.add(task);
   }
 
-  /** A task waits no longer. */
+  /** Removes a task that no longer waits. */
   leave(task: PendingTask): void {
     if (task.stage === 'unread') this.#unreadCount -= 1;
-    const readyQueue = this.#queueOf(task);
+    const readyQueue = this.#findQueue(task);
     if (task.stage === 'ready') readyQueue?.drop(task);
     if (task.stage === 'delayed' && readyQueue !== undefined) readyQueue.delayed -= 1;
     if (task.stage === 'parked' && readyQueue !== undefined) readyQueue.parked -= 1;
@@ -88,43 +87,43 @@ export class TaskBacklog {
     this.serialOrder.remove(task);
   }
 
-  /** The keys that tasks may wait for. */
+  /** The keys that may have parked tasks. */
   get parkedKeys(): Iterable<string> {
     return [...this.#parked.keys, ...this.serialOrder.keys()];
   }
 
-  /** A ready task that was taken from its queue waits until `key` has room. */
+  /** Parks a task taken from its ready queue until `key` has capacity. */
   park(task: PendingTask, key: string): void {
     task.stage = 'parked';
     task.parkedUnder = key;
     if (!isSerialKey(key)) this.#parked.add(task, key);
-    const readyQueue = this.#queueOf(task);
+    const readyQueue = this.#findQueue(task);
     if (readyQueue !== undefined) readyQueue.parked += 1;
   }
 
-  /** Lets the tasks that go first take part again, of those that wait for `key`. */
-  unpark(key: string, { countMax, isHeld, now }: Unparking): void {
+  /** Returns the first tasks parked under `key` to their ready queues. */
+  unpark(key: string, { countMax, isHeld, now }: UnparkOptions): void {
     if (isSerialKey(key)) return this.serialOrder.recheck(key);
     const canStart = (task: PendingTask) => {
-      const readyQueue = this.#queueOf(task);
+      const readyQueue = this.#findQueue(task);
       return readyQueue?.isServed === true && !isHeld(readyQueue.requirements.queue);
     };
     for (const task of this.#parked.take(key, countMax, canStart)) this.#resume(task, now);
   }
 
-  /** Makes the serial tasks ready whose turn has come. */
+  /** Returns the serial tasks that are next for their key to their ready queues. */
   unparkSerial(hasRoom: (key: string) => boolean, now: number): void {
     for (const task of this.serialOrder.takeNext(hasRoom)) this.#resume(task, now);
   }
 
   #resume(task: PendingTask, now: number): void {
-    const readyQueue = this.#queueOf(task);
+    const readyQueue = this.#findQueue(task);
     if (readyQueue !== undefined) readyQueue.parked -= 1;
     task.stage = 'away';
     this.enter(task, now);
   }
 
-  /** The oldest tasks whose records are to be read next; they count as being read until they enter again or leave. */
+  /** Takes the oldest unread tasks. They stay in the `reading` stage until `enter` or `leave`. */
   takeUnread(countMax: number): readonly PendingTask[] {
     const taken: PendingTask[] = [];
     while (taken.length < countMax) {
@@ -140,17 +139,17 @@ export class TaskBacklog {
 
   learnSpec(task: PendingTask, spec: StoredSpec): void {
     if (task.requirements !== undefined) return;
-    const readyQueue = this.#queueFor(toRequirements(spec.value));
+    const readyQueue = this.#ensureQueue(toRequirements(spec.value));
     readyQueue.members += 1;
     task.learnSpec(spec, readyQueue.requirements);
   }
 
-  /** Makes the delayed tasks ready whose time has come. */
+  /** Moves the delayed tasks that are due to their ready queues. */
   wake(now: number): void {
     for (let first = this.#firstDelayed(); first !== undefined; first = this.#firstDelayed()) {
       if (first.until > now) return;
       this.#delayed.pop();
-      const readyQueue = this.#queueOf(first.task);
+      const readyQueue = this.#findQueue(first.task);
       if (readyQueue === undefined) continue;
       readyQueue.delayed -= 1;
       readyQueue.add(first.task);
@@ -158,16 +157,16 @@ export class TaskBacklog {
     }
   }
 
-  /** Lets go of a task that is finished or gone. */
+  /** Drops a finished or deleted task. */
   forget(task: PendingTask): void {
     this.leave(task);
-    const readyQueue = this.#queueOf(task);
+    const readyQueue = this.#findQueue(task);
     if (readyQueue === undefined) return;
     task.requirements = undefined;
     readyQueue.members -= 1;
     if (readyQueue.members > 0) return;
     this.#readyQueues.delete(readyQueue.requirements);
-    this.#requirements.delete(keyOf(readyQueue.requirements));
+    this.#requirements.delete(requirementsKey(readyQueue.requirements));
   }
 
   #isPaused({ handler }: TaskRequirements): boolean {
@@ -189,12 +188,12 @@ export class TaskBacklog {
     }
   }
 
-  #queueOf({ requirements }: PendingTask): ReadyQueue | undefined {
+  #findQueue({ requirements }: PendingTask): ReadyQueue | undefined {
     return requirements === undefined ? undefined : this.#readyQueues.get(requirements);
   }
 
-  #queueFor(requirements: TaskRequirements): ReadyQueue {
-    const key = keyOf(requirements);
+  #ensureQueue(requirements: TaskRequirements): ReadyQueue {
+    const key = requirementsKey(requirements);
     const known = this.#requirements.get(key);
     if (known !== undefined) return this.#readyQueues.get(known) as ReadyQueue;
     const readyQueue = new ReadyQueue(requirements);
@@ -206,14 +205,14 @@ export class TaskBacklog {
   }
 }
 
-/** A wait that was begun; a task that left and came back may have begun another one. */
+/** An entry in the delay heap. It is stale if the task has since left or was delayed again. */
 type Delay = { readonly task: PendingTask; readonly until: number };
 
 function isCurrent({ task, until }: Delay): boolean {
   return task.stage === 'delayed' && task.notBefore === until;
 }
 
-function keyOf({ queue, repeat, prefetch, handler, on, memoryMb }: TaskRequirements): string {
+function requirementsKey({ queue, repeat, prefetch, handler, on, memoryMb }: TaskRequirements): string {
   const key = `${queue} ${repeat} ${prefetch} ${handler ?? ''}`;
   return on === undefined && memoryMb === undefined ? key : `${JSON.stringify([on, memoryMb])} ${key}`;
 }

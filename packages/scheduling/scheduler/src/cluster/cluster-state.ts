@@ -1,21 +1,20 @@
 import { unreachable } from '@reeve/base';
 import type { WatchedEvent } from '@reeve/client';
-import type { TaskId } from '@reeve/tasks';
-import { BUCKETS, bucketOf, buckets, type Layout, type PathKind } from '@reeve/tasks';
+import { BUCKETS, bucketOf, buckets, type Layout, type PathKind, type TaskId } from '@reeve/tasks';
 import { type GivenBatch, OpenBatches } from './open-batches.ts';
 import { type Phase, TaskView } from './task-view.ts';
 import { WorkerView } from './worker-view.ts';
 
-/** Is told what changed, at once and in order. */
+/** Receives changes synchronously and in order. */
 export interface ClusterStateListener {
   taskChanged(view: TaskView, before: Phase): void;
-  /** What is asked of a task was written anew. */
+  /** A task's spec was rewritten. */
   specWritten?(view: TaskView): void;
-  /** The retry record of a task was written. */
+  /** A task's retry record was written. */
   retryWritten(view: TaskView): void;
-  /** A worker came, went, or said something new of itself (`written`). */
-  workerChanged(view: WorkerView, what: 'came' | 'written' | 'went' | 'folder'): void;
-  /** One task has two assignments: invariant I3 is broken. */
+  /** A worker joined, updated its record (`written`) or left, or its assignment folder changed. */
+  workerChanged(view: WorkerView, what: 'joined' | 'written' | 'left' | 'folder'): void;
+  /** A task has two assignments, which violates invariant I3. */
   assignedTwice(view: TaskView, workerId: string): void;
 }
 
@@ -25,43 +24,48 @@ export type Folder =
   | { readonly kind: 'worker' | 'assignments' }
   | { readonly kind: 'assignment'; readonly workerId: string };
 
-type Flag = 'asked' | 'finished' | 'retried' | 'cancelWanted' | 'saved';
-const FLAG_OF = {
-  task: 'asked',
+type Flag = 'hasSpec' | 'finished' | 'retried' | 'cancelRequested' | 'hasCheckpoint';
+const FLAG_BY_KIND = {
+  task: 'hasSpec',
   status: 'finished',
   retry: 'retried',
-  cancel: 'cancelWanted',
-  checkpoint: 'saved',
+  cancel: 'cancelRequested',
+  checkpoint: 'hasCheckpoint',
 } as const;
 
-const ignoring: ClusterStateListener = { taskChanged() {}, retryWritten() {}, workerChanged() {}, assignedTwice() {} };
+const noListener: ClusterStateListener = {
+  taskChanged() {},
+  retryWritten() {},
+  workerChanged() {},
+  assignedTwice() {},
+};
 
 /**
- * What a master knows without reading a znode: which tasks wait, are assigned, are finished; which workers live. Fed by
- * the events of a recursive watch, and by lists of children when the watch has begun or may have missed something.
+ * The state that a master derives from znode names alone: the phase of each task, and the live workers. Updated by the
+ * events of a recursive watch, and by listings when the watch starts or may have missed events.
  */
 export class ClusterState {
   readonly #layout: Layout;
   readonly #buckets: readonly Map<TaskId, TaskView>[] = Array.from({ length: BUCKETS }, () => new Map());
   readonly #workers = new Map<string, WorkerView>();
-  /** Second assignments of a task, by task: always empty while invariant I3 holds. */
+  /** Second assignments by task. Empty while invariant I3 holds. */
   readonly #doubles = new Map<TaskId, Set<string>>();
-  /** The tasks that workers have by a batch; known to a primary alone. */
+  /** The tasks assigned through batches. Only a primary tracks these. */
   readonly batches = new OpenBatches();
-  /** At most one listens: the scheduler state of a primary; a backup has none. */
-  listener: ClusterStateListener = ignoring;
+  /** The primary's scheduler state. A standby has no listener. */
+  listener: ClusterStateListener = noListener;
 
   constructor(layout: Layout) {
     this.#layout = layout;
   }
 
-  /** Nobody listens any more, and nobody learns of new batches. */
+  /** Detaches the listener and drops the batches, at the end of a term. */
   ignore(): void {
-    this.listener = ignoring;
+    this.listener = noListener;
     for (const batch of [...this.batches.all()]) this.forget(batch);
   }
 
-  /** Takes a batch that is there: those of its tasks that wait are its worker's. */
+  /** Records a batch. Its waiting tasks become assigned to its worker. */
   give(given: GivenBatch): void {
     const batch = this.batches.add(given);
     for (const taskId of given.taskIds) {
@@ -72,7 +76,7 @@ export class ClusterState {
     }
   }
 
-  /** A batch is gone: what its worker still had by it waits again. */
+  /** Drops a batch. Its remaining tasks are waiting again. */
   forget(batch: GivenBatch): void {
     for (const taskId of this.batches.remove(batch)) this.#unassigned(taskId, batch.workerId);
   }
@@ -85,54 +89,54 @@ export class ClusterState {
     return this.#bucket(taskId)?.get(taskId);
   }
 
-  /** Every task that is known, in no particular order. */
+  /** Yields every known task in arbitrary order. */
   *tasks(): Iterable<TaskView> {
     for (const bucket of this.#buckets) yield* bucket.values();
   }
 
-  /** Takes one event of the watch. */
+  /** Applies one watch event. */
   apply({ type, path }: Pick<WatchedEvent, 'type' | 'path'>): void {
-    const place = this.#layout.locate(path);
-    if (place === undefined) return;
+    const location = this.#layout.locate(path);
+    if (location === undefined) return;
     switch (type) {
       case 'created':
-        this.#created(place);
-        if (place.kind === 'retry') this.#written(place);
-        return this.#endBatched(place);
+        this.#created(location);
+        if (location.kind === 'retry') this.#written(location);
+        return this.#endBatched(location);
       case 'deleted':
-        return this.#deleted(place);
+        return this.#deleted(location);
       case 'data_changed':
-        if (place.kind === 'task') this.#specWritten(place.taskId);
-        return this.#written(place);
+        if (location.kind === 'task') this.#specWritten(location.taskId);
+        return this.#written(location);
       default:
         return;
     }
   }
 
   /**
-   * Takes the children of a folder. Call it as soon as the answer comes: the client delivers answers and events in the
-   * order of the engine, so what was applied before is older than the list, and what comes later is newer.
+   * Applies a folder listing. Call it as soon as the reply arrives: the client delivers replies and events in server
+   * order, so earlier events are older than the listing, and later ones are newer.
    */
   list(folder: Folder, names: readonly string[]): void {
     const present = new Set(names);
     for (const name of this.#known(folder)) {
-      if (!present.has(name)) this.#deleted(placeIn(folder, name));
+      if (!present.has(name)) this.#deleted(toPathKind(folder, name));
     }
     for (const name of names) {
-      if (!isAtHome(folder, name)) continue;
-      const place = placeIn(folder, name);
-      this.#created(place);
-      // It may have been there before, and written since it was last seen.
-      this.#written(place);
-      this.#endBatched(place);
+      if (!isInOwnBucket(folder, name)) continue;
+      const location = toPathKind(folder, name);
+      this.#created(location);
+      // The znode may have existed before and been rewritten unnoticed.
+      this.#written(location);
+      this.#endBatched(location);
     }
   }
 
-  /** What has come of an attempt ends it; one that was given in a batch has no assignment that would go. */
-  #endBatched(place: PathKind): void {
-    if (place.kind !== 'status' && place.kind !== 'retry') return;
-    const batch = this.batches.take(place.taskId);
-    if (batch !== undefined) this.#unassigned(place.taskId, batch.workerId);
+  /** A status or retry record ends a batched attempt, which has no assignment znode to delete. */
+  #endBatched(location: PathKind): void {
+    if (location.kind !== 'status' && location.kind !== 'retry') return;
+    const batch = this.batches.take(location.taskId);
+    if (batch !== undefined) this.#unassigned(location.taskId, batch.workerId);
   }
 
   #known(folder: Folder): readonly string[] {
@@ -148,7 +152,7 @@ export class ClusterState {
       case 'retry':
       case 'cancel':
       case 'checkpoint':
-        return this.#flagged(folder.bucket, FLAG_OF[folder.kind]);
+        return this.#flagged(folder.bucket, FLAG_BY_KIND[folder.kind]);
       default:
         return unreachable(folder);
     }
@@ -160,69 +164,69 @@ export class ClusterState {
     return names;
   }
 
-  #created(place: PathKind): void {
-    switch (place.kind) {
+  #created(location: PathKind): void {
+    switch (location.kind) {
       case 'worker':
-        return this.#setWorker(place.workerId, 'alive', 'there');
+        return this.#setWorker(location.workerId, 'alive', 'there');
       case 'assignments':
-        return this.#setWorker(place.workerId, 'hasFolder', 'there');
+        return this.#setWorker(location.workerId, 'hasFolder', 'there');
       case 'progress':
         return;
       case 'assignment':
-        // From its batch, perhaps: it has an assignment of its own from now on.
-        this.batches.take(place.taskId);
-        return this.#assigned(place.taskId, place.workerId);
+        // If the task was in a batch, it now has its own assignment.
+        this.batches.take(location.taskId);
+        return this.#assigned(location.taskId, location.workerId);
       case 'task':
       case 'status':
       case 'retry':
       case 'cancel':
       case 'checkpoint':
-        return this.#setFlag(place.taskId, FLAG_OF[place.kind], 'there');
+        return this.#setFlag(location.taskId, FLAG_BY_KIND[location.kind], 'there');
       default:
-        return unreachable(place);
+        return unreachable(location);
     }
   }
 
-  #deleted(place: PathKind): void {
-    switch (place.kind) {
+  #deleted(location: PathKind): void {
+    switch (location.kind) {
       case 'worker':
-        return this.#setWorker(place.workerId, 'alive', 'gone');
+        return this.#setWorker(location.workerId, 'alive', 'gone');
       case 'assignments':
-        return this.#setWorker(place.workerId, 'hasFolder', 'gone');
+        return this.#setWorker(location.workerId, 'hasFolder', 'gone');
       case 'progress':
         return;
       case 'assignment':
-        return this.#unassigned(place.taskId, place.workerId);
+        return this.#unassigned(location.taskId, location.workerId);
       case 'task':
       case 'status':
       case 'retry':
       case 'cancel':
       case 'checkpoint':
-        return this.#setFlag(place.taskId, FLAG_OF[place.kind], 'gone');
+        return this.#setFlag(location.taskId, FLAG_BY_KIND[location.kind], 'gone');
       default:
-        return unreachable(place);
+        return unreachable(location);
     }
   }
 
-  #written(place: PathKind): void {
-    if (place.kind === 'worker') {
-      const worker = this.#workers.get(place.workerId);
+  #written(location: PathKind): void {
+    if (location.kind === 'worker') {
+      const worker = this.#workers.get(location.workerId);
       if (worker?.alive === true) this.listener.workerChanged(worker, 'written');
     }
-    if (place.kind === 'retry') {
-      const view = this.task(place.taskId);
+    if (location.kind === 'retry') {
+      const view = this.task(location.taskId);
       if (view?.retried === true) this.listener.retryWritten(view);
     }
   }
 
-  /** Told by events alone: a term that may have missed some reads all tasks anew. */
+  /** Only events report this. After missed events, a new term reads all tasks again. */
   #specWritten(taskId: TaskId): void {
     const view = this.task(taskId);
     if (view !== undefined) this.listener.specWritten?.(view);
   }
 
   #setFlag(taskId: TaskId, flag: Flag, now: 'there' | 'gone'): void {
-    const view = now === 'there' ? this.#viewOf(taskId) : this.task(taskId);
+    const view = now === 'there' ? this.#ensureView(taskId) : this.task(taskId);
     if (view === undefined || view[flag] === (now === 'there')) return;
     const before = view.phase;
     view[flag] = now === 'there';
@@ -230,9 +234,9 @@ export class ClusterState {
   }
 
   #assigned(taskId: TaskId, workerId: string): void {
-    const view = this.#viewOf(taskId);
+    const view = this.#ensureView(taskId);
     if (view === undefined) return;
-    this.#workerOf(workerId).tasks.add(view.taskId);
+    this.#ensureWorker(workerId).tasks.add(view.taskId);
     if (view.workerId === workerId) return;
     if (view.workerId !== undefined) return this.#assignedTwice(view, workerId);
     const before = view.phase;
@@ -270,19 +274,19 @@ export class ClusterState {
   }
 
   #setWorker(workerId: string, flag: 'alive' | 'hasFolder', now: 'there' | 'gone'): void {
-    const worker = now === 'there' ? this.#workerOf(workerId) : this.#workers.get(workerId);
+    const worker = now === 'there' ? this.#ensureWorker(workerId) : this.#workers.get(workerId);
     if (worker === undefined || worker[flag] === (now === 'there')) return;
     worker[flag] = now === 'there';
     this.#forgetWorker(worker);
     if (flag === 'hasFolder') this.listener.workerChanged(worker, 'folder');
-    else this.listener.workerChanged(worker, now === 'there' ? 'came' : 'went');
+    else this.listener.workerChanged(worker, now === 'there' ? 'joined' : 'left');
   }
 
   #forgetWorker(worker: WorkerView): void {
     if (!worker.alive && !worker.hasFolder && worker.tasks.size === 0) this.#workers.delete(worker.workerId);
   }
 
-  #workerOf(workerId: string): WorkerView {
+  #ensureWorker(workerId: string): WorkerView {
     const known = this.#workers.get(workerId);
     if (known !== undefined) return known;
     const worker = new WorkerView(workerId);
@@ -294,27 +298,27 @@ export class ClusterState {
     return this.#buckets[Number.parseInt(bucketOf(taskId), 16)];
   }
 
-  #viewOf(taskId: TaskId): TaskView | undefined {
+  #ensureView(taskId: TaskId): TaskView | undefined {
     const bucket = this.#bucket(taskId);
     const known = bucket?.get(taskId);
     if (known !== undefined) return known;
-    const view = new TaskView(ownText(taskId));
+    const view = new TaskView(detachString(taskId));
     bucket?.set(view.taskId, view);
     return view;
   }
 }
 
-/** The same id, in memory of its own: V8 keeps the whole path for one that was cut out of it. */
-function ownText(taskId: TaskId): TaskId {
+/** Copies an id, because V8 keeps the whole path alive for a substring of it. */
+function detachString(taskId: TaskId): TaskId {
   return Buffer.from(taskId, 'latin1').latin1Slice() as TaskId;
 }
 
-/** A task belongs into one bucket; what lies in another is not ours. */
-function isAtHome(folder: Folder, name: string): boolean {
+/** Each task belongs in one bucket. A znode in another bucket is ignored. */
+function isInOwnBucket(folder: Folder, name: string): boolean {
   return !('bucket' in folder) || buckets[folder.bucket] === bucketOf(name as TaskId);
 }
 
-function placeIn(folder: Folder, name: string): PathKind {
+function toPathKind(folder: Folder, name: string): PathKind {
   switch (folder.kind) {
     case 'worker':
     case 'assignments':

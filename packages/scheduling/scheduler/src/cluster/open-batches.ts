@@ -1,20 +1,20 @@
 import type { BatchRecord, TaskId } from '@reeve/tasks';
 
-/** A batch, and where it lies. */
+/** A batch and its location. */
 export interface GivenBatch extends BatchRecord {
   readonly workerId: string;
   readonly name: string;
-  /** When it was given, or found by a new primary. */
+  /** When it was assigned, or found by a new primary. */
   readonly since: number;
 }
 
-/** Tasks that their workers have by a batch alone, as a primary knows them. */
+/** The primary's record of tasks that are assigned only through a batch. */
 export class OpenBatches {
-  /** What is left of each, the oldest first. */
+  /** The remaining tasks of each batch, oldest batch first. */
   readonly #left = new Map<GivenBatch, Set<TaskId>>();
   readonly #batchOf = new Map<TaskId, GivenBatch>();
 
-  /** Takes a batch that is there; `put` says which of its tasks the worker has. */
+  /** Registers a batch. Add its tasks with `put`. */
   add(batch: GivenBatch): GivenBatch {
     this.#left.set(batch, new Set());
     return batch;
@@ -25,7 +25,7 @@ export class OpenBatches {
     this.#batchOf.set(taskId, batch);
   }
 
-  /** A task has ended, or has an assignment of its own. Gives the batch that it was in. */
+  /** Removes a task that has finished or has its own assignment. Returns its batch. */
   take(taskId: TaskId): GivenBatch | undefined {
     if (this.#batchOf.size === 0) return undefined;
     const batch = this.#batchOf.get(taskId);
@@ -35,7 +35,7 @@ export class OpenBatches {
     return batch;
   }
 
-  /** The batch is gone. Gives what its worker still had by it. */
+  /** Removes a batch and returns its remaining tasks. */
   remove(batch: GivenBatch): Iterable<TaskId> {
     const left = this.#left.get(batch) ?? [];
     this.#left.delete(batch);
@@ -47,12 +47,12 @@ export class OpenBatches {
     return this.#left.keys();
   }
 
-  /** What the worker still has of a batch. */
+  /** Returns the remaining tasks of a batch. */
   leftOf(batch: GivenBatch): readonly TaskId[] {
     return [...(this.#left.get(batch) ?? [])];
   }
 
-  /** The batches of these tasks, each once. */
+  /** Returns the distinct batches of these tasks. */
   of(taskIds: Iterable<TaskId>): readonly GivenBatch[] {
     const found = new Set<GivenBatch>();
     for (const taskId of taskIds) {
@@ -62,7 +62,7 @@ export class OpenBatches {
     return [...found];
   }
 
-  /** Those that were given before a time. */
+  /** Returns the batches assigned before `time`. */
   before(time: number): readonly GivenBatch[] {
     const found: GivenBatch[] = [];
     for (const batch of this.#left.keys()) {

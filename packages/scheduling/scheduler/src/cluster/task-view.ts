@@ -1,24 +1,22 @@
-import type { TaskId } from '@reeve/tasks';
-import { parseWorkflowName } from '@reeve/tasks';
+import { parseWorkflowName, type TaskId } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 
-/** Where a task stands, as far as existence of znodes tells. */
+/** A task's phase, derived from which of its znodes exist. */
 export type Phase =
-  /** Nobody has asked for it (any more); a wish or a leftover may still be there. */
+  /** It has no spec. A cancellation request or other leftover may still exist. */
   'absent' | 'waiting' | 'assigned' | 'finished';
 
-/** What the tree says of one task. Changed by the cluster state alone. */
+/** Which znodes of one task exist. Only the cluster state changes it. */
 export class TaskView {
   readonly taskId: TaskId;
-  asked = false;
+  hasSpec = false;
   finished = false;
   retried = false;
-  cancelWanted = false;
-  /** An attempt has saved something for the next. */
-  saved = false;
-  /** Who has an assignment of it. */
+  cancelRequested = false;
+  hasCheckpoint = false;
+  /** The worker that it is assigned to. */
   workerId: string | undefined = undefined;
-  /** What the primary has read of it; kept by its scheduler state. */
+  /** The records that the primary has read. Maintained by the scheduler state. */
   pending: PendingTask | undefined = undefined;
 
   constructor(taskId: TaskId) {
@@ -28,22 +26,23 @@ export class TaskView {
   get phase(): Phase {
     if (this.finished) return 'finished';
     if (this.workerId !== undefined) return 'assigned';
-    return this.asked ? 'waiting' : 'absent';
+    return this.hasSpec ? 'waiting' : 'absent';
   }
 
   get isEmpty(): boolean {
     return (
-      !(this.asked || this.finished || this.retried || this.cancelWanted || this.saved) && this.workerId === undefined
+      !(this.hasSpec || this.finished || this.retried || this.cancelRequested || this.hasCheckpoint) &&
+      this.workerId === undefined
     );
   }
 }
 
 /**
- * Whether a task that waits is given to nobody, as somebody has cancelled it. A workflow that was begun still is: whoever has it
- * ends its steps, and cleans up.
+ * Whether a cancellation request keeps a waiting task from being assigned. A started workflow is still assigned, so
+ * that its worker can cancel the steps and clean up.
  */
-export function isCancelled({ cancelWanted, retried, pending }: TaskView): boolean {
+export function isCancelled({ cancelRequested, retried, pending }: TaskView): boolean {
   const handler = pending?.requirements?.handler;
   const isBegunWorkflow = retried && handler !== undefined && parseWorkflowName(handler) !== undefined;
-  return cancelWanted && !isBegunWorkflow;
+  return cancelRequested && !isBegunWorkflow;
 }

@@ -1,14 +1,14 @@
 import type { TaskId, WorkerOrigin } from '@reeve/tasks';
 
-/** What the tree says of one worker. Changed by the cluster state alone, but for its place. */
+/** Which znodes of one worker exist. Only the cluster state changes it, except for `place`. */
 export class WorkerView {
   readonly workerId: string;
-  /** Its ephemeral is there. */
+  /** Its ephemeral znode exists. */
   alive = false;
-  /** Its folder of assignments is there. */
+  /** Its assignment folder exists. */
   hasFolder = false;
   readonly tasks = new Set<TaskId>();
-  /** As it has said while it lived, where this primary has read that. */
+  /** Its host and release, if this primary read its record while it was alive. */
   place: WorkerOrigin | undefined;
 
   constructor(workerId: string) {

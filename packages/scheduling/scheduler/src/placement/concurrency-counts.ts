@@ -1,39 +1,38 @@
-import type { TaskRequirements } from '@reeve/tasks';
-import { findKeyLimit, type KeyLimits } from '@reeve/tasks';
+import { findKeyLimit, type KeyLimits, type TaskRequirements } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 
-/** The most tasks of a queue that are assigned at the same time, by queue. A queue without an entry has no limit. */
+/** The concurrency limit of each queue. A queue without an entry is unlimited. */
 export type QueueLimits = ReadonlyMap<string, number>;
 
-/** What a task counts for: its queue, and the keys that it names. Keys have a colon, queues have none. */
+/** The queue and keys that a task counts towards. They cannot collide: keys contain a colon, and queue names do not. */
 export interface CountedFor {
   readonly queue: string;
   readonly keys: readonly string[];
 }
 
 /**
- * How many tasks of each queue and of each key are assigned, or about to be. Counts only while some queue is limited or
- * some task names keys: without these it costs nothing.
+ * Counts the assigned and reserved tasks per queue and per concurrency key. It is idle until a queue has a limit or a
+ * task has keys.
  */
 export class ConcurrencyCounts {
   #queueLimits: QueueLimits = new Map();
   #keyLimits: KeyLimits = new Map();
-  #keys: 'none' | 'named' = 'none';
+  #hasSeenKeys = false;
   readonly #counted = new Map<TaskView, readonly string[]>();
   readonly #loads = new Map<string, number>();
-  /** Assigned, in an earlier term perhaps, and of a queue that is not known yet. */
+  /** Assigned tasks, usually from an earlier term, whose queue is not known yet. */
   readonly #unknown = new Set<TaskView>();
-  /** Of these, those whose specification is being read. */
-  readonly #asked = new Set<TaskView>();
-  /** Keys that may have room since they were last asked for. */
+  /** Such tasks whose spec is being read. */
+  readonly #reading = new Set<TaskView>();
+  /** Keys that may have gained capacity since the last `takeFreed`. */
   #freed: Set<string> | 'all' = new Set();
 
-  /** Whether some queue is limited, or some task names keys. */
+  /** Whether a queue has a limit or a task has keys. */
   get isCounting(): boolean {
-    return this.#queueLimits.size > 0 || this.#keys === 'named';
+    return this.#queueLimits.size > 0 || this.#hasSeenKeys;
   }
 
-  /** Limits queues; `tasks` are all that there are, which is looked at when nothing was counted before. */
+  /** Sets the queue limits. `tasks` are all tasks, and are scanned if counting starts now. */
   limitQueues(limits: QueueLimits, tasks: Iterable<TaskView>): void {
     const wasCounting = this.isCounting;
     this.#queueLimits = limits;
@@ -41,26 +40,26 @@ export class ConcurrencyCounts {
     else if (!wasCounting) this.#countAll(tasks);
   }
 
-  /** Whether nothing of a queue is assigned: it is paused. */
+  /** Whether a queue is paused. */
   isHeld(queue: string): boolean {
     return this.#queueLimits.get(queue) === 0;
   }
 
-  /** Limits keys. */
+  /** Sets the key limits. */
   limitKeys(limits: KeyLimits): void {
     this.#keyLimits = limits;
     this.#freed = 'all';
   }
 
-  /** A task that names keys was seen: from now on they are counted. */
+  /** Starts counting when the first task with keys is seen. */
   keysSeen(tasks: Iterable<TaskView>): void {
-    if (this.#keys === 'named') return;
+    if (this.#hasSeenKeys) return;
     const wasCounting = this.isCounting;
-    this.#keys = 'named';
+    this.#hasSeenKeys = true;
     if (!wasCounting) this.#countAll(tasks);
   }
 
-  /** A task has changed, or what is planned for it. */
+  /** Updates the counts after a task or its reservation changed. */
   update(view: TaskView): void {
     if (!this.isCounting) return;
     const isTaken = view.phase === 'assigned' || view.pending?.stage === 'reserved';
@@ -68,59 +67,59 @@ export class ConcurrencyCounts {
     if (this.#counted.has(view)) return;
     const task = view.pending;
     if (task?.requirements !== undefined) this.#count(view, countedFor(task.requirements, task.keys));
-    else if (!this.#asked.has(view)) this.#unknown.add(view);
+    else if (!this.#reading.has(view)) this.#unknown.add(view);
   }
 
   /**
-   * How many more tasks of each limited queue may be assigned. A task of unknown queue counts in all of them: rather too
-   * few for a moment than too many.
+   * Returns the remaining capacity of each limited queue. A task with an unknown queue counts against all of them, so
+   * that no limit is exceeded.
    */
   rooms(): ReadonlyMap<string, number> {
     if (this.#queueLimits.size === 0) return noRooms;
     return new Map([...this.#queueLimits].map(([queue, limit]) => [queue, this.#room(queue, limit)] as const));
   }
 
-  /** Whether no task of a queue may be assigned, however few run. */
+  /** Whether a queue is paused. */
   isPaused(queue: string): boolean {
     return this.#queueLimits.get(queue) === 0;
   }
 
-  /** How many more tasks with this key may be assigned; infinitely many without a limit. */
+  /** Returns the remaining capacity of a key; infinite without a limit. */
   roomOfKey(key: string): number {
     const limit = findKeyLimit(key, this.#keyLimits);
     return limit === undefined ? Number.POSITIVE_INFINITY : this.#room(key, limit);
   }
 
-  /** Keys that may have room again since the last call; `all` when that is not known one by one. */
+  /** Returns the keys that may have gained capacity since the last call, or `all`. */
   takeFreed(): ReadonlySet<string> | 'all' {
     const freed = this.#freed;
     if (freed === 'all' || freed.size > 0) this.#freed = new Set();
     return freed;
   }
 
-  /** All that wait for a key are looked at again. */
+  /** Marks all keys for rechecking. */
   freeAll(): void {
     this.#freed = 'all';
   }
 
-  /** A task that had this key waits for another one: its place may be taken. */
+  /** Marks a key for rechecking, because a task released for it is now blocked by another key. */
   free(key: string): void {
     if (this.#freed !== 'all') this.#freed.add(key);
   }
 
-  /** Tasks whose queue must be found out, to be told by `learned`. */
+  /** Takes tasks whose queue is unknown. Call `learned` for each once its spec is read. */
   takeUnknown(countMax: number): readonly TaskView[] {
     const taken = [...this.#unknown].slice(0, countMax);
     for (const view of taken) {
       this.#unknown.delete(view);
-      this.#asked.add(view);
+      this.#reading.add(view);
     }
     return taken;
   }
 
-  /** What was found out, as `update` will see it; of a task that nobody can read, nothing. */
+  /** Counts a task after its spec was read. An unreadable task counts towards nothing. */
   learned(view: TaskView): void {
-    if (!this.#asked.delete(view)) return;
+    if (!this.#reading.delete(view)) return;
     const isUnreadable = view.pending?.requirements === undefined && view.phase === 'assigned';
     if (isUnreadable) this.#counted.set(view, []);
     else this.update(view);
@@ -128,7 +127,7 @@ export class ConcurrencyCounts {
   }
 
   get #unknowns(): number {
-    return this.#unknown.size + this.#asked.size;
+    return this.#unknown.size + this.#reading.size;
   }
 
   #room(name: string, limit: number): number {
@@ -147,7 +146,7 @@ export class ConcurrencyCounts {
   }
 
   #forget(view: TaskView): void {
-    const wasUnknown = this.#unknown.delete(view) || this.#asked.delete(view);
+    const wasUnknown = this.#unknown.delete(view) || this.#reading.delete(view);
     if (wasUnknown && this.#unknowns === 0) this.#freed = 'all';
     const names = this.#counted.get(view);
     if (names === undefined) return;
@@ -164,14 +163,14 @@ export class ConcurrencyCounts {
     this.#counted.clear();
     this.#loads.clear();
     this.#unknown.clear();
-    this.#asked.clear();
+    this.#reading.clear();
   }
 }
 
-/** No queue has this name. */
+/** Not a valid queue name. */
 const NO_QUEUE = '';
 
-/** A workflow takes no place of its queue: its steps, which may be of the same, would wait for it as it does for them. */
+/** A workflow does not count against its queue's limit, or it could deadlock with its own steps in that queue. */
 function countedFor({ queue, prefetch }: TaskRequirements, keys: readonly string[]): CountedFor {
   return { queue: prefetch === 'no_slot' ? NO_QUEUE : queue, keys };
 }

@@ -1,12 +1,10 @@
 import { Heap } from '@reeve/base';
-import type { Assignment, TaskId } from '@reeve/tasks';
-import { isSerialKey } from '@reeve/tasks';
-import type { PendingTask } from '../backlog/pending-task.ts';
-import { goesFirst } from '../backlog/pending-task.ts';
+import { type Assignment, isSerialKey, type TaskId } from '@reeve/tasks';
+import { goesFirst, type PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { PrefetchLimits, WorkerLoad } from './worker-load.ts';
 
-/** How much one plan decides. */
+/** The limits of one plan. */
 export interface PlanLimits {
   readonly decisionsMax: number;
   readonly prefetch: PrefetchLimits;
@@ -17,45 +15,45 @@ export interface Decision {
   readonly taskId: TaskId;
   readonly workerId: string;
   readonly assignment: Assignment;
-  /** The hash of its unique key, where the task is marked as given to nobody yet. */
+  /** The hash of its deduplication key, if that key still marks the task as never assigned. */
   readonly unstarted?: string;
-  /** Whether it may be given in a batch: nothing has to be known of it but its id. */
+  /** Set if it may be assigned in a batch, which records only its id. */
   readonly batch?: 'possible';
 }
 
-/** What a plan is made of: the ready queues, the living workers, and the limits of queues. */
+/** The inputs of a plan: the ready queues, the live workers and the concurrency limits. */
 export interface PlacementInput {
   readonly readyQueues: Iterable<ReadyQueue>;
   readonly workers: Iterable<WorkerLoad>;
-  /** How many more tasks of a queue may be assigned; of any other queue, as many as workers have room for. */
+  /** The remaining capacity of each limited queue. Other queues are limited only by worker slots. */
   readonly rooms: ReadonlyMap<string, number>;
-  /** How many more tasks with a key may be assigned. */
+  /** Returns the remaining capacity of a key. */
   readonly roomOfKey: (key: string) => number;
-  /** Whether it is the task's turn on one of its serial keys. */
+  /** Whether the task is next for one of its serial keys. */
   readonly isNext: (task: PendingTask, key: string) => boolean;
 }
 
-/** A ready task that cannot start: one of its keys is full. */
+/** A ready task that is blocked by a concurrency key. */
 interface Parked {
   readonly task: PendingTask;
   readonly key: string;
 }
 
-/** What a plan decided, and whether workers have room that no ready task suits. */
+/** A plan's decisions, and whether workers have capacity left that no ready task can use. */
 export interface Plan {
   readonly decisions: readonly Decision[];
-  /** Taken out of their queues, so that those behind them go on. */
+  /** Removed from their queues, so that the tasks behind them can proceed. */
   readonly parked: readonly Parked[];
   readonly room: 'none' | 'left';
 }
 
 /**
- * Gives ready tasks to workers: of all tasks that some worker has room for, the one that goes first, to the worker with
- * the fewest tasks by slot. A queue that has reached its limit waits; a task with a full key lets others pass. Takes the tasks out of their queues and reserves
- * room for them. The same input gives the same plan.
+ * Assigns ready tasks to workers. It repeatedly gives the first task that some worker has room for to the worker with
+ * the fewest tasks per slot. A queue at its limit waits, while a task blocked by a key lets others pass. Removes the
+ * tasks from their queues and reserves capacity for them. Deterministic.
  */
 export function plan(input: PlacementInput, limits: PlanLimits, now: number): Plan {
-  const room = roomOf(input.workers, limits, now);
+  const room = totalRoom(input.workers, limits, now);
   const readyQueues = [...input.readyQueues];
   const needSlots = readyQueues.every(({ ready, requirements }) => ready === 0 || requirements.prefetch !== 'no_slot');
   if (room === 0 && needSlots) return { decisions: [], parked: [], room: 'none' };
@@ -70,7 +68,7 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
     const { queue, prefetch } = first.readyQueue.requirements;
     const left = rooms.get(queue);
     const load = left === 0 ? undefined : first.leastLoaded.next();
-    const key = load === undefined ? undefined : keys.fullOf(first.head);
+    const key = load === undefined ? undefined : keys.findBlocking(first.head);
     if (load === undefined) open.pop();
     else if (key !== undefined) {
       parked.push({ task: first.readyQueue.take() as PendingTask, key });
@@ -85,7 +83,7 @@ export function plan(input: PlacementInput, limits: PlanLimits, now: number): Pl
   return { decisions, parked, room: decisions.length < Math.min(room, limits.decisionsMax) ? 'left' : 'none' };
 }
 
-/** What is left of each key while a plan is made. */
+/** Tracks the remaining capacity of each key during one plan. */
 class KeyRooms {
   readonly #input: PlacementInput;
   readonly #left = new Map<string, number>();
@@ -94,25 +92,25 @@ class KeyRooms {
     this.#input = input;
   }
 
-  /** The first key that keeps the task from starting. */
-  fullOf(task: PendingTask): string | undefined {
+  /** Returns the first key that blocks the task. */
+  findBlocking(task: PendingTask): string | undefined {
     if (task.keys.length === 0) return undefined;
-    return task.keys.find((key) => this.#leftOf(key) <= 0 || (isSerialKey(key) && !this.#input.isNext(task, key)));
+    return task.keys.find((key) => this.#remaining(key) <= 0 || (isSerialKey(key) && !this.#input.isNext(task, key)));
   }
 
   take({ keys }: PendingTask): void {
-    for (const key of keys) this.#left.set(key, this.#leftOf(key) - 1);
+    for (const key of keys) this.#left.set(key, this.#remaining(key) - 1);
   }
 
-  #leftOf(key: string): number {
+  #remaining(key: string): number {
     return this.#left.get(key) ?? this.#input.roomOfKey(key);
   }
 }
 
-function roomOf(workers: Iterable<WorkerLoad>, limits: PlanLimits, now: number): number {
+function totalRoom(workers: Iterable<WorkerLoad>, limits: PlanLimits, now: number): number {
   let room = 0;
   for (const load of workers) {
-    load.look(now, limits.prefetch);
+    load.updatePrefetch(now, limits.prefetch);
     room += load.room('allowed');
   }
   return room;
@@ -142,13 +140,13 @@ function reserve(readyQueue: ReadyQueue, load: WorkerLoad): Decision {
   return isPlain && load.record.takes === 'batches' ? { ...decision, batch: 'possible' } : decision;
 }
 
-/** What may run once and never began may still run elsewhere: for such a task the worker announces the start. */
+/** An at-most-once task that never started may still be reassigned, so its worker must announce the start. */
 function assignmentFor({ assignment }: PendingTask, { record }: WorkerLoad): Assignment {
   const isAnnounced = assignment.repeat === 'once' && record.announces === 'starts';
   return isAnnounced ? { ...assignment, started: 'not_yet' } : assignment;
 }
 
-/** The queue at the top has given its head away. */
+/** Restores the heap order after the top queue's head was taken. */
 function reorder(open: Heap<OpenQueue>, first: OpenQueue): void {
   const head = first.readyQueue.peek();
   if (head === undefined) {
@@ -161,7 +159,7 @@ function reorder(open: Heap<OpenQueue>, first: OpenQueue): void {
 
 type Rank = { readonly load: WorkerLoad; tasksPerSlot: number; lastGiven: number };
 
-/** The workers of a ready queue, the least loaded first. Ranks are brought up to date when they come to the top. */
+/** The workers of a ready queue, least loaded first. A rank is refreshed lazily when it reaches the top. */
 class LeastLoaded {
   readonly #readyQueue: ReadyQueue;
   #ranks: Heap<Rank> | undefined;
@@ -170,7 +168,7 @@ class LeastLoaded {
     this.#readyQueue = readyQueue;
   }
 
-  /** Who is to be given the next task; undefined when nobody has room. */
+  /** Returns the worker for the next task, or undefined if all are full. */
   next(): WorkerLoad | undefined {
     this.#ranks ??= ranked(this.#readyQueue.workers);
     for (;;) {

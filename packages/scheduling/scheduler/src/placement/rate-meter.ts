@@ -1,11 +1,11 @@
 const CELL_MS = 100;
 const CELLS = 10;
 
-/** How many of something happened in the last second. */
+/** Counts events over a sliding window of one second. */
 export class RateMeter {
   readonly #cells = new Array<number>(CELLS).fill(0);
   #total = 0;
-  /** The number of the newest cell, counted from the epoch. */
+  /** The index of the newest cell since the epoch. */
   #newest = 0;
 
   add(now: number, count: number): void {
@@ -20,7 +20,7 @@ export class RateMeter {
     return this.#total;
   }
 
-  /** Forgets what is older than a second. A clock that steps back leaves the newest cell as it is. */
+  /** Drops counts older than a second. If the clock moves backwards, the newest cell stays. */
   #advance(now: number): void {
     const cell = Math.floor(now / CELL_MS);
     const steps = Math.min(cell - this.#newest, CELLS);

@@ -1,20 +1,20 @@
 import { offers, toWorkerOrigin, type WorkerRecord } from '@reeve/tasks';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { WorkerView } from '../cluster/worker-view.ts';
-import { type GivingOrder, WorkerLoad } from './worker-load.ts';
+import { type AssignmentCounter, WorkerLoad } from './worker-load.ts';
 
-/** Whether a worker is to take nothing new, whatever it says of itself. */
+/** Whether a worker must be treated as draining, regardless of its record. */
 export type HeldBack = (worker: WorkerView, record: WorkerRecord) => boolean;
 
-/** The living workers whose records have been read, and which ready queues each of them serves. */
+/** The live workers whose records have been read, and the ready queues that each serves. */
 export class WorkerLoads {
   readonly #loads = new Map<string, WorkerLoad>();
   readonly #readyQueues: () => Iterable<ReadyQueue>;
-  readonly #order: GivingOrder = { given: 0 };
-  /** Asked when a worker is learned of. */
+  readonly #order: AssignmentCounter = { given: 0 };
+  /** Evaluated whenever a worker's record is applied. */
   isHeldBack: HeldBack = () => false;
 
-  /** @param readyQueues all ready queues there are: their `workers` are kept up to date here */
+  /** @param readyQueues returns all ready queues, whose `workers` this class maintains */
   constructor(readyQueues: () => Iterable<ReadyQueue>) {
     this.#readyQueues = readyQueues;
   }
@@ -31,10 +31,10 @@ export class WorkerLoads {
     return workerId === undefined ? undefined : this.#loads.get(workerId);
   }
 
-  /** Takes what a worker says of itself. */
-  learn(worker: WorkerView, told: WorkerRecord): void {
-    worker.place = toWorkerOrigin(told);
-    const record = this.isHeldBack(worker, told) ? { ...told, phase: 'draining' as const } : told;
+  /** Applies a worker's record. */
+  learn(worker: WorkerView, reported: WorkerRecord): void {
+    worker.place = toWorkerOrigin(reported);
+    const record = this.isHeldBack(worker, reported) ? { ...reported, phase: 'draining' as const } : reported;
     const known = this.#loads.get(worker.workerId);
     if (known === undefined) return this.#add(new WorkerLoad(worker, record, this.#order));
     const before = known.record;
@@ -45,7 +45,6 @@ export class WorkerLoads {
     }
   }
 
-  /** A worker is gone. */
   remove(workerId: string): void {
     const gone = this.#loads.get(workerId);
     if (gone === undefined) return;
@@ -55,12 +54,12 @@ export class WorkerLoads {
     }
   }
 
-  /** Says who serves a new ready queue. */
+  /** Computes the eligible workers of a ready queue. */
   admit(readyQueue: ReadyQueue): void {
     readyQueue.workers = [...this.#loads.values()].filter((load) => offers(load.record, readyQueue.requirements));
   }
 
-  /** Looks at the newcomer alone: there may be as many ready queues as workers, where tasks ask for one machine each. */
+  /** Checks only the new worker. If tasks are pinned to hosts, there can be as many ready queues as workers. */
   #add(load: WorkerLoad): void {
     this.#loads.set(load.worker.workerId, load);
     for (const readyQueue of this.#readyQueues()) {

@@ -1,21 +1,21 @@
 import type { TaskId } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
-import type { KeptTask } from './retained-tasks.ts';
+import type { RetainedTask } from './retained-tasks.ts';
 
-const NONE: readonly KeptTask[] = [];
+const NONE: readonly RetainedTask[] = [];
 
-/** Finished tasks that stay because of their parents. */
+/** Finished tasks that are retained because their parent is unfinished. */
 export class FinishedChildren {
-  readonly #byParent = new Map<TaskId, Map<TaskView, KeptTask>>();
+  readonly #byParent = new Map<TaskId, Map<TaskView, RetainedTask>>();
   readonly #parents = new Map<TaskView, TaskId>();
 
-  add(task: KeptTask, parent: TaskId): void {
-    const siblings = this.#byParent.get(parent) ?? new Map<TaskView, KeptTask>();
+  add(task: RetainedTask, parent: TaskId): void {
+    const siblings = this.#byParent.get(parent) ?? new Map<TaskView, RetainedTask>();
     this.#byParent.set(parent, siblings.set(task.view, task));
     this.#parents.set(task.view, parent);
   }
 
-  /** A task, which may be in here, is finished no longer. */
+  /** Removes a task that is no longer finished, if present. */
   remove(view: TaskView): void {
     const parent = this.#parents.get(view);
     if (parent === undefined) return;
@@ -25,8 +25,8 @@ export class FinishedChildren {
     if (siblings?.size === 0) this.#byParent.delete(parent);
   }
 
-  /** Takes out all children of a task. */
-  take(parent: TaskId): Iterable<KeptTask> {
+  /** Removes and returns all children of a task. */
+  take(parent: TaskId): Iterable<RetainedTask> {
     const children = this.#byParent.get(parent);
     if (children === undefined) return NONE;
     this.#byParent.delete(parent);

@@ -1,41 +1,40 @@
-import type { RecordResult, TaskId, TaskStatus } from '@reeve/tasks';
-import { taskIdTime } from '@reeve/tasks';
+import { type RecordResult, type TaskId, type TaskStatus, taskIdTime } from '@reeve/tasks';
 import type { TaskView } from '../cluster/task-view.ts';
 import { FinishedChildren } from './finished-children.ts';
-import { type KeepLimits, type KeptTask, RetainedTasks } from './retained-tasks.ts';
+import { type RetainedTask, RetainedTasks, type RetentionLimits } from './retained-tasks.ts';
 
-/** How long finished tasks are kept. */
+/** The retention limits for finished tasks. */
 export interface Retention {
-  /** At least this long after they finished, unless there are too many. */
+  /** The minimum time after finishing, unless a size limit is exceeded. */
   readonly retainFinishedMs: number;
-  /** Beyond this number the oldest go at once. */
+  /** Above this count, the oldest are deleted immediately. */
   readonly retainFinishedMax: number;
-  /** The same, for the bytes of their specifications and statuses. */
+  /** Likewise for the total size of specs and statuses. */
   readonly retainFinishedBytes: number;
-  /** So long those stay that have failed. Of those that only stay for that, there are as many again, and as many bytes. */
+  /** The retention time of failed tasks. Those kept only for this reason have their own count and size limits. */
   readonly retainFailedMs: number;
 }
 
-/** By so much a task may have finished later than is known here, milliseconds: its news have been on their way. */
+/** How much later than recorded here a task may have finished, given event delays. */
 const LATE_MS_MAX = 5_000;
-/** So many bytes of statuses are read together, about, to find out what has come of old tasks. */
+/** The approximate number of status bytes read per batch. */
 const BYTES_PER_TAKE = 16 * 1024 * 1024;
 
 /**
- * The finished tasks. The watch says which there are, but not what has come of them: only when one would have to go its
- * status is read, and one that has failed goes to a place of its own. So a new primary, which finds them all together, ends
- * up with the same.
+ * Tracks finished tasks for retention. The watch reveals which tasks have finished, but not their outcome. A status is
+ * read only when its task is up for deletion, and a failed task then moves to a separate list. So a new primary, which
+ * starts with one list, reaches the same result.
  *
- * The children of an unfinished task stay, whatever else is said: when it runs again, it asks for their results.
+ * The children of an unfinished task are always retained, because the parent reads their results when it runs again.
  */
 export class FinishedTasks {
   readonly #latest = new RetainedTasks();
-  /** Failed tasks that are older than those. */
+  /** Failed tasks that have aged out of `#latest`. */
   readonly #failures = new RetainedTasks();
-  /** Those that would have to go, if their parents were finished. They take no room from others. */
+  /** Overdue tasks with an unfinished parent. They do not count towards the limits. */
   readonly #children = new FinishedChildren();
   readonly #find: (taskId: TaskId) => TaskView | undefined;
-  #unmeasured: KeptTask[] = [];
+  #unmeasured: RetainedTask[] = [];
   #count = 0;
   #deleted = 0;
 
@@ -43,26 +42,26 @@ export class FinishedTasks {
     this.#find = find;
   }
 
-  /** How many finished tasks there are. */
+  /** Number of finished tasks. */
   get count(): number {
     return this.#count;
   }
 
-  /** A task has finished just now. */
+  /** Adds a task that has just finished. */
   add(view: TaskView, now: number): void {
     this.#count += 1;
-    const task: KeptTask = { view, at: now, bytes: undefined, outcome: 'unread' };
+    const task: RetainedTask = { view, at: now, bytes: undefined, outcome: 'unread' };
     this.#latest.push(task);
     this.#unmeasured.push(task);
   }
 
-  /** A finished task was found. When it finished is not known, but its id says when it was submitted. */
+  /** Adds a task that finished before this term. Its submission time stands in for the unknown finish time. */
   find(view: TaskView, now: number): void {
     // The submitter's clock may have been ahead.
     this.add(view, Math.min(now, taskIdTime(view.taskId)));
   }
 
-  /** A task is finished no longer: redriven, or deleted by whomever. */
+  /** Removes a task that was retried or deleted. */
   remove(view: TaskView): void {
     this.#count -= 1;
     if (view.phase === 'absent') this.#deleted += 1;
@@ -71,42 +70,42 @@ export class FinishedTasks {
     this.#children.remove(view);
   }
 
-  /** A task is finished or gone: its children are kept as others are. */
+  /** Subjects the children of a finished or deleted task to normal retention. */
   release({ taskId }: TaskView): void {
     for (const task of this.#children.take(taskId)) {
       (task.outcome === 'failed' ? this.#failures : this.#latest).push(task);
     }
   }
 
-  /** How many were deleted since the last call. */
+  /** Returns the number of tasks deleted since the last call. */
   takeDeleted(): number {
     const deleted = this.#deleted;
     this.#deleted = 0;
     return deleted;
   }
 
-  /** The tasks whose bytes are to be found out, each of them once. */
-  takeUnmeasured(): readonly KeptTask[] {
+  /** Takes the tasks whose size has not been measured. Each is returned once. */
+  takeUnmeasured(): readonly RetainedTask[] {
     const tasks = this.#unmeasured;
     this.#unmeasured = [];
     return tasks;
   }
 
-  learnBytes(task: KeptTask, bytes: number): void {
+  learnBytes(task: RetainedTask, bytes: number): void {
     this.#latest.learnBytes(task, bytes);
   }
 
-  /** How much of the room for finished tasks is taken: 1 is all of it. */
+  /** Returns the used fraction of the count or size limit, whichever is higher. */
   share(retention: Retention): number {
-    return this.#latest.share(limitsOfLatest(retention));
+    return this.#latest.share(latestLimits(retention));
   }
 
-  /** Takes out tasks that may have to go, at most `countMax`. Their statuses are to be read, and told by `settle`. */
-  take(now: number, retention: Retention, countMax: number): readonly KeptTask[] {
-    // One that was run again and has finished anew is in here twice.
-    const taken = new Map<TaskView, KeptTask>();
+  /** Takes up to `countMax` candidates for deletion. Read their statuses and pass them to `settle`. */
+  take(now: number, retention: Retention, countMax: number): readonly RetainedTask[] {
+    // A task that was retried and finished again appears twice.
+    const taken = new Map<TaskView, RetainedTask>();
     let bytes = 0;
-    const takeFrom = (tasks: RetainedTasks, limits: KeepLimits) => {
+    const takeFrom = (tasks: RetainedTasks, limits: RetentionLimits) => {
       while (taken.size < countMax && bytes < BYTES_PER_TAKE) {
         const task = tasks.takeOverdue(limits, now - LATE_MS_MAX);
         if (task === undefined) return;
@@ -115,15 +114,15 @@ export class FinishedTasks {
         bytes += task.bytes ?? 0;
       }
     };
-    takeFrom(this.#latest, limitsOfLatest(retention));
-    takeFrom(this.#failures, { ...limitsOfLatest(retention), timeMs: retention.retainFailedMs });
+    takeFrom(this.#latest, latestLimits(retention));
+    takeFrom(this.#failures, { ...latestLimits(retention), timeMs: retention.retainFailedMs });
     return [...taken.values()];
   }
 
-  /** Says whether a task that was taken out is to be deleted. Otherwise it is back where it belongs. */
-  settle(task: KeptTask, status: RecordResult<TaskStatus>): 'delete' | 'keep' {
+  /** Decides whether to delete a candidate. Otherwise it is put back into the right list. */
+  settle(task: RetainedTask, status: RecordResult<TaskStatus>): 'delete' | 'keep' {
     if (status.kind === 'missing') return 'keep';
-    // Nobody can make use of it.
+    // An unreadable status is of no use.
     if (status.kind === 'unreadable') return 'delete';
     const known = { ...task, at: status.ctime };
     const { parent } = status.value;
@@ -135,7 +134,7 @@ export class FinishedTasks {
   }
 }
 
-function limitsOfLatest({ retainFinishedMs, retainFinishedMax, retainFinishedBytes }: Retention): KeepLimits {
+function latestLimits({ retainFinishedMs, retainFinishedMax, retainFinishedBytes }: Retention): RetentionLimits {
   return { timeMs: retainFinishedMs, count: retainFinishedMax, bytes: retainFinishedBytes };
 }
 
@@ -143,7 +142,7 @@ function isUnfinished(view: TaskView | undefined): boolean {
   return view?.phase === 'waiting' || view?.phase === 'assigned';
 }
 
-/** Whether somebody may still want to find out why, and run it again. */
+/** Whether a user may still want to investigate and retry the task. */
 function isFailure({ outcome }: TaskStatus): boolean {
   return outcome === 'failed' || outcome === 'lost' || outcome === 'expired';
 }

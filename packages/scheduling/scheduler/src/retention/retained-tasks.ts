@@ -1,59 +1,61 @@
 import { NearlySortedQueue } from '../backlog/nearly-sorted-queue.ts';
 import type { TaskView } from '../cluster/task-view.ts';
 
-/** A finished task that is kept. */
-export interface KeptTask {
+/** A retained finished task. */
+export interface RetainedTask {
   readonly view: TaskView;
-  /** When it finished, or earlier: milliseconds since the epoch. */
+  /** A lower bound on its finish time, in milliseconds since the epoch. */
   readonly at: number;
-  /** Those of its specification and status; undefined until they were measured. */
+  /** The size of its spec and status. Undefined until measured. */
   bytes: number | undefined;
-  /** Unless `failed`, what has come of it is not known here. */
+  /** `unread` unless the task is known to have failed. */
   readonly outcome: 'unread' | 'failed';
 }
 
-/** What is kept of tasks. */
-export interface KeepLimits {
+/** The limits of one retention list. */
+export interface RetentionLimits {
   readonly timeMs: number;
   readonly count: number;
   readonly bytes: number;
 }
 
-/** What has left is sorted out as soon as it may be such a part of all. */
-const LEFT_SHARE = 0.1;
+/** Stale entries are purged once they may make up this share of the list. */
+const STALE_SHARE = 0.1;
 
-/** Finished tasks, the oldest first. */
+/** Finished tasks, oldest first. */
 export class RetainedTasks {
-  #byAge = new NearlySortedQueue<KeptTask>(isOlder);
+  #byAge = new NearlySortedQueue<RetainedTask>(isOlder);
   #bytes = 0;
-  /** How many tasks have left since that was sorted out, of these or others. */
+  /** Number of tasks removed since the last purge, from this list or another. */
   #left = 0;
 
-  push(task: KeptTask): void {
+  push(task: RetainedTask): void {
     this.#byAge.push(task);
     this.#bytes += task.bytes ?? 0;
   }
 
-  /** A task, which may be in here, is finished no longer. */
+  /** Records that a task, possibly in this list, is no longer finished. */
   left(): void {
     this.#left += 1;
   }
 
-  /** How much of its room is taken: 1 is all that the limits allow. */
-  share({ count, bytes }: KeepLimits): number {
+  /** Returns the used fraction of the count or size limit, whichever is higher. */
+  share({ count, bytes }: RetentionLimits): number {
     return Math.max(this.#byAge.size / count, this.#bytes / bytes);
   }
 
-  /** The bytes of a task that is in here. */
-  learnBytes(task: KeptTask, bytes: number): void {
+  /** Sets the size of a task in this list. */
+  learnBytes(task: RetainedTask, bytes: number): void {
     task.bytes = bytes;
     this.#bytes += bytes;
   }
 
-  /** Takes out the oldest when its time is over, or when there are too many. One that was not measured stays until it is. */
-  takeOverdue(limits: KeepLimits, now: number): KeptTask | undefined {
-    // Those that are there do not go for those that are not.
-    if (this.share(limits) > 1 && this.#left > this.#byAge.size * LEFT_SHARE) this.#sortOut();
+  /**
+   * Takes the oldest task if it has expired or the list is over its limits. An unmeasured task stays until measured.
+   */
+  takeOverdue(limits: RetentionLimits, now: number): RetainedTask | undefined {
+    // Purge first, so that stale entries do not push out live tasks.
+    if (this.share(limits) > 1 && this.#left > this.#byAge.size * STALE_SHARE) this.#purge();
     const first = this.#byAge.peek();
     if (first?.bytes === undefined) return undefined;
     if (first.at + limits.timeMs > now && this.share(limits) <= 1) return undefined;
@@ -61,16 +63,16 @@ export class RetainedTasks {
     return this.#byAge.pop();
   }
 
-  #sortOut(): void {
+  #purge(): void {
     const all = this.#byAge;
     this.#byAge = new NearlySortedQueue(isOlder);
     this.#bytes = 0;
     this.#left = 0;
-    // What is to be measured stays until it is.
+    // Unmeasured entries stay until they are measured.
     for (const task of all.items()) if (task.view.finished || task.bytes === undefined) this.push(task);
   }
 }
 
-function isOlder(a: KeptTask, b: KeptTask): boolean {
+function isOlder(a: RetainedTask, b: RetainedTask): boolean {
   return a.at < b.at;
 }

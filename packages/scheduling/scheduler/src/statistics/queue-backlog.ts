@@ -1,19 +1,22 @@
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
-/** The tasks of one queue that wait, as far as they were read. */
+/** The waiting tasks of one queue whose specs have been read. */
 export interface QueueBacklog {
   readonly queue: string;
-  /** How many could start if a worker had room. */
+  /** Tasks that could start if a worker had a free slot. */
   readonly ready: number;
-  /** How many may not start yet. */
+  /** Tasks that are not due yet. */
   readonly delayed: number;
-  /** How many wait for a place under one of their keys. */
+  /** Tasks blocked by a concurrency key. */
   readonly parked: number;
 }
 
-/** What waits in each queue that has tasks or is served by a worker. */
-export function backlogsOf(loads: Iterable<WorkerLoad>, readyQueues: Iterable<ReadyQueue>): readonly QueueBacklog[] {
+/** Returns the backlog of each queue that has tasks or workers. */
+export function summarizeBacklogs(
+  loads: Iterable<WorkerLoad>,
+  readyQueues: Iterable<ReadyQueue>,
+): readonly QueueBacklog[] {
   const found = new Map<string, QueueBacklog>();
   for (const { record } of loads) {
     for (const queue of record.queues) found.set(queue, { queue, ready: 0, delayed: 0, parked: 0 });

@@ -1,38 +1,35 @@
-import type { TaskId } from '@reeve/tasks';
-import { describeMissingWorker, type WaitingReason } from '@reeve/tasks';
+import { describeMissingWorker, type TaskId, type WaitingReason } from '@reeve/tasks';
 import type { PendingTask } from '../backlog/pending-task.ts';
 import type { ReadyQueue } from '../backlog/ready-queue.ts';
 import type { WorkerLoad } from '../placement/worker-load.ts';
 
-/** How it stands with the tasks of one queue, as far as they were read. */
+/** Statistics on the tasks of one queue whose specs have been read. */
 export interface QueueSurvey {
   readonly queue: string;
-  /** They could start if a worker had room. */
+  /** Tasks that could start if a worker had a free slot. */
   ready: number;
-  /** They may not start yet. */
+  /** Tasks that are not due yet. */
   delayed: number;
-  /** They wait for a place under one of their keys. */
+  /** Tasks blocked by a concurrency key. */
   held: number;
-  /** Workers have them. */
+  /** Tasks assigned to workers. */
   running: number;
-  /** Since when the oldest of the ready ones could have started, milliseconds since the epoch. None that is paused could. */
+  /** When the longest-waiting ready task became ready, in milliseconds since the epoch. Paused tasks are excluded. */
   readySince?: number;
-  /** Why tasks do not start that could, and how many each reason keeps. */
+  /** The number of due tasks blocked by each reason. */
   readonly blocked: Map<WaitingReason['code'], number>;
 }
 
-/** What a survey is made from. */
 export interface SurveySources {
   readonly readyQueues: Iterable<ReadyQueue>;
   readonly loads: readonly WorkerLoad[];
   readonly pendingOf: (taskId: TaskId) => PendingTask | undefined;
-  /** How many more tasks of a queue may be assigned, where that is limited. */
+  /** The remaining capacity of each limited queue. */
   readonly rooms: ReadonlyMap<string, number>;
-  /** Whether nobody is to be given a task of a queue. */
   readonly isPaused: (queue: string) => boolean;
 }
 
-/** Looks at every task that is ready or runs: for those who ask now and then. */
+/** Scans every ready and running task, so call it only occasionally. */
 export function surveyQueues({
   readyQueues,
   loads,
@@ -41,7 +38,7 @@ export function surveyQueues({
   isPaused,
 }: SurveySources): readonly QueueSurvey[] {
   const found = new Map<string, QueueSurvey>();
-  const of = (queue: string): QueueSurvey => {
+  const ensureSurvey = (queue: string): QueueSurvey => {
     const known: QueueSurvey = found.get(queue) ?? {
       queue,
       ready: 0,
@@ -54,16 +51,16 @@ export function surveyQueues({
     return known;
   };
   for (const { record, worker } of loads) {
-    for (const queue of record.queues) of(queue);
+    for (const queue of record.queues) ensureSurvey(queue);
     for (const taskId of worker.tasks) {
       const requirements = pendingOf(taskId)?.requirements;
-      if (requirements !== undefined) of(requirements.queue).running += 1;
+      if (requirements !== undefined) ensureSurvey(requirements.queue).running += 1;
     }
   }
   for (const readyQueue of readyQueues) {
     const { requirements, ready, delayed, parked } = readyQueue;
     const isHeld = isPaused(requirements.queue);
-    const survey = of(requirements.queue);
+    const survey = ensureSurvey(requirements.queue);
     survey.ready += ready;
     survey.delayed += delayed;
     survey.held += parked;
@@ -75,7 +72,7 @@ export function surveyQueues({
     }
     const { readySince } = readyQueue;
     survey.readySince = Math.min(survey.readySince ?? readySince, readySince);
-    const reason = reasonOf(readyQueue, loads, rooms);
+    const reason = findBlockingReason(readyQueue, loads, rooms);
     if (reason !== 'next_in_line') block(survey, reason, ready);
   }
   return [...found.values()];
@@ -85,8 +82,8 @@ function block({ blocked }: QueueSurvey, reason: WaitingReason['code'], tasks: n
   blocked.set(reason, (blocked.get(reason) ?? 0) + tasks);
 }
 
-/** The code that `explainWaiting` has for a ready task of such a queue. */
-function reasonOf(
+/** Returns the reason that `explainWaiting` would give for a ready task in this queue. */
+function findBlockingReason(
   { requirements, workers }: ReadyQueue,
   loads: readonly WorkerLoad[],
   rooms: ReadonlyMap<string, number>,

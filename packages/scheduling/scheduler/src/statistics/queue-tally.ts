@@ -1,6 +1,6 @@
 const nothing: ReadonlyMap<string, number> = new Map();
 
-/** Counts by queue, for whoever collects the sums now and then. */
+/** Counts events per queue between collections. */
 export class QueueTally {
   #counts = new Map<string, number>();
 
@@ -8,7 +8,7 @@ export class QueueTally {
     this.#counts.set(queue, (this.#counts.get(queue) ?? 0) + 1);
   }
 
-  /** What was counted since the last call. */
+  /** Returns the counts since the last call. */
   take(): ReadonlyMap<string, number> {
     if (this.#counts.size === 0) return nothing;
     const taken = this.#counts;

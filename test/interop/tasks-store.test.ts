@@ -255,11 +255,13 @@ describe.each(engineKinds)('the task store on $name', ({ start }) => {
       expect(second.epoch).toBe(first.epoch + 1);
       const worker = await registered();
       const [taskId = '' as TaskId] = await submitted(1);
-      const ending = { ending: final(taskId), workerId: 'w' };
+      const completion = { completion: final(taskId), workerId: 'w' };
       const deposed = { code: 'deposed', facts: { epoch: first.epoch } };
       await expect(first.assign([{ taskId, workerId: 'w', assignment: ONCE }])).rejects.toMatchObject(deposed);
-      await expect(first.end([ending])).rejects.toMatchObject(deposed);
-      await expect(first.endWaiting([{ taskId, status: succeeded, wish: 'none' }])).rejects.toMatchObject(deposed);
+      await expect(first.end([completion])).rejects.toMatchObject(deposed);
+      await expect(first.endWaiting([{ taskId, status: succeeded, hasCancelRequest: false }])).rejects.toMatchObject(
+        deposed,
+      );
       await expect(first.removeFolders(['w'])).rejects.toMatchObject(deposed);
       expect(await worker.assigned()).toEqual([]);
       expect(await store.describe(taskId)).toMatchObject({ state: 'waiting' });
@@ -297,7 +299,7 @@ describe.each(engineKinds)('the task store on $name', ({ start }) => {
         completeLostAttempt({ taskId: a, workerId: 'w', assignment: REPEATABLE }, 9),
         completeLostAttempt({ taskId: b, workerId: 'w', assignment: ONCE }, 9),
       ];
-      await primary.end(endings.map((ending) => ({ ending, workerId: 'w' })));
+      await primary.end(endings.map((completion) => ({ completion, workerId: 'w' })));
       expect(await store.describe(a)).toMatchObject({ state: 'waiting', retry: { attempts: 1, workersLost: 1 } });
       expect(await store.describe(b)).toMatchObject({ state: 'lost', status: { error: { code: 'worker_lost' } } });
       expect(await worker.finish(ids.map(final))).toEqual(['taken', 'taken']);
@@ -322,7 +324,7 @@ describe.each(engineKinds)('the task store on $name', ({ start }) => {
       const ids = await submitted(2);
       await changes.cancel(ids);
       const status = { ...succeeded, outcome: 'cancelled' as const };
-      await primary.endWaiting(ids.map((taskId) => ({ taskId, status, wish: 'there' })));
+      await primary.endWaiting(ids.map((taskId) => ({ taskId, status, hasCancelRequest: true })));
       expect(await store.describe(ids[1] as TaskId)).toMatchObject({ state: 'cancelled' });
       expect(await client.getChildren(`${layout.cancels}/${ids[0]?.slice(-2)}`)).toEqual([]);
     });

@@ -49,7 +49,7 @@ describe('textLines()', () => {
 
   test.each([
     ['of Windows-1252', toBytes('a\n', [0x4d, 0xfc, 0x0a]), 'line 2 is not UTF-8, but perhaps Windows-1252'],
-    ['of binary data', toBytes('a\n\n', [0, 0xff]), 'line 3 is no text'],
+    ['of binary data', toBytes('a\n\n', [0, 0xff]), 'line 3 is binary data'],
     ['of UTF-32', toBytes([0xff, 0xfe, 0, 0, 97, 0, 0, 0]), 'UTF-32'],
     ['of UTF-16 with half a character', toBytes([0xff, 0xfe, 97, 0, 98]), 'UTF-16LE'],
   ])('rejects lines %s', async (_form, bytes, message) => {

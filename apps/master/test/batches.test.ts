@@ -14,7 +14,7 @@ beforeAll(async () => {
   atTestEnd(() => coordinator.stop());
 });
 
-/** A primary for whom time passes when the test says so, and a worker with room for all. */
+/** Starts a primary with a manual clock, and a worker with many slots. */
 async function open() {
   nth += 1;
   const stage = await Stage.open(coordinator, `/batches-${nth}`);
@@ -28,7 +28,7 @@ async function open() {
   return { stage, clock, master, worker, pass };
 }
 
-/** Submits tasks until some are given together. */
+/** Submits tasks until some are assigned in a batch. */
 async function given({ stage, worker }: { stage: Stage; worker: StageWorker }) {
   const some = async () => {
     const tasks = Array.from({ length: TASKS }, () => ({
@@ -48,7 +48,7 @@ function success(taskId: TaskId, batch: string): Completion {
   return { kind: 'final', taskId, batch, status: { outcome: 'succeeded', attempts: 1, finishedAt: Date.now() } };
 }
 
-test('a worker that is gone by now gets no folder for batches, which nobody would remove', async () => {
+test('creates no batch folder for a worker that is already gone', async () => {
   const { client, layout } = await Stage.open(coordinator, '/batches-folders');
   await initialise(client, layout);
   const record = { masterId: 'm', host: 'test', pid: 1, since: 0 };
@@ -59,8 +59,8 @@ test('a worker that is gone by now gets no folder for batches, which nobody woul
   expect(await client.getChildren(layout.batches)).toEqual(['there']);
 });
 
-describe('tasks that are given together', () => {
-  test('end one by one, and others still know whose they are', async () => {
+describe('batched tasks', () => {
+  test('finish individually, while describe() shows the worker of the rest', async () => {
     const { stage, worker } = await open();
     const { name, taskIds } = await given({ stage, worker });
     const [first, second] = taskIds as [TaskId, TaskId];
@@ -69,7 +69,7 @@ describe('tasks that are given together', () => {
     expect(await stage.stands(second, 'running')).toMatchObject({ assignment: { workerId: 'w', attempt: 1 } });
   });
 
-  test('get assignments of their own after a while, and end with these', async () => {
+  test('get their own assignments after a while, and finish through those', async () => {
     const { stage, worker, pass } = await open();
     const { name, taskIds } = await given({ stage, worker });
     const [first, second] = taskIds as [TaskId, TaskId];
@@ -83,7 +83,7 @@ describe('tasks that are given together', () => {
     await stage.isGone(stage.layout.assignment('w', second));
   });
 
-  test('can be cancelled one by one', async () => {
+  test('can be cancelled individually', async () => {
     const { stage, worker } = await open();
     const { taskIds } = await given({ stage, worker });
     const [first, second] = taskIds as [TaskId, TaskId];
@@ -92,7 +92,7 @@ describe('tasks that are given together', () => {
     expect((await worker.assignment(second))?.cancel).toBeUndefined();
   });
 
-  test('go to another worker when the first is gone, but for those that have ended', async () => {
+  test('are reassigned when their worker is lost, except the finished ones', async () => {
     const { stage, worker } = await open();
     const { name, taskIds } = await given({ stage, worker });
     const [first, ...others] = taskIds as [TaskId, ...TaskId[]];
@@ -107,7 +107,7 @@ describe('tasks that are given together', () => {
     expect(await next.assignment(others[0] as TaskId)).toMatchObject({ attempt: 2, workersLost: 1 });
   });
 
-  test('stay with their worker when another master takes over', async () => {
+  test('stay with their worker after a failover', async () => {
     const { stage, clock, master, worker } = await open();
     const { name, taskIds } = await given({ stage, worker });
     const [first, second] = taskIds as [TaskId, TaskId];
@@ -117,12 +117,12 @@ describe('tasks that are given together', () => {
     await eventually(async () => backup.role === 'primary', { what: 'the other leads' });
     expect(await worker.store.finish([success(first, name)])).toEqual(['written']);
     expect(await stage.stands(second, 'running')).toMatchObject({ assignment: { workerId: 'w' } });
-    // What is new goes to whoever has less: by then the new primary has looked at all that there is.
+    // A new task goes to the less loaded worker, which shows that the new primary has loaded everything.
     const fresh = await stage.submit();
     await idle.has(fresh);
   });
 
-  test('keep no master from taking over where one cannot be read', async () => {
+  test('do not block a failover when a batch is unreadable', async () => {
     const { stage, clock, master, worker, pass } = await open();
     await given({ stage, worker });
     const path = stage.layout.batch('w', '0-1');
@@ -137,10 +137,10 @@ describe('tasks that are given together', () => {
   test.each([
     ['an earlier', encodePrimary({ masterId: 'old', host: 'test', pid: 1, since: 0 })],
     ['an unknown', Buffer.from('{"v":9}')],
-  ])('are none as long as a master of %s release could take over', async (_which, record) => {
+  ])('are not used while a master of %s release could take over', async (_which, record) => {
     const { stage, worker } = await open();
     await stage.client.create(`${stage.layout.masters}/old-0000009999`, record, { mode: 'ephemeral' });
-    // The primary hears of it before it hears of what is submitted later.
+    // The primary sees this event before any later submit.
     const before = await readBatches(stage.client, stage.layout);
     const taskIds = await Promise.all(Array.from({ length: TASKS }, () => stage.submit()));
     await eventually(async () => (await worker.store.assigned()).length >= TASKS, { what: 'it has them' });

@@ -20,14 +20,14 @@ async function open() {
   return { stage, first, store: new FleetStore(stage.client, root), places: new FleetPlaces(root) };
 }
 
-test('workers on a drained host finish what they have, and are given nothing new, whoever is primary', async () => {
+test('workers on a drained host finish their tasks and get no new ones, also after a failover', async () => {
   const { stage, first, store } = await open();
   const worker = await stage.worker('a-0123456789', { host: 'h1' });
   const running = await stage.submit();
   await worker.has(running);
   expect(await store.drain(['h1'], { since: Date.now(), by: 'ada', reason: 'new disk' })).toBe('written');
   const other = await stage.worker('b-0123456789', { host: 'h2', slots: 100 });
-  // The first ones may be given before the primary has heard of it.
+  // The first tasks may be assigned before the primary sees the drain.
   await eventually(
     async () => {
       const task = await stage.submit();
@@ -50,7 +50,7 @@ test('workers on a drained host finish what they have, and are given nothing new
   });
 });
 
-test('a drain ends with its time', async () => {
+test('a drain expires at its deadline', async () => {
   const { stage, store, places } = await open();
   const since = Date.now();
   await store.drain(['h1'], { since, until: since + 2_000 });

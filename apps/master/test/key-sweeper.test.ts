@@ -13,7 +13,7 @@ beforeAll(async () => {
   atTestEnd(() => coordinator.stop());
 });
 
-/** A key in each bucket. */
+/** One key per bucket. */
 const hashes = buckets.map((bucket) => bucket.padStart(40, '0'));
 
 async function sweeperOf({ client, layout }: Stage): Promise<KeySweeper> {
@@ -28,7 +28,7 @@ async function leaveKeys({ client, layout }: Stage, takenUntil: number): Promise
   const taskId = newId();
   const data = encodeUnique({ taskId, takenUntil });
   await client.multi(hashes.map((hash) => ({ op: 'create', path: layout.unique(hash), data })));
-  // One that had never started: its mark is still there.
+  // This task never started, so its marker still exists.
   await client.create(layout.unstarted(hashes[7] as string, taskId), null);
 }
 
@@ -37,7 +37,7 @@ async function keysLeft({ client }: Stage, layout: Layout): Promise<number> {
   return found.filter(({ ok }) => ok).length;
 }
 
-test('keys whose tasks are gone are deleted, as many as the number of deleted tasks pays for', async () => {
+test('deletes stale keys in proportion to the number of deleted tasks', async () => {
   const fleet = await Stage.open(coordinator, '/old-keys');
   const sweeper = await sweeperOf(fleet);
   await leaveKeys(fleet, NOW);
@@ -49,7 +49,7 @@ test('keys whose tasks are gone are deleted, as many as the number of deleted ta
   expect(await keysLeft(fleet, fleet.layout)).toBe(0);
 });
 
-test('keys stay that are taken for a time, or whose tasks are there whatever the primary believes', async () => {
+test('keeps keys within their hold time, and keys whose tasks still exist', async () => {
   const fleet = await Stage.open(coordinator, '/kept-keys');
   const sweeper = await sweeperOf(fleet);
   await leaveKeys(fleet, NOW + 1);

@@ -18,8 +18,8 @@ function stage(): Promise<Stage> {
   return Stage.open(coordinator, `/fleet-${nth}`);
 }
 
-describe('a primary', () => {
-  test('gives a task to a worker, and to another when the first is gone', async () => {
+describe('primary', () => {
+  test('assigns a task, and reassigns it when its worker is lost', async () => {
     const fleet = await stage();
     await fleet.master('m');
     const first = await fleet.worker('first');
@@ -35,7 +35,7 @@ describe('a primary', () => {
     await fleet.isGone(fleet.layout.retry(taskId));
   });
 
-  test('gives what a task asks along with its assignment, so that the worker need not read it', async () => {
+  test('embeds the spec in the assignment', async () => {
     const fleet = await stage();
     const master = await fleet.master('m');
     const worker = await fleet.worker('w');
@@ -48,7 +48,7 @@ describe('a primary', () => {
     await Promise.all([master.stop(), worker.leave()]);
   });
 
-  test('ends a task that may run only once as lost when its worker is gone', async () => {
+  test('marks an at-most-once task as lost when its worker is lost', async () => {
     const fleet = await stage();
     await fleet.master('m');
     const worker = await fleet.worker('w', { host: 'h7', labels: { release: '4f2a' } });
@@ -60,7 +60,7 @@ describe('a primary', () => {
     });
   });
 
-  test('gives such a task to another worker when the first had not started it', async () => {
+  test('reassigns an at-most-once task that had not started', async () => {
     const fleet = await stage();
     await fleet.master('m');
     const first = await fleet.worker('first', { announces: 'starts', slots: 2 });
@@ -74,7 +74,7 @@ describe('a primary', () => {
     await fleet.stands(begun, 'lost');
   });
 
-  test('does not let a worker start what is to be cancelled', async () => {
+  test('withholds the start of a cancelled task', async () => {
     const fleet = await stage();
     await fleet.master('m');
     const worker = await fleet.worker('w', { announces: 'starts' });
@@ -94,7 +94,7 @@ describe('a primary', () => {
     ['its own clock is an hour ahead', { own: HOUR_MS, submitter: 0 }],
     ["the submitter's clock is an hour behind", { own: 0, submitter: -HOUR_MS }],
     ["the submitter's clock is an hour ahead", { own: 0, submitter: HOUR_MS }],
-  ])('keeps a delay when %s', async (_what, off) => {
+  ])('honours a delay when %s', async (_what, off) => {
     const fleet = await stage();
     await fleet.master('m', { clock: { now: () => Date.now() + off.own } });
     const worker = await fleet.worker('w');
@@ -104,7 +104,7 @@ describe('a primary', () => {
     expect(Date.now() + off.submitter).toBeGreaterThanOrEqual(submittedAt + 300);
   });
 
-  test('starts the next attempt when it is due, and gives back what was handed back', async () => {
+  test('starts a retry when it is due, and reassigns a requeued task', async () => {
     const fleet = await stage();
     await fleet.master('m');
     const worker = await fleet.worker('w');
@@ -118,7 +118,7 @@ describe('a primary', () => {
     await worker.has(taskId);
   });
 
-  test('waits with a task until its time, without any event', async () => {
+  test('starts a delayed task on time without any event', async () => {
     const fleet = await stage();
     await fleet.master('m');
     const worker = await fleet.worker('w');
@@ -128,7 +128,7 @@ describe('a primary', () => {
     expect(Date.now()).toBeGreaterThanOrEqual(notBefore);
   });
 
-  test('gives nothing new to a worker that is leaving', async () => {
+  test('assigns nothing to a draining worker', async () => {
     const fleet = await stage();
     await fleet.master('m');
     const leaving = await fleet.worker('leaving');
@@ -145,7 +145,7 @@ describe('a primary', () => {
     await leaving.has(taskId);
   });
 
-  test('cancels what waits, and tells the worker of what runs', async () => {
+  test('cancels a waiting task, and relays the request for a running one', async () => {
     const fleet = await stage();
     await fleet.master('m');
     const worker = await fleet.worker('w');
@@ -160,7 +160,7 @@ describe('a primary', () => {
     await fleet.isGone(fleet.layout.cancel(running));
   });
 
-  test('ends a task that nobody can read, and leaves one that a later release has written', async () => {
+  test('fails an unreadable task, and skips one from a later release', async () => {
     const fleet = await stage();
     await fleet.master('m');
     const later = newId();
@@ -174,9 +174,9 @@ describe('a primary', () => {
   });
 
   test.each<[string, Partial<MasterOptions>]>([
-    ['the number that is kept', { retainFinishedMax: 2 }],
-    ['the bytes that are kept', { retainFinishedBytes: 25_000 }],
-  ])('deletes the oldest finished tasks beyond %s, but none that has failed', async (_, options) => {
+    ['the count limit', { retainFinishedMax: 2 }],
+    ['the size limit', { retainFinishedBytes: 25_000 }],
+  ])('deletes the oldest finished tasks beyond %s, but no failed ones', async (_, options) => {
     const fleet = await stage();
     await fleet.master('m', options);
     const worker = await fleet.worker('w');
@@ -194,7 +194,7 @@ describe('a primary', () => {
     expect(await fleet.store.describe(ids[1] as TaskId)).toBeUndefined();
   });
 
-  test('deletes no child of an unfinished task, whoever has ended it', async () => {
+  test('keeps the children of an unfinished task, however they finished', async () => {
     const fleet = await stage();
     await fleet.master('m', { retainFinishedMax: 1 });
     const worker = await fleet.worker('w');
@@ -202,7 +202,7 @@ describe('a primary', () => {
     const [ended, old] = [await fleet.submit({ parent }), await fleet.submit({ parent })];
     await worker.has(parent, ended, old);
     await worker.end(ended, { parent });
-    // As a worker of an earlier release does, which does not say whose child it was.
+    // Like a worker of an earlier release, which does not record the parent.
     await worker.end(old);
     const cancelled = await fleet.submit({ parent, queue: 'nobody' });
     await fleet.changes.cancel([cancelled]);
@@ -227,7 +227,7 @@ describe('a primary', () => {
   });
 });
 
-test('a task whose place was taken is given to nobody, and none whose worker has begun is replaced', async () => {
+test('never assigns a replaced task, and never replaces an assigned one', async () => {
   const fleet = await stage();
   await fleet.master('m');
   const { client, layout } = fleet;
@@ -245,14 +245,14 @@ test('a task whose place was taken is given to nobody, and none whose worker has
   expect((await submitUnique()).outcome).toEqual({ kind: 'taken', by: second.taskId });
 });
 
-/** The candidate that is first in line. */
+/** Returns the path of the first candidate. */
 async function leaderPath({ client, layout }: Stage): Promise<string> {
   const [first] = [...(await client.getChildren(layout.masters))].toSorted();
   return `${layout.masters}/${first}`;
 }
 
-describe('masters', () => {
-  test('follow each other: a backup takes over at once from a primary that stops', async () => {
+describe('failover', () => {
+  test('a standby takes over immediately when the primary stops', async () => {
     const fleet = await stage();
     const first = await fleet.master('first');
     const second = await fleet.master('second');
@@ -266,7 +266,7 @@ describe('masters', () => {
     await worker.has(taskId);
   });
 
-  test('outlive their coordinator, and know what happened in between', async () => {
+  test('masters survive a coordinator restart and catch up', async () => {
     const fleet = await stage();
     const master = await fleet.master('m');
     const worker = await fleet.worker('w');
@@ -284,7 +284,7 @@ describe('masters', () => {
     expect((await fleet.client.exists(fleet.layout.primary))?.version).toBe(2);
   });
 
-  test('know of a task that was moved to another queue while they were out of touch', async () => {
+  test('masters notice a task that was moved while they were disconnected', async () => {
     const fleet = await stage();
     const proxy = await startFaultProxy(Number(coordinator.address.split(':')[1]));
     const master = await fleet.master('m', { connect: proxy.address });
@@ -299,7 +299,7 @@ describe('masters', () => {
     await worker.has(taskId);
   });
 
-  test('stand again when their candidate was deleted', async () => {
+  test('a master rejoins the election when its candidate is deleted', async () => {
     const fleet = await stage();
     const master = await fleet.master('m');
     await eventually(() => master.role === 'primary', { what: 'it leads' });
@@ -310,7 +310,7 @@ describe('masters', () => {
     expect(master.role).toBe('primary');
   });
 
-  test('stop although their coordinator ends at the same moment, or is gone', async () => {
+  test('stop() finishes while the coordinator is stopping or gone', async () => {
     const fleet = await stage();
     const masters = [await fleet.master('first'), await fleet.master('second')];
     await Promise.all([coordinator.stop(), masters[0]?.stop()]);
@@ -320,7 +320,7 @@ describe('masters', () => {
     expect(masters.map(({ role }) => role)).toEqual(['away', 'away']);
   });
 
-  test('say why they cannot start', async () => {
+  test('runMaster() reports why it cannot start', async () => {
     const connect = `127.0.0.1:${await freePort()}`;
     await expect(runMaster({ connect, sessionTimeoutMs: 300 })).rejects.toMatchObject({ code: 'unreachable' });
     await expect(runMaster({ connect, lookahead: 0 })).rejects.toMatchObject({

@@ -14,7 +14,7 @@ beforeAll(async () => {
   atTestEnd(() => coordinator.stop());
 });
 
-/** A platform of its own, with these namespaces beside the default one. */
+/** Creates an isolated cluster with these namespaces besides the default one. */
 async function platform(...names: readonly string[]): Promise<Platform> {
   nth += 1;
   const root = `/platform-${nth}`;
@@ -36,7 +36,7 @@ const leads = (master: RunningMaster) => [
 ];
 
 describe('masters and namespaces', () => {
-  test('a new namespace is served within a second, and left when it goes', async () => {
+  test('a new namespace is served within a second, and left when it is deleted', async () => {
     const { stage, store, root } = await platform();
     const master = await stage.master('m');
     await store.create('images');
@@ -55,7 +55,7 @@ describe('masters and namespaces', () => {
     expect(master.role).toBe('primary');
   });
 
-  test('one whose deletion is given up is served', async () => {
+  test('a namespace is served again when its deletion is abandoned', async () => {
     const { stage, store } = await platform('images', 'audio');
     await store.write(await store.known('images'), { phase: 'deleting' });
     const master = await stage.master('m');
@@ -64,7 +64,7 @@ describe('masters and namespaces', () => {
     await eventually(() => leads(master).length === 3, { what: 'it leads all' });
   });
 
-  test('whoever leaves while it begins leaves nothing behind, and leads when it is back', async () => {
+  test('a session that leaves during its start leaves no candidate, and can lead later', async () => {
     const { stage, store, root } = await platform('images');
     const master = await stage.master('m');
     const { client, layout } = await Stage.open(coordinator, `${root}/namespaces/images`);
@@ -79,7 +79,7 @@ describe('masters and namespaces', () => {
     await eventually(async () => (await followers()).length === 1, { what: 'it follows the configuration once' });
   });
 
-  test('each of two masters leads some, and all when the other is gone', async () => {
+  test('two masters share the namespaces, and one leads all when the other stops', async () => {
     const names = Array.from({ length: 12 }, (_, at) => `team-${at}`);
     const { stage } = await platform(...names);
     const first = await stage.master('first', { handOverAfterMs: 1 });
@@ -93,7 +93,7 @@ describe('masters and namespaces', () => {
     await eventually(() => leads(second).length === 13, { what: 'the other leads all' });
   });
 
-  test('a lower rank takes over from one that leads, while tasks are assigned', async () => {
+  test('a master with a lower rank takes over while tasks are assigned', async () => {
     const { stage } = await platform();
     const reserve = await stage.master('reserve', { rank: 2, handOverAfterMs: 1 });
     const worker = await stage.worker('w', { slots: 1_000 });
@@ -105,7 +105,7 @@ describe('masters and namespaces', () => {
     await worker.has(...taskIds);
   });
 
-  test('of equals, the one that came first goes on to lead where there is one namespace', async () => {
+  test('with one namespace, the first of equal masters stays primary', async () => {
     const { stage } = await platform();
     const masters = [await stage.master('a', { handOverAfterMs: 1 })];
     for (const name of ['b', 'c', 'd', 'e']) masters.push(await stage.master(name, { handOverAfterMs: 1 }));
@@ -113,7 +113,7 @@ describe('masters and namespaces', () => {
     expect(masters.map(({ role }) => role)).toEqual(['primary', 'backup', 'backup', 'backup', 'backup']);
   });
 
-  test('a master of an earlier release that leads, or comes next, is let be', async () => {
+  test('no handover involves a master of an earlier release', async () => {
     const { stage } = await platform();
     const master = await stage.master('new', { rank: 2, handOverAfterMs: 1 });
     const record = encodePrimary({ masterId: 'old', host: 'box', pid: 8, since: 1 });
@@ -124,11 +124,11 @@ describe('masters and namespaces', () => {
   });
 });
 
-describe('the bounds of a namespace', () => {
+describe('namespace bounds', () => {
   test.each([
     ['tasks', { tasks: 3 }],
     ['bytes', { bytes: 5_000 }],
-  ])('close it while it has as many %s as it may, and open it afterwards', async (bound, bounds) => {
+  ])('close the namespace at its limit of %s, and reopen it afterwards', async (bound, bounds) => {
     const { stage, store, root } = await platform('images');
     await store.limit('images', bounds);
     await stage.master('m');
@@ -150,7 +150,7 @@ describe('the bounds of a namespace', () => {
     await eventually(async () => !(await isFull()), { what: 'it is open' });
   });
 
-  test('refuse one worker too many, and say who may raise them', async () => {
+  test('reject an extra worker, and explain how to raise the limit', async () => {
     const { store, root } = await platform('images');
     await store.limit('images', { workers: 1 });
     const images = await Stage.open(coordinator, `${root}/namespaces/images`);
@@ -158,7 +158,7 @@ describe('the bounds of a namespace', () => {
     await images.worker('w');
     await expect(requireRoomForWorker(images.client, images.layout)).rejects.toMatchObject({
       code: 'namespace_full',
-      message: expect.stringMatching(/as many workers as it may, 1: an operator .*limit images --workers/),
+      message: expect.stringMatching(/limit of 1 workers\. An operator .*limit images --workers/),
     });
   });
 });

@@ -8,6 +8,6 @@ test.each([
   ['127.0.0.1:2181,10.0.0.2:2181', 'others'],
   ['localhost.example.com:2181', 'others'],
   ['zookeeper', 'others'],
-])('coordinators at %s are reached by %s', (connect, who) => {
+])('coordinators at %s are reachable by %s', (connect, who) => {
   expect(reachedBy(connect)).toBe(who);
 });

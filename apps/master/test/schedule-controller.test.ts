@@ -5,7 +5,7 @@ import { SPEC_DEFAULTS } from '@reeve/tasks';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 
-/** More than have a turn together, several times over. */
+/** Several batches' worth. */
 const MANY = 1_500;
 const DEADLINE_MS = 60_000;
 const coordinator = new RestartableCoordinator();
@@ -17,14 +17,14 @@ beforeAll(async () => {
 
 const { notBefore: _, ...defaults } = SPEC_DEFAULTS;
 
-/** Due once, a second from now at the latest. */
+/** A schedule that is due once, within a second. */
 function onceSoon(name: string): Schedule {
   const task = { ...defaults, work: { kind: 'handler', handler: 'h', payload: null } } as const;
   const rule = { cron: [], everyMs: 1_000, phaseMs: 0, timeZone: 'UTC', spreadMs: 0, times: 1 };
   return { name, ...rule, overlap: 'skip', missed: 'latest', task };
 }
 
-test('of many that are due together each is submitted once, while they are changed and the primary is replaced', async () => {
+test('submits each of many due schedules once, during updates and a failover', async () => {
   const stage = await Stage.open(coordinator, '/many');
   const first = await stage.master('first');
   const schedules = new ScheduleStore(stage.client, stage.layout);

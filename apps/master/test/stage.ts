@@ -15,12 +15,12 @@ import {
 } from '@reeve/tasks';
 import { atTestEnd, eventually, temporaryDirectory } from '@reeve/testkit';
 
-/** Sessions of the tests last from 2 to 20 of these. */
+/** Test sessions last between 2 and 20 ticks. */
 const TICK_MS = 250;
-/** No test waits for a session to expire: they outlive a machine that is held up. */
+/** Long enough to survive a stalled machine. No test waits for a session to expire. */
 const SESSION_MS = 5_000;
 
-/** A coordinator in this process that may be stopped and started again on the same data and port. */
+/** An in-process coordinator that can be restarted with the same data and port. */
 export class RestartableCoordinator {
   readonly #dataDirectory = temporaryDirectory();
   #running: Coordinator | undefined;
@@ -38,7 +38,7 @@ export class RestartableCoordinator {
         port,
         tickMs: TICK_MS,
         sync: 'never',
-        // Clients stay until the end of their file, however many tests there are.
+        // Clients stay connected until the end of their test file.
         connectionsPerAddressMax: 0,
       }),
     );
@@ -51,7 +51,7 @@ export class RestartableCoordinator {
   }
 }
 
-/** A worker whose attempts end when the test says so. */
+/** A worker whose attempts finish when the test says so. */
 export class StageWorker {
   readonly workerId: string;
   readonly store: WorkerStore;
@@ -63,12 +63,12 @@ export class StageWorker {
     this.store = new WorkerStore(client, workerId, layout);
   }
 
-  /** Its session ends, and it with it. */
+  /** Closes its session. */
   leave(): Promise<void> {
     return this.#client.close();
   }
 
-  /** Waits until it has exactly these tasks. */
+  /** Waits until exactly these tasks are assigned to it. */
   async has(...taskIds: readonly TaskId[]): Promise<void> {
     const expected = taskIds.toSorted().join();
     const what = `${this.workerId} has ${taskIds.length} tasks`;
@@ -92,7 +92,7 @@ export class StageWorker {
   }
 }
 
-/** One fleet of its own: masters and workers below a root that no other test uses. */
+/** An isolated cluster: masters and workers below a root that no other test uses. */
 export class Stage {
   readonly layout: Layout;
   readonly client: Client;
@@ -138,7 +138,7 @@ export class Stage {
     return taskId;
   }
 
-  /** Waits until the task stands there, and says all that is known of it. */
+  /** Waits until the task is in this state, and returns its description. */
   async stands(taskId: TaskId, state: string) {
     const what = `the task is ${state}`;
     return eventually(
@@ -155,12 +155,11 @@ export class Stage {
   }
 }
 
-/** A task id of now. */
 export function newId(): TaskId {
   return newTaskId(Date.now(), crypto.getRandomValues(new Uint8Array(10)));
 }
 
-/** What a worker of the tests says of itself. */
+/** The registration of a test worker. */
 export const record: WorkerRecord = {
   host: 'test',
   pid: 1,

@@ -118,7 +118,7 @@ describe('reeve up', () => {
     await eventually(async () => (await state()) === 'running', { what: 'the task runs' });
     expect(await ask('tasks', 'retry', taskId)).toMatchObject({
       code: 5,
-      stderr: expect.stringContaining('is not finished'),
+      stderr: expect.stringContaining('has not finished'),
     });
     expect(await ask('tasks', 'cancel', taskId, '--wait-timeout', '15s')).toMatchObject({
       code: 0,

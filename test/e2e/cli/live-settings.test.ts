@@ -117,7 +117,7 @@ describe('settings that change at run time', () => {
     expect(await running()).toBe(1);
     expect((await second.describe()).reason).toEqual({
       code: 'key_limited',
-      message: `serial:invoice admits one task at a time: ${first.taskId} is before it`,
+      message: `serial:invoice allows one task at a time, and ${first.taskId} holds it`,
     });
     release('a');
     await first.finished({ timeoutMs: 10_000 });

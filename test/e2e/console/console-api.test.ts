@@ -355,7 +355,7 @@ test('the overview reports tasks blocked by a concurrency limit', async () => {
   expect(await held()).toMatchObject({
     tasks: 2,
     message: expect.stringMatching(
-      /^blocked by a concurrency limit; oldest task: serial:ada admits one task at a time: /,
+      /^blocked by a concurrency limit; oldest task: serial:ada allows one task at a time, /,
     ),
   });
   await it.ask('/tasks/change', { do: 'cancel', filter: { handler: 'hold' } });

@@ -72,7 +72,7 @@ describe('reeve namespaces', () => {
     ['a service', ['service', 'register', 'web', '--address', '10.0.0.7:80', '--', 'true']],
   ])('%s rejects an unknown namespace', async (_what, words) => {
     const refused = await run(...root, '-n', 'imagse', ...words);
-    expect(refused).toMatchObject({ code: 3, stderr: expect.stringContaining('there is no namespace "imagse"') });
+    expect(refused).toMatchObject({ code: 3, stderr: expect.stringContaining('Namespace "imagse" not found') });
     expect(refused.stderr).toContain('reeve namespaces create imagse');
   });
 });

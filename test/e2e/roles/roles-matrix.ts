@@ -60,7 +60,7 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
     async () => {
       const { error } = await (await submitter().submit('sum', { depth: 1 })).finished();
       expect(error?.message).toBe(
-        'The worker is not authorized to do this for the task: this needs the role master or submitter',
+        'The worker is not authorized to do this for the task: This requires the master or submitter role.',
       );
     },
     TEST_MS,
@@ -74,7 +74,7 @@ export function describeRoles(start: () => Promise<{ readonly address: string }>
       const command = (delayMs: number) => submitter().submitCommand(['true'], { unique, delayMs });
       const first = await command(60_000);
       const second = await command(0);
-      const message = `task ${second.taskId}, which has the same unique key, took its place`;
+      const message = `replaced by task ${second.taskId}, which has the same unique key`;
       expect(await first.finished()).toMatchObject({
         outcome: 'cancelled',
         attempts: 0,
@@ -154,7 +154,7 @@ function classify(
 /** Returns `refused` if the message names only sufficient roles and the command that grants one. */
 function refusal(text: string, { role, allowed }: { readonly role: string; readonly allowed: string }): string {
   const [, named = ''] =
-    /^(?:reeve: )?this needs the role (\w+(?: or \w+)*)(?:: nothing was changed)?$/m.exec(text) ?? [];
+    /^(?:reeve: )?This requires the (\w+(?: or \w+)*) role\.(?: Nothing was changed\.)?$/m.exec(text) ?? [];
   const [, granted] = /reeve (?:-n \S+ )?access grant (\w+) IDENTITY/.exec(text) ?? [];
   const roles = named.split(' or ');
   // A caller that cannot even read, here or in another namespace, may be told to get the viewer role first.

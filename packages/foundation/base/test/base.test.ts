@@ -12,13 +12,13 @@ import {
 import fc from 'fast-check';
 
 describe('BoundedQueue', () => {
-  test('gives items back in the order they came, and refuses one more than its limit', () => {
+  test('is FIFO and rejects items beyond its limit', () => {
     const queue = new BoundedQueue<number>(2);
     expect([queue.offer(1), queue.offer(2), queue.offer(3)]).toEqual([true, true, false]);
     expect([queue.peek(), queue.take(), queue.take(), queue.take()]).toEqual([1, 1, 2, undefined]);
   });
 
-  test('behaves as a plain array through any sequence of offers and takes', () => {
+  test('matches an array under any sequence of offers and takes', () => {
     const anyStep = fc.oneof(
       { arbitrary: fc.integer(), weight: 20 },
       { arbitrary: fc.constantFrom('take', 'takeLast', 'toArray'), weight: 15 },
@@ -42,7 +42,7 @@ describe('BoundedQueue', () => {
     );
   });
 
-  test('keeps the order while it grows, wherever its head is, and when it is emptied', () => {
+  test('keeps the order while growing from any head position, and when emptied', () => {
     const queue = new BoundedQueue<number>(100_000);
     let next = 0;
     let due = 0;
@@ -54,7 +54,7 @@ describe('BoundedQueue', () => {
     expect([due, queue.peek()]).toEqual([next, undefined]);
   });
 
-  test('forgets what was taken, however long it lives', () => {
+  test('reuses its slots indefinitely', () => {
     const queue = new BoundedQueue<number>(10);
     for (let i = 0; i < 10_000; i += 1) {
       expect(queue.offer(i)).toBe(true);
@@ -73,17 +73,17 @@ describe('backoffMs', () => {
     [4, 800],
     [5, 1000],
     [500, 1000],
-  ])('after %i failures waits %i ms when chance takes nothing', (failures, expected) => {
+  ])('after %i failures waits %i ms without jitter', (failures, expected) => {
     expect(backoffMs(backoff, failures, () => 0)).toBe(expected);
   });
 
-  test('chance takes away at most its share', () => {
+  test('jitter subtracts at most its fraction', () => {
     expect(backoffMs(backoff, 1, () => 0.999)).toBeGreaterThanOrEqual(50);
   });
 });
 
 describe('eachLimited', () => {
-  test('works on every element once, in order, and never on more than its limit', async () => {
+  test('processes every element once, in order, within the concurrency limit', async () => {
     const lengths = fc.record({ count: fc.nat({ max: 40 }), inFlightMax: fc.integer({ min: 1, max: 9 }) });
     await fc.assert(
       fc.asyncProperty(lengths, async ({ count, inFlightMax }) => {
@@ -103,7 +103,7 @@ describe('eachLimited', () => {
     );
   });
 
-  test('rejects with the first failure, and begins nothing more', async () => {
+  test('rejects with the first failure and starts no more work', async () => {
     const begun: number[] = [];
     const failing = eachLimited([1, 2, 3, 4, 5, 6], 2, async (element) => {
       begun.push(element);
@@ -116,7 +116,7 @@ describe('eachLimited', () => {
 });
 
 describe('errors', () => {
-  test('a coded error carries code and facts beside its message', () => {
+  test('CodedError carries its code and facts', () => {
     const error = new CodedError({ code: 'port_in_use', port: 2181 }, 'port 2181 is in use');
     expect(error).toMatchObject({ name: 'CodedError', code: 'port_in_use', facts: { port: 2181 } });
     expect([codeOf(error), codeOf(new TypeError('x')), codeOf('port_in_use'), codeOf({ code: 7 })]).toEqual([
@@ -127,11 +127,11 @@ describe('errors', () => {
     ]);
   });
 
-  test('whatever was thrown has a message', () => {
+  test('messageOf() accepts any thrown value', () => {
     expect([messageOf(new TypeError('no')), messageOf('plain')]).toEqual(['no', 'plain']);
   });
 
-  test('an invariant that does not hold crashes with its sentence', () => {
+  test('invariant() throws with its message', () => {
     expect(() => invariant(false, 'zxid grows')).toThrow(new InvariantError('invariant broken: zxid grows'));
   });
 });

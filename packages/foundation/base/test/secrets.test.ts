@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import { jsonProblem, programName, withoutPasswords } from '@reeve/base';
 
-describe('what is logged', () => {
+describe('redaction', () => {
   test.each([
     ['cannot reach postgres://app:s3cret@db:5432/x', 'cannot reach postgres://app:***@db:5432/x'],
     ['redis://:s3cret@cache and amqp://u:p@q', 'redis://:***@cache and amqp://u:***@q'],
@@ -9,7 +9,7 @@ describe('what is logged', () => {
     ['http://user@host:80/path@x', 'http://user@host:80/path@x'],
     ['file:///app/node_modules/@reeve/base/main.js:12:5', 'file:///app/node_modules/@reeve/base/main.js:12:5'],
     ['http://host:80/a b@c', 'http://host:80/a b@c'],
-  ])('of %j is %j', (text, logged) => {
+  ])('withoutPasswords(%j) is %j', (text, logged) => {
     expect(withoutPasswords(text)).toBe(logged);
   });
 
@@ -18,7 +18,7 @@ describe('what is logged', () => {
     ['curl -u user:s3cret host', 'curl…'],
     ['PGPASSWORD=s3cret', 'PGPASSWORD…'],
     ['', ''],
-  ])('of the command %j is the name %j', (word, name) => {
+  ])('programName(%j) is %j', (word, name) => {
     expect(programName(word)).toBe(name);
   });
 

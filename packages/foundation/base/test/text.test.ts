@@ -3,17 +3,17 @@ import { decodeText, isNestedDeeper } from '@reeve/base';
 
 const utf16 = Buffer.from('{"é": 1}', 'utf16le');
 
-describe('a text', () => {
+describe('decodeText()', () => {
   test.each([
     ['UTF-8', Buffer.from('{"é": 1}')],
     ['UTF-8 with a byte order mark', Buffer.from('\uFEFF{"é": 1}')],
     ['UTF-16', Buffer.concat([Buffer.from([0xff, 0xfe]), utf16])],
     ['UTF-16, the other way round', Buffer.concat([Buffer.from([0xfe, 0xff]), Buffer.from(utf16).swap16()])],
-  ])('is the same in %s', (_form, bytes) => {
+  ])('decodes %s', (_form, bytes) => {
     expect(decodeText(bytes, { source: 'a.json' })).toBe('{"é": 1}');
   });
 
-  test('in another encoding is refused with the line and the name of it', () => {
+  test('rejects another encoding with the line number and file name', () => {
     const bytes = Buffer.from('{\n"é": 1}', 'latin1');
     expect(() => decodeText(bytes, { source: 'a.json' })).toThrow(
       'a.json cannot be read as text: line 2 is not UTF-8, but perhaps Windows-1252 (ANSI)',
@@ -21,18 +21,18 @@ describe('a text', () => {
     expect(decodeText(bytes, { source: 'a.json', otherwise: 'Latin-1' })).toBe('{\n"é": 1}');
   });
 
-  test('may hold the character that stands for unreadable ones', () => {
+  test('accepts a genuine replacement character', () => {
     expect(decodeText(Buffer.from('\uFFFD'), { source: 'a' })).toBe('\uFFFD');
   });
 });
 
-describe('the levels of a JSON text', () => {
+describe('isNestedDeeper()', () => {
   test.each([
     ['[[1,2],[3]]', 2],
     ['{"a":{"b":[]}}', 3],
     ['["[[[[", "\\"[[", "\\\\", []]', 2],
-  ])('%s has so many: %d', (json, levels) => {
-    // Only a text that is long enough is looked at.
+  ])('%s has depth %d', (json, levels) => {
+    // A short text takes the fast path, so pad it.
     const padded = `${json}${' '.repeat(20)}`;
     expect(isNestedDeeper(padded, levels)).toBe(false);
     expect(isNestedDeeper(padded, levels - 1)).toBe(true);

@@ -13,8 +13,8 @@ afterEach(() => {
   jest.useRealTimers();
 });
 
-describe.each([0, 1, SECOND, 24 * DAY, 25 * DAY, 30 * DAY, 3_650 * DAY])('a wait of %d ms', (ms) => {
-  test('ends when it is over and no sooner', () => {
+describe.each([0, 1, SECOND, 24 * DAY, 25 * DAY, 30 * DAY, 3_650 * DAY])('a delay of %d ms', (ms) => {
+  test('fires on time and not earlier', () => {
     const act = jest.fn();
     setTimeout(act, ms);
     if (ms > 0) jest.advanceTimersByTime(ms - 1);
@@ -25,7 +25,7 @@ describe.each([0, 1, SECOND, 24 * DAY, 25 * DAY, 30 * DAY, 3_650 * DAY])('a wait
     expect(act).toHaveBeenCalledTimes(1);
   });
 
-  test('can be called off at any time', () => {
+  test('can be cancelled at any time', () => {
     const act = jest.fn();
     const timer = setTimeout(act, ms);
     if (ms > 0) jest.advanceTimersByTime(ms - 1);
@@ -35,14 +35,14 @@ describe.each([0, 1, SECOND, 24 * DAY, 25 * DAY, 30 * DAY, 3_650 * DAY])('a wait
   });
 });
 
-test('an infinite wait never ends', () => {
+test('an infinite delay never fires', () => {
   const act = jest.fn();
   setTimeout(act, Number.POSITIVE_INFINITY);
   jest.advanceTimersByTime(3_650 * DAY);
   expect(act).not.toHaveBeenCalled();
 });
 
-test.each([SECOND, 30 * DAY])('every %d ms is that often', (ms) => {
+test.each([SECOND, 30 * DAY])('setInterval() fires every %d ms', (ms) => {
   const act = jest.fn();
   const ticking = setInterval(act, ms);
   jest.advanceTimersByTime(3 * ms + SECOND - 1);
@@ -52,7 +52,7 @@ test.each([SECOND, 30 * DAY])('every %d ms is that often', (ms) => {
   expect(act).toHaveBeenCalledTimes(3);
 });
 
-test('a sleep of a month ends after a month, or with the reason of its signal', async () => {
+test("sleep() lasts a month, or rejects with its signal's reason", async () => {
   const end = new AbortController();
   const woken = sleep(30 * DAY, { signal: end.signal });
   const ended = jest.fn();
@@ -66,7 +66,7 @@ test('a sleep of a month ends after a month, or with the reason of its signal', 
   await slept;
 });
 
-test('a signal of a month fires after a month, as a time-out', () => {
+test('timeoutSignal() aborts after a month with a TimeoutError', () => {
   const signal = timeoutSignal(30 * DAY);
   jest.advanceTimersByTime(29 * DAY);
   expect(signal.aborted).toBe(false);
@@ -74,7 +74,7 @@ test('a signal of a month fires after a month, as a time-out', () => {
   expect(signal.reason).toMatchObject({ name: 'TimeoutError' });
 });
 
-test('however many sleep with one signal, it has one listener: Node warns of more than ten', async () => {
+test('many sleeps share one listener on their signal', async () => {
   const end = new AbortController();
   const slept = Promise.allSettled(Array.from({ length: 12 }, () => sleep(SECOND, { signal: end.signal })));
   expect(getEventListeners(end.signal, 'abort')).toHaveLength(1);

@@ -11,7 +11,7 @@ import { atTestEnd, temporaryDirectory } from '@reeve/testkit';
 
 const ROOT = '/reeve';
 
-/** Who may create and delete children, and write and read data, by kind of znode: `o` is for operators, and so on. */
+/** The roles that may create and delete children, and write and read data, by initial: `o` is operator, and so on. */
 const EXPECTED: readonly (readonly [path: string, create: string, remove: string, write: string, read: string])[] = [
   ['', 'om', 'o', 'o', 'omwsv'],
   ['/primary', 'o', 'o', 'om', 'omwsv'],
@@ -46,7 +46,7 @@ let servers: string;
 let plain: Client;
 const clients = new Map<string, Client>();
 
-/** A user of scheme digest whose name and password are that of the role. */
+/** Returns a digest identity whose name and password are the role. */
 function holderOf(role: string): string {
   return `digest:${role}:${createHash('sha1').update(`${role}:${role}`).digest('base64')}`;
 }
@@ -83,7 +83,7 @@ beforeAll(async () => {
   for (const role of ROLES) await store.grant(role, [holderOf(role)]);
 });
 
-/** The first letters of those whose request is not refused for want of a right. */
+/** Returns the initials of the roles that are authorized for a request. */
 async function allowed(request: (client: Client) => Promise<unknown>): Promise<string> {
   const found: string[] = [];
   for (const [role, client] of clients) {
@@ -97,17 +97,17 @@ async function allowed(request: (client: Client) => Promise<unknown>): Promise<s
 }
 
 describe('roles', () => {
-  test('change nothing until they are put into effect', async () => {
+  test('have no effect until they are applied', async () => {
     await plain.setData(`${ROOT}/config`, null);
     expect(await new AccessStore(plain, ROOT).openness(100)).toEqual({ looked: 100, open: 100 });
   });
 
-  test('are not put into effect by somebody who could not undo it', async () => {
+  test('cannot be applied by a caller that could not undo it', async () => {
     await expect(new AccessStore(plain, ROOT).apply()).rejects.toMatchObject({ code: 'not_an_operator' });
     await plain.setData(`${ROOT}/config`, null);
   });
 
-  test('close all that is there, and the same again changes nothing', async () => {
+  test('restrict every existing znode, idempotently', async () => {
     const store = new AccessStore(clients.get('operator') as Client, ROOT);
     const { changed } = await store.apply();
     expect(changed).toBeGreaterThan(1_000);
@@ -115,7 +115,7 @@ describe('roles', () => {
     expect(await store.openness(100_000)).toMatchObject({ open: 0 });
   });
 
-  test.each(EXPECTED)('let do with %s only what its kind allows', async (below, create, remove, write, read) => {
+  test.each(EXPECTED)('allow only the expected operations on %s', async (below, create, remove, write, read) => {
     const path = `${ROOT}${below}`;
     const isEphemeral = { mode: 'ephemeral' } as const;
     const made = await allowed((client) => client.create(`${path}/by-${client.sessionId}`, null, isEphemeral));
@@ -125,7 +125,7 @@ describe('roles', () => {
     expect({ made, removed, written, seen }).toEqual({ made: create, removed: remove, written: write, seen: read });
   });
 
-  test('refuse many reads to whoever has none, and leave out what alone is closed to others', async () => {
+  test('fail a multiRead without a role, and omit single restricted znodes with one', async () => {
     const closed = `${ROOT}/tasks/02/closed`;
     const acl = [{ perms: 31, id: { scheme: 'digest', id: 'nobody:x' } }];
     await (clients.get('submitter') as Client).create(closed, null, { acl });
@@ -138,19 +138,19 @@ describe('roles', () => {
     await expect(read('stranger')).rejects.toMatchObject({ code: 'no_auth' });
   });
 
-  test('refuse a watch to whoever has none, who would never hear anything', async () => {
+  test('reject a watch without a role', async () => {
     const watch = (role: string) =>
       withRoleCheck(clients.get(role) as Client, ROOT).watch(ROOT, 'persistent_recursive', () => {});
     await (await watch('viewer')).close();
     await expect(watch('stranger')).rejects.toMatchObject({ code: 'no_auth' });
   });
 
-  test('are counted by whoever may see some of it only', async () => {
+  test('openness() works for a caller that can read only some znodes', async () => {
     const openTo = (role: string) => new AccessStore(clients.get(role) as Client, ROOT).openness(100_000);
     expect((await openTo('viewer')).open).toBe((await openTo('operator')).open);
   });
 
-  test('hold for what is made later, by whoever follows them', async () => {
+  test('apply to znodes created later by a client that follows them', async () => {
     const rules = new AccessRules();
     const auth = [{ scheme: 'digest', auth: Buffer.from('submitter:submitter') }];
     const client = createClient({ servers, auth, aclOf: rules.aclOf });
@@ -164,7 +164,7 @@ describe('roles', () => {
     expect(await (clients.get('viewer') as Client).getData(path)).toMatchObject({ data: Buffer.from('payload') });
   });
 
-  test('let a master make all folders that are missing', async () => {
+  test('let a master create all missing folders', async () => {
     const root = '/before-masters';
     const operator = clients.get('operator') as Client;
     await operator.create(root, null);
@@ -180,7 +180,7 @@ describe('roles', () => {
     expect(await store.apply()).toMatchObject({ changed: 0 });
   });
 
-  test('are not changed by an operator who would be none afterwards, and could not apply it', async () => {
+  test('cannot be changed so that the caller loses the operator role', async () => {
     const store = new AccessStore(clients.get('operator') as Client, ROOT);
     const before = await store.grant('operator', [holderOf('second')]);
     const refusal = { code: 'not_an_operator' };
@@ -190,7 +190,7 @@ describe('roles', () => {
     await store.revoke('operator', [holderOf('second')]);
   });
 
-  test('are in effect as they are in the end, also where somebody changes them meanwhile', async () => {
+  test('reach the final state when changed during apply()', async () => {
     const root = '/changing';
     const operator = clients.get('operator') as Client;
     await operator.create(root, null);
@@ -213,7 +213,7 @@ describe('roles', () => {
     expect(await (clients.get('viewer') as Client).getData(root)).toMatchObject({ data: null });
   });
 
-  test('are changed by an operator whatever somebody has closed to him, and he is told of that', async () => {
+  test('are applied despite inaccessible znodes, which are reported', async () => {
     const operators = new AccessStore(clients.get('operator') as Client, ROOT);
     const refused = async () => (await operators.apply()).refused?.znodes ?? 0;
     const before = await refused();
@@ -232,6 +232,6 @@ async function dataOf(path: string): Promise<Buffer | null> {
   return (await (clients.get('operator') as Client).getData(path)).data;
 }
 
-/** Whoever adds a role says here what it may do. */
+/** Fails to compile until a new role is added to these tests. */
 const known: Record<Role, true> = { operator: true, master: true, worker: true, submitter: true, viewer: true };
-test('all roles are tried', () => expect(Object.keys(known)).toEqual(ROLES));
+test('all roles are tested', () => expect(Object.keys(known)).toEqual(ROLES));

@@ -14,7 +14,7 @@ function clusterOf(...paths: readonly string[]): ClusterState {
   return cluster;
 }
 
-describe('the phase of a task', () => {
+describe('task phase', () => {
   test.each<[Phase, readonly string[]]>([
     ['waiting', [layout.task(id)]],
     ['assigned', [layout.task(id), layout.assignment('w', id)]],
@@ -22,11 +22,11 @@ describe('the phase of a task', () => {
     ['finished', [layout.task(id), layout.status(id), layout.assignment('w', id)]],
     ['waiting', [layout.task(id), layout.retry(id), layout.cancel(id)]],
     ['absent', [layout.cancel(id)]],
-  ])('%s follows from what exists: %j', (phase, paths) => {
+  ])('is %s with the znodes %j', (phase, paths) => {
     expect(clusterOf(...paths).task(id)?.phase).toBe(phase);
   });
 
-  test('is told at each change, with the one before', () => {
+  test('is reported on each change, with the previous phase', () => {
     const cluster = clusterOf();
     const told: string[] = [];
     cluster.listener = { ...cluster.listener, taskChanged: (view, before) => told.push(`${before} ${view.phase}`) };
@@ -38,8 +38,8 @@ describe('the phase of a task', () => {
   });
 });
 
-describe('the cluster state', () => {
-  test('forgets a task and a worker when nothing of them is left', () => {
+describe('ClusterState', () => {
+  test('drops a task and a worker once none of their znodes remain', () => {
     const paths = [layout.task(id), layout.worker('w'), layout.assignmentsOf('w'), layout.assignment('w', id)];
     const cluster = clusterOf(...paths);
     for (const path of paths.toReversed()) cluster.apply({ type: 'deleted', path });
@@ -47,7 +47,7 @@ describe('the cluster state', () => {
     expect(cluster.workers.size).toBe(0);
   });
 
-  test('takes no notice of what is not ours', () => {
+  test('ignores unrelated paths', () => {
     const foreign = [
       '/reeve',
       '/reeve/tasks',
@@ -62,7 +62,7 @@ describe('the cluster state', () => {
     expect([...cluster.tasks()]).toEqual([]);
   });
 
-  test('tells when a task has two assignments, and keeps to the first until it goes', () => {
+  test('reports a second assignment, and keeps the first until it is deleted', () => {
     const cluster = clusterOf(layout.task(id), layout.assignment('a', id));
     const twice: string[] = [];
     cluster.listener = { ...cluster.listener, assignedTwice: (_, workerId) => twice.push(workerId) };
@@ -73,7 +73,7 @@ describe('the cluster state', () => {
     expect(cluster.task(id)?.workerId).toBe('b');
   });
 
-  test('has every worker that lives or has left something behind', () => {
+  test('tracks live workers, and dead ones with leftovers', () => {
     const cluster = clusterOf(layout.worker('lives'), layout.assignmentsOf('gone'), layout.assignment('gone', id));
     expect([...cluster.workers.values()].map(({ workerId, alive }) => [workerId, alive])).toEqual([
       ['lives', true],
@@ -81,7 +81,7 @@ describe('the cluster state', () => {
     ]);
   });
 
-  test('tells again of what was there before a list, for it may have been written meanwhile', () => {
+  test('reports listed znodes as written, because events may have been missed', () => {
     const cluster = clusterOf(layout.worker('w'), layout.task(id), layout.retry(id));
     const told: string[] = [];
     cluster.listener = {
@@ -103,7 +103,7 @@ const places = [
   ...workers.flatMap((workerId) => ids.map((taskId) => layout.assignment(workerId, taskId))),
 ];
 
-/** Every folder, with its children among `paths`. */
+/** Returns every folder with its children among `paths`. */
 function listings(paths: ReadonlySet<string>): readonly { folder: Folder; names: string[] }[] {
   const children = (folder: string) =>
     [...paths].filter((path) => path.startsWith(`${folder}/`)).map((path) => path.slice(folder.length + 1));
@@ -140,10 +140,10 @@ function shown(cluster: ClusterState): unknown {
   };
 }
 
-describe('whatever the cluster state showed before', () => {
+describe('from any previous state', () => {
   const sets = fc.subarray(places).map((paths) => new Set(paths));
 
-  test('after all folders were listed it shows what they hold', () => {
+  test('listing all folders makes the state match their contents', () => {
     fc.assert(
       fc.property(sets, sets, (before, after) => {
         const cluster = clusterOf(...before);

@@ -4,7 +4,7 @@ import { specOf, workerOf } from '../../tasks/test/fixtures.ts';
 
 export const limits: PlanLimits = { decisionsMax: 1_000, prefetch: { horizonMs: 100, tasksMax: 1_000 } };
 
-/** A tree as a primary sees it, driven by events as the watch tells them; what would be read is given by the test. */
+/** A primary's view of the tree, driven by watch events. The test supplies the records. */
 export class FakeTree {
   readonly layout = new Layout();
   readonly cluster = new ClusterState(this.layout);
@@ -13,13 +13,13 @@ export class FakeTree {
   readonly #zxids = new Map<TaskId, number>();
   #state: SchedulerState | undefined;
 
-  /** What a primary knows that takes over now, or took over. */
+  /** The scheduler state of the current term, created on first use. */
   get state(): SchedulerState {
     this.#state ??= new SchedulerState(this.cluster, 0);
     return this.#state;
   }
 
-  /** Another primary takes over. */
+  /** Simulates a failover. */
   takeOver(now = 0): SchedulerState {
     this.#state = new SchedulerState(this.cluster, now);
     return this.#state;
@@ -61,18 +61,18 @@ export class FakeTree {
     this.deleted(this.layout.assignment(workerId, taskId));
   }
 
-  /** Reads all that waits to be read. */
+  /** Reads all unread tasks. */
   read(): void {
     const { state } = this;
     for (const task of state.takeUnread(10_000, 100_000)) state.learnTask(task, this.recordsOf(task));
   }
 
-  /** Reads what an earlier term has assigned, where that counts for a limit. */
+  /** Reads the tasks assigned in an earlier term, to count them towards limits. */
   count(): void {
     for (const task of this.state.takeUncounted(10_000)) this.state.learnQueue(task, this.recordsOf(task));
   }
 
-  /** Reads, plans, and says who was given what. */
+  /** Reads, plans, and returns the assigned tasks by worker. */
   plan(now: number, different: Partial<PlanLimits> = {}): Record<string, readonly TaskId[]> {
     this.read();
     const given: Record<string, TaskId[]> = {};

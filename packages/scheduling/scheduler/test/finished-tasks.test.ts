@@ -16,7 +16,7 @@ const retention: Retention = {
 
 type Outcome = TaskStatus['outcome'];
 
-/** What has come of the tasks; one that is not in here has succeeded at time 0. */
+/** The tasks' statuses. By default a task succeeded at time 0. */
 let ends: Map<string, { readonly outcome?: Outcome; readonly at?: number; readonly parent?: TaskId }>;
 let tree: FakeTree;
 
@@ -46,7 +46,7 @@ function statusOf({ taskId }: TaskView): RecordResult<TaskStatus> {
   return { kind: 'found', value, ctime: at, czxid: 1, version: 0 };
 }
 
-/** Does what a janitor does, until there is nothing left to do; gives the times in the ids of the tasks that are deleted. */
+/** Runs the janitor's steps until idle. Returns the timestamps in the ids of the deleted tasks. */
 function sweep(now: number, bytesOf: (taskId: string) => number = () => 1): readonly number[] {
   const { finishedTasks } = tree.state;
   for (const task of finishedTasks.takeUnmeasured()) finishedTasks.learnBytes(task, bytesOf(task.view.taskId));
@@ -63,26 +63,26 @@ function sweep(now: number, bytesOf: (taskId: string) => number = () => 1): read
 }
 
 describe('finished tasks', () => {
-  test('are kept for their time', () => {
+  test('are retained for the retention time', () => {
     finish(1, 2);
     expect(sweep(DAY)).toEqual([]);
     expect(sweep(DAY + MINUTE)).toEqual([1, 2]);
     expect(tree.state.finishedTasks.count).toBe(0);
   });
 
-  test('beyond the number that is kept go earlier, the oldest first', () => {
+  test('are deleted early above the count limit, oldest first', () => {
     finish(1, 5);
     expect(sweep(10)).toEqual([1, 2]);
     expect(tree.state.finishedTasks.count).toBe(3);
   });
 
-  test('beyond the bytes that are kept go earlier, the oldest first', () => {
+  test('are deleted early above the size limit, oldest first', () => {
     finish(1, 3);
     const bytesOf = (taskId: string) => (taskId === idOf(3) ? 600 : 300);
     expect(sweep(10, bytesOf)).toEqual([1]);
   });
 
-  test('do not go earlier for others that somebody has deleted', () => {
+  test('are not pushed out by tasks that a user has deleted', () => {
     finish(1, 3);
     expect(sweep(10)).toEqual([]);
     for (const n of [2, 3]) drop(idOf(n));
@@ -93,20 +93,20 @@ describe('finished tasks', () => {
     expect(sweep(10)).toEqual([1]);
   });
 
-  test('stay until they were measured', () => {
+  test('are kept until they are measured', () => {
     finish(1, 5);
     expect(tree.state.finishedTasks.take(10, retention, 10)).toEqual([]);
     expect(sweep(10)).toEqual([1, 2]);
   });
 
-  test('that were redriven meanwhile stay', () => {
+  test('are kept if they were retried meanwhile', () => {
     finish(1, 2);
     tree.deleted(tree.layout.status(idOf(1)));
     expect(sweep(DAY + MINUTE)).toEqual([2]);
     expect(tree.state.finishedTasks.count).toBe(0);
   });
 
-  test('that were redriven and have finished again are as old as their last end', () => {
+  test('age from their last finish after a retry', () => {
     finish(1, 1);
     tree.deleted(tree.layout.status(idOf(1)));
     tree.created(tree.layout.status(idOf(1)));
@@ -122,20 +122,20 @@ describe('failed tasks', () => {
     ['lost', [2, 3]],
     ['expired', [2, 3]],
     ['cancelled', [1, 2, 3]],
-  ])('stay when others have to go: %s', (outcome, deleted) => {
+  ])('outlast other finished tasks: %s', (outcome, deleted) => {
     finish(1, 6);
     ends.set(idOf(1), { outcome });
     expect(sweep(10)).toEqual(deleted);
   });
 
-  test('go when their own time is over', () => {
+  test('are deleted after their own retention time', () => {
     finish(1, 1);
     ends.set(idOf(1), { outcome: 'failed' });
     expect(sweep(30 * DAY)).toEqual([]);
     expect(sweep(30 * DAY + MINUTE)).toEqual([1]);
   });
 
-  test('go when there are as many of them as are kept of all', () => {
+  test('have their own count limit', () => {
     finish(1, 8);
     for (let n = 1; n <= 8; n += 1) ends.set(idOf(n), { outcome: 'failed' });
     expect(sweep(10)).toEqual([1, 2]);
@@ -143,7 +143,7 @@ describe('failed tasks', () => {
 });
 
 describe('a new primary', () => {
-  test('keeps tasks that have waited long for their time', () => {
+  test('retains tasks that waited long before finishing', () => {
     finish(1, 2);
     ends.set(idOf(2), { at: 2 * DAY });
     tree.takeOver(2 * DAY);
@@ -151,7 +151,7 @@ describe('a new primary', () => {
     expect(sweep(3 * DAY + MINUTE)).toEqual([2]);
   });
 
-  test('keeps the same failures as the one before', () => {
+  test('retains the same failures as its predecessor', () => {
     finish(1, 7);
     ends.set(idOf(1), { outcome: 'failed' });
     ends.set(idOf(3), { outcome: 'failed' });
@@ -163,7 +163,7 @@ describe('a new primary', () => {
   });
 });
 
-describe('the finished children of a task', () => {
+describe('finished children of a task', () => {
   const parent = idOf(100);
 
   beforeEach(() => {
@@ -173,7 +173,7 @@ describe('the finished children of a task', () => {
     finish(1, 5);
   });
 
-  test('stay while it is unfinished, and take no room from others', () => {
+  test('are kept while it is unfinished, and do not count towards the limits', () => {
     finish(6, 10);
     expect(sweep(10)).toEqual([6, 7]);
     expect(sweep(31 * DAY)).toEqual([8, 9, 10]);
@@ -190,20 +190,20 @@ describe('the finished children of a task', () => {
       },
       [1, 2],
     ],
-  ])('are kept as others are once it %s', (_, end, deleted) => {
+  ])('get normal retention once it %s', (_, end, deleted) => {
     expect(sweep(31 * DAY)).toEqual([]);
     end();
     expect(sweep(10)).toEqual(deleted);
   });
 
-  test('stay when another primary takes over', () => {
+  test('are kept after a failover', () => {
     tree.takeOver(DAY);
     expect(sweep(31 * DAY)).toEqual([]);
     tree.finish(parent, 'w');
     expect(sweep(31 * DAY)).toEqual([1, 2, 3, 4, 5, 100]);
   });
 
-  test('are forgotten when somebody deletes them', () => {
+  test('are dropped when a user deletes them', () => {
     expect(sweep(10)).toEqual([]);
     for (const n of [1, 2, 3]) drop(idOf(n));
     tree.finish(parent, 'w');
@@ -212,11 +212,11 @@ describe('the finished children of a task', () => {
   });
 });
 
-test('whatever happens to tasks, no child goes before its parent has finished, and none stays for ever', () => {
+test('under random events, no child is deleted before its parent finishes, and none is kept forever', () => {
   const parentOf = (n: number) => (n > 2 ? idOf((n % 2) + 1) : undefined);
   const ids = Array.from({ length: 12 }, (_, i) => idOf(i + 1));
-  const deeds = fc.constantFrom('end', 'end', 'run again', 'delete', 'sweep', 'take over');
-  const story = fc.array(fc.record({ deed: deeds, n: fc.integer({ min: 1, max: ids.length }) }), { maxLength: 80 });
+  const actions = fc.constantFrom('end', 'end', 'run again', 'delete', 'sweep', 'take over');
+  const story = fc.array(fc.record({ action: actions, n: fc.integer({ min: 1, max: ids.length }) }), { maxLength: 80 });
   const outcomes = fc.array(fc.constantFrom<Outcome>('succeeded', 'failed'), { minLength: 12, maxLength: 12 });
   const phaseOf = (taskId: TaskId | undefined) => taskId && tree.cluster.task(taskId)?.phase;
   const sweepAt = (now: number) => {
@@ -231,14 +231,14 @@ test('whatever happens to tasks, no child goes before its parent has finished, a
         ends.set(taskId, { outcome: came[i] as Outcome, ...(parent && { parent }) });
         tree.submit(taskId);
       }
-      for (const { deed, n } of steps) {
+      for (const { action, n } of steps) {
         const taskId = idOf(n);
         const phase = phaseOf(taskId);
-        if (deed === 'end' && phase === 'waiting') tree.created(tree.layout.status(taskId));
-        if (deed === 'run again' && phase === 'finished') tree.deleted(tree.layout.status(taskId));
-        if (deed === 'delete' && phase === 'finished') drop(taskId);
-        if (deed === 'sweep') sweepAt(10);
-        if (deed === 'take over') tree.takeOver();
+        if (action === 'end' && phase === 'waiting') tree.created(tree.layout.status(taskId));
+        if (action === 'run again' && phase === 'finished') tree.deleted(tree.layout.status(taskId));
+        if (action === 'delete' && phase === 'finished') drop(taskId);
+        if (action === 'sweep') sweepAt(10);
+        if (action === 'take over') tree.takeOver();
       }
       sweepAt(31 * DAY);
       for (const taskId of ids) if (phaseOf(taskId) === 'waiting') tree.created(tree.layout.status(taskId));

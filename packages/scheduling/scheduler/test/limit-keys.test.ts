@@ -6,8 +6,8 @@ import { FakeTree } from './fake-tree.ts';
 
 const twoEach: KeyLimits = new Map([['customer', { atOnce: 2, of: { vip: { atOnce: 3 } } }]]);
 
-describe('a key', () => {
-  test('limits how many tasks with it are assigned, over all workers', () => {
+describe('a concurrency key', () => {
+  test('limits assignments across all workers', () => {
     const tree = new FakeTree();
     tree.state.limitKeys(twoEach);
     tree.worker('a');
@@ -16,7 +16,7 @@ describe('a key', () => {
     expect(Object.values(tree.plan(10)).flat()).toEqual([idOf(1), idOf(2)]);
   });
 
-  test('that is full lets all others pass, and its tasks start in their order', () => {
+  test('at its limit lets other tasks pass, and keeps its own tasks in order', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 2 });
     for (const n of [1, 2, 3]) tree.submit(idOf(n), { keys: ['serial:invoice-7'] });
@@ -27,7 +27,7 @@ describe('a key', () => {
     expect(tree.plan(11)).toEqual({ w: [idOf(2)] });
   });
 
-  test('counts what an earlier primary has assigned, before anything with a key starts', () => {
+  test("counts an earlier primary's assignments before any keyed task starts", () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 4 });
     tree.submit(idOf(1), { keys: ['serial:x'] });
@@ -41,7 +41,7 @@ describe('a key', () => {
     expect(tree.plan(11)).toEqual({ w: [idOf(3)] });
   });
 
-  /** Task 1 has the only place of the key; 2 and 3 wait for it, 2 in another queue than 3. */
+  /** Task 1 holds the key's only slot. Tasks 2 and 3 wait for it in different queues. */
   function twoQueues(): FakeTree {
     const tree = new FakeTree();
     tree.state.limitKeys(new Map([['file', { atOnce: 1 }]]));
@@ -53,7 +53,7 @@ describe('a key', () => {
     return tree;
   }
 
-  test('is kept from nobody by tasks of a paused queue, which have their turn when it goes on', () => {
+  test('is not held up by tasks of a paused queue, which start after it resumes', () => {
     const tree = twoQueues();
     tree.state.limitQueues(new Map([['a', 0]]));
     tree.finish(idOf(1), 'b');
@@ -65,14 +65,14 @@ describe('a key', () => {
     expect(tree.plan(13)).toEqual({ a: [idOf(2)] });
   });
 
-  test('is kept from nobody by a task that no worker is there for', () => {
+  test('is not held up by a task without an eligible worker', () => {
     const tree = twoQueues();
     tree.deleted(tree.layout.worker('a'));
     tree.finish(idOf(1), 'b');
     expect(tree.plan(11)).toEqual({ b: [idOf(3)] });
   });
 
-  test('is kept from others for a moment only by a task whose worker is busy', () => {
+  test('is held up only briefly by a task whose worker is busy', () => {
     const tree = twoQueues();
     tree.submit(idOf(9), { queue: 'a' });
     expect(tree.plan(11)).toEqual({ a: [idOf(9)] });
@@ -83,7 +83,7 @@ describe('a key', () => {
     expect(tree.plan(13)).toEqual({ b: [idOf(3)] });
   });
 
-  test('never waits at a worker for a slot', () => {
+  test('disables prefetching', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 1 });
     for (let n = 1; n <= 3; n += 1) tree.submit(idOf(n), { keys: [`customer:${n}`] });
@@ -96,16 +96,16 @@ describe('a key', () => {
     ['customer:constructor', 2],
     ['serial:x', 1],
     ['other:x', undefined],
-  ])('%s admits %s', (key, limit) => {
+  ])('%s has the limit %s', (key, limit) => {
     expect(findKeyLimit(key, twoEach)).toBe(limit);
   });
 
-  test.each(['', 'customer', ':42', 'customer:', 'cust omer:4', 'customer:a\nb'])('%j is none', (text) => {
+  test.each(['', 'customer', ':42', 'customer:', 'cust omer:4', 'customer:a\nb'])('%j is invalid', (text) => {
     expect(isLimitKey(text)).toBe(false);
   });
 });
 
-/** What may start, by counting: compared with the plan. */
+/** A counting model of which tasks may start. */
 class Model {
   readonly waiting = new Map<TaskId, readonly string[]>();
   readonly running = new Map<TaskId, readonly string[]>();
@@ -129,7 +129,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.constant({ takeOver: true }) },
 );
 
-test('no limit is ever exceeded, and no task that may start waits while a slot is free', () => {
+test('no limit is exceeded, and no startable task waits while a slot is free', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const tree = new FakeTree();
@@ -178,6 +178,6 @@ test.each([
   ['customer:..', undefined],
   ['a/b', undefined],
   ['serial:42', undefined],
-])('the limit of %s is said by the setting %s', (name, setting) => {
+])('the limit of %s is configured at %s', (name, setting) => {
   expect(toLimitSetting(name)).toBe(setting);
 });

@@ -6,7 +6,7 @@ import { NearlySortedQueue } from '../src/backlog/nearly-sorted-queue.ts';
 type Item = { readonly key: number; readonly nth: number };
 const before = (a: Item, b: Item) => a.key < b.key;
 
-/** Pushes and pops (undefined) in some order, then pops the rest; says what came out, and what had to. */
+/** Runs pushes and pops (undefined), then drains the queue. Returns the actual and the expected order. */
 function run(queue: Heap<Item> | NearlySortedQueue<Item>, steps: readonly (number | undefined)[]) {
   const model: Item[] = [];
   const taken: (number | undefined)[] = [];
@@ -34,7 +34,7 @@ describe.each([
   ['a heap', () => new Heap(before)],
   ['a nearly sorted queue', () => new NearlySortedQueue(before)],
 ])('%s', (_, create) => {
-  test('gives what goes first, whatever the order in which it came', () => {
+  test('pops in priority order for any insertion order', () => {
     fc.assert(
       fc.property(steps, (sequence) => {
         const { taken, expected } = run(create(), sequence);
@@ -44,7 +44,7 @@ describe.each([
   });
 });
 
-test('a nearly sorted queue keeps equals in the order in which they came', () => {
+test('NearlySortedQueue keeps equal items in arrival order', () => {
   const queue = new NearlySortedQueue(before);
   for (let nth = 0; nth < 3_000; nth += 1) queue.push({ key: Math.floor(nth / 100), nth });
   for (let nth = 0; nth < 3_000; nth += 1) expect(queue.pop()?.nth).toBe(nth);

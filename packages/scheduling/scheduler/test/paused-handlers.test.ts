@@ -14,7 +14,7 @@ function treeWith(slots: number): FakeTree {
 }
 
 describe('a paused handler', () => {
-  test('is given no task, in whatever queue, and lets all others pass', () => {
+  test('gets no assignments in any queue, and lets other tasks pass', () => {
     const tree = treeWith(9);
     tree.submit(idOf(1), resize);
     tree.read();
@@ -32,7 +32,7 @@ describe('a paused handler', () => {
     expect(tree.plan(NOW)).toEqual({ w: [idOf(2), idOf(1)] });
   });
 
-  test('keeps no place under a key from others', () => {
+  test('does not hold up a concurrency key', () => {
     const tree = treeWith(9);
     tree.state.limitKeys(new Map([['file', { atOnce: 1 }]]));
     const keys = ['file:x'];
@@ -47,7 +47,7 @@ describe('a paused handler', () => {
   });
 });
 
-test('a handler can be paused, whatever it is called', () => {
+test('a handler with any name can be paused', () => {
   const pause = { since: 1 };
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 50 }), (handler) => {

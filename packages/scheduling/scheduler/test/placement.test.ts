@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { FakeTree, limits } from './fake-tree.ts';
 
-describe('a plan', () => {
-  test('gives tasks to workers that serve their queue and have their handler, and to no other', () => {
+describe('plan()', () => {
+  test('assigns tasks only to workers with their queue and handler', () => {
     const tree = new FakeTree();
     tree.worker('other-queue', { queues: ['mail'] });
     tree.worker('other-handler', { handlers: ['resize'] });
@@ -16,7 +16,7 @@ describe('a plan', () => {
     expect(tree.plan(10)).toEqual({ fits: [idOf(1)] });
   });
 
-  test('gives commands only to workers that run commands', () => {
+  test('assigns commands only to workers that run commands', () => {
     const tree = new FakeTree();
     tree.worker('handlers-only');
     tree.worker('both', { runs: ['handlers', 'commands'] });
@@ -24,7 +24,7 @@ describe('a plan', () => {
     expect(tree.plan(10)).toEqual({ both: [idOf(1)] });
   });
 
-  test('gives tasks that ask for labels or memory only to workers that offer them, and lets others pass', () => {
+  test('honours label and memory requirements, and lets other tasks pass', () => {
     const tree = new FakeTree();
     tree.worker('plain', { slots: 9 });
     tree.worker('a', { labels: { zone: 'a', disk: 'ssd' }, memoryMb: 1_024 });
@@ -40,7 +40,7 @@ describe('a plan', () => {
     expect(tree.plan(11)).toEqual({ late: [idOf(3)] });
   });
 
-  test('follows what a worker says of itself, and forgets one that is gone', () => {
+  test("follows a worker's record, and drops a lost worker", () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(idOf(1), { on: { zone: 'a' } });
@@ -53,7 +53,7 @@ describe('a plan', () => {
     expect(tree.plan(12)).toEqual({});
   });
 
-  test('takes the higher priority first, then the older task', () => {
+  test('orders by priority, then age', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 3 });
     tree.submit(idOf(3));
@@ -63,7 +63,7 @@ describe('a plan', () => {
     expect(tree.plan(10)).toEqual({ w: [idOf(9), idOf(1), idOf(3)] });
   });
 
-  test('takes what came back from a lost worker before the rest of its batch', () => {
+  test('puts a task from a lost worker before the rest of its batch', () => {
     const tree = new FakeTree();
     tree.worker('lost', { slots: 1 });
     const ids = Array.from({ length: 5 }, (_, i) => newTaskId(7, new Uint8Array(10).fill(i)));
@@ -76,7 +76,7 @@ describe('a plan', () => {
     expect(tree.plan(20)).toEqual({ next: [first] });
   });
 
-  test('spreads tasks over workers by their share of busy slots', () => {
+  test('balances by tasks per slot', () => {
     const tree = new FakeTree();
     tree.worker('small', { slots: 1 });
     tree.worker('large', { slots: 3 });
@@ -86,7 +86,7 @@ describe('a plan', () => {
     expect(given.large).toHaveLength(3);
   });
 
-  test('gives single tasks to equal workers in turn', () => {
+  test('rotates single tasks among equal workers', () => {
     const tree = new FakeTree();
     tree.worker('a');
     tree.worker('b');
@@ -101,7 +101,7 @@ describe('a plan', () => {
     expect(seen).toEqual(['a', 'b', 'a', 'b']);
   });
 
-  test('leaves a delayed task alone until its time', () => {
+  test('holds a delayed task until it is due', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(idOf(1), { notBefore: 500 });
@@ -110,7 +110,7 @@ describe('a plan', () => {
     expect(tree.plan(500)).toEqual({ w: [idOf(1)] });
   });
 
-  test('counts what is reserved or assigned, and goes on when a slot is free', () => {
+  test('counts reserved and assigned tasks, and continues when a slot is free', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 1 });
     tree.submit(idOf(1));
@@ -123,7 +123,7 @@ describe('a plan', () => {
     expect(tree.plan(13)).toEqual({ w: [idOf(2)] });
   });
 
-  test('plans a task again whose assignment was refused, a moment later', () => {
+  test('replans a rejected assignment after a pause', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(idOf(1));
@@ -140,7 +140,7 @@ describe('a task that is moved to another queue', () => {
     tree.cluster.apply({ type: 'data_changed', path: tree.layout.task(idOf(1)) });
   };
 
-  test('waits there, whether it was read before or not', () => {
+  test('waits in the new queue, whether or not it was read before', () => {
     const tree = new FakeTree();
     tree.worker('w', { queues: ['images'] });
     tree.submit(idOf(1));
@@ -149,7 +149,7 @@ describe('a task that is moved to another queue', () => {
     expect(tree.plan(11)).toEqual({ w: [idOf(1)] });
   });
 
-  test('is given to nobody a second time, and waits there when the first assignment was refused', () => {
+  test('is not assigned twice, and waits in the new queue if the first assignment is rejected', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.worker('v', { queues: ['images'] });
@@ -161,7 +161,7 @@ describe('a task that is moved to another queue', () => {
     expect(tree.plan(12)).toEqual({ v: [idOf(1)] });
   });
 
-  test.each(['before', 'after'])('waits there for its next attempt, moved %s the news of the first', (when) => {
+  test.each(['before', 'after'])('retries in the new queue when moved %s the assignment event', (when) => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.worker('v', { queues: ['images'] });
@@ -176,7 +176,7 @@ describe('a task that is moved to another queue', () => {
 });
 
 describe('prefetch', () => {
-  /** A worker that has just finished `count` tasks, one after the other in its single slot. */
+  /** Sets up a single-slot worker that has just finished `count` tasks. */
   function busyTable(count: number): FakeTree {
     const tree = new FakeTree();
     tree.worker('w', { slots: 1 });
@@ -188,20 +188,20 @@ describe('prefetch', () => {
     return tree;
   }
 
-  test('lets the work of the horizon wait at a worker whose tasks are short', () => {
+  test('queues one horizon of work at a worker with short tasks', () => {
     const tree = busyTable(200);
     for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n));
-    // 200 a second, of which 100 ms are 20, beside the one slot.
+    // At 200 per second, 100 ms is 20 tasks, plus the one slot.
     expect(tree.plan(1_000).w).toHaveLength(21);
   });
 
-  test('is none where tasks are long, so that none waits behind another', () => {
+  test('is off for long tasks', () => {
     const tree = busyTable(4);
     for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n));
     expect(tree.plan(1_000).w).toHaveLength(1);
   });
 
-  test('is none for tasks that may run only once', () => {
+  test('is off for at-most-once tasks', () => {
     const tree = busyTable(200);
     for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n), { repeat: 'once' });
     expect(tree.plan(1_000).w).toHaveLength(1);
@@ -213,7 +213,7 @@ describe('prefetch', () => {
     expect(tree.plan(1_000, { prefetch: { horizonMs: 1_000, tasksMax: 7 } }).w).toHaveLength(8);
   });
 
-  test('fades when nothing finishes any more', () => {
+  test('decays when no tasks finish', () => {
     const tree = busyTable(200);
     expect(tree.plan(1_000)).toEqual({});
     for (let n = 1_001; n <= 1_100; n += 1) tree.submit(idOf(n));
@@ -280,8 +280,8 @@ const offersTo = (record: WorkerRecord, task: TaskSpec) =>
   record.handlers.includes(task.work.handler) &&
   (task.on?.zone ?? record.labels.zone) === record.labels.zone;
 
-describe('whatever waits and whoever works, a plan', () => {
-  test('never exceeds slots and prefetch, and never slots with a task that may run only once', () => {
+describe('plan() with random tasks and workers', () => {
+  test('never exceeds slots plus prefetch, or slots for an at-most-once task', () => {
     fc.assert(
       fc.property(scenes, (scene) => {
         const tree = laid(scene);
@@ -296,7 +296,7 @@ describe('whatever waits and whoever works, a plan', () => {
     );
   });
 
-  test('gives each task at most once, when it is due, to a worker that offers what it needs', () => {
+  test('assigns each task at most once, when due, to an eligible worker', () => {
     fc.assert(
       fc.property(scenes, (scene) => {
         const tree = laid(scene);
@@ -311,7 +311,7 @@ describe('whatever waits and whoever works, a plan', () => {
     );
   });
 
-  test('leaves no task behind that a worker with room could run, nor one that goes before another it gave', () => {
+  test('leaves no assignable task waiting, and respects priorities', () => {
     fc.assert(
       fc.property(scenes, (scene) => {
         const tree = laid(scene);
@@ -329,11 +329,11 @@ describe('whatever waits and whoever works, a plan', () => {
     );
   });
 
-  test('is the same for the same events', () => {
+  test('is deterministic', () => {
     fc.assert(fc.property(scenes, (scene) => expect(laid(scene).plan(NOW)).toEqual(laid(scene).plan(NOW))));
   });
 
-  test('decides no more than it may', () => {
+  test('respects decisionsMax', () => {
     const tree = laid({ workers: [{ slots: 50 }], tasks: new Array(40).fill({}), finished: 0 });
     tree.read();
     const { decisions, room } = tree.state.plan({ ...limits, decisionsMax: 7 }, NOW);
@@ -347,7 +347,7 @@ function sameNeed(a: TaskSpec, b: TaskSpec): boolean {
   return needOf(a) === needOf(b);
 }
 
-test('workflows wait for no slot, those of schedules neither, which have a key', () => {
+test('workflows need no slot, even scheduled ones that have a key', () => {
   const tree = new FakeTree();
   tree.worker('w', { slots: 1, workflows: 'run' });
   tree.submit(idOf(1));

@@ -6,8 +6,8 @@ import { FakeTree, limits } from './fake-tree.ts';
 const NOW = 100;
 const only = (limit: number) => new Map([['default', limit]]);
 
-describe('a limited queue', () => {
-  test('has no more tasks assigned than its limit, whatever room there is', () => {
+describe('a queue concurrency limit', () => {
+  test('caps assignments regardless of free slots', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 10 });
     tree.state.limitQueues(only(2));
@@ -20,7 +20,7 @@ describe('a limited queue', () => {
     expect(tree.plan(NOW)).toEqual({ w: [idOf(3)] });
   });
 
-  test('leaves its workers to other queues', () => {
+  test('leaves the workers available to other queues', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 3, queues: ['default', 'mail'] });
     tree.state.limitQueues(only(1));
@@ -29,7 +29,7 @@ describe('a limited queue', () => {
     expect(tree.plan(NOW)).toEqual({ w: [idOf(1), idOf(9)] });
   });
 
-  test('is one, however many handlers its tasks are for', () => {
+  test('is shared by all handlers in the queue', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 9, handlers: ['echo', 'resize'] });
     tree.state.limitQueues(only(3));
@@ -38,7 +38,7 @@ describe('a limited queue', () => {
     expect(tree.plan(NOW)).toEqual({ w: [idOf(1), idOf(2), idOf(3)] });
   });
 
-  test('takes more when its limit is raised or taken away, and gives nothing back when it is lowered', () => {
+  test('allows more when raised or removed, and revokes nothing when lowered', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 10 });
     tree.state.limitQueues(only(1));
@@ -54,7 +54,7 @@ describe('a limited queue', () => {
     expect(tree.plan(NOW)).toEqual({ w: [idOf(4), idOf(5), idOf(6)] });
   });
 
-  test('with a limit of 0 is held', () => {
+  test('of 0 blocks the queue', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.state.limitQueues(only(0));
@@ -62,7 +62,7 @@ describe('a limited queue', () => {
     expect(tree.plan(NOW)).toEqual({});
   });
 
-  test('counts again what was not written', () => {
+  test('frees the capacity of a rejected assignment', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.state.limitQueues(only(1));
@@ -72,7 +72,7 @@ describe('a limited queue', () => {
     expect(tree.plan(NOW + 1)).toEqual({ w: [idOf(1)] });
   });
 
-  test('that is limited while tasks run counts those too', () => {
+  test('counts tasks that were already running when it was set', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 10 });
     for (let n = 1; n <= 2; n += 1) tree.submit(idOf(n));
@@ -83,7 +83,7 @@ describe('a limited queue', () => {
     expect(tree.plan(NOW)).toEqual({ w: [idOf(3)] });
   });
 
-  test('counts what an earlier primary has assigned, as soon as it knows the queue of it; before that as its own', () => {
+  test("counts an earlier primary's assignments against every queue until their queue is known", () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 10, queues: ['default', 'mail'] });
     for (const [n, queue] of [
@@ -112,8 +112,8 @@ describe('a limited queue', () => {
   });
 });
 
-describe('the settings of the platform', () => {
-  test('are those of the fleet, and before that those of the worker', () => {
+describe('live settings', () => {
+  test("let a worker's settings override its fleet's", () => {
     const settings = { builds: { slots: 4, logLevel: 'warn' as const }, 'host-1': { slots: 8 } };
     expect(resolveWorkerSettings(settings, { name: 'host-1', fleet: 'builds' })).toEqual({
       slots: 8,
@@ -123,24 +123,24 @@ describe('the settings of the platform', () => {
   });
 
   test.each([
-    ['a limit that is no number', queueSettings, { default: { limit: 'many' } }],
-    ['a setting that is not known', queueSettings, { default: { limits: 1 } }],
+    ['a non-numeric limit', queueSettings, { default: { limit: 'many' } }],
+    ['an unknown setting', queueSettings, { default: { limits: 1 } }],
     ['no slots', workerSettings, { w: { slots: 0 } }],
     ['no queues', workerSettings, { w: { queues: [] } }],
-    ['a level that is none', workerSettings, { w: { logLevel: 'loud' } }],
-    ['a limit by key that is no number', familySettings, { customer: { atOnce: 'many' } }],
-  ])('refuse %s', (_what, schema, value) => {
+    ['an invalid log level', workerSettings, { w: { logLevel: 'loud' } }],
+    ['a non-numeric key limit', familySettings, { customer: { atOnce: 'many' } }],
+  ])('reject %s', (_what, schema, value) => {
     expect(schema.safeParse(value).success).toBe(false);
   });
 
-  test('leave alone what other programs have under "limits"', () => {
+  test('ignore application values under "limits"', () => {
     const theirs = { max: 3, min: '1', list: null, upload: { bytes: 5 } };
     const limits = familySettings.parse({ ...theirs, customer: { atOnce: 2 } });
     expect(limits).toEqual({ upload: { bytes: 5 }, customer: { atOnce: 2 } });
     expect(familySettings.parse(5)).toEqual({});
   });
 
-  test('are told as JSON Schemas', () => {
+  test('are exported as JSON Schemas', () => {
     expect(platformSchemas.queues).toMatchObject({
       type: 'object',
       additionalProperties: { additionalProperties: false },
@@ -148,7 +148,7 @@ describe('the settings of the platform', () => {
   });
 });
 
-test('a workflow takes no place of a limited queue: its steps would wait for ever', () => {
+test("a workflow does not count against its queue's limit, which would deadlock its steps", () => {
   const tree = new FakeTree();
   tree.worker('w', { slots: 9, workflows: 'run' });
   tree.state.limitQueues(new Map([['default', 1]]));

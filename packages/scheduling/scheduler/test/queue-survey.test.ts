@@ -8,7 +8,7 @@ function surveyOf(tree: FakeTree, name: string): QueueSurvey | undefined {
   return tree.state.survey().find(({ queue }) => queue === name);
 }
 
-test('a survey says of each queue what waits, what runs, and since when a task could have started', () => {
+test("survey() reports each queue's waiting and running tasks, and the oldest ready time", () => {
   const tree = new FakeTree();
   tree.worker('w', { queues: ['default', 'idle'], slots: 1 });
   tree.submit(idOf(10), { priority: 5 });
@@ -19,14 +19,14 @@ test('a survey says of each queue what waits, what runs, and since when a task c
   tree.assign(idOf(10), 'w');
   expect(surveyOf(tree, 'default')).toMatchObject({ ready: 2, delayed: 1, held: 0, running: 1, readySince: 3 });
   expect(surveyOf(tree, 'idle')).toMatchObject({ ready: 0, running: 0 });
-  // Submitted first, but it could not start before.
+  // Submitted first, but delayed until then.
   tree.deleted(tree.layout.task(idOf(3)));
   tree.deleted(tree.layout.task(idOf(4)));
   tree.plan(600);
   expect(surveyOf(tree, 'default')).toMatchObject({ ready: 1, delayed: 0, readySince: 500 });
 });
 
-test('what an earlier primary has assigned counts in its queue, once it is read', () => {
+test("an earlier primary's assignment counts in its queue once it is read", () => {
   const tree = new FakeTree();
   tree.worker('w');
   tree.submit(idOf(1), { queue: 'images' });
@@ -49,7 +49,7 @@ const reasons: readonly [reason: string, worker: Partial<WorkerRecord> | undefin
   ['key_limited', { slots: 3 }, { keys: ['serial:x'] }],
 ];
 
-test.each(reasons)('a survey says that tasks are blocked by %s', (reason, worker, task) => {
+test.each(reasons)('survey() reports tasks blocked by %s', (reason, worker, task) => {
   const tree = new FakeTree();
   if (worker !== undefined) tree.worker('w', worker);
   tree.submit(idOf(1), task);
@@ -59,7 +59,7 @@ test.each(reasons)('a survey says that tasks are blocked by %s', (reason, worker
   expect([...(blocked?.keys() ?? [])]).toEqual([reason]);
 });
 
-test('a task of a paused queue is no reason to alert anybody: it could not have started', () => {
+test('a task in a paused queue does not count towards queue latency', () => {
   const tree = new FakeTree();
   tree.worker('w', { slots: 3 });
   tree.submit(idOf(1));
@@ -72,7 +72,7 @@ test('a task of a paused queue is no reason to alert anybody: it could not have 
   expect(surveyOf(tree, 'images')).toHaveProperty('readySince');
 });
 
-test('tasks are counted once, when they are submitted while this primary leads', () => {
+test('tasks submitted during the term are counted once', () => {
   const tree = new FakeTree();
   tree.submit(idOf(1));
   tree.takeOver();

@@ -5,7 +5,7 @@ import { FakeTree, limits } from './fake-tree.ts';
 
 const [a, b, c] = [idOf(1), idOf(2), idOf(3)];
 
-function choresOf(tree: FakeTree): readonly string[] {
+function drainRepairs(tree: FakeTree): readonly string[] {
   return tree.state.takeRepairs(100).map(describeChore);
 }
 
@@ -14,7 +14,7 @@ function describeChore(repair: Repair): string {
   return 'workerId' in repair ? `${repair.kind} ${name} ${repair.workerId}` : `${repair.kind} ${name}`;
 }
 
-test('what waits is counted by queue: ready, delayed, and served without a task', () => {
+test('counts ready and delayed tasks by queue, including empty served queues', () => {
   const tree = new FakeTree();
   tree.worker('w', { queues: ['default', 'idle'], slots: 1 });
   tree.submit(a);
@@ -36,7 +36,7 @@ test('what waits is counted by queue: ready, delayed, and served without a task'
   expect(queues()).toEqual({ default: [1, 0], idle: [0, 0], other: [0, 0] });
 });
 
-test('what waits for a place under a key is counted apart, until it has one or nobody wants it', () => {
+test('counts tasks blocked by a key separately, until they start or are cancelled', () => {
   const tree = new FakeTree();
   tree.worker('w', { slots: 9 });
   for (const taskId of [a, b, c]) tree.submit(taskId, { keys: ['serial:x'] });
@@ -51,30 +51,30 @@ test('what waits for a place under a key is counted apart, until it has one or n
   expect(waits()).toEqual([[0, 0]]);
 });
 
-describe('the chores of a primary', () => {
-  test('what a dead worker had is moved, all of it', () => {
+describe('repairs', () => {
+  test('all tasks of a dead worker are moved', () => {
     const tree = new FakeTree();
     tree.worker('w');
     for (const taskId of [a, b]) {
       tree.submit(taskId);
       tree.assign(taskId, 'w');
     }
-    expect(choresOf(tree)).toEqual([]);
+    expect(drainRepairs(tree)).toEqual([]);
     tree.deleted(tree.layout.worker('w'));
-    expect(choresOf(tree)).toEqual(['move a w', 'move b w']);
+    expect(drainRepairs(tree)).toEqual(['move a w', 'move b w']);
   });
 
-  test('an assignment to a worker that is gone already is moved as well', () => {
+  test('an assignment to an already dead worker is moved too', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
     tree.plan(1);
     tree.deleted(tree.layout.worker('w'));
     tree.assign(a, 'w');
-    expect(choresOf(tree)).toEqual(['move a w']);
+    expect(drainRepairs(tree)).toEqual(['move a w']);
   });
 
-  test('a primary that takes over finds what another has left', () => {
+  test('a new primary finds the repairs that its predecessor left', () => {
     const tree = new FakeTree();
     tree.worker('w');
     for (const taskId of [a, b, c]) tree.submit(taskId);
@@ -84,42 +84,42 @@ describe('the chores of a primary', () => {
     tree.created(tree.layout.retry(c));
     tree.deleted(tree.layout.worker('w'));
     tree.takeOver();
-    expect(choresOf(tree).toSorted()).toEqual(['end_waiting b', 'move a w', 'tidy c']);
+    expect(drainRepairs(tree).toSorted()).toEqual(['end_waiting b', 'move a w', 'tidy c']);
   });
 
-  test('a waiting task that nobody wants any more is ended, and not planned', () => {
+  test('a cancelled waiting task is finished, not planned', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
     tree.read();
     tree.created(tree.layout.cancel(a));
     expect(tree.plan(1)).toEqual({});
-    expect(choresOf(tree)).toEqual(['end_waiting a']);
+    expect(drainRepairs(tree)).toEqual(['end_waiting a']);
   });
 
-  test('a task that is being assigned is not ended before it is known whether it was', () => {
+  test('a task is not cancelled while its assignment write is in flight', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
     expect(tree.plan(1)).toEqual({ w: [a] });
     tree.created(tree.layout.cancel(a));
-    expect(choresOf(tree)).toEqual([]);
+    expect(drainRepairs(tree)).toEqual([]);
     tree.assign(a, 'w');
-    expect(choresOf(tree)).toEqual(['relay_cancel a w']);
+    expect(drainRepairs(tree)).toEqual(['relay_cancel a w']);
   });
 
-  test('a task that could not be assigned, and is to be cancelled by now, is ended', () => {
+  test('a cancelled task is finished once its assignment is rejected', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
     tree.plan(1);
     tree.created(tree.layout.cancel(a));
-    expect(choresOf(tree)).toEqual([]);
+    expect(drainRepairs(tree)).toEqual([]);
     tree.state.release(a, { code: 'no_node', part: 0 }, 2);
-    expect(choresOf(tree)).toEqual(['end_waiting a']);
+    expect(drainRepairs(tree)).toEqual(['end_waiting a']);
   });
 
-  test('the wish to cancel is relayed once for each assignment', () => {
+  test('a cancellation request is relayed once per assignment', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
@@ -128,10 +128,10 @@ describe('the chores of a primary', () => {
     const [repair] = tree.state.takeRepairs(1);
     if (repair !== undefined) tree.state.done(repair);
     tree.state.sweep();
-    expect(choresOf(tree)).toEqual([]);
+    expect(drainRepairs(tree)).toEqual([]);
   });
 
-  test('a workflow that was begun goes to another worker when it is to be cancelled: that ends its steps', () => {
+  test('a started workflow is reassigned when cancelled, so that it can cancel its steps', () => {
     const tree = new FakeTree();
     tree.worker('w', { workflows: 'run' });
     tree.submit(a, { work: { kind: 'handler', handler: 'workflow:flow', payload: null } });
@@ -151,7 +151,7 @@ describe('the chores of a primary', () => {
     expect(relay()).toEqual(['relay_cancel a w']);
   });
 
-  test('a wish that comes too late, or for nothing, is tidied away', () => {
+  test('a cancellation request for a finished or missing task is deleted', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
@@ -160,32 +160,32 @@ describe('the chores of a primary', () => {
     tree.state.takeRepairs(10);
     tree.created(tree.layout.cancel(a));
     tree.created(tree.layout.cancel(b));
-    expect(choresOf(tree)).toEqual(['tidy a', 'tidy b']);
+    expect(drainRepairs(tree)).toEqual(['tidy a', 'tidy b']);
   });
 
-  test('an assignment that outlives its task is left to the sweep, for it goes with the same write', () => {
+  test('an assignment that outlives its task is left to the sweep', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
     tree.assign(a, 'w');
     tree.created(tree.layout.status(a));
-    expect(choresOf(tree)).toEqual([]);
+    expect(drainRepairs(tree)).toEqual([]);
     tree.state.sweep();
-    expect(choresOf(tree)).toEqual(['tidy a']);
+    expect(drainRepairs(tree)).toEqual(['tidy a']);
   });
 
-  test('one that was refused comes up again at the next sweep, as long as there is a reason', () => {
+  test('a rejected repair returns at the next sweep while it is still needed', () => {
     const tree = new FakeTree();
     tree.submit(a);
     tree.created(tree.layout.cancel(a));
     const [repair] = tree.state.takeRepairs(1);
-    expect(choresOf(tree)).toEqual([]);
+    expect(drainRepairs(tree)).toEqual([]);
     if (repair !== undefined) tree.state.done(repair);
     tree.state.sweep();
-    expect(choresOf(tree)).toEqual(['end_waiting a']);
+    expect(drainRepairs(tree)).toEqual(['end_waiting a']);
   });
 
-  test('folders of dead workers are told when they are empty', () => {
+  test('folders of dead workers are reported once they are empty', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
@@ -197,8 +197,8 @@ describe('the chores of a primary', () => {
   });
 });
 
-describe('a task that comes back', () => {
-  test('waits for the time that its retry record says, and counts its attempts', () => {
+describe('a requeued task', () => {
+  test('waits for its retry time and counts its attempts', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
@@ -211,7 +211,7 @@ describe('a task that comes back', () => {
     expect(decisions).toMatchObject([{ taskId: a, assignment: { attempt: 2, workersLost: 0 } }]);
   });
 
-  test('is planned at once when its worker has handed it back', () => {
+  test('is planned immediately after its worker returns it', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
@@ -221,7 +221,7 @@ describe('a task that comes back', () => {
     expect(tree.plan(2)).toEqual({ w: [a] });
   });
 
-  test('begins from its first attempt after a redrive', () => {
+  test('restarts at attempt 1 after a manual retry', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
@@ -237,14 +237,14 @@ describe('a task that comes back', () => {
   });
 });
 
-describe('reading ahead', () => {
+describe('lookahead', () => {
   test('takes the oldest tasks first', () => {
     const tree = new FakeTree();
     for (const n of [30, 10, 20]) tree.submit(idOf(n));
     expect(tree.state.takeUnread(2, 100).map(({ taskId }) => taskId)).toEqual([idOf(10), idOf(20)]);
   });
 
-  test('stops when enough is ready for the workers that are there', () => {
+  test('stops when enough tasks are ready for the current workers', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 1 });
     for (let n = 1; n <= 10; n += 1) tree.submit(idOf(n));
@@ -257,7 +257,7 @@ describe('reading ahead', () => {
     expect(tree.state.takeUnread(10, 11)).toHaveLength(1);
   });
 
-  test('is modest as long as there is no worker at all', () => {
+  test('is bounded while there are no workers', () => {
     const tree = new FakeTree();
     for (let n = 1; n <= 30; n += 1) tree.submit(idOf(n));
     tree.read();
@@ -268,7 +268,7 @@ describe('reading ahead', () => {
     expect(tree.state.takeUnread(10, 30)).toHaveLength(1);
   });
 
-  test('goes on while workers have room that nothing read so far suits', () => {
+  test('continues while workers have capacity that no ready task can use', () => {
     const tree = new FakeTree();
     tree.worker('w', { queues: ['mail'] });
     tree.worker('busy', { slots: 1 });
@@ -280,11 +280,11 @@ describe('reading ahead', () => {
       tree.state.learnTask(task, { spec: { kind: 'found', value, czxid: 1, ctime: 1, version: 0 } });
     }
     tree.state.plan(limits, 100);
-    // 19 tasks are ready that only the busy worker serves; the other one has nothing to do.
+    // 19 ready tasks can only run on the busy worker, while the other is idle.
     expect(tree.state.takeUnread(20, 5).map(({ taskId }) => taskId)).toEqual([idOf(99)]);
   });
 
-  test('leaves out what the primary submits itself, whose keys count all the same', () => {
+  test('skips tasks that the primary submits itself, but counts their keys', () => {
     const tree = new FakeTree();
     tree.worker('w', { slots: 9 });
     tree.state.limitKeys(new Map([['file', { atOnce: 1 }]]));
@@ -294,12 +294,12 @@ describe('reading ahead', () => {
     tree.state.endSubmit(tasks);
     expect(tree.state.takeUnread(10, 100)).toEqual([]);
     expect(tree.plan(10)).toEqual({ w: [idOf(1)] });
-    // It was refused then, and is somebody else's now.
+    // That submit was rejected, and another client now submits the id.
     tree.submit(idOf(3), { queue: 'mail' });
     expect(tree.state.takeUnread(10, 100).map(({ taskId }) => taskId)).toEqual([idOf(3)]);
   });
 
-  test('does not wait for a task that went away while it was read', () => {
+  test('does not wait for a task that was deleted during its read', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.submit(a);
@@ -310,8 +310,8 @@ describe('reading ahead', () => {
   });
 });
 
-describe('the order of what is known', () => {
-  test('tells of second assignments once', () => {
+describe('invariant I3', () => {
+  test('reports a second assignment once', () => {
     const tree = new FakeTree();
     tree.worker('w');
     tree.worker('x');

@@ -47,7 +47,10 @@ describe('namespaces', () => {
   test('connect() rejects an unknown namespace, listing the existing ones', async () => {
     const reeve = await stage.reeve();
     await reeve.namespaces.create('audio');
-    const refusal = { code: 'namespace_unknown', message: expect.stringMatching(/only default, audio.*create adio/s) };
+    const refusal = {
+      code: 'namespace_unknown',
+      message: expect.stringMatching(/available: default, audio.*create adio/s),
+    };
     await expect(stage.reeve({ namespace: 'adio' })).rejects.toMatchObject(refusal);
     await expect(reeve.namespaces.get('adio')).rejects.toMatchObject(refusal);
     await expect(reeve.namespaces.delete('adio', { confirm: 'adio' })).rejects.toMatchObject(refusal);
@@ -105,7 +108,7 @@ describe('quotas', () => {
     await stage.client.create(full, encodeFullness({ bound: 'tasks', max: 2 }));
     await expect(small.submit('resize')).rejects.toMatchObject({
       code: 'namespace_full',
-      message: expect.stringMatching(/as many unfinished tasks as it may, 2: an operator .*limit small --tasks/),
+      message: expect.stringMatching(/limit of 2 unfinished tasks\. An operator .*limit small --tasks/),
     });
     await stage.client.delete(full);
     await small.submit('resize');

@@ -38,7 +38,7 @@ test('slots_held_by_parents is reported only when every slot is held by a parent
   const first = await submitIn(parents[0]);
   expect(await first.describe()).toMatchObject({ reason: { code: 'slots_busy' } });
   const last = await submitIn(parents[1]);
-  const reason = { code: 'slots_held_by_parents', message: expect.stringContaining('nothing moves') };
+  const reason = { code: 'slots_held_by_parents', message: expect.stringContaining('deadlock') };
   for (const child of [first, last]) expect(await child.describe()).toMatchObject({ reason });
   expect(await reeve.status()).toMatchObject({ reasons: [{ ...reason, tasks: 3 }] });
 });

@@ -170,7 +170,7 @@ describe('submit()', () => {
     [{ handler: 'a', id: 'x' }, '"x" is not a task id'],
     [{ handler: 'a', retryOf: 'x' }, '"x" is not a task id'],
     [{ handler: 'a', retryOf: null as never }, '"null" is not a task id'],
-    [{ handler: 'a', payload: 'x'.repeat(300_000) }, 'submit the address of a large payload'],
+    [{ handler: 'a', payload: 'x'.repeat(300_000) }, 'Store a large payload elsewhere'],
   ])('rejects %j', async (request, message) => {
     await expect(reeve.submitAll([request])).rejects.toMatchObject({
       code: 'invalid_task',

@@ -189,7 +189,7 @@ export class PrimaryStore {
     const layout = this.#layout;
     const partsOf = (view: TaskView): TransactionPart[] => {
       // Delete the status last, or the task would appear to be waiting.
-      const task = view.unread ? [layout.task(view.taskId)] : [];
+      const task = view.hasSpec ? [layout.task(view.taskId)] : [];
       const paths = [...task, ...leftovers(layout, view), layout.status(view.taskId)];
       return paths.map((path) => ({ op: 'delete', path }));
     };

@@ -5,7 +5,7 @@ import { encodeAssignment, encodeBatch, encodeSpec, Layout } from '@reeve/tasks'
 import { idOf, specOf } from '../../tasks/test/fixtures.ts';
 import { ModelTree } from './model/model-tree.ts';
 
-test('a task runs for whoever looks while it leaves its batch for an assignment of its own', async () => {
+test('describe() shows a task as running while its batch is dissolved', async () => {
   const layout = new Layout();
   const taskId = idOf(1);
   const batch = layout.batch('w', '1-1');
@@ -34,7 +34,7 @@ test('a task runs for whoever looks while it leaves its batch for an assignment 
   });
 });
 
-test('a task that ends while another batch is refused gets no assignment', async () => {
+test('a task that finishes while another batch is rejected gets no assignment', async () => {
   const layout = new Layout();
   const tree = new ModelTree();
   const candidatePath = `${layout.masters}/m`;

@@ -9,7 +9,7 @@ import { ModelTree } from './model/model-tree.ts';
 
 const CANDIDATE = '/reeve/masters/c';
 
-/** A new primary of tasks, whose reads are answered when `meanwhile` has happened. */
+/** Starts a new primary whose reads are answered after `meanwhile` has run. */
 async function takeOver(specs: ReadonlyMap<TaskId, TaskSpec>, tree: FakeTree, meanwhile: () => void) {
   const { layout } = tree;
   const znodes = new ModelTree();
@@ -28,7 +28,7 @@ async function takeOver(specs: ReadonlyMap<TaskId, TaskSpec>, tree: FakeTree, me
   return PrimaryStore.takeOver(client, { layout, record, candidatePath: CANDIDATE });
 }
 
-test('a new primary counts the keys of each task that runs, although attempts at others end while it reads', async () => {
+test("a new primary counts every running task's keys, although other attempts finish during the read", async () => {
   const [ends, runs, waits, other] = [idOf(1), idOf(2), idOf(3), idOf(4)];
   const tree = new FakeTree();
   tree.worker('w', { slots: 9 });
@@ -52,7 +52,7 @@ test('a new primary counts the keys of each task that runs, although attempts at
   expect(tree.plan(20)).toEqual({ w: [other] });
 });
 
-test('what is read of a task is told of that task, although another is forgotten meanwhile', async () => {
+test('readTasks() matches records to tasks, although another task is dropped meanwhile', async () => {
   const [gone, stays] = [idOf(1), idOf(2)];
   const tree = new FakeTree();
   tree.submit(gone);

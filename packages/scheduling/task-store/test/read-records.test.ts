@@ -10,7 +10,7 @@ const HOUR = 3_600_000;
 const stat = { ctime: TAKEN } as Stat;
 
 test.each([
-  ['as it was written, by a clock that agrees', { submittedAt: TAKEN - 12, delayMs: 5_000, dueAt: TAKEN - 12 + 5_000 }],
+  ['as written, when the clocks agree', { submittedAt: TAKEN - 12, delayMs: 5_000, dueAt: TAKEN - 12 + 5_000 }],
   ['in an hour, by a clock that is an hour slow', { submittedAt: TAKEN - HOUR, delayMs: HOUR, dueAt: TAKEN + HOUR }],
   ['in an hour, by a clock that is an hour fast', { submittedAt: TAKEN + HOUR, delayMs: HOUR, dueAt: TAKEN + HOUR }],
   ['at once, without a delay', { submittedAt: TAKEN + HOUR, delayMs: undefined, dueAt: 0 }],

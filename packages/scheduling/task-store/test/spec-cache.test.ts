@@ -13,7 +13,7 @@ const pathOf = (n: number) => layout.task(idOf(n));
 const unread = (taskId: string, retryUnread = false) =>
   ({ taskId, requirements: undefined, retryUnread }) as PendingTask;
 
-test('tasks that came with what they ask need no question', () => {
+test('serves specs that arrived in watch events', () => {
   const specs = new SpecCache(layout);
   for (const n of [1, 2]) specs.apply({ path: pathOf(n), content });
   const reading = { spec: { kind: 'found', value: spec, ...stat } };
@@ -22,24 +22,24 @@ test('tasks that came with what they ask need no question', () => {
 });
 
 test.each<[string, (specs: SpecCache) => unknown, PendingTask[]]>([
-  ['one came without it', () => {}, [unread(first), unread(second)]],
-  ['it was changed since', (specs) => specs.apply({ path: pathOf(1) }), [unread(first)]],
-  ['changes may have been missed since', (specs) => specs.forget(), [unread(first)]],
-  ['earlier attempts have left something', () => {}, [unread(first, true)]],
-  ['many others came since', tellOfMany, [unread(first)]],
-])('tasks are asked for where %s', (_why, happens, tasks) => {
+  ['an event had no content', () => {}, [unread(first), unread(second)]],
+  ['the spec has changed since', (specs) => specs.apply({ path: pathOf(1) }), [unread(first)]],
+  ['events may have been missed', (specs) => specs.forget(), [unread(first)]],
+  ['a retry record is unread', () => {}, [unread(first, true)]],
+  ['the entry was evicted', fillCache, [unread(first)]],
+])('misses when %s', (_why, happens, tasks) => {
   const specs = new SpecCache(layout);
   specs.apply({ path: pathOf(1), content });
   happens(specs);
   expect(specs.getRecords(tasks)).toBeUndefined();
 });
 
-test('what else changes is no task', () => {
+test('ignores other paths', () => {
   const specs = new SpecCache(layout);
   specs.apply({ path: layout.status(first), content });
   expect(specs.of(first)).toBeUndefined();
 });
 
-function tellOfMany(specs: SpecCache): void {
+function fillCache(specs: SpecCache): void {
   for (let n = 10; n < 50; n += 1) specs.apply({ path: pathOf(n), content });
 }

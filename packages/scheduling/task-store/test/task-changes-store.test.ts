@@ -49,7 +49,7 @@ describe('a change that is repeated after a lost reply', () => {
     expect(exists(layout.cancel(taskId))).toBe(false);
   });
 
-  test('cancel() reports success for the task that it has ended', async () => {
+  test('cancel() reports success for the task that it has finished', async () => {
     const { create, store, options } = setUp();
     await expect(store.cancel([taskId], options)).rejects.toMatchObject(LOST);
     create(layout.status(taskId));

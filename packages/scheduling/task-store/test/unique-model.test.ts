@@ -21,7 +21,7 @@ const HASH = '0123456789abcdef0123456789abcdef01234567';
 const WORKER = 'w';
 const CANDIDATE = `${layout.masters}/c`;
 
-/** What a run is made of: how long keys are taken, and what those do who submit. */
+/** The parameters of a run: how long keys are held, and what submitters do. */
 const game = fc.record({
   seed: fc.nat(),
   while: fc.constantFrom<UniqueKey['while']>(undefined, 'waiting'),
@@ -30,11 +30,11 @@ const game = fc.record({
     maxLength: 6,
   }),
   lossOdds: fc.constantFrom(0, 0.05, 0.2),
-  /** Whether submitters may write statuses, as they may where no roles are in effect. */
+  /** Whether submitters may write statuses, as they may without roles. */
   may: fc.constantFrom('write statuses', 'write no statuses'),
 });
 
-test('whoever submits a key at the same time, and whatever crashes: never two unfinished tasks, never none accepted', async () => {
+test('under concurrent submits and crashes, a key has at most one unfinished task and every submit is served', async () => {
   let replaced = 0;
   let joined = 0;
   await fc.assert(
@@ -55,7 +55,7 @@ test('whoever submits a key at the same time, and whatever crashes: never two un
           const from = clients.tree.now;
           const { taskId, outcome } = await submit(openAs(may, clients), unique, random);
           if (outcome.kind === 'taken') joined += 1;
-          // The one who is joined was there while this was asked: nothing that is new was ignored.
+          // The joined task held the key during this submit, so no new work was dropped.
           const there = outcome.kind === 'taken' ? outcome.by : taskId;
           expect(outcome).not.toEqual({ kind: 'taken', by: taskId });
           const during = clients.tree.moments.slice(from);
@@ -65,7 +65,7 @@ test('whoever submits a key at the same time, and whatever crashes: never two un
       await clients.drive(Promise.all([Promise.all(submitting).finally(() => fleet.stop()), running]));
       for (const moment of clients.tree.moments) {
         expect(takenBy(moment, options.while).length).toBeLessThan(2);
-        // Nobody was at work on a task whose place was taken.
+        // No replaced task was ever assigned.
         expect(replacedIn(moment).filter((taskId) => moment.has(layout.assignment(WORKER, taskId)))).toEqual([]);
       }
       replaced += replacedIn(clients.tree.moments.at(-1) as Moment).length;
@@ -76,7 +76,7 @@ test('whoever submits a key at the same time, and whatever crashes: never two un
   expect(joined).toBeGreaterThan(0);
 });
 
-/** A client of a submitter. */
+/** Opens a submitter's client. */
 function openAs(may: string, clients: ModelClients): Coordination {
   const client = clients.open();
   if (may === 'write statuses') return client;
@@ -88,7 +88,7 @@ function openAs(may: string, clients: ModelClients): Coordination {
   return { ...client, multi };
 }
 
-/** Submits until it is decided, as the SDK does, over lost answers. */
+/** Repeats a submit until it is decided, as the SDK does after lost replies. */
 async function submit(client: Coordination, unique: UniqueKey, random: Random) {
   const store = new UniqueStore(client, layout);
   const taskId = newId(random);
@@ -99,7 +99,7 @@ async function submit(client: Coordination, unique: UniqueKey, random: Random) {
   }
 }
 
-/** Masters that depose one another, and a worker that fails, finishes and is lost: all do what is possible, by chance. */
+/** Masters that depose one another, and a worker that fails, finishes or is lost, all acting at random. */
 class Fleet {
   readonly #clients: ModelClients;
   readonly #random: Random;
@@ -114,7 +114,7 @@ class Fleet {
     this.#phase = 'stopped';
   }
 
-  /** One master: whatever ends its term, the next one begins. */
+  /** Runs one master, starting a new term whenever one ends. */
   async lead(): Promise<void> {
     while (this.#phase === 'running') await survived(() => this.#term());
   }
@@ -128,7 +128,7 @@ class Fleet {
   }
 
   async #act(client: Coordination, store: PrimaryStore, given: Set<TaskId>): Promise<void> {
-    // It is old when the request arrives.
+    // Stale by the time the request arrives.
     const moment = this.#clients.tree.moments.at(-1) as Moment;
     const tasks = tasksIn(moment);
     const taskId = tasks[Math.floor(this.#random() * tasks.length)];
@@ -144,7 +144,7 @@ class Fleet {
     if (moment.has(layout.assignment(WORKER, taskId))) return this.#end(store, taskId, luck);
     if (moment.has(layout.cancel(taskId))) {
       const status = replacedStatus(taskId, 0);
-      return void (await store.endWaiting([{ taskId, status, wish: 'there' }]));
+      return void (await store.endWaiting([{ taskId, status, hasCancelRequest: true }]));
     }
     const isNew = !given.has(taskId) && !moment.has(layout.retry(taskId));
     const assignment = { attempt: 1, workersLost: 0, repeat: 'repeatable' } as const;
@@ -156,9 +156,9 @@ class Fleet {
   async #end(store: PrimaryStore, taskId: TaskId, luck: number): Promise<void> {
     const status = { outcome: 'succeeded', attempts: 1, finishedAt: 0 } as const;
     const record = { attempts: 1, workersLost: 1, notBefore: 0 };
-    const ending =
+    const completion =
       luck < 0.7 ? ({ kind: 'final', taskId, status } as const) : ({ kind: 'retry', taskId, record } as const);
-    await store.end([{ ending, workerId: WORKER }]);
+    await store.end([{ completion, workerId: WORKER }]);
   }
 }
 
@@ -166,7 +166,7 @@ function newId(random: Random): TaskId {
   return newTaskId(1_000, Buffer.from(Array.from({ length: 10 }, () => Math.floor(random() * 256))));
 }
 
-/** Does something; undefined when its answer was lost, or another master had taken over. */
+/** Runs `work`. Returns undefined if its reply was lost or another master took over. */
 async function survived<T>(work: () => Promise<T>): Promise<T | undefined> {
   try {
     return await work();
@@ -187,7 +187,7 @@ function tasksIn(moment: Moment): readonly TaskId[] {
   });
 }
 
-/** The tasks that have the key as long as it is to be taken: the unfinished ones, or those that no worker was given. */
+/** Returns the tasks that hold the key: the unfinished ones, or the never-assigned ones. */
 function takenBy(moment: Moment, until: UniqueKey['while']): readonly TaskId[] {
   const isOver = (taskId: TaskId) => moment.has(layout.status(taskId)) || moment.has(layout.cancel(taskId));
   const unfinished = tasksIn(moment).filter((taskId) => !isOver(taskId));
@@ -199,7 +199,7 @@ function replacedIn(moment: Moment): readonly TaskId[] {
   return tasksIn(moment).filter((taskId) => isReplaced(taskId) || moment.has(layout.cancel(taskId)));
 }
 
-/** What a janitor knows of a finished task. */
+/** The janitor's view of a finished task. */
 function viewOf(taskId: TaskId, moment: Moment): Parameters<PrimaryStore['sweep']>[0][number] {
   const retried = moment.has(layout.retry(taskId));
   return { taskId, hasSpec: true, retried, cancelRequested: false, workerId: undefined } as Parameters<

@@ -6,7 +6,7 @@ import { idOf } from '../../tasks/test/fixtures.ts';
 
 const layout = new Layout();
 
-/** The names in a tree and what a multi does to them: the only request that `finish` makes. */
+/** A set of paths that supports multi, the only request that `finish` makes. */
 class Names {
   readonly all = new Set<string>();
   /** Paths that may not be written. */
@@ -49,7 +49,7 @@ const retry = (taskId: TaskId, attempts: number): Completion => ({
   record: { attempts, workersLost: 0, notBefore: 0 },
 });
 
-/** A worker that is on `a` and `b`. */
+/** Creates a worker that is running `a` and `b`. */
 function busyWorker() {
   const names = new Names();
   for (const taskId of [a, b]) {
@@ -59,18 +59,18 @@ function busyWorker() {
   return { names, worker: new WorkerStore(names.client, 'w') };
 }
 
-describe('what has come of an attempt', () => {
+describe('WorkerStore.finish()', () => {
   test.each([
     ['a result', final(a)],
     ['a first failure', retry(a, 1)],
     ['a second failure', retry(a, 2)],
-  ])('%s of an assignment that is gone was taken', async (_what, ending) => {
+  ])('reports %s as taken when the assignment is gone', async (_what, completion) => {
     const { names, worker } = busyWorker();
     names.all.delete(layout.assignment('w', a));
-    expect(await worker.finish([ending, final(b)])).toEqual(['taken', 'written']);
+    expect(await worker.finish([completion, final(b)])).toEqual(['taken', 'written']);
   });
 
-  test('a result of a task that has one was taken, and the assignment goes', async () => {
+  test('reports a second result as taken, and deletes the assignment', async () => {
     const { names, worker } = busyWorker();
     names.all.add(layout.status(a));
     expect(await worker.finish([final(a)])).toEqual(['taken']);
@@ -78,9 +78,9 @@ describe('what has come of an attempt', () => {
   });
 
   test.each([
-    ['no retry record is there against expectation', 2, []],
-    ['one is there', 1, [layout.retry(a)]],
-  ])('a failure is written where %s', async (_what, attempts, there) => {
+    ['the retry record is unexpectedly missing', 2, []],
+    ['a retry record unexpectedly exists', 1, [layout.retry(a)]],
+  ])('writes a failure when %s', async (_what, attempts, there) => {
     const { names, worker } = busyWorker();
     for (const path of there) names.all.add(path);
     expect(await worker.finish([retry(a, attempts)])).toEqual(['written']);
@@ -90,11 +90,11 @@ describe('what has come of an attempt', () => {
   test.each([
     ['a result', final(a)],
     ['a failure', retry(a, 1)],
-  ])('%s in a batch is written once, however often it is tried', async (_what, ending) => {
+  ])('writes %s in a batch once, however often it is tried', async (_what, completion) => {
     const { names, worker } = busyWorker();
     names.all.delete(layout.assignment('w', a));
     names.all.add(layout.batch('w', '1-1'));
-    const given = { ...ending, batch: '1-1' };
+    const given = { ...completion, batch: '1-1' };
     expect(await worker.finish([given])).toEqual(['written']);
     expect(await worker.finish([given])).toEqual(['taken']);
   });
@@ -103,23 +103,23 @@ describe('what has come of an attempt', () => {
     ['a result', final(a), layout.status(a)],
     ['a first failure', retry(a, 1), layout.retry(a)],
     ['a second failure', retry(a, 2), layout.retry(a)],
-  ])('%s whose bucket is missing is refused, kept and written later', async (_what, ending, path) => {
+  ])('rejects %s whose bucket is missing, and writes it later', async (_what, completion, path) => {
     const { names, worker } = busyWorker();
     names.all.delete(folderOf(path));
-    await expect(worker.finish([ending])).rejects.toMatchObject({
+    await expect(worker.finish([completion])).rejects.toMatchObject({
       code: 'ending_refused',
       facts: { taskId: a, reason: 'no_node' },
       message: expect.stringContaining(folderOf(path)),
     });
     expect(names.all).toContain(layout.assignment('w', a));
     names.all.add(folderOf(path));
-    expect(await worker.finish([ending])).toEqual(['written']);
+    expect(await worker.finish([completion])).toEqual(['written']);
   });
 
   test.each([
     ['status', layout.status(a)],
     ['assignment', layout.assignment('w', a)],
-  ])('one whose %s may not be written is refused, and the assignment stays', async (_what, path) => {
+  ])('rejects a completion whose %s is not writable, and keeps the assignment', async (_what, path) => {
     const { names, worker } = busyWorker();
     names.forbidden.add(path);
     await expect(worker.finish([final(a)])).rejects.toMatchObject({ facts: { code: 'no_auth' } });

@@ -54,7 +54,7 @@ const failed: TaskStatus = {
 
 const bytes = (value: unknown) => Buffer.from(JSON.stringify(value));
 
-describe('a payload', () => {
+describe('record codec', () => {
   test.each([
     ['specification of a handler', specOf({}), encodeSpec, decodeSpec],
     ['specification of a handler with everything', handler, encodeSpec, decodeSpec],
@@ -83,7 +83,7 @@ describe('a payload', () => {
     expect(decode((encode as (value: unknown) => Buffer)(value))).toEqual(value);
   });
 
-  test('says its version, and leaves out what equals the default', () => {
+  test('writes the version and omits defaults', () => {
     expect(JSON.parse(encodeSpec(specOf({ submittedAt: 3 })).toString())).toEqual({
       v: 1,
       work: { kind: 'handler', handler: 'echo', payload: null },
@@ -91,20 +91,20 @@ describe('a payload', () => {
     });
   });
 
-  test('takes fields that a later release added, and forgets them', () => {
+  test('drops fields that a later release added', () => {
     const raw = { v: 1, masterId: 'm', host: 'h', pid: 1, since: 2, colour: 'green' };
     expect(decodePrimary(bytes(raw))).toEqual({ masterId: 'm', host: 'h', pid: 1, since: 2 });
   });
 });
 
-describe('bytes that are no payload', () => {
+describe('invalid records', () => {
   test.each([
-    ['null data', null, 'record_invalid', 'it holds no data'],
+    ['null data', null, 'record_invalid', 'it has no data'],
     ['no JSON', Buffer.from('hello'), 'record_invalid', /not JSON/],
     ['100,000 levels', Buffer.from('['.repeat(100_000)), 'record_invalid', 'it has more than 3000 levels'],
-    ['a list', bytes([1]), 'record_invalid', 'it is no JSON object'],
+    ['a list', bytes([1]), 'record_invalid', 'it is not a JSON object'],
     ['no version', bytes({ work: {} }), 'record_invalid', 'its version is undefined'],
-    ['a later version', bytes({ v: 2 }), 'record_newer', 'version 2, ours is 1'],
+    ['a later version', bytes({ v: 2 }), 'record_newer', 'it has version 2, and this release supports 1'],
     ['a missing field', bytes({ v: 1, submittedAt: 1 }), 'record_invalid', /^work: /],
     ['a field of another type', bytes({ ...raw(), priority: 'high' }), 'record_invalid', /^priority: /],
     ['a priority out of range', bytes({ ...raw(), priority: 1001 }), 'record_invalid', /^priority: /],

@@ -14,20 +14,20 @@ const inZone = (zone: string, memoryMb = 0) => ({
 });
 const retried = { spec: specOf({}), retry: { attempts: 1, workersLost: 0, notBefore: NOW + 1_000 } };
 
-/** A key with as many holders as it admits. */
+/** Builds a key at its limit. */
 const fullOf = (limit: number) => ({
   key: 'customer:42',
   limit,
   holders: Array.from({ length: limit }, (_, at) => `task-${at}` as TaskId),
 });
 
-describe('why a task waits', () => {
+describe('explainWaiting()', () => {
   test.each<[string, WaitingTask, readonly BusyWorker[], string]>([
     ['cancel_requested', { ...plain, cancel: 'requested' }, [idle], 'it is about to be cancelled'],
     ['not_due', { spec: specOf({ notBefore: NOW + 1_000 }) }, [idle], 'it starts at 2030-01-01T00:00:01.000Z'],
-    ['not_due', { spec: specOf({ notBefore: 9e15 }) }, [idle], 'it starts at a time beyond all dates'],
+    ['not_due', { spec: specOf({ notBefore: 9e15 }) }, [idle], 'it starts at a date too far in the future'],
     ['not_due', retried, [idle], 'attempt 2 starts at 2030-01-01T00:00:01.000Z'],
-    ['no_worker', plain, [], 'no worker is there'],
+    ['no_worker', plain, [], 'no worker is running'],
     [
       'queue_paused',
       { ...plain, paused: { since: NOW, by: 'ada', reason: 'disk full' } },
@@ -70,7 +70,7 @@ describe('why a task waits', () => {
       'memory_not_offered',
       { spec: specOf({ memoryMb: 2_048 }) },
       [idle],
-      'no worker that could run it offers 2048 MiB of memory: none says how much a task may take, with --memory',
+      'no worker that could run it offers 2048 MiB of memory: none declares its memory per task with --memory',
     ],
     [
       'next_in_line',
@@ -82,7 +82,7 @@ describe('why a task waits', () => {
       'workers_draining',
       plain,
       [{ record: workerOf({ phase: 'draining' }), assigned: 0 }],
-      'every worker that could run it is leaving, or its host is drained',
+      'every worker that could run it is shutting down or on a drained host',
     ],
     [
       'handler_paused',
@@ -96,19 +96,19 @@ describe('why a task waits', () => {
       'key_limited',
       { ...plain, fullKey: fullOf(1) },
       [idle],
-      'customer:42 admits one task at a time: task-0 is before it',
+      'customer:42 allows one task at a time, and task-0 holds it',
     ],
-    ['key_limited', { ...plain, fullKey: fullOf(2) }, [idle], 'customer:42 is limited to 2 at a time: 2 run'],
-    ['key_limited', { ...plain, fullKey: fullOf(0) }, [idle], 'customer:42 is held: its limit is 0'],
+    ['key_limited', { ...plain, fullKey: fullOf(2) }, [idle], 'customer:42 is limited to 2 at a time: 2 running'],
+    ['key_limited', { ...plain, fullKey: fullOf(0) }, [idle], 'customer:42 is blocked: its concurrency limit is 0'],
     ['queue_limited', { ...plain, limit: 2 }, [busy, idle], 'queue default is limited to 2 at a time'],
-    ['queue_limited', { ...plain, limit: 0 }, [idle], 'queue default is held: its limit is 0'],
+    ['queue_limited', { ...plain, limit: 0 }, [idle], 'queue default is blocked: its concurrency limit is 0'],
     ['slots_busy', { ...plain, limit: 2 }, [busy, busy], 'all 4 slots are busy'],
     ['slots_busy', plain, [held, { ...busy, parents: 1 }], 'all 4 slots are busy'],
     [
       'slots_held_by_parents',
       plain,
       [held, held],
-      'all 4 slots are held by tasks that have submitted such as this one. If they wait for it, nothing moves: add workers, or give it a queue with workers of its own',
+      'all 4 slots are held by parents of waiting tasks, which is a deadlock if they wait for their children; add workers, or give the children a queue with its own workers',
     ],
     ['next_in_line', plain, [busy, idle], 'a slot is free: it is about to be assigned'],
   ])('%s', (code, task, workers, message) => {

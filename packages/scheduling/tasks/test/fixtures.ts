@@ -1,6 +1,6 @@
 import { newTaskId, SPEC_DEFAULTS, type TaskId, type TaskSpec, type WorkerRecord } from '@reeve/tasks';
 
-/** A specification of handler `echo`, with whatever a test wants different. */
+/** Builds a spec for the handler `echo`, with overrides. */
 export function specOf(different: Partial<TaskSpec>): TaskSpec {
   return {
     work: { kind: 'handler', handler: 'echo', payload: null },
@@ -10,7 +10,7 @@ export function specOf(different: Partial<TaskSpec>): TaskSpec {
   };
 }
 
-/** A worker of queue `default` with handler `echo`. */
+/** Builds a worker for the queue `default` and the handler `echo`. */
 export function workerOf(different: Partial<WorkerRecord>): WorkerRecord {
   return {
     host: 'h',
@@ -27,7 +27,7 @@ export function workerOf(different: Partial<WorkerRecord>): WorkerRecord {
   };
 }
 
-/** The task id number `n`, made at that millisecond. */
+/** Returns the task id with the timestamp `n`. */
 export function idOf(n: number): TaskId {
   return newTaskId(n, new Uint8Array(10).fill(n % 256));
 }

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 
 const SETTLED_MS = 30_000;
 
-/** `a:1` is master a of rank 1; `old` is one of an earlier release. */
+/** `a:1` is master a with rank 1. `old` is a master of an earlier release. */
 function lineOf(text: string): readonly ElectionCandidate[] {
   return text.split(' ').map((word) => {
     const [masterId = '', rank] = word.split(':');
@@ -17,7 +17,7 @@ function step(text: string, own: number, different: Partial<ElectionView> = {}) 
   return nextElectionStep({ ...view, settledMs: SETTLED_MS, ...different });
 }
 
-describe('a master in the line', () => {
+describe('nextElectionStep()', () => {
   test.each([
     ['a:1 b:2', 0, 'stay', 'it goes first'],
     ['a:1 b:1', 0, 'stay', 'among equals who came first leads'],
@@ -31,21 +31,21 @@ describe('a master in the line', () => {
     ['b:2 old a:1', 0, 'stay', 'one of them would lead in between'],
     ['old a:1', 1, 'stay', 'it stands by, as ever'],
     ['b:2 a:1 old', 0, 'step back', 'those behind do not matter'],
-  ])('of "%s", the one at %i: %s, as %s', (text, own, kind) => {
+  ])('in "%s", the master at %i should %s, because %s', (text, own, kind) => {
     expect(step(text, own)).toEqual({ kind });
   });
 
-  test('that leads lets nobody pass who has just come, and knows when to look again', () => {
+  test('a primary does not yield to a new candidate yet, and reports when to check again', () => {
     expect(step('b:2 a:1', 0, { now: SETTLED_MS - 1 })).toEqual({ kind: 'stay', again: SETTLED_MS });
   });
 });
 
-/** A cluster in virtual time: a line for each namespace, in which masters come, go and move. */
+/** A cluster in virtual time, with one election per namespace. */
 class Model {
   readonly #lines: Map<string, ElectionCandidate[]>;
   readonly #equals: ElectionView['equals'];
   #now = 0;
-  /** How often each namespace changed its primary because one handed over. */
+  /** Number of handovers per namespace. */
   readonly handOvers = new Map<string, number>();
 
   constructor(namespaces: readonly string[], equals: ElectionView['equals']) {
@@ -67,7 +67,7 @@ class Model {
     }
   }
 
-  /** It dies: all its places are gone. */
+  /** Kills a master, removing all its candidates. */
   leave(masterId: string): void {
     for (const [name, line] of this.#lines) {
       this.#lines.set(
@@ -77,7 +77,7 @@ class Model {
     }
   }
 
-  /** One master looks at one line. Says whether it moved. */
+  /** Lets one master check one election. Returns whether it moved. */
   look(namespace: string, own: number): boolean {
     const line = this.#lines.get(namespace) ?? [];
     const self = line[own];
@@ -90,7 +90,7 @@ class Model {
     return true;
   }
 
-  /** Lets masters look in an order that chance gives, until none has anything to do. */
+  /** Lets masters check in random order until none moves. */
   settle(next: () => number): void {
     this.handOvers.clear();
     for (const [namespace, line] of this.#lines) {
@@ -117,7 +117,7 @@ const event = fc.oneof(
 );
 const namespaces = Array.from({ length: 8 }, (_, at) => `team-${at}`);
 
-test('whatever comes and goes, the lowest rank leads every namespace in the end, after one hand-over at most', () => {
+test('the lowest rank eventually leads every namespace, after at most one handover', () => {
   fc.assert(
     fc.property(
       fc.constantFrom('spread' as const, 'by arrival' as const),
@@ -142,7 +142,7 @@ test('whatever comes and goes, the lowest rank leads every namespace in the end,
   );
 });
 
-test('masters of one rank share many namespaces, and few change hands when one goes', () => {
+test('equal masters share many namespaces, and few move when one leaves', () => {
   const many = Array.from({ length: 300 }, (_, at) => `namespace-${at}`);
   const leadersOf = (masterIds: readonly string[]) => {
     const model = new Model(many, 'spread');

@@ -20,17 +20,17 @@ function attemptOf(attempt: number, workersLost = 0, repeat: 'repeatable' | 'onc
   return { taskId: idOf(1), workerId: 'w', assignment: { attempt, workersLost, repeat }, startedAt: 900 };
 }
 
-describe('an attempt that failed', () => {
+describe('a failed attempt', () => {
   test.each([
     [1, 1_100],
     [2, 1_200],
-  ])('number %i of 3 is followed by another, not before %i', (attempt, notBefore) => {
+  ])('number %i of 3 is retried at %i', (attempt, notBefore) => {
     const history = [{ attempt, workerId: 'w', startedAt: 900, endedAt: 1_000, code: 'handler_failed', message: 'no' }];
     const record = { attempts: attempt, workersLost: 0, notBefore, lastError: error, history };
     expect(completeAttempt(attemptOf(attempt), failed, moment)).toEqual({ kind: 'retry', taskId: idOf(1), record });
   });
 
-  test('was the last when the policy says so', () => {
+  test('is final when the retries are used up', () => {
     expect(completeAttempt(attemptOf(3), failed, moment)).toEqual({
       kind: 'final',
       taskId: idOf(1),
@@ -38,7 +38,7 @@ describe('an attempt that failed', () => {
     });
   });
 
-  test('counts without those that ended with their worker', () => {
+  test('does not count attempts lost with their worker', () => {
     expect(completeAttempt(attemptOf(4, 2), failed, moment)).toMatchObject({
       kind: 'retry',
       record: { notBefore: 1_200 },
@@ -46,7 +46,7 @@ describe('an attempt that failed', () => {
     expect(completeAttempt(attemptOf(5, 2), failed, moment)).toMatchObject({ kind: 'final' });
   });
 
-  test('waits no longer than the longest wait, and half of it is left to chance', () => {
+  test('caps the backoff, half of which is jitter', () => {
     const many = { ...moment, policy: { ...policy, attemptsMax: 99 } };
     expect(completeAttempt(attemptOf(20), failed, many)).toMatchObject({ record: { notBefore: 1_300 } });
     const late = { ...many, random: () => 0.999_999 };
@@ -54,71 +54,71 @@ describe('an attempt that failed', () => {
   });
 
   test.each<[string, Attempt, AttemptResult]>([
-    ['the task may run only once', attemptOf(1, 0, 'once'), failed],
-    ['another cannot help', attemptOf(1), { ...failed, retry: 'never' }],
-    ['it may run only once, and its worker was stopped', attemptOf(1, 0, 'once'), { ...failed, retry: 'reassign' }],
-  ])('is the last when %s', (_, attempt, result) => {
+    ['the task is at-most-once', attemptOf(1, 0, 'once'), failed],
+    ['the error is not retryable', attemptOf(1), { ...failed, retry: 'never' }],
+    ['it is at-most-once and its worker was stopped', attemptOf(1, 0, 'once'), { ...failed, retry: 'reassign' }],
+  ])('is final when %s', (_, attempt, result) => {
     expect(completeAttempt(attempt, result, moment)).toMatchObject({ kind: 'final', status: { outcome: 'failed' } });
   });
 });
 
-test('an attempt that returned leaves its result, and a cancelled one its outcome', () => {
+test('a successful attempt stores its result, and a cancelled one its outcome', () => {
   const succeeded = completeAttempt(attemptOf(1), { kind: 'succeeded', result: { n: 1 } }, moment);
   expect(succeeded).toMatchObject({ kind: 'final', status: { outcome: 'succeeded', result: { n: 1 } } });
   const cancelled = completeAttempt(attemptOf(1), { ...failed, error: { code: 'cancelled', message: '' } }, moment);
   expect(cancelled).toMatchObject({ kind: 'final', status: { outcome: 'cancelled' } });
 });
 
-test('what has come of a child names its parent', () => {
+test("a child's status names its parent", () => {
   const child = completeAttempt({ ...attemptOf(1), parent: idOf(2) }, { kind: 'succeeded', result: 1 }, moment);
   expect(child).toMatchObject({ kind: 'final', status: { outcome: 'succeeded', parent: idOf(2) } });
 });
 
 describe('an attempt whose worker is gone', () => {
-  test('runs again however often workers are stopped on purpose, and no policy is used up', () => {
+  test('is retried after any number of graceful stops, without using up retries', () => {
     const victim: AttemptResult = { ...failed, retry: 'reassign' };
     let assignment: Assignment = attemptOf(1).assignment;
     for (let stops = 1; stops <= 3 * WORKERS_LOST_MAX; stops += 1) {
-      const ending = completeAttempt({ ...attemptOf(1), assignment }, victim, moment);
+      const completion = completeAttempt({ ...attemptOf(1), assignment }, victim, moment);
       const ended = { attempts: stops, workersLost: stops, workersStopped: stops, notBefore: 0 };
-      expect(ending).toMatchObject({ kind: 'retry', record: ended });
+      expect(completion).toMatchObject({ kind: 'retry', record: ended });
       assignment = { ...assignment, attempt: stops + 1, workersLost: stops, workersStopped: stops };
     }
     expect(completeLostAttempt({ ...attemptOf(1), assignment }, 5)).toMatchObject({ kind: 'retry' });
     expect(completeAttempt({ ...attemptOf(1), assignment }, failed, moment)).toMatchObject({ kind: 'retry' });
   });
 
-  test('is followed by another at once, which does not use up the policy', () => {
+  test('is retried immediately, without using up retries', () => {
     expect(completeLostAttempt(attemptOf(2, 1), 5)).toMatchObject({
       kind: 'retry',
       record: { attempts: 2, workersLost: 2, notBefore: 0, lastError: { code: 'worker_lost' } },
     });
   });
 
-  test('ends the task when it has taken too many workers with it', () => {
+  test('marks the task as lost after too many lost workers', () => {
     expect(completeLostAttempt(attemptOf(9, WORKERS_LOST_MAX - 1), 5)).toMatchObject({ kind: 'retry' });
-    const ending = completeLostAttempt(attemptOf(9, WORKERS_LOST_MAX), 5);
-    expect(ending).toMatchObject({ kind: 'final', status: { outcome: 'lost', error: { code: 'worker_lost' } } });
+    const completion = completeLostAttempt(attemptOf(9, WORKERS_LOST_MAX), 5);
+    expect(completion).toMatchObject({ kind: 'final', status: { outcome: 'lost', error: { code: 'worker_lost' } } });
   });
 
-  test('ends a task that may run only once, for nobody knows what it did', () => {
-    const ending = completeLostAttempt(attemptOf(1, 0, 'once'), 5);
-    expect(ending).toMatchObject({ kind: 'final', status: { outcome: 'lost', attempts: 1, workerId: 'w' } });
+  test('marks an at-most-once task as lost', () => {
+    const completion = completeLostAttempt(attemptOf(1, 0, 'once'), 5);
+    expect(completion).toMatchObject({ kind: 'final', status: { outcome: 'lost', attempts: 1, workerId: 'w' } });
   });
 });
 
-describe('what is remembered of attempts', () => {
+describe('attempt history', () => {
   const long = { code: 'handler_failed', message: `it went\n  wrong ${'x'.repeat(9_000)}` };
 
-  test('is the last ten, in few bytes, whoever has ended them', () => {
+  test('keeps the last ten attempts compactly, however they ended', () => {
     let history: readonly PastAttempt[] | undefined;
     for (let attempt = 1; attempt <= 14; attempt += 1) {
       const ended = { ...attemptOf(attempt, 0), host: 'h'.repeat(64), release: '4f2a8c9d1e2f', history };
-      const ending =
+      const completion =
         attempt % 2 === 0
           ? completeAttempt(ended, { ...failed, error: long }, { ...moment, policy: { ...policy, attemptsMax: 99 } })
           : completeLostAttempt(ended, 1_000);
-      history = ending.kind === 'retry' ? ending.record.history : undefined;
+      history = completion.kind === 'retry' ? completion.record.history : undefined;
     }
     expect(history?.map(({ attempt }) => attempt)).toEqual([5, 6, 7, 8, 9, 10, 11, 12, 13, 14]);
     expect(history?.at(-2)).toMatchObject({ code: 'worker_lost', message: 'worker w was lost' });
@@ -126,18 +126,18 @@ describe('what is remembered of attempts', () => {
     expect(JSON.stringify(history).length).toBeLessThan(3_500);
   });
 
-  test('goes with the final status, which tells of the last attempt itself', () => {
+  test('is stored in the final status, which describes the last attempt itself', () => {
     const before = { attempt: 1, workerId: 'v', endedAt: 500, code: 'worker_lost' };
     const place = { host: 'h7', release: '4f2a' };
     const ended = { ...attemptOf(2), ...place, history: [before] };
-    const ending = completeAttempt(ended, { kind: 'succeeded', result: 1 }, moment);
-    const status = ending.kind === 'final' ? ending.status : undefined;
+    const completion = completeAttempt(ended, { kind: 'succeeded', result: 1 }, moment);
+    const status = completion.kind === 'final' ? completion.status : undefined;
     expect(status).toMatchObject({ ...place, history: [before] });
     const last = { ...place, attempt: 2, workerId: 'w', startedAt: 900, endedAt: 1_000, code: 'succeeded' };
     expect(pastAttempts({ status })).toEqual([before, last]);
   });
 
-  test('is found where a worker of an older release has left it', () => {
+  test('is found in the retry record left by a worker of an older release', () => {
     const before = { attempt: 1, workerId: 'v', endedAt: 500, code: 'worker_lost' };
     const status = { outcome: 'succeeded', attempts: 2, workerId: 'w', finishedAt: 9 } as const;
     const retry = { attempts: 1, workersLost: 1, notBefore: 0, history: [before] };
@@ -145,7 +145,7 @@ describe('what is remembered of attempts', () => {
   });
 });
 
-test('a cancelled attempt says who did not want it, and why', () => {
+test('a cancelled attempt records who cancelled it and why', () => {
   const assignment = { ...attemptOf(1).assignment, cancellation: { by: 'ada@box', reason: 'disk full' } };
   const result: AttemptResult = { ...failed, error: { code: 'cancelled', message: 'the task was cancelled' } };
   expect(completeAttempt({ ...attemptOf(1), assignment }, result, moment)).toMatchObject({

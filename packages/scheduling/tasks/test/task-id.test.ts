@@ -5,8 +5,8 @@ import fc from 'fast-check';
 const times = fc.integer({ min: 0, max: 2 ** 48 - 1 });
 const random = fc.uint8Array({ minLength: 10, maxLength: 10 });
 
-describe('a task id', () => {
-  test('is a UUID version 7 that tells when it was made', () => {
+describe('task id', () => {
+  test('is a UUIDv7 with its creation time', () => {
     fc.assert(
       fc.property(times, random, (now, bytes) => {
         const taskId = newTaskId(now, bytes);
@@ -16,11 +16,11 @@ describe('a task id', () => {
     );
   });
 
-  test('sorts by time, whatever the chance', () => {
+  test('sorts by time, regardless of the random bits', () => {
     fc.assert(
-      fc.property(times, times, random, random, (a, b, chanceA, chanceB) => {
+      fc.property(times, times, random, random, (a, b, randomA, randomB) => {
         fc.pre(a < b);
-        expect(newTaskId(a, chanceA) < newTaskId(b, chanceB)).toBe(true);
+        expect(newTaskId(a, randomA) < newTaskId(b, randomB)).toBe(true);
       }),
     );
   });

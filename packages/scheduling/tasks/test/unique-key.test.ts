@@ -5,16 +5,16 @@ const TASK_ID = '01890000-0000-7000-8000-000000000001' as TaskId;
 
 type Held = Omit<KeyHolder, 'taskId'>;
 
-describe('a unique key', () => {
+describe('deduplication key', () => {
   test.each<[Held, 'taken' | 'take', 'taken' | 'take' | 'replace']>([
     [{ task: 'waiting' }, 'taken', 'replace'],
     [{ task: 'started' }, 'taken', 'taken'],
     [{ task: 'finished' }, 'take', 'take'],
     [{ task: 'gone' }, 'take', 'take'],
-    // Its task lets go of it as soon as a worker was given the task.
+    // The key is released once the task is assigned.
     [{ task: 'waiting', while: 'waiting' }, 'taken', 'replace'],
     [{ task: 'started', while: 'waiting' }, 'take', 'take'],
-    // Held for a time: until then whatever has become of the task, and longer if that is not finished.
+    // With a minimum hold time: held until then in any state, and longer if the task is unfinished.
     [{ task: 'waiting', takenUntil: 1_001 }, 'taken', 'replace'],
     [{ task: 'started', takenUntil: 1_000 }, 'taken', 'taken'],
     [{ task: 'started', while: 'waiting', takenUntil: 1_001 }, 'taken', 'taken'],
@@ -22,13 +22,13 @@ describe('a unique key', () => {
     [{ task: 'finished', takenUntil: 1_000 }, 'take', 'take'],
     [{ task: 'gone', takenUntil: 1_001 }, 'taken', 'taken'],
     [{ task: 'gone', takenUntil: 1_000 }, 'take', 'take'],
-  ])('whose holder is %j: who comes at 1000 finds it %s; who replaces others: %s', (held, joining, replacing) => {
+  ])('with the holder %j at 1000, a submit gets %s and a replacing submit gets %s', (held, joining, replacing) => {
     const holder = { taskId: TASK_ID, ...held };
     expect(decideClaim({}, holder, 1_000)).toBe(joining);
     expect(decideClaim({ ifTaken: 'replace' }, holder, 1_000)).toBe(replacing);
   });
 
-  test('that nobody has is for whoever comes first', () => {
+  test('is free when it has no holder', () => {
     expect(decideClaim({}, undefined, 0)).toBe('take');
   });
 

@@ -19,7 +19,7 @@ interface Try {
   readonly delay?: number;
 }
 
-/** Submits at these seconds, each task done a second after it began; gives when a task began, and when that was submitted. */
+/** Submits at these seconds; each task runs for one second. Returns each run's start and submission time. */
 function runs(unique: Omit<UniqueKey, 'key' | 'hash'>, tries: readonly Try[]): readonly (readonly [number, number])[] {
   const begun: (readonly [number, number])[] = [];
   let waiting: { readonly at: number; readonly submittedAt: number } | undefined;
@@ -49,8 +49,8 @@ function dataOf(part: TransactionPart | undefined): Uint8Array | null {
   return part !== undefined && 'data' in part ? (part.data ?? null) : null;
 }
 
-describe('tasks with a unique key', () => {
-  test('run at most once in a time: those in between join the first, and do not lengthen it', () => {
+describe('deduplicated tasks', () => {
+  test('with forMs run at most once per period, which duplicates do not extend', () => {
     const tries = [0, 120, 240, 360].map((at) => ({ at }));
     expect(runs({ forMs: 300_000 }, tries)).toEqual([
       [0, 0],
@@ -60,11 +60,11 @@ describe('tasks with a unique key', () => {
 
   const events = Array.from({ length: 10 }, (_, n) => ({ at: 3 * n, delay: 5 }));
 
-  test('that replace one another run when there has been nothing new for a time', () => {
+  test('that replace one another run after a quiet period (debounce)', () => {
     expect(runs({ ifTaken: 'replace' }, events)).toEqual([[32, 27]]);
   });
 
-  test('and at the latest so long after the first of them', () => {
+  test('that replace one another run after the maximum debounce wait', () => {
     expect(runs({ ifTaken: 'replace', replaceWithinMs: 20_000 }, events)).toEqual([
       [20, 18],
       [32, 27],

@@ -35,7 +35,7 @@ export async function startFollowing(
   keys: readonly string[],
   { id, label, known }: RawFollowing,
 ): Promise<ConfigFollower> {
-  const [{ connect, createClient }, { ConfigFollower }, { AccessRules, tellingStrangers }] = await Promise.all([
+  const [{ connect, createClient }, { ConfigFollower }, { AccessRules, withRoleCheck }] = await Promise.all([
     import('@reeve/client'),
     import('@reeve/configuration'),
     import('@reeve/access'),
@@ -46,7 +46,7 @@ export async function startFollowing(
     const client = createClient({ servers, auth, ...clientTls(tls), aclOf: access.aclOf });
     // Load the access rules first: the follower registers a znode, which needs the right ACL.
     access.followSoon(client, root);
-    return tellingStrangers(client, root);
+    return withRoleCheck(client, root);
   };
   const follower = new ConfigFollower(open, {
     path: configPath(settings),

@@ -3,7 +3,7 @@ import type { Random } from '@reeve/base';
 import { ClientError, type Coordination, type ReadPart, type TransactionPart } from '@reeve/client';
 import { ModelTree } from './model-tree.ts';
 
-/** A server may lack so many transactions. */
+/** The maximum lag of a server, in transactions. */
 const LAG_MAX = 12;
 
 interface Sent {
@@ -12,7 +12,7 @@ interface Sent {
   readonly reject: (error: unknown) => void;
 }
 
-/** Clients of one tree. Their requests are carried out one at a time, in an order drawn by chance; some answers are lost. */
+/** Clients of one tree. Their requests run one at a time in random order, and some replies are lost. */
 export class ModelClients {
   readonly tree = new ModelTree();
   readonly #random: Random;
@@ -24,7 +24,7 @@ export class ModelClients {
     this.#lossOdds = lossOdds;
   }
 
-  /** A client whose server may lag behind what others have written, but never behind what this client has seen. */
+  /** Opens a client whose server may lag behind other writers, but never behind what this client has seen. */
   open(): Coordination {
     const queue: Sent[] = [];
     this.#queues.push(queue);
@@ -54,7 +54,7 @@ export class ModelClients {
     return client as unknown as Coordination;
   }
 
-  /** Carries out requests until `work` has ended. */
+  /** Processes requests until `work` settles. */
   async drive(work: Promise<unknown>): Promise<void> {
     let isOver = false;
     const ending = work.finally(() => {

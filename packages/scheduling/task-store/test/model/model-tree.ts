@@ -5,22 +5,22 @@ interface ModelZnode {
   readonly stat: Stat;
 }
 
-/** What the tree was after one transaction. */
+/** The tree after one transaction. */
 export type Moment = ReadonlyMap<string, ModelZnode>;
 
-/** `/reeve/tasks/ab` and all above are folders: always there, and never written. */
+/** `/reeve/tasks/ab` and its ancestors are folders, which always exist and are never written. */
 const FOLDER_DEPTH = 3;
 
-/** A tree of znodes in memory that remembers what it was after each transaction: servers may lag behind. */
+/** An in-memory znode tree that keeps every past state, to model lagging servers. */
 export class ModelTree {
   readonly moments: Moment[] = [new Map()];
 
-  /** The number of the newest moment. */
+  /** The index of the newest state. */
   get now(): number {
     return this.moments.length - 1;
   }
 
-  /** All parts or none, as a ZooKeeper does it. */
+  /** Applies the operations atomically, like ZooKeeper. */
   multi(parts: readonly TransactionPart[]): readonly { stat?: Stat }[] {
     const znodes = new Map(this.moments[this.now]);
     const results = parts.map((part, at) => {
@@ -33,7 +33,7 @@ export class ModelTree {
     return results;
   }
 
-  /** Reads as a server answers that has seen so many transactions. */
+  /** Reads as a server that has applied `moment` transactions. */
   read(parts: readonly ReadPart[], moment: number): readonly ReadResult[] {
     const znodes = this.moments[moment] as Moment;
     return parts.map(({ op, path }) => {

@@ -2,7 +2,7 @@ import type { Acl, Coordination } from '@reeve/client';
 import { accessPath } from './access-path.ts';
 import { decodeAccess } from './access-record.ts';
 import { aclOf, classifyPath, type RoleHolders } from './rights.ts';
-import { withRoleCheck } from './telling-strangers.ts';
+import { withRoleCheck } from './role-check.ts';
 
 const INNER = /^namespaces\/[^/]+\//;
 

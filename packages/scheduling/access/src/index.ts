@@ -6,5 +6,5 @@ export { AccessRules, openAt } from './access-rules.ts';
 export { AccessStore, type ApplyOptions, type Closing, inheritRoles, type Openness } from './access-store.ts';
 export { type MissingRole, missingRole, missingRoleFor, type Refused } from './missing-role.ts';
 export { type Letter, mayDo, type RoleHolders, rolesFor } from './rights.ts';
+export { withRoleCheck } from './role-check.ts';
 export { isRole, ROLE_MEANINGS, ROLES, type Role } from './roles.ts';
-export { withRoleCheck } from './telling-strangers.ts';

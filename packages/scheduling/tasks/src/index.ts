@@ -11,7 +11,7 @@ export * from './live-settings.ts';
 export * from './namespace-name.ts';
 export * from './notice.ts';
 export * from './precedence.ts';
-export { programName } from './program-of.ts';
+export { programName } from './program-name.ts';
 export * from './queue-name.ts';
 export type { RecordResult, Refusal } from './record-result.ts';
 export { decodeRetried, type Retried, withRetried } from './retried.ts';

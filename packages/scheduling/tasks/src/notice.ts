@@ -1,7 +1,7 @@
 import type { TransactionPart } from '@reeve/client';
 import { encodeSpec } from './codec.ts';
 import type { Layout } from './layout.ts';
-import { programName } from './program-of.ts';
+import { programName } from './program-name.ts';
 import { type NewTask, SPEC_DEFAULTS, type TaskId, type TaskSpec, type TaskStatus, type WorkerRecord } from './task.ts';
 import { newTaskId, TASK_ID_RANDOM_BYTES } from './task-id.ts';
 

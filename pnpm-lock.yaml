@@ -159,6 +159,9 @@ importers:
       '@reeve/recipes':
         specifier: workspace:*
         version: link:../../packages/coordination/recipes
+      '@reeve/task-store':
+        specifier: workspace:*
+        version: link:../../packages/scheduling/task-store
       tar:
         specifier: 7.5.24
         version: 7.5.24
@@ -671,15 +674,6 @@ importers:
       '@reeve/base':
         specifier: workspace:*
         version: link:../../foundation/base
-      '@reeve/client':
-        specifier: workspace:*
-        version: link:../../coordination/client
-      '@reeve/task-store':
-        specifier: workspace:*
-        version: link:../task-store
-      '@reeve/tasks':
-        specifier: workspace:*
-        version: link:../tasks
       zod:
         specifier: 4.6.7
         version: 4.6.7
@@ -780,6 +774,9 @@ importers:
       '@reeve/client':
         specifier: workspace:*
         version: link:../../coordination/client
+      '@reeve/fleets':
+        specifier: workspace:*
+        version: link:../fleets
       '@reeve/scheduler':
         specifier: workspace:*
         version: link:../scheduler

@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
-import type { FleetSpec, StoredFleet, StoredHost } from '@reeve/fleets';
+import type { FleetSpec } from '@reeve/fleets';
+import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { rolloutProgress } from '../src/fleets/follow-rollout.ts';
 
 const NOW = 1_700_000_000_000;

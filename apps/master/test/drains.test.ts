@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import { FleetPlaces, FleetStore } from '@reeve/fleets';
+import { FleetPlaces } from '@reeve/fleets';
+import { FleetStore } from '@reeve/task-store/fleets';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 

@@ -1,7 +1,8 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { type Client, connect } from '@reeve/client';
-import { type AgentRecord, decodeRecord, encodeRecord, FleetPlaces, type FleetSpec, FleetStore } from '@reeve/fleets';
+import { type AgentRecord, decodeRecord, encodeRecord, FleetPlaces, type FleetSpec } from '@reeve/fleets';
 import type { MasterOptions } from '@reeve/master';
+import { FleetStore } from '@reeve/task-store/fleets';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
 

@@ -2,8 +2,9 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Client, connect as openSession } from '@reeve/client';
-import { FleetStore, type StoredFleet, type WorkerProcess } from '@reeve/fleets';
+import type { WorkerProcess } from '@reeve/fleets';
 import { connect, type Reeve } from '@reeve/sdk';
+import { FleetStore, type StoredFleet } from '@reeve/task-store/fleets';
 import {
   atTestEnd,
   type Engine,

@@ -1,4 +1,4 @@
-import type { FleetStore, FleetWritten, StoredFleet } from '@reeve/fleets';
+import type { FleetStore, FleetWritten, StoredFleet } from '@reeve/task-store/fleets';
 import { CliError, quote } from '../cli-error.ts';
 import { type Context, withClient } from '../context.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
@@ -9,7 +9,7 @@ const TRIES = 5;
 
 /** Runs `work` with a fleet store in a new session. */
 export async function withFleets<T>(context: Context, work: (store: FleetStore) => Promise<T>): Promise<T> {
-  const { FleetStore } = await import('@reeve/fleets');
+  const { FleetStore } = await import('@reeve/task-store/fleets');
   return withClient(context, (client) => work(new FleetStore(client, context.settings.root)));
 }
 

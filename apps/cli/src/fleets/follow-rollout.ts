@@ -1,13 +1,6 @@
 import { sleep } from '@reeve/base/timers';
-import {
-  type FleetStore,
-  fits,
-  isDrained,
-  latestOf,
-  type StoredFleet,
-  type StoredHost,
-  workerKind,
-} from '@reeve/fleets';
+import { fits, isDrained, latestOf, workerKind } from '@reeve/fleets';
+import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { interrupted } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { EXIT_CODES, type ExitCode } from '../exit-codes.ts';

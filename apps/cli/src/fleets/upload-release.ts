@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { messageOf } from '@reeve/base';
 import { timeoutSignal } from '@reeve/base/timers';
-import type { FleetStore } from '@reeve/fleets';
+import type { FleetStore } from '@reeve/task-store/fleets';
 import { CliError } from '../cli-error.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
 import type { PackedRelease } from './pack.ts';

@@ -1,5 +1,5 @@
-import type { StoredFleet } from '@reeve/fleets';
 import type { ScheduleReport, TaskChange, TaskReport } from '@reeve/sdk';
+import type { StoredFleet } from '@reeve/task-store/fleets';
 import { programName, type TaskSpec } from '@reeve/tasks';
 import type { Caller } from './caller.ts';
 

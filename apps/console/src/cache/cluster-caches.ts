@@ -1,4 +1,3 @@
-import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/fleets';
 import type { ConnectOptions, MasterSummary, PrimarySummary, Reeve, ScheduleReport, WorkerSummary } from '@reeve/sdk';
 import {
   getSession,
@@ -9,6 +8,7 @@ import {
   readQueueLateness,
 } from '@reeve/sdk/following';
 import { keyLoadsOf, type TaskIndex } from '@reeve/task-index';
+import { FleetStore, type StoredFleet, type StoredHost } from '@reeve/task-store/fleets';
 import type { LimitedKeys } from '../api/schemas/responses.ts';
 import { type EnsembleView, ensembleView } from '../ensemble/ensemble-view.ts';
 import { parseAddresses, queryMember } from '../ensemble/query-member.ts';

@@ -1,7 +1,8 @@
 import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { type DrainedHosts, drainOf, FleetPlaces, isDrained, readDrainedHosts } from '@reeve/fleets';
+import { type DrainedHosts, drainOf, FleetPlaces, isDrained } from '@reeve/fleets';
 import type { SchedulerState } from '@reeve/scheduler';
+import { readDrainedHosts } from '@reeve/task-store/fleets';
 import { isNotificationWorker, type Layout } from '@reeve/tasks';
 import type { Controller } from './controller.ts';
 

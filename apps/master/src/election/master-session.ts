@@ -4,7 +4,7 @@ import type { AccessRules } from '@reeve/access';
 import { type Backoff, backoffMs, type Clock, codeOf, messageOf, SingleFlight } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
-import { FleetPlaces, FleetStore, readDrainedHosts } from '@reeve/fleets';
+import { FleetPlaces } from '@reeve/fleets';
 import { type ElectionEvent, LeaderElection } from '@reeve/recipes';
 import { ClusterState, SchedulerState, type TaskView } from '@reeve/scheduler';
 import { SchedulePaths } from '@reeve/schedules';
@@ -17,6 +17,7 @@ import {
   readBatches,
   SpecCache,
 } from '@reeve/task-store';
+import { FleetStore, readDrainedHosts } from '@reeve/task-store/fleets';
 import { coordinatorClock, encodePrimary, Layout, namespaceAt, type PrimaryRecord, type TaskId } from '@reeve/tasks';
 import { BoundsController } from '../controllers/bounds-controller.ts';
 import type { EventType } from '../controllers/controller.ts';

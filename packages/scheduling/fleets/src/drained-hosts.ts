@@ -1,8 +1,5 @@
-import type { Coordination, RequestOptions } from '@reeve/client';
-import { readAll } from '@reeve/task-store';
-import { decodeRecord, type Records } from './codec.ts';
+import type { Records } from './codec.ts';
 import { type HostDrain, isDrained } from './fleet.ts';
-import { FleetPlaces } from './paths.ts';
 
 /** A worker id is the worker name followed by a hyphen and ten digits. */
 const SUFFIX_LENGTH = 11;
@@ -20,29 +17,6 @@ export type DrainedHosts = ReadonlyMap<string, DrainedHost>;
 interface WorkerLocation {
   readonly workerId: string;
   readonly host: string;
-}
-
-/** Reads the drained hosts. Takes one request if there are none. */
-export async function readDrainedHosts(
-  client: Coordination,
-  root: string,
-  request: RequestOptions = {},
-): Promise<DrainedHosts> {
-  const places = new FleetPlaces(root);
-  const [folder] = await client.multiRead([{ op: 'getChildren', path: places.folder('hosts') }], request);
-  const hosts = folder !== undefined && 'children' in folder ? folder.children : [];
-  if (hosts.length === 0) return new Map();
-  const paths = hosts.flatMap((host) => [places.path('hosts', host), places.path('host-plans', host)]);
-  const found = await readAll(client, paths, request);
-  const drained = new Map<string, DrainedHost>();
-  for (const [at, host] of hosts.entries()) {
-    const [record, plan] = [found[2 * at], found[2 * at + 1]];
-    if (record === undefined || !('data' in record)) continue;
-    const drain = byTheirClock(tryDecode('host', record.data) ?? {}, record.stat.mtime).drain;
-    const workers = plan !== undefined && 'data' in plan ? tryDecode('host plan', plan.data)?.workers : undefined;
-    if (drain !== undefined) drained.set(host, { drain, planned: new Set(workers?.map(({ name }) => name)) });
-  }
-  return drained;
 }
 
 /**
@@ -69,13 +43,4 @@ export function nameOfWorker({ workerId }: Pick<WorkerLocation, 'workerId'>): st
 /** Whether a host name is a valid znode name, which draining requires. */
 export function isHostName(name: string): boolean {
   return /^[^/\p{C}]+$/u.test(name) && name !== '.' && name !== '..';
-}
-
-/** Ignores records that this version cannot decode. */
-function tryDecode<Name extends keyof Records>(name: Name, data: Buffer | null): Records[Name] | undefined {
-  try {
-    return decodeRecord(name, data);
-  } catch {
-    return undefined;
-  }
 }

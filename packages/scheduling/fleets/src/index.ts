@@ -3,7 +3,6 @@ export * from './codec.ts';
 export { type Demand, howMany, isAsleep } from './desired-count.ts';
 export * from './drained-hosts.ts';
 export * from './fleet.ts';
-export * from './fleet-store.ts';
 export * from './paths.ts';
 export { fits, workerLabels, workerOffers } from './placement.ts';
 export { FIRST_ATTEMPTS } from './plan-fleet.ts';

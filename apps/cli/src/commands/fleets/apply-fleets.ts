@@ -1,13 +1,5 @@
-import {
-  type FleetSpec,
-  type FleetStore,
-  fits,
-  latestOf,
-  type StoredFleet,
-  type StoredHost,
-  withRevision,
-  workerKind,
-} from '@reeve/fleets';
+import { type FleetSpec, fits, latestOf, withRevision, workerKind } from '@reeve/fleets';
+import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { CliError, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';

@@ -1,4 +1,5 @@
-import { type FleetSpec, latestOf, revisionOf, type StoredFleet, withRevision, workerKind } from '@reeve/fleets';
+import { type FleetSpec, latestOf, revisionOf, withRevision, workerKind } from '@reeve/fleets';
+import type { StoredFleet } from '@reeve/task-store/fleets';
 import { CliError, quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';

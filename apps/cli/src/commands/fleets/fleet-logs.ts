@@ -1,6 +1,7 @@
 import { messageOf } from '@reeve/base';
 import { sleep, timeoutSignal } from '@reeve/base/timers';
-import type { FleetStore, WorkerProcess } from '@reeve/fleets';
+import type { WorkerProcess } from '@reeve/fleets';
+import type { FleetStore } from '@reeve/task-store/fleets';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { requireFleet, withFleets } from '../../fleets/fleet-access.ts';

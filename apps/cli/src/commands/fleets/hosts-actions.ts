@@ -1,5 +1,6 @@
 import type { Client } from '@reeve/client';
-import { type HostDrain, isDrained, type StoredHost } from '@reeve/fleets';
+import { type HostDrain, isDrained } from '@reeve/fleets';
+import type { StoredHost } from '@reeve/task-store/fleets';
 import { CliError, quote } from '../../cli-error.ts';
 import { type Context, withClient } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -42,7 +43,7 @@ export function resumeHosts(context: Context, names: readonly string[]): Promise
 }
 
 async function changeHosts(context: Context, names: readonly string[], drain: HostDrain | undefined) {
-  const { FleetStore } = await import('@reeve/fleets');
+  const { FleetStore } = await import('@reeve/task-store/fleets');
   const { output, settings } = context;
   return withClient(context, async (client) => {
     const hosts = await readHosts(context, client);
@@ -76,8 +77,9 @@ function requireKnown(names: readonly string[], hosts: readonly Host[]): void {
 
 /** Lists the hosts that have an agent or workers, or are drained. */
 export async function readHosts({ settings, signal }: Context, client: Client): Promise<readonly Host[]> {
-  const [{ FleetStore, isHostName }, { MembershipReader }, { Layout }] = await Promise.all([
+  const [{ isHostName }, { FleetStore }, { MembershipReader }, { Layout }] = await Promise.all([
     import('@reeve/fleets'),
+    import('@reeve/task-store/fleets'),
     import('@reeve/sdk/following'),
     import('@reeve/tasks'),
   ]);

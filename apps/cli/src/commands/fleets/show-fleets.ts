@@ -1,4 +1,5 @@
-import { latestOf, type StoredFleet, type StoredHost, type WorkerProcess } from '@reeve/fleets';
+import { latestOf, type WorkerProcess } from '@reeve/fleets';
+import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
 import { requireFleet, withFleets } from '../../fleets/fleet-access.ts';

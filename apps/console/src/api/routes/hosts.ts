@@ -1,7 +1,8 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
-import { FleetStore, type HostDrain, isHostName } from '@reeve/fleets';
+import { type HostDrain, isHostName } from '@reeve/fleets';
 import { ReeveError } from '@reeve/sdk';
 import { getSession, MembershipReader } from '@reeve/sdk/following';
+import { FleetStore } from '@reeve/task-store/fleets';
 import type { Layout } from '@reeve/tasks';
 import * as z from 'zod';
 import { formatAuthor } from '../../auth/caller.ts';

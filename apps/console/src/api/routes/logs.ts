@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { sleep } from '@reeve/base/timers';
-import { FleetStore } from '@reeve/fleets';
 import type { TaskReport } from '@reeve/sdk';
 import { getSession } from '@reeve/sdk/following';
+import { FleetStore } from '@reeve/task-store/fleets';
 import * as z from 'zod';
 import { AttemptLogs, countStartedAttempts, locateAttempt } from '../../task-logs/attempt-logs.ts';
 import { type LogPart, type LogSources, streamAttemptLog } from '../../task-logs/attempt-text.ts';

@@ -76,7 +76,10 @@ export class MembershipReader {
   async #drains(): Promise<(worker: WorkerSummary) => WorkerSummary> {
     // Load the fleets package only if a host is drained.
     if ((await this.#names(`${this.#layout.root}/hosts`)).length === 0) return (worker) => worker;
-    const { drainOf, readDrainedHosts } = await import('@reeve/fleets');
+    const [{ drainOf }, { readDrainedHosts }] = await Promise.all([
+      import('@reeve/fleets'),
+      import('@reeve/task-store/fleets'),
+    ]);
     const drained = await readDrainedHosts(this.#client, this.#layout.root, this.#request);
     return (worker) => {
       const { workerId, record } = worker;

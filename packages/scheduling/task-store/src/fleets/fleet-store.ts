@@ -1,9 +1,17 @@
 import { codeOf } from '@reeve/base';
 import type { Coordination, ReadResult, TransactionPart } from '@reeve/client';
-import { readAll } from '@reeve/task-store';
-import { decodeRecord, encodeRecord, type Records } from './codec.ts';
-import type { AgentRecord, FleetRecord, FleetState, HostRecord } from './fleet.ts';
-import { type FleetFolder, FleetPlaces } from './paths.ts';
+import {
+  type AgentRecord,
+  decodeRecord,
+  encodeRecord,
+  type FleetFolder,
+  FleetPlaces,
+  type FleetRecord,
+  type FleetState,
+  type HostRecord,
+  type Records,
+} from '@reeve/fleets';
+import { readAll } from '../read-records.ts';
 
 export interface StoredFleet {
   readonly name: string;

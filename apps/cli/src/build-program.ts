@@ -39,6 +39,7 @@ export async function buildProgram(words: readonly string[], { act, version }: P
     .exitOverride()
     .showSuggestionAfterError()
     .helpOption('-h, --help', 'Show help')
+    .helpCommand('help [command]', 'Show help for a command.')
     .addHelpText('after', examples('reeve up', 'reeve submit --wait -- echo hello', 'reeve status') + EXIT_CODES_HELP);
   withConnectionOptions(program);
   const argv = expandNamespaceFlag(program, words);

@@ -64,7 +64,7 @@ describe('a znode', () => {
     expect(json((await znode(['get', '--json', path])).stdout)).toMatchObject([
       { path, data: 'two\n', stat: { version: 1, dataLength: 4 } },
     ]);
-    expect((await znode(['get', '--stat', path])).stdout).toMatch(/^size {8}4 bytes\n.*access {6}world:anyone:rwcda/s);
+    expect((await znode(['get', '--stat', path])).stdout).toMatch(/^size {8}4 bytes\n.*acl {9}world:anyone:rwcda/s);
     expect(await znode(['delete', `${root}/a`])).toMatchObject({
       code: 5,
       stderr: expect.stringContaining('--recursive'),
@@ -115,7 +115,7 @@ describe('a znode', () => {
     expect((await witness.getAcl(`${root}/r`)).acl).toEqual([{ perms: 1, id: { scheme: 'world', id: 'anyone' } }]);
     expect(await znode(['set', `${root}/r`, 'x'])).toMatchObject({
       code: 5,
-      stderr: expect.stringContaining('access list'),
+      stderr: expect.stringContaining('ACL'),
     });
   }, 60_000);
 
@@ -170,7 +170,7 @@ describe('a tree of znodes', () => {
     expect((await znode(['tree', root])).stdout).toBe(
       `${root}\n├── a  1 byte\n│   ├── 1  3 bytes\n│   └── 2  3 bytes\n└── b  1 byte\n`,
     );
-    expect((await znode(['tree', '-d', '1', root])).stdout).toBe(`${root}\n├── a  1 byte, 2 below\n└── b  1 byte\n`);
+    expect((await znode(['tree', '-d', '1', root])).stdout).toBe(`${root}\n├── a  1 byte, children: 2\n└── b  1 byte\n`);
     const cut = await znode(['tree', '-n', '2', root]);
     expect([cut.stdout, cut.stderr]).toEqual([
       `${root}\n├── a  1 byte\n`,

@@ -40,7 +40,7 @@ describe('a usage error does not echo possible secrets', () => {
     ['--env', ['submit', '--env', SECRET, '--', 'true'], {}],
     ['--payload is not JSON', ['submit', 'x', '--payload', `{"password": ${SECRET}}`], {}],
     ['is not KEY=VALUE', ['config', 'set', 'password=', SECRET], {}],
-    ['access list', ['znode', 'create', '/x', '--acl', `digest:me:${SECRET}`], {}],
+    ['ACL entry', ['znode', 'create', '/x', '--acl', `digest:me:${SECRET}`], {}],
     ['probe', ['service', 'register', 's', '--address', 'AT', '--probe', `ftp://me:${SECRET}@AT`], {}],
     ['Cannot run "mysql…"', ['lock', 'x', '--', `mysql -p${SECRET}`], {}],
   ])('%s: %j %j', async (says, words, env) => {

@@ -104,7 +104,7 @@ describe('masters and workers', () => {
   test('fail to start if the metrics port is taken or missing', async () => {
     const { port } = new URL(worker.url);
     const cases = [
-      [['worker', '--commands', '--metrics-port', port], 5, `127.0.0.1:${port} is in use`],
+      [['worker', '--commands', '--metrics-port', port], 5, `127.0.0.1:${port}: the port is in use`],
       [['master', '--metrics-port', port], 5, '(--metrics-port)'],
       [['master', '--metrics-host', '127.0.0.1'], 2, 'Add --metrics-port'],
     ] as const;

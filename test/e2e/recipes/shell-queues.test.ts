@@ -118,7 +118,10 @@ describe('reeve queue', () => {
   test('blocks or fails when full, and holds delayed items', async () => {
     await run(['queue', 'put', '--delay', '1h', 'mails', 'later']);
     const put = ['queue', 'put', '--limit', '1', 'mails'];
-    expect(await run([...put, '--try', 'x'])).toMatchObject({ code: 5, stderr: expect.stringContaining('no room') });
+    expect(await run([...put, '--try', 'x'])).toMatchObject({
+      code: 5,
+      stderr: expect.stringContaining('queue is full'),
+    });
     expect(await run([...put, '--timeout', '50ms', 'x'])).toMatchObject({ code: 124 });
     expect((await run(['queue', 'stats', 'mails'])).stdout).toMatch(/^ready {4}0\n.*\ndelayed {2}1, next due .*/);
     expect(await run(['queue', 'take', '--try', 'mails'])).toMatchObject({ code: 124 });

@@ -65,7 +65,7 @@ describe('reeve service', () => {
     await eventually(() => isAsked === 'yes', { what: 'it looks for a coordinator' });
     child.kill('SIGINT');
     expect(await child.exited).toEqual({ code: 130, signal: null });
-    expect(child.stderr).toBe('reeve: interrupted\n');
+    expect(child.stderr).toBe('reeve: Interrupted\n');
   });
 
   test('registers an instance while a command runs, and exits with its exit code', async () => {

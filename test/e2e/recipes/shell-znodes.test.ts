@@ -170,11 +170,13 @@ describe('a tree of znodes', () => {
     expect((await znode(['tree', root])).stdout).toBe(
       `${root}\n├── a  1 byte\n│   ├── 1  3 bytes\n│   └── 2  3 bytes\n└── b  1 byte\n`,
     );
-    expect((await znode(['tree', '-d', '1', root])).stdout).toBe(`${root}\n├── a  1 byte, children: 2\n└── b  1 byte\n`);
+    expect((await znode(['tree', '-d', '1', root])).stdout).toBe(
+      `${root}\n├── a  1 byte, children: 2\n└── b  1 byte\n`,
+    );
     const cut = await znode(['tree', '-n', '2', root]);
     expect([cut.stdout, cut.stderr]).toEqual([
       `${root}\n├── a  1 byte\n`,
-      expect.stringContaining('more than 2 znodes'),
+      expect.stringContaining('Stopped after 2 znodes'),
     ]);
     expect(await znode(['ls', `${root}/nope`])).toMatchObject({ code: 3 });
     expect(await znode(['tree', `${root}/nope`])).toMatchObject({ code: 3 });

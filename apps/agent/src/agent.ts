@@ -5,7 +5,7 @@ import { retry, withTimeout } from '@reeve/base/async';
 import { setInterval, sleep } from '@reeve/base/timers';
 import { type Client, type Coordination, connect, isFinal, type SessionKey } from '@reeve/client';
 import { type Guest, Sessions } from '@reeve/discovery';
-import { type AgentRecord, decodeRecord, encodeRecord, FleetPlaces, type FleetSpec } from '@reeve/fleets';
+import { type AgentRecord, decodeRecord, encodeRecord, FleetPaths, type FleetSpec } from '@reeve/fleets';
 import { NodeMirror, PersistentEphemeral } from '@reeve/recipes';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { type AgentOptions, type AgentSettings, completeOptions } from './agent-options.ts';
@@ -50,7 +50,7 @@ class Agent implements RunningAgent, Guest {
   readonly path: string;
   readonly #settings: AgentSettings;
   readonly #logger: Logger;
-  readonly #paths: FleetPlaces;
+  readonly #paths: FleetPaths;
   readonly #releases: ReleaseStore;
   readonly #supervisor: Supervisor;
   readonly #startedAt = Date.now();
@@ -71,7 +71,7 @@ class Agent implements RunningAgent, Guest {
     const { root, host, directory, command, env, logger } = settings;
     this.#settings = settings;
     this.#logger = logger;
-    this.#paths = new FleetPlaces(root);
+    this.#paths = new FleetPaths(root);
     this.path = this.#paths.path('agents', host);
     this.#staleSession = claimDirectory(directory);
     this.#releases = new ReleaseStore(join(directory, 'releases'));

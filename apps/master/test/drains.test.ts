@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from '@jest/globals';
-import { FleetPlaces } from '@reeve/fleets';
+import { FleetPaths } from '@reeve/fleets';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { atTestEnd, eventually } from '@reeve/testkit';
 import { RestartableCoordinator, Stage } from './stage.ts';
@@ -18,7 +18,7 @@ async function open() {
   const first = await stage.master('first');
   const { root } = stage.layout;
   await eventually(() => first.report().role === 'primary', { what: 'it decides' });
-  return { stage, first, store: new FleetStore(stage.client, root), places: new FleetPlaces(root) };
+  return { stage, first, store: new FleetStore(stage.client, root), places: new FleetPaths(root) };
 }
 
 test('workers on a drained host finish their tasks and get no new ones, also after a failover', async () => {

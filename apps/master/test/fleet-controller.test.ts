@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { type Client, connect } from '@reeve/client';
-import { type AgentRecord, decodeRecord, encodeRecord, FleetPlaces, type FleetSpec } from '@reeve/fleets';
+import { type AgentRecord, decodeRecord, encodeRecord, FleetPaths, type FleetSpec } from '@reeve/fleets';
 import type { MasterOptions } from '@reeve/master';
 import { FleetStore } from '@reeve/task-store/fleets';
 import { atTestEnd, eventually } from '@reeve/testkit';
@@ -48,7 +48,7 @@ async function open(options: Partial<MasterOptions> = {}) {
   const stage = await Stage.open(coordinator, `/keeper-${nth}`);
   const master = await stage.master('m', options);
   const { client } = stage;
-  const places = new FleetPlaces(stage.layout.root);
+  const places = new FleetPaths(stage.layout.root);
   const join = async (host: string): Promise<Client> => {
     const session = await connect({ servers: coordinator.address });
     atTestEnd(() => session.close());

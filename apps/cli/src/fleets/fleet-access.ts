@@ -1,4 +1,4 @@
-import type { FleetStore, FleetWritten, StoredFleet } from '@reeve/task-store/fleets';
+import type { FleetStore, FleetWriteResult, StoredFleet } from '@reeve/task-store/fleets';
 import { CliError, quote } from '../cli-error.ts';
 import { type Context, withClient } from '../context.ts';
 import { EXIT_CODES } from '../exit-codes.ts';
@@ -32,7 +32,7 @@ export async function requireFleet(store: FleetStore, name: string): Promise<Sto
 }
 
 /** Repeats a read-modify-write until it succeeds without a conflict. */
-export async function retryOnConflict(write: () => Promise<FleetWritten>): Promise<void> {
+export async function retryOnConflict(write: () => Promise<FleetWriteResult>): Promise<void> {
   for (let tries = 1; ; tries += 1) {
     const written = await write();
     if (written === 'written') return;

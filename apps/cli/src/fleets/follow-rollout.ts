@@ -1,5 +1,5 @@
 import { sleep } from '@reeve/base/timers';
-import { fits, isDrained, latestOf, workerKind } from '@reeve/fleets';
+import { fits, isDrained, latestRevision, workerKind } from '@reeve/fleets';
 import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { interrupted } from '../cli-error.ts';
 import type { Context } from '../context.ts';
@@ -22,7 +22,7 @@ export function rolloutProgress(
   hosts: readonly StoredHost[],
   now = Date.now(),
 ): FleetProgress {
-  const { spec } = latestOf(record);
+  const { spec } = latestRevision(record);
   const kind = workerKind(spec);
   const isLatest = (revision: number) =>
     record.revisions.some((one) => one.revision === revision && workerKind(one.spec) === kind);
@@ -91,7 +91,7 @@ function rolloutOutcome(
   { hosts, revisions }: RolloutState,
 ): { readonly text: string; readonly succeeded: boolean } | undefined {
   const { name, record, state } = fleet;
-  const latest = latestOf(record);
+  const latest = latestRevision(record);
   const applied = revisions.get(name) ?? latest.revision;
   revisions.set(name, applied);
   if (latest.revision !== applied)

@@ -1,6 +1,6 @@
 import type { Clock, Logger } from '@reeve/base';
 import type { Coordination } from '@reeve/client';
-import { type DrainedHosts, drainOf, FleetPlaces, isDrained } from '@reeve/fleets';
+import { type DrainedHosts, FleetPaths, findDrain, isDrained } from '@reeve/fleets';
 import type { SchedulerState } from '@reeve/scheduler';
 import { readDrainedHosts } from '@reeve/task-store/fleets';
 import { isNotificationWorker, type Layout } from '@reeve/tasks';
@@ -28,7 +28,7 @@ export class DrainController implements Controller {
 
   /** @param drained read before the term, so that these workers get no tasks in its first moments */
   constructor(options: DrainControllerOptions, drained: DrainedHosts) {
-    const paths = new FleetPlaces(options.layout.root);
+    const paths = new FleetPaths(options.layout.root);
     this.#options = options;
     this.#folders = [`${paths.folder('hosts')}/`, `${paths.folder('host-plans')}/`];
     this.#apply(drained);
@@ -67,7 +67,7 @@ export class DrainController implements Controller {
     logger.info({ event: 'hosts_drained', hosts }, 'drained hosts changed; their workers get no new tasks');
     state.holdBack(({ workerId }, record) => {
       const { host } = record;
-      return !isNotificationWorker(record) && drainOf(drained, { workerId, host }, now) !== undefined;
+      return !isNotificationWorker(record) && findDrain(drained, { workerId, host }, now) !== undefined;
     });
   }
 }

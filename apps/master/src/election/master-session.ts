@@ -4,7 +4,7 @@ import type { AccessRules } from '@reeve/access';
 import { type Backoff, backoffMs, type Clock, codeOf, messageOf, SingleFlight } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
 import { type Client, isFinal } from '@reeve/client';
-import { FleetPlaces } from '@reeve/fleets';
+import { FleetPaths } from '@reeve/fleets';
 import { type ElectionEvent, LeaderElection } from '@reeve/recipes';
 import { ClusterState, SchedulerState, type TaskView } from '@reeve/scheduler';
 import { SchedulePaths } from '@reeve/schedules';
@@ -184,7 +184,7 @@ export class MasterSession {
     await this.#access.follow(this.#client, this.#settings.root);
     await initialise(this.#client, this.#layout);
     await addFolders(this.#client, new SchedulePaths(this.#settings.root).folders);
-    await addPlainFolders(this.#client, new FleetPlaces(this.#settings.root).folders);
+    await addPlainFolders(this.#client, new FleetPaths(this.#settings.root).folders);
     // Agents may lack the permission to create it.
     await new FleetStore(this.#client, this.#settings.root).ensureToken(randomBytes(TOKEN_BYTES).toString('hex'));
     // A term must not start before the limits are known.

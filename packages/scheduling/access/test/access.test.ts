@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { AccessRules, AccessStore, openAt, ROLES, type Role, withRoleCheck } from '@reeve/access';
 import { type Client, connect, createClient } from '@reeve/client';
-import { FleetPlaces } from '@reeve/fleets';
+import { FleetPaths } from '@reeve/fleets';
 import { SchedulePaths } from '@reeve/schedules';
 import { coordinatorConfig, createServer } from '@reeve/server';
 import { addFolders, addPlainFolders, initialise } from '@reeve/task-store';
@@ -176,7 +176,7 @@ describe('roles', () => {
     atTestEnd(() => master.close());
     await initialise(master, new Layout(root));
     await addFolders(master, new SchedulePaths(root).folders);
-    await addPlainFolders(master, new FleetPlaces(root).folders);
+    await addPlainFolders(master, new FleetPaths(root).folders);
     expect(await store.apply()).toMatchObject({ changed: 0 });
   });
 

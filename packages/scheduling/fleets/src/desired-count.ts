@@ -17,7 +17,7 @@ const SCALE_DOWN_DELAY_MS = 5 * 60_000;
  * Computes the worker count of an autoscaled fleet. Scales up immediately, at most doubling per step. Scales down one
  * worker per step, after five minutes of low load.
  */
-export function howMany(
+export function desiredCount(
   { scale, slots, count }: FleetSpec,
   state: FleetState,
   { demand, now }: { readonly demand: Demand; readonly now: number },
@@ -36,6 +36,6 @@ export function howMany(
 }
 
 /** Whether an autoscaled fleet is currently scaled to zero. */
-export function isAsleep({ scale, count }: FleetSpec, state: FleetState): boolean {
+export function isScaledToZero({ scale, count }: FleetSpec, state: FleetState): boolean {
   return scale?.min === 0 && scale.max > 0 && (state.count ?? count) === 0;
 }

@@ -23,20 +23,24 @@ interface WorkerLocation {
  * Returns the drain that stops a worker from getting new tasks. Fleet workers are exempt, because their agent stops
  * them.
  */
-export function drainOf(drained: DrainedHosts, { workerId, host }: WorkerLocation, now: number): HostDrain | undefined {
+export function findDrain(
+  drained: DrainedHosts,
+  { workerId, host }: WorkerLocation,
+  now: number,
+): HostDrain | undefined {
   const found = drained.get(host);
-  if (found === undefined || !isDrained(found, now) || found.planned.has(nameOfWorker({ workerId }))) return undefined;
+  if (found === undefined || !isDrained(found, now) || found.planned.has(workerName({ workerId }))) return undefined;
   return found.drain;
 }
 
 /** Rebases a timed drain on the znode's modification time, so that the client's clock does not matter. */
-export function byTheirClock({ drain }: Records['host'], writtenAt: number): Records['host'] {
+export function toCoordinatorTime({ drain }: Records['host'], writtenAt: number): Records['host'] {
   if (drain?.until === undefined) return drain === undefined ? {} : { drain };
   return { drain: { ...drain, since: writtenAt, until: writtenAt + drain.until - drain.since } };
 }
 
 /** Extracts the worker name from a worker id. */
-export function nameOfWorker({ workerId }: Pick<WorkerLocation, 'workerId'>): string {
+export function workerName({ workerId }: Pick<WorkerLocation, 'workerId'>): string {
   return workerId.slice(0, -SUFFIX_LENGTH);
 }
 

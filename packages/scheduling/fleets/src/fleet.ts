@@ -154,6 +154,6 @@ export function isDrained({ drain }: { readonly drain?: HostDrain | undefined },
 }
 
 /** Returns the current revision. */
-export function latestOf({ revisions }: FleetRecord): FleetRevision {
+export function latestRevision({ revisions }: FleetRecord): FleetRevision {
   return revisions.at(-1) as FleetRevision;
 }

@@ -1,6 +1,6 @@
 /** Fleets: which workers are to run where, how one release follows another, and how that is stored. */
 export * from './codec.ts';
-export { type Demand, howMany, isAsleep } from './desired-count.ts';
+export { type Demand, desiredCount, isScaledToZero } from './desired-count.ts';
 export * from './drained-hosts.ts';
 export * from './fleet.ts';
 export * from './paths.ts';
@@ -8,4 +8,4 @@ export { fits, workerLabels, workerOffers } from './placement.ts';
 export { FIRST_ATTEMPTS } from './plan-fleet.ts';
 export { type FleetSteps, type FleetWorld, planHosts, specKey } from './plan-hosts.ts';
 export { withRevision } from './revisions.ts';
-export { revisionOf, workerKind } from './worker-kind.ts';
+export { findRevision, workerKind } from './worker-kind.ts';

@@ -4,7 +4,7 @@ export const FLEET_FOLDERS = ['fleets', 'fleet-states', 'hosts', 'host-plans', '
 export type FleetFolder = (typeof FLEET_FOLDERS)[number];
 
 /** The znode paths of fleet data under a root. */
-export class FleetPlaces {
+export class FleetPaths {
   readonly #root: string;
 
   constructor(root: string) {

@@ -3,14 +3,14 @@ import {
   type FleetRecord,
   type FleetRevision,
   type FleetState,
-  latestOf,
+  latestRevision,
   type PlannedWorker,
   type WorkerProcess,
 } from './fleet.ts';
 import { groupBy } from './group-by.ts';
 import { isFailing, isHealthy, type Member, sortByKeepPriority } from './member.ts';
 import { fits, type HostCapacity, pickHost } from './placement.ts';
-import { revisionOf, workerKind } from './worker-kind.ts';
+import { findRevision, workerKind } from './worker-kind.ts';
 
 /** The inputs for planning one fleet. */
 export interface FleetView {
@@ -51,7 +51,7 @@ export const FIRST_ATTEMPTS = 20;
  * ones become healthy. It depends only on stored state, so any primary takes the same step.
  */
 export function planFleet(view: FleetView, { agents, capacities }: Hosts): FleetPlan {
-  const { spec } = latestOf(view.record);
+  const { spec } = latestRevision(view.record);
   const open = capacities.filter(({ agent }) => fits(spec, agent));
   const step = new PlanStep(view, { agents, capacities: open });
   if (spec.per === 'fleet') step.plan(open, view.members);
@@ -96,7 +96,7 @@ class PlanStep {
   constructor(view: FleetView, hosts: Hosts) {
     this.#view = view;
     this.#hosts = hosts;
-    this.#latest = latestOf(view.record);
+    this.#latest = latestRevision(view.record);
     this.#kind = workerKind(this.#latest.spec);
     this.#open = new Set(hosts.capacities.map(({ agent }) => agent.host));
     this.#names = new Set([...view.members, ...view.stopping].map(({ name }) => name));
@@ -168,7 +168,7 @@ class PlanStep {
   #isLatestKind(revision: number): boolean {
     const known = this.#kinds.get(revision);
     if (known !== undefined) return known;
-    const before = revisionOf(this.#view.record, revision);
+    const before = findRevision(this.#view.record, revision);
     const isLatest = revision === this.#latest.revision || (before && workerKind(before.spec)) === this.#kind;
     this.#kinds.set(revision, isLatest);
     return isLatest;
@@ -221,7 +221,7 @@ class PlanStep {
   }
 
   #freedOn({ freeMb }: HostCapacity, own: readonly Member[]): number {
-    const freed = own.map(({ revision }) => revisionOf(this.#view.record, revision)?.spec.memoryMb ?? 0);
+    const freed = own.map(({ revision }) => findRevision(this.#view.record, revision)?.spec.memoryMb ?? 0);
     return freed.reduce((sum, memoryMb) => sum + memoryMb, freeMb);
   }
 
@@ -258,7 +258,7 @@ class PlanStep {
   #rollbackTarget(): FleetRevision | undefined {
     const { good } = this.#view.state;
     if (this.#latest.spec.roll.onFailure === 'stop' || good === undefined) return undefined;
-    return revisionOf(this.#view.record, good);
+    return findRevision(this.#view.record, good);
   }
 
   #problem(reason: string | undefined): string | undefined {

@@ -5,7 +5,7 @@ import {
   type FleetSpec,
   type FleetState,
   type HostPlan,
-  latestOf,
+  latestRevision,
   type PlannedWorker,
   type WorkerProcess,
 } from './fleet.ts';
@@ -13,7 +13,7 @@ import { groupBy } from './group-by.ts';
 import type { Member } from './member.ts';
 import type { HostCapacity } from './placement.ts';
 import { type FleetView, type PlannedMember, planFleet } from './plan-fleet.ts';
-import { revisionOf, specText } from './worker-kind.ts';
+import { findRevision, specText } from './worker-kind.ts';
 
 /** The primary's view of all fleets and hosts. */
 export interface FleetWorld {
@@ -95,7 +95,7 @@ function computeCapacities(world: FleetWorld, members: readonly Member[]): reado
   const workerMemory = ({ fleet, revision }: PlannedWorker): number => {
     const record = world.fleets.get(fleet)?.record;
     if (record === undefined) return 0;
-    return (revisionOf(record, revision) ?? latestOf(record)).spec.memoryMb;
+    return (findRevision(record, revision) ?? latestRevision(record)).spec.memoryMb;
   };
   const onHost = groupBy(members, ({ host }) => host);
   return [...world.agents.values()]
@@ -136,7 +136,7 @@ function collectSpecs(
     const key = specKey(worker);
     if (specs.has(key)) continue;
     const record = fleets.get(worker.fleet)?.record;
-    specs.set(key, (record && revisionOf(record, worker.revision)?.spec) ?? before.specs[key]);
+    specs.set(key, (record && findRevision(record, worker.revision)?.spec) ?? before.specs[key]);
   }
   const known = [...specs].flatMap(([key, spec]) => (spec === undefined ? [] : [[key, spec] as const]));
   return Object.fromEntries(known.toSorted(([a], [b]) => (a < b ? -1 : 1)));

@@ -1,4 +1,4 @@
-import { type FleetRecord, type FleetRevision, type FleetSpec, latestOf } from './fleet.ts';
+import { type FleetRecord, type FleetRevision, type FleetSpec, latestRevision } from './fleet.ts';
 
 /** The number of earlier revisions to keep for rollbacks. */
 const REVISIONS_MAX = 10;
@@ -10,7 +10,7 @@ export function withRevision(
   good?: number,
 ): FleetRecord {
   const revisions = before?.revisions ?? [];
-  const revision: FleetRevision = { revision: before === undefined ? 1 : latestOf(before).revision + 1, ...next };
+  const revision: FleetRevision = { revision: before === undefined ? 1 : latestRevision(before).revision + 1, ...next };
   const kept = revisions.filter((old, at) => at >= revisions.length - REVISIONS_MAX || old.revision === good);
   return { revisions: [...kept, revision] };
 }

@@ -31,7 +31,7 @@ function serializeKind(spec: FleetSpec): string {
 }
 
 /** Returns undefined if the revision has been pruned. */
-export function revisionOf({ revisions }: FleetRecord, revision: number): FleetRevision | undefined {
+export function findRevision({ revisions }: FleetRecord, revision: number): FleetRevision | undefined {
   return revisions.find((kept) => kept.revision === revision);
 }
 

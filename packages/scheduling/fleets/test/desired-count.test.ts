@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { type Demand, type FleetState, howMany } from '@reeve/fleets';
+import { type Demand, desiredCount, type FleetState } from '@reeve/fleets';
 import { fleetSpec } from './fake-cluster.ts';
 
 const spec = fleetSpec({ slots: 4, scale: { min: 0, max: 20, clearWithinMs: 60_000 } });
@@ -19,5 +19,5 @@ test.each<[string, FleetState, Demand, FleetState]>([
     { count: 2, lowSince: 200_000 },
   ],
 ])('desiredCount() %s', (_, state, demand, after) => {
-  expect(howMany(spec, state, { demand, now: 500_000 })).toEqual(after);
+  expect(desiredCount(spec, state, { demand, now: 500_000 })).toEqual(after);
 });

@@ -5,7 +5,7 @@ import {
   type FleetState,
   type FleetWorld,
   type HostPlan,
-  latestOf,
+  latestRevision,
   planHosts,
   type WorkerProcess,
 } from '@reeve/fleets';
@@ -83,7 +83,7 @@ export class FakeCluster {
 
   releaseOf(name: string): string | undefined {
     const record = this.#fleets.get(name)?.record;
-    return record === undefined ? undefined : latestOf(record).spec.release;
+    return record === undefined ? undefined : latestRevision(record).spec.release;
   }
 
   /** Removes a host and all its processes. */

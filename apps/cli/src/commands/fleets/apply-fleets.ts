@@ -1,4 +1,4 @@
-import { type FleetSpec, fits, latestOf, withRevision, workerKind } from '@reeve/fleets';
+import { type FleetSpec, fits, latestRevision, withRevision, workerKind } from '@reeve/fleets';
 import type { FleetStore, StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import { CliError, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
@@ -144,7 +144,7 @@ function describeChange(before: StoredFleet | undefined, spec: FleetSpec): Chang
   const many = spec.per === 'host' ? `${count(spec.count, 'worker')} per host` : count(spec.count, 'worker');
   const release = spec.release === undefined ? '' : `, release ${spec.release.slice(0, 12)}`;
   if (before === undefined) return { revision: 1, text: `revision 1: starts ${many}${release}` };
-  const { revision, spec: old } = latestOf(before.record);
+  const { revision, spec: old } = latestRevision(before.record);
   if (JSON.stringify(sorted(old)) === JSON.stringify(sorted(spec))) return undefined;
   const next = revision + 1;
   if (workerKind(old) === workerKind(spec))

@@ -1,4 +1,4 @@
-import { type FleetSpec, latestOf, revisionOf, withRevision, workerKind } from '@reeve/fleets';
+import { type FleetSpec, findRevision, latestRevision, withRevision, workerKind } from '@reeve/fleets';
 import type { StoredFleet } from '@reeve/task-store/fleets';
 import { CliError, quote, usageError } from '../../cli-error.ts';
 import type { Context } from '../../context.ts';
@@ -29,7 +29,7 @@ export async function scaleFleet(
   const [least, most] = [Number(min), Number(max ?? min)];
   if (least > most) throw usageError(`Invalid range ${number}: the minimum exceeds the maximum`);
   return revise(context, given, ({ record }) => {
-    const { scale, ...spec } = latestOf(record).spec;
+    const { scale, ...spec } = latestRevision(record).spec;
     const where = spec.per === 'host' ? ' per host' : '';
     if (max === undefined) return { spec: { ...spec, count: least }, text: `scaled to ${least}${where}` };
     const clearWithinMs = scale?.clearWithinMs ?? 60_000;
@@ -43,10 +43,10 @@ export async function scaleFleet(
 /** `reeve fleet rollback`. */
 export function rollbackFleet(context: Context, given: RevisionRequest): Promise<ExitCode> {
   return revise(context, given, ({ record }) => {
-    const latest = latestOf(record);
+    const latest = latestRevision(record);
     const { to } = given.raw;
     const isOther = ({ spec }: { readonly spec: FleetSpec }) => workerKind(spec) !== workerKind(latest.spec);
-    const found = to === undefined ? record.revisions.findLast(isOther) : revisionOf(record, to);
+    const found = to === undefined ? record.revisions.findLast(isOther) : findRevision(record, to);
     if (found !== undefined) return { spec: found.spec, text: `rolling back to revision ${found.revision}` };
     const kept = record.revisions.map(({ revision }) => revision).join(', ');
     const facts = {
@@ -90,7 +90,7 @@ async function revise(
       const { spec, text } = change(fleet);
       const next = { spec, at: Date.now(), author: resolveAuthor(raw), ...(comment !== undefined && { comment }) };
       const record = withRevision(fleet.record, next, fleet.state.good);
-      result = { revision: latestOf(record).revision, text };
+      result = { revision: latestRevision(record).revision, text };
       return store.write(name, record, fleet);
     });
     await context.output.show({ name, revision: result.revision }, () => `${name}  ${result.text}`);

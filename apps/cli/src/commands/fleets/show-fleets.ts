@@ -1,4 +1,4 @@
-import { latestOf, type WorkerProcess } from '@reeve/fleets';
+import { latestRevision, type WorkerProcess } from '@reeve/fleets';
 import type { StoredFleet, StoredHost } from '@reeve/task-store/fleets';
 import type { Context } from '../../context.ts';
 import { EXIT_CODES, type ExitCode } from '../../exit-codes.ts';
@@ -54,7 +54,7 @@ export async function getFleet(context: Context, name: string): Promise<ExitCode
 }
 
 function toFleetReport(fleet: StoredFleet, hosts: readonly StoredHost[]): object {
-  const { revision, spec } = latestOf(fleet.record);
+  const { revision, spec } = latestRevision(fleet.record);
   return { name: fleet.name, revision, ...rolloutProgress(fleet, hosts), ...fleet.state, spec };
 }
 
@@ -77,11 +77,15 @@ function columns(hosts: readonly StoredHost[]) {
       },
       align: 'right' as const,
     },
-    { head: 'REVISION', text: ({ record }: StoredFleet) => String(latestOf(record).revision), align: 'right' as const },
+    {
+      head: 'REVISION',
+      text: ({ record }: StoredFleet) => String(latestRevision(record).revision),
+      align: 'right' as const,
+    },
     {
       head: 'RELEASE',
       text: ({ record }: StoredFleet) => {
-        const { release, handlers } = latestOf(record).spec;
+        const { release, handlers } = latestRevision(record).spec;
         return release?.slice(0, 12) ?? (handlers.length > 0 ? 'host files' : 'none (commands)');
       },
     },
@@ -93,7 +97,7 @@ function stateText(fleet: StoredFleet, hosts: readonly StoredHost[]): string {
   const { record, state } = fleet;
   if (state.problem !== undefined) return state.problem.split('\n')[0] ?? '';
   if (isEmpty(rolloutProgress(fleet, hosts))) return 'scaled to zero';
-  return state.good === latestOf(record).revision ? 'healthy' : 'rolling';
+  return state.good === latestRevision(record).revision ? 'healthy' : 'rolling';
 }
 
 const WORKER_COLUMNS = [

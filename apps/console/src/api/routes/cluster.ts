@@ -1,4 +1,4 @@
-import { latestOf } from '@reeve/fleets';
+import { latestRevision } from '@reeve/fleets';
 import { redactFleetSpec } from '../../auth/redaction.ts';
 import { type ApiRoute, route } from '../route.ts';
 import * as responses from '../schemas/responses.ts';
@@ -57,7 +57,7 @@ export const CLUSTER_ROUTES: readonly ApiRoute[] = [
       const { fleets, hosts } = (await state.caches.fleets.get()).value;
       return {
         fleets: fleets.map((fleet) => {
-          const { revision, at, spec } = latestOf(fleet.record);
+          const { revision, at, spec } = latestRevision(fleet.record);
           return { name: fleet.name, revision, at, spec: redactFleetSpec(caller, spec), ...fleet.state };
         }),
         hosts,

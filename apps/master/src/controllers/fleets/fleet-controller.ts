@@ -1,22 +1,22 @@
 import { type Clock, type Logger, messageOf } from '@reeve/base';
 import type { Coordination, Stat, TransactionPart } from '@reeve/client';
 import {
-  byTheirClock,
   decodeRecord,
+  desiredCount,
   encodeRecord,
   FLEET_FOLDERS,
   type FleetFolder,
-  FleetPlaces,
+  FleetPaths,
   type FleetRevision,
   type FleetSteps,
-  howMany,
-  isAsleep,
   isDrained,
-  latestOf,
-  nameOfWorker,
+  isScaledToZero,
+  latestRevision,
   planHosts,
   type Records,
+  toCoordinatorTime,
   withRevision,
+  workerName,
 } from '@reeve/fleets';
 import type { SchedulerState } from '@reeve/scheduler';
 import { type PrimaryStore, readAll } from '@reeve/task-store';
@@ -52,7 +52,7 @@ export interface FleetControllerOptions {
 /** Reconciles host plans with fleet specs during a primary's term. All of its state is in the tree. */
 export class FleetController implements Controller {
   readonly #options: FleetControllerOptions;
-  readonly #paths: FleetPlaces;
+  readonly #paths: FleetPaths;
   readonly #known: AllKnown;
   readonly #demand: DemandMeter;
   /** Paths to read again. */
@@ -66,7 +66,7 @@ export class FleetController implements Controller {
 
   constructor(options: FleetControllerOptions) {
     this.#options = options;
-    this.#paths = new FleetPlaces(options.layout.root);
+    this.#paths = new FleetPaths(options.layout.root);
     this.#demand = new DemandMeter(options.state);
     const maps = FLEET_FOLDERS.map((folder) => [folder, new Map()]);
     this.#known = Object.fromEntries(maps) as AllKnown;
@@ -111,14 +111,14 @@ export class FleetController implements Controller {
   }
 
   get #isScaled(): boolean {
-    return [...this.#known.fleets.values()].some(({ record }) => latestOf(record).spec.scale !== undefined);
+    return [...this.#known.fleets.values()].some(({ record }) => latestRevision(record).spec.scale !== undefined);
   }
 
   /** Whether a task waits for a fleet that is scaled to zero, which should not wait for the next autoscaling round. */
   get #needsWakeUp(): boolean {
     return [...this.#known.fleets].some(([name, { record }]) => {
-      const { spec } = latestOf(record);
-      return isAsleep(spec, this.#getState(name)) && this.#demand.startable({ spec, agents: this.#agents }) > 0;
+      const { spec } = latestRevision(record);
+      return isScaledToZero(spec, this.#getState(name)) && this.#demand.startable({ spec, agents: this.#agents }) > 0;
     });
   }
 
@@ -155,7 +155,7 @@ export class FleetController implements Controller {
   ): void {
     try {
       const read = decodeRecord(RECORDS[folder], data);
-      const record = folder === 'hosts' ? byTheirClock(read as RecordIn<'hosts'>, stat.mtime) : read;
+      const record = folder === 'hosts' ? toCoordinatorTime(read as RecordIn<'hosts'>, stat.mtime) : read;
       (this.#known[folder] as Map<string, unknown>).set(name, { record, version: stat.version });
     } catch (error) {
       if (folder === 'fleets') this.#unreadable.add(name);
@@ -171,7 +171,7 @@ export class FleetController implements Controller {
     const { fleets, hosts, agents } = this.#known;
     const states = this.#known['fleet-states'];
     const scaled = this.#scale(now);
-    const tasks = new Map([...this.#options.state.workerLoads].map((load) => [nameOfWorker(load.worker), load.tasks]));
+    const tasks = new Map([...this.#options.state.workerLoads].map((load) => [workerName(load.worker), load.tasks]));
     const steps = planHosts({
       fleets: new Map([...fleets].map(([name, { record }]) => [name, { record, state: scaled.get(name) ?? {} }])),
       unreadable: this.#unreadable,
@@ -192,12 +192,12 @@ export class FleetController implements Controller {
     const agents = this.#agents;
     const states = new Map<string, RecordIn<'fleet-states'>>();
     for (const [name, { record }] of this.#known.fleets) {
-      const { spec } = latestOf(record);
+      const { spec } = latestRevision(record);
       const { count, lowSince, ...rest } = this.#known['fleet-states'].get(name)?.record ?? {};
       const before = { ...rest, ...(count !== undefined && { count }), ...(lowSince !== undefined && { lowSince }) };
-      const shouldScale = spec.scale !== undefined && (isDue || isAsleep(spec, before));
+      const shouldScale = spec.scale !== undefined && (isDue || isScaledToZero(spec, before));
       const demand = shouldScale ? this.#demand.of({ name, spec, agents }, now) : undefined;
-      states.set(name, demand === undefined ? before : { ...rest, ...howMany(spec, before, { demand, now }) });
+      states.set(name, demand === undefined ? before : { ...rest, ...desiredCount(spec, before, { demand, now }) });
     }
     if (isDue) this.#scaleAt = now + SCALE_MS;
     return states;
@@ -234,7 +234,7 @@ export class FleetController implements Controller {
   #rollbackItem(name: string, good: Pick<FleetRevision, 'revision' | 'spec'>, reason = 'not healthy'): readonly Item[] {
     const known = this.#known.fleets.get(name);
     if (known === undefined) return [];
-    const { revision } = latestOf(known.record);
+    const { revision } = latestRevision(known.record);
     const comment = `back to revision ${good.revision}, as revision ${revision} failed: ${reason}`;
     const facts = { fleet: name, revision, back: good.revision, reason };
     this.#options.logger.warn({ event: 'fleet_rolled_back', ...facts }, 'fleet revision failed; rolling back');

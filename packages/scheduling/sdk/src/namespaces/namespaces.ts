@@ -162,12 +162,12 @@ export class Namespaces {
   /** Creates the znodes that a master would add, so that the namespace is usable before a master takes it over. */
   async #addFolders(client: Coordination, namespace: string): Promise<void> {
     const root = this.#rootOf(namespace);
-    const [{ SchedulePaths }, { FleetPlaces }] = await Promise.all([
+    const [{ SchedulePaths }, { FleetPaths }] = await Promise.all([
       import('@reeve/schedules'),
       import('@reeve/fleets'),
     ]);
     await addFolders(client, new SchedulePaths(root).folders);
-    await addPlainFolders(client, new FleetPlaces(root).folders);
+    await addPlainFolders(client, new FleetPaths(root).folders);
   }
 
   async #buildReport(client: Coordination, stored: StoredNamespace, request: RequestOptions): Promise<NamespaceReport> {

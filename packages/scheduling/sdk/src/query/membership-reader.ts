@@ -76,7 +76,7 @@ export class MembershipReader {
   async #drains(): Promise<(worker: WorkerSummary) => WorkerSummary> {
     // Load the fleets package only if a host is drained.
     if ((await this.#names(`${this.#layout.root}/hosts`)).length === 0) return (worker) => worker;
-    const [{ drainOf }, { readDrainedHosts }] = await Promise.all([
+    const [{ findDrain }, { readDrainedHosts }] = await Promise.all([
       import('@reeve/fleets'),
       import('@reeve/task-store/fleets'),
     ]);
@@ -84,7 +84,7 @@ export class MembershipReader {
     return (worker) => {
       const { workerId, record } = worker;
       if (record === undefined || isNotificationWorker(record)) return worker;
-      const drain = drainOf(drained, { workerId, host: record.host }, Date.now());
+      const drain = findDrain(drained, { workerId, host: record.host }, Date.now());
       return drain === undefined ? worker : { ...worker, record: { ...record, phase: 'draining' }, drain };
     };
   }

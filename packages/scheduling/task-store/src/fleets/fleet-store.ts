@@ -5,7 +5,7 @@ import {
   decodeRecord,
   encodeRecord,
   type FleetFolder,
-  FleetPlaces,
+  FleetPaths,
   type FleetRecord,
   type FleetState,
   type HostRecord,
@@ -32,16 +32,16 @@ export interface StoredHost {
  * The result of a write. `not_initialised`: no master of this version has run under this root. `still_planned`: a fleet
  * with this name was deleted, and no primary has processed the deletion yet.
  */
-export type FleetWritten = 'written' | 'changed_meanwhile' | 'not_initialised' | 'still_planned';
+export type FleetWriteResult = 'written' | 'changed_meanwhile' | 'not_initialised' | 'still_planned';
 
 /** Reads and writes the znodes of fleets and hosts. */
 export class FleetStore {
   readonly #client: Coordination;
-  readonly #paths: FleetPlaces;
+  readonly #paths: FleetPaths;
 
   constructor(client: Coordination, root: string) {
     this.#client = client;
-    this.#paths = new FleetPlaces(root);
+    this.#paths = new FleetPaths(root);
   }
 
   /** Lists all fleets, sorted by name. */
@@ -54,7 +54,7 @@ export class FleetStore {
   }
 
   /** Creates a fleet, or updates it if it still has the version in `before`. */
-  async write(name: string, record: FleetRecord, before: StoredFleet | undefined): Promise<FleetWritten> {
+  async write(name: string, record: FleetRecord, before: StoredFleet | undefined): Promise<FleetWriteResult> {
     // Revision numbers restart at 1, so the old fleet's workers would be mistaken for the new one's.
     if (before === undefined && (await this.#isPlanned(name))) return 'still_planned';
     const path = this.#paths.path('fleets', name);
@@ -65,7 +65,7 @@ export class FleetStore {
   }
 
   /** Deletes a fleet. Its workers exit after finishing their tasks. */
-  remove({ name, version }: StoredFleet): Promise<FleetWritten> {
+  remove({ name, version }: StoredFleet): Promise<FleetWriteResult> {
     return this.#commit({ op: 'delete', path: this.#paths.path('fleets', name), version });
   }
 
@@ -86,7 +86,7 @@ export class FleetStore {
   }
 
   /** Drains the hosts in one transaction, or resumes them if `drain` is undefined. */
-  async drain(hosts: readonly string[], drain: HostRecord['drain']): Promise<FleetWritten> {
+  async drain(hosts: readonly string[], drain: HostRecord['drain']): Promise<FleetWriteResult> {
     const known = new Set(await this.#names('hosts'));
     const parts = hosts.flatMap((host): readonly TransactionPart[] => {
       const path = this.#paths.path('hosts', host);
@@ -143,7 +143,7 @@ export class FleetStore {
     return found !== undefined && 'children' in found ? found.children.toSorted() : [];
   }
 
-  async #commit(...parts: readonly TransactionPart[]): Promise<FleetWritten> {
+  async #commit(...parts: readonly TransactionPart[]): Promise<FleetWriteResult> {
     try {
       await this.#client.multi(parts);
       return 'written';

@@ -1,11 +1,11 @@
 import type { Coordination, RequestOptions } from '@reeve/client';
 import {
-  byTheirClock,
   type DrainedHost,
   type DrainedHosts,
   decodeRecord,
-  FleetPlaces,
+  FleetPaths,
   type Records,
+  toCoordinatorTime,
 } from '@reeve/fleets';
 import { readAll } from '../read-records.ts';
 
@@ -15,7 +15,7 @@ export async function readDrainedHosts(
   root: string,
   request: RequestOptions = {},
 ): Promise<DrainedHosts> {
-  const fleetPaths = new FleetPlaces(root);
+  const fleetPaths = new FleetPaths(root);
   const [folder] = await client.multiRead([{ op: 'getChildren', path: fleetPaths.folder('hosts') }], request);
   const hosts = folder !== undefined && 'children' in folder ? folder.children : [];
   if (hosts.length === 0) return new Map();
@@ -25,7 +25,7 @@ export async function readDrainedHosts(
   for (const [at, host] of hosts.entries()) {
     const [record, plan] = [found[2 * at], found[2 * at + 1]];
     if (record === undefined || !('data' in record)) continue;
-    const drain = byTheirClock(tryDecode('host', record.data) ?? {}, record.stat.mtime).drain;
+    const drain = toCoordinatorTime(tryDecode('host', record.data) ?? {}, record.stat.mtime).drain;
     const workers = plan !== undefined && 'data' in plan ? tryDecode('host plan', plan.data)?.workers : undefined;
     if (drain !== undefined) drained.set(host, { drain, planned: new Set(workers?.map(({ name }) => name)) });
   }

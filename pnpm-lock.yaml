@@ -850,6 +850,9 @@ importers:
 
   test:
     dependencies:
+      '@reeve/access':
+        specifier: workspace:*
+        version: link:../packages/scheduling/access
       '@reeve/base':
         specifier: workspace:*
         version: link:../packages/foundation/base

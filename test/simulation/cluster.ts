@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+import { AccessStore } from '@reeve/access';
 import { codeOf, type Logger, messageOf, silent } from '@reeve/base';
 import { connect as openSession } from '@reeve/client';
 import { ConfigPublisher } from '@reeve/configuration';
@@ -11,8 +13,10 @@ import { SimProcess } from './runtime/process.ts';
 import { Client } from './workloads/client.ts';
 import { Handlers } from './workloads/handlers.ts';
 
-export const SESSION_TIMEOUT_MS = 2_000;
+const SESSION_TIMEOUT_MS = 2_000;
 const CLIENT_TIMEOUT_MS = 120_000;
+const OPERATOR = 'root:secret';
+const AUTH = [{ scheme: 'digest', auth: Buffer.from(OPERATOR) }];
 const RESTART_MS = 200;
 /** The coordinators have the addresses below this one. */
 const FIRST_PLACE = 1_001;
@@ -61,15 +65,16 @@ export class Cluster {
     this.#boot(node);
   }
 
-  /** Publishes the concurrency limits, and then calls `onDone`. */
+  /** Publishes the concurrency limits and the roles, and then calls `onDone`. */
   configure(onDone: () => void): void {
     this.#spawn('admin').after(0, async () => {
-      const client = await openSession({ servers: this.#servers });
+      const client = await openSession({ servers: this.#servers, auth: AUTH });
       const set = {
         [`limits/${LIMITS.keyFamily}/atOnce`]: LIMITS.perKey,
         [`queues/${LIMITS.queue}/limit`]: LIMITS.perQueue,
       };
       await new ConfigPublisher(client, { path: '/reeve/config', author: 'simulator' }).publish({ set });
+      if (this.#setup.viewers > 0) await grantRoles(new AccessStore(client, '/reeve'), this.#setup.viewers);
       await client.close();
       onDone();
     });
@@ -107,7 +112,7 @@ export class Cluster {
 
   async #main(node: Node): Promise<void> {
     const { name, process } = node;
-    const common = { connect: this.#servers, logger: this.#logger(name) };
+    const common = { connect: this.#servers, auth: AUTH, logger: this.#logger(name) };
     const member = { ...common, name, sessionTimeoutMs: SESSION_TIMEOUT_MS };
     const { slots, retainMax } = this.#setup;
     if (name.startsWith('m')) {
@@ -134,4 +139,15 @@ export class Cluster {
     };
     return { ...silent, info: log, warn: log, error: log };
   }
+}
+
+async function grantRoles(access: AccessStore, viewers: number): Promise<void> {
+  const identity = (credentials: string) =>
+    `digest:${credentials.split(':')[0]}:${createHash('sha1').update(credentials).digest('base64')}`;
+  await access.grant('operator', [identity(OPERATOR)]);
+  await access.grant(
+    'viewer',
+    Array.from({ length: viewers }, (_, i) => identity(`person${i}@example.com:secret`)),
+  );
+  await access.apply();
 }

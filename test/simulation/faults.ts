@@ -27,14 +27,21 @@ export const LINK_FAULTS = {
     linkFaults(node.process).lostReply = { closeAfterMs: ms };
   }),
 
-  /** Each of the next `connections` connections breaks at its `requests`-th request, also within one logical read. */
-  cut: fault({ requests: [1, 2, 3, 5, 8], connections: [1, 1, 3] }, ({ node }, { requests, connections }) => {
-    linkFaults(node.process).cut = { requests, connections };
+  /** Each of the next `connections` connections breaks after `replies` replies, also within one logical read. */
+  cut: fault({ replies: [0, 1, 2, 4, 7], connections: [1, 1, 3] }, ({ node }, { replies, connections }) => {
+    linkFaults(node.process).cut = { replies, connections };
   }),
 
   /** Breaks the connection now. Data in flight may be lost, and each end notices on its own. */
   reset: fault({}, ({ cluster: { world }, node }) => {
     for (const id of world.members.keys()) world.network.reset(node.process.place, id);
+  }),
+
+  /** Closes the connection, and refuses new ones for `ms`. The process misses the events of that time. */
+  disconnect: fault({ ms: OUTAGE_MS }, ({ cluster, node }, { ms }) => {
+    const faults = linkFaults(node.process);
+    faults.offlineUntilMs = cluster.world.timeline.nowMs + ms;
+    faults.socket?.dropRepliesAndClose(0);
   }),
 
   /** Blocks replies, or both directions. */

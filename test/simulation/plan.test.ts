@@ -10,9 +10,9 @@ test('parsePlan() reads back what formatPlan() writes', () => {
 });
 
 test('parsePlan() fills in defaults, and skips comments and CRLF', () => {
-  const { setup, steps } = parsePlan('# A comment\r\nworkers 2\r\n\r\n5 w2 cut requests=3 # why\r\n');
+  const { setup, steps } = parsePlan('# A comment\r\nworkers 2\r\n\r\n5 w2 cut replies=3 # why\r\n');
   expect(setup).toMatchObject({ workers: 2, masters: 1 });
-  expect(steps).toEqual([{ atMs: 5, target: 'w2', action: 'cut', params: { requests: 3, connections: 1 } }]);
+  expect(steps).toEqual([{ atMs: 5, target: 'w2', action: 'cut', params: { replies: 3, connections: 1 } }]);
 });
 
 test.each(['wokers 2', 'workers two', '5 w2 kill', '5 c1 kill', '5 w1 explode', '5 w1 kill up=1', '5 w1 kill downMs'])(

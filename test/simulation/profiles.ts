@@ -6,6 +6,9 @@ import { STORIES } from './workloads/stories.ts';
 interface Stream {
   readonly everyMs: number;
   readonly weights: Readonly<Partial<Record<ActionName, number>>>;
+  /** Restricts the steps to a part of the run. */
+  readonly fromMs?: number;
+  readonly untilMs?: number;
   /** Restricts the targets. */
   readonly on?: RegExp;
   /** Replaces the choices of parameters with these names. */
@@ -19,7 +22,7 @@ interface Profile {
 }
 
 const ALL_STORIES = { ...Object.fromEntries(Object.keys(STORIES).map((name) => [name, 1])), burst: 0.2, schedule: 0.3 };
-const LINKS = { 'lose-reply': 8, cut: 4, reset: 2, slow: 3, partition: 1, pause: 1 };
+const LINKS = { 'lose-reply': 8, cut: 4, reset: 2, disconnect: 1, slow: 3, partition: 1, pause: 1 };
 const EXITS = { kill: 2, drain: 1, stop: 2 };
 const RERUNS = { 'retry-on-finish': 3, cancel: 2, 'cancel-late': 2, resubmit: 1, unique: 1 };
 
@@ -55,6 +58,31 @@ export const PROFILES = {
       { everyMs: 40, weights: { ...RERUNS, cancel: 4, move: 3, 'start-early': 1 } },
       { everyMs: 250, weights: { slow: 4, 'lose-reply': 1, reset: 1 }, on: /^primary/ },
       { everyMs: 1_500, weights: { stop: 1, kill: 1 }, on: /^w/ },
+    ],
+  },
+  /** Workers whose connections never last longer than a few requests. */
+  flapping: {
+    durationMs: 600,
+    streams: [
+      { everyMs: 50, weights: { flaky: 3, backlog: 1 } },
+      { everyMs: 60, weights: { cut: 1 }, on: /^w/, choices: { replies: [12, 13, 14, 16], connections: [1_000_000] } },
+    ],
+  },
+  /** A slow primary keeps starting new terms while tasks with limits and keys fail and are retried. */
+  'new-terms': {
+    durationMs: 1_500,
+    streams: [
+      { everyMs: 70, weights: { limited: 1, serial: 1, 'cancel-flaky': 2 } },
+      { everyMs: 150, weights: { slow: 1 }, on: /^primary/, choices: { latencyMs: [5, 20, 40], ms: [2_000] } },
+      { everyMs: 400, weights: { disconnect: 1 }, on: /^primary/, choices: { ms: [1] } },
+    ],
+  },
+  /** Clients change tasks during an outage of the primary. No later fault begins a term that would hide its mistakes. */
+  outage: {
+    durationMs: 300,
+    streams: [
+      { everyMs: 25, untilMs: 150, weights: { ...RERUNS, move: 8, 'start-early': 4 }, choices: { waitMs: [300] } },
+      { everyMs: 60, fromMs: 200, weights: { disconnect: 1 }, on: /^primary/, choices: { ms: [400, 1_200] } },
     ],
   },
   batches: {
@@ -123,10 +151,14 @@ export function generatePlan(seed: number, name: ProfileName): Plan {
 }
 
 function* generateSteps(
-  { everyMs, weights, on = /./, choices = {} }: Stream,
+  { everyMs, weights, fromMs = 0, untilMs: ownEndMs, on = /./, choices = {} }: Stream,
   { setup, random, untilMs }: { readonly setup: Setup; readonly random: SeededRandom; readonly untilMs: number },
 ): Generator<Step> {
-  for (let atMs = random.exponential(everyMs); atMs < untilMs; atMs += random.exponential(everyMs)) {
+  for (
+    let atMs = fromMs + random.exponential(everyMs);
+    atMs < (ownEndMs ?? untilMs);
+    atMs += random.exponential(everyMs)
+  ) {
     const action = random.weighted(Object.entries(weights)) as ActionName;
     const target = random.pick(targetsFor(setup, action).filter((name) => on.test(name)));
     const params = Object.entries(ACTIONS[action].choices).map(([name, own]) => [

@@ -1,7 +1,179 @@
 import type { Patch } from './bundle.ts';
+import type { ProfileName } from './profiles.ts';
 
+/** A fixed bug, and the source patches that bring it back. */
 export interface Revert {
+  /** What goes wrong without the fix. */
+  readonly bug: string;
   readonly patches: readonly Patch[];
+  /** The simulator must report one of these rules within `SEEDS_MAX` seeds of this profile. */
+  readonly profile: ProfileName;
+  readonly rules: readonly string[];
 }
 
-export const REVERTS: Readonly<Record<string, Revert>> = {};
+export const SEEDS_MAX = 40;
+
+const remove = (find: string): Patch => ({ find, replace: '' });
+
+/** Repeats a completion after a lost reply without checking its attempt first. That check would hide several older bugs. */
+const REPEAT_BLINDLY: Patch = { find: 'if (doubtful.length > 0) await', replace: 'if (false) await' };
+
+/** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
+export const REVERTS: Readonly<Record<string, Revert>> = {
+  'start-during-unanswered-write': {
+    bug: 'a worker starts the next attempt while its write for the last one is unanswered',
+    patches: [REPEAT_BLINDLY, { find: 'return this.#unanswered.has(taskId);', replace: 'return false;' }],
+    profile: 'retry-storm',
+    rules: ['progress', 'overlap', 'fence'],
+  },
+  'stale-assignment-read': {
+    bug: 'a worker starts an assignment that was deleted while it was being read',
+    patches: [
+      REPEAT_BLINDLY,
+      remove('if (isBeingRead) this.#overtaken.add(taskId);'),
+      remove(
+        'for (const name of this.#reading) if (!there.has(name as TaskId) && !names.has(name)) this.#overtaken.add(name);',
+      ),
+      {
+        find: "if (phase !== 'open') { if (there.delete(taskId)) this.#deferred.add(taskId); }",
+        replace: "if (phase !== 'open') continue;",
+      },
+    ],
+    profile: 'flapping',
+    rules: ['fence', 'at-most-once', 'overlap'],
+  },
+  'failure-in-batch-written-twice': {
+    bug: 'a failure in a batch is written again after a lost reply, over the record of a later attempt',
+    patches: [REPEAT_BLINDLY, remove("&& first.form === 'create'")],
+    profile: 'batches',
+    rules: ['finished-once'],
+  },
+  'short-connections': {
+    bug: 'a worker whose connections keep breaking never gets a write of several completions through',
+    patches: [
+      REPEAT_BLINDLY,
+      { find: 'Math.ceil(batch.length / 2);', replace: 'Math.max(8, Math.ceil(batch.length / 2));' },
+    ],
+    profile: 'flapping',
+    rules: ['progress'],
+  },
+  'cancel-during-refused-assignment': {
+    bug: 'the primary forgets a cancel request that arrives while it assigns the task to a lost worker',
+    patches: [{ find: 'this.#consider(view); this.#counted(view); }', replace: 'this.#counted(view); }' }],
+    profile: 'new-terms',
+    rules: ['progress'],
+  },
+  'move-while-disconnected': {
+    bug: 'the primary keeps a cached spec of a task that was moved while it was disconnected',
+    patches: [remove('parts.specs.forget();')],
+    profile: 'outage',
+    rules: ['progress'],
+  },
+  'retry-during-clean-up': {
+    bug: 'retry() answers task_not_finished when the primary deletes the records of the last run at the same time',
+    patches: [
+      {
+        find: 'if (conflicts === CONFLICTS_MAX)',
+        replace:
+          "if (conflicts > 0) throw new TaskStoreError({ code: 'task_not_finished', taskId: open[0] }); if (false)",
+      },
+    ],
+    profile: 'reruns',
+    rules: ['retry-refused'],
+  },
+  'move-changes-child-ids': {
+    bug: 'a parent that was moved while it was assigned submits its children again in its next attempt',
+    patches: [{ find: 'redriven: runNumber(spec.version, spec.value),', replace: 'redriven: spec.version,' }],
+    profile: 'restarts',
+    rules: ['children'],
+  },
+  'shifted-spec-reads': {
+    bug: 'a new primary matches specs with the wrong tasks when an attempt ends during the read',
+    patches: [
+      {
+        find: 'return asked.map(({ spec, retry }) => ({',
+        replace: `return tasks
+          .map((task) => ({ spec: task.requirements ? [] : [1], retry: task.retryUnread ? [1] : [] }))
+          .map(({ spec, retry }) => ({`,
+      },
+    ],
+    profile: 'new-terms',
+    rules: ['key-limit', 'queue-limit', 'serial-order', 'progress'],
+  },
+  'cancelled-workflow-without-worker': {
+    bug: 'a workflow that is cancelled while it has no worker ends without its clean-up step',
+    patches: [{ find: 'return cancelWanted && !isBegunWorkflow;', replace: 'return cancelWanted;' }],
+    profile: 'restarts',
+    rules: ['workflow'],
+  },
+  'workflow-halt-not-saved': {
+    bug: 'the next attempt of a failed workflow starts steps that the last one had skipped',
+    patches: [{ find: 'if (checkpoint?.run !== owner.redriven) return;', replace: 'return;' }],
+    profile: 'restarts',
+    rules: ['workflow'],
+  },
+  'repeated-completion': {
+    bug: 'a completion that is repeated after a lost reply ends a later attempt, or undoes a retry()',
+    patches: [REPEAT_BLINDLY],
+    profile: 'retry-storm',
+    rules: ['finished-once'],
+  },
+  'repeated-retry': {
+    bug: 'retry() starts two runs after a lost reply',
+    patches: [remove('for (const { run } of writes) guard.inDoubt.set(run.taskId, run);')],
+    profile: 'reruns',
+    rules: ['retry'],
+  },
+  'leftover-cancel-request': {
+    bug: 'the cancel request of one run cancels the next',
+    patches: [
+      {
+        find: "const LEFTOVERS = ['retry', 'cancel', 'checkpoint']",
+        replace: "const LEFTOVERS = ['retry', 'checkpoint']",
+      },
+    ],
+    profile: 'slow-primary',
+    rules: ['cancel'],
+  },
+  'clean-up-during-retry': {
+    bug: 'a slow primary deletes the assignment or checkpoint of a new run while it cleans up after the last',
+    patches: [
+      { find: 'if (this.#locks.has(view.taskId)) this.#backlog.lock(task);', replace: 'if (false) {}' },
+      remove("if (view.phase !== 'finished' && view.phase !== 'absent') return [];"),
+    ],
+    profile: 'slow-primary',
+    rules: ['live-assignment', 'checkpoint'],
+  },
+  'serial-order': {
+    bug: 'tasks of a serial key start out of order',
+    patches: [
+      { find: 'position: spec.position ?? 0', replace: 'position: 0' },
+      { find: 'zxid: czxid,', replace: 'zxid: 0,' },
+    ],
+    profile: 'restarts',
+    rules: ['serial-order'],
+  },
+  'wait-for-deleted-task': {
+    bug: 'finished() waits for ever for a task that retention has deleted',
+    patches: [remove('this.#monitor.add(wait);')],
+    profile: 'retention',
+    rules: ['call-hangs'],
+  },
+  'cancelled-workflow-new-term': {
+    bug: 'a new primary ends a cancelled workflow before it has read that the task is a workflow',
+    patches: [{ find: 'await this.#excludeBegunWorkflows(candidates)', replace: 'candidates' }],
+    profile: 'restarts',
+    rules: ['workflow'],
+  },
+  'workflow-handed-back': {
+    bug: 'a draining worker hands back a running workflow, which is then cancelled like a task that never started',
+    patches: [
+      {
+        find: "for (const spec of this.#running.keys()) this.abort(spec, 'draining'); return [];",
+        replace: 'return [...this.#running.keys()].filter((spec) => this.#remove(spec));',
+      },
+    ],
+    profile: 'restarts',
+    rules: ['workflow'],
+  },
+};

@@ -354,6 +354,7 @@ const SCENARIOS: readonly [rule: string, mistake: string, Scenario][] = [
   ],
   ['workflow', 'a workflow without its clean-up step', runWorkflow(['first', 'second'])],
   ['workflow', 'steps out of order', runWorkflow(['second', 'first', 'cleanup'])],
+  ['workflow', 'a step after the clean-up', runWorkflow(['first', 'cleanup', 'second'])],
   ['workflow', 'a step with two tasks', runWorkflow(['first', 'first', 'second', 'cleanup'])],
   [
     'schedule',

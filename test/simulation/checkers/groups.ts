@@ -15,6 +15,7 @@ export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K | undefi
   return groups;
 }
 
+const startZxid = (task: Task | undefined) => task?.runs[0]?.start.zxid ?? Number.POSITIVE_INFINITY;
 const endZxid = (task: Task | undefined) => task?.runs[0]?.end?.zxid ?? Number.POSITIVE_INFINITY;
 const hasSucceeded = (task: Task | undefined) => task?.runs[0]?.status?.outcome === 'succeeded';
 
@@ -54,6 +55,8 @@ function* checkSchedule(tasks: readonly Task[]): Generator<Violation> {
 
 function* checkChildren(parent: Task, children: readonly Task[]): Generator<Violation> {
   const expected = readPayload(parent).children;
+  // A parent that is deleted and submitted again, as after a lost reply, finds the children of its first life.
+  if (parent.runs.slice(1).some(({ isRetry }) => !isRetry)) return;
   for (const run of parent.runs) {
     const own = children.filter((child) => findRun(parent, readPayload(child).parentFence ?? 0) === run);
     const parts = own.flatMap((child) => child.runs.map(() => readPayload(child).part));
@@ -67,7 +70,7 @@ function* checkChildren(parent: Task, children: readonly Task[]): Generator<Viol
   }
 }
 
-/** The simulated workflow is `first`, then `second`, then `cleanup`, which runs however the others end. */
+/** The simulated workflow runs `second` after `first`, and `cleanup` after all others, however they end. */
 function* checkWorkflow(workflow: Task, steps: readonly Task[]): Generator<Violation> {
   const fail = (message: string): Violation => ({ rule: 'workflow', taskId: workflow.id, message });
   const [first, second, cleanup] = ['first', 'second', 'cleanup'].map((name) =>
@@ -77,9 +80,11 @@ function* checkWorkflow(workflow: Task, steps: readonly Task[]): Generator<Viola
   if (new Set(steps.map((step) => readPayload(step).part)).size < steps.flatMap(({ runs }) => runs).length) {
     yield fail('a step was submitted twice');
   }
-  if (second !== undefined && !(hasSucceeded(first) && endZxid(first) < (second.runs[0]?.start.zxid ?? 0))) {
+  if (second !== undefined && !(hasSucceeded(first) && endZxid(first) < startZxid(second))) {
     yield fail('a step was submitted before the step that it depends on had succeeded');
   }
+  if (steps.some((step) => startZxid(step) > startZxid(cleanup)))
+    yield fail('a step was submitted after the clean-up step');
   if (outcome === undefined || outcome === 'lost') return;
   if (outcome === 'succeeded' && !hasSucceeded(second)) yield fail('succeeded although a step did not');
   if (cleanup === undefined) yield fail(`ended as ${outcome} without its clean-up step`);

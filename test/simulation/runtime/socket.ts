@@ -6,6 +6,8 @@ import type { SimProcess } from './process.ts';
 const MULTI = 14;
 const OPCODE_OFFSET = 8;
 const LENGTH_BYTES = 4;
+const XID_OFFSET = 4;
+const WATCH_EVENT_XID = -1;
 
 /** The faults that are armed on the connections of one process. */
 export interface LinkFaults {
@@ -13,8 +15,12 @@ export interface LinkFaults {
   latencyMs: number;
   /** Drops all replies from the next transaction on, and closes the connection `closeAfterMs` later. */
   lostReply?: { readonly closeAfterMs: number } | undefined;
-  /** Closes the connection after `requests` more requests, losing their replies; repeats for `connections` connections. */
-  cut?: { readonly requests: number; connections: number } | undefined;
+  /** Closes the connection after `replies` more replies; repeats for `connections` connections. */
+  cut?: { readonly replies: number; connections: number } | undefined;
+  /** New connections are refused until this time. */
+  offlineUntilMs?: number;
+  /** The latest connection of the process. */
+  socket?: SimSocket;
 }
 
 const faultsByProcess = new WeakMap<SimProcess, LinkFaults>();
@@ -36,12 +42,13 @@ export class SimSocket extends EventEmitter {
   #stream: Stream | undefined;
   #isDestroyed = false;
   #dropsReplies = false;
-  #requestsSinceArmed = 0;
+  #repliesSinceArmed = 0;
 
   constructor(process: SimProcess, port: number) {
     super();
     this.#process = process;
     this.#faults = linkFaults(process);
+    this.#faults.socket = this;
     process.after(process.world.network.delayMs(), () => this.#connect(port));
   }
 
@@ -49,8 +56,13 @@ export class SimSocket extends EventEmitter {
     const frames = Buffer.from(bytes);
     const stream = this.#stream;
     this.#delay('out', () => stream?.send(frames));
-    for (let at = 0; at < frames.length && !this.#dropsReplies; at += LENGTH_BYTES + frames.readInt32BE(at)) {
-      this.#triggerFaults(frames.readInt32BE(at + OPCODE_OFFSET));
+    const { lostReply } = this.#faults;
+    if (
+      lostReply !== undefined &&
+      frameOffsets(frames).some((at) => frames.readInt32BE(at + OPCODE_OFFSET) === MULTI)
+    ) {
+      this.#faults.lostReply = undefined;
+      this.dropRepliesAndClose(lostReply.closeAfterMs);
     }
     return true;
   }
@@ -70,31 +82,34 @@ export class SimSocket extends EventEmitter {
     return this;
   }
 
+  dropRepliesAndClose(afterMs: number): void {
+    this.#dropsReplies = true;
+    this.#process.world.timeline.after(afterMs, () => this.#receive('close'));
+  }
+
   #connect(port: number): void {
     if (this.#isDestroyed) return;
     const { world, place } = this.#process;
-    const take = (bytes: Buffer) => this.#dropsReplies || this.#receive('data', bytes);
-    this.#stream = world.connect({ place, take, over: () => this.#receive('close') }, port);
+    const take = (bytes: Buffer) => this.#take(bytes);
+    const isOffline = world.timeline.nowMs < (this.#faults.offlineUntilMs ?? 0);
+    this.#stream = isOffline ? undefined : world.connect({ place, take, over: () => this.#receive('close') }, port);
     if (this.#stream === undefined) this.emit('error', new Error('connect ECONNREFUSED'));
     else this.emit('connect');
   }
 
-  #triggerFaults(opcode: number): void {
-    const { lostReply, cut } = this.#faults;
-    if (lostReply !== undefined && opcode === MULTI) {
-      this.#faults.lostReply = undefined;
-      this.#dropRepliesAndClose(lostReply.closeAfterMs);
-    } else if (cut !== undefined && cut.connections > 0) {
-      this.#requestsSinceArmed += 1;
-      if (this.#requestsSinceArmed < cut.requests) return;
-      cut.connections -= 1;
-      this.#dropRepliesAndClose(1);
-    }
-  }
-
-  #dropRepliesAndClose(afterMs: number): void {
-    this.#dropsReplies = true;
-    this.#process.world.timeline.after(afterMs, () => this.#receive('close'));
+  /** Delivers the frames of a chunk up to the one at which a `cut` strikes. */
+  #take(bytes: Buffer): void {
+    const { cut } = this.#faults;
+    if (this.#dropsReplies) return;
+    if (cut === undefined || cut.connections === 0) return this.#receive('data', bytes);
+    const lostFrom = frameOffsets(bytes).find((at) => {
+      if (bytes.readInt32BE(at + XID_OFFSET) !== WATCH_EVENT_XID) this.#repliesSinceArmed += 1;
+      return this.#repliesSinceArmed > cut.replies;
+    });
+    if (lostFrom !== 0) this.#receive('data', bytes.subarray(0, lostFrom));
+    if (lostFrom === undefined) return;
+    cut.connections -= 1;
+    this.dropRepliesAndClose(1);
   }
 
   #receive(event: 'data' | 'close', bytes?: Buffer): void {
@@ -109,4 +124,11 @@ export class SimSocket extends EventEmitter {
     this.#dueMs[direction] = Math.max(this.#dueMs[direction] + 0.001, timeline.nowMs + latencyMs);
     timeline.after(this.#dueMs[direction] - timeline.nowMs, deliver);
   }
+}
+
+/** Where each frame of a chunk begins. Chunks hold whole frames. */
+function frameOffsets(bytes: Buffer): number[] {
+  const offsets: number[] = [];
+  for (let at = 0; at < bytes.length; at += LENGTH_BYTES + bytes.readInt32BE(at)) offsets.push(at);
+  return offsets;
 }

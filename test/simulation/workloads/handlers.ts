@@ -63,10 +63,11 @@ export class Handlers {
       await context.save(fence);
       attempt.saved = this.#recorder.now();
     }
+    const fails = context.attempt <= (payload.failures ?? 0);
     if (payload.children !== undefined) await runChildren(payload, context);
-    else if (payload.hangs === true && !this.released.has(taskId)) await rejectOnAbort(signal);
+    else if (payload.hangs === true && !fails && !this.released.has(taskId)) await rejectOnAbort(signal);
     else if (payload.ms) await sleep(payload.ms, { signal });
-    if (context.attempt <= (payload.failures ?? 0)) throw new SimulationError('handler_failed', `fence ${fence}`);
+    if (fails) throw new SimulationError('handler_failed', `fence ${fence}`);
   }
 
   #end(attempt: Attempt, outcome: NonNullable<Attempt['outcome']>): void {

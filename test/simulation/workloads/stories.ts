@@ -1,7 +1,7 @@
 import { sleep } from '@reeve/base/timers';
 import { newTaskId, type SubmitHandlerOptions } from '@reeve/sdk';
 import { actionsOn } from '../action.ts';
-import { LIMITS } from '../history.ts';
+import { LIMITS, type Payload } from '../history.ts';
 import type { Client } from './client.ts';
 
 const story = actionsOn<Client, Promise<unknown>>();
@@ -28,6 +28,11 @@ export const STORIES = {
       client.submitAll(
         times(count, () => ({ payload: { ms, failures, saves: saves === 1 }, retries: 3, backoffMs: 1 })),
       ),
+  ),
+
+  /** Many at-most-once tasks, which the primary assigns in one large transaction if a worker has that many slots. */
+  backlog: story({ count: [20] }, (client, { count }) =>
+    client.submitAll(times(count, () => ({ payload: {}, repeat: 'once' }))),
   ),
 
   /** Enough short tasks for the primary to assign them in batches. Some are slow, some fail, and one is retried or cancelled. */
@@ -76,6 +81,16 @@ export const STORIES = {
       if (retry === 1) await client.call('retry', task).then(() => client.finished(task));
     },
   ),
+
+  /** Cancels a unique task between or during its automatic retries. */
+  'cancel-flaky': story({ waitMs: [40, 300, 600, 900] }, async (client, { waitMs }) => {
+    const task = await client.submit(
+      { hangs: true, failures: 20 },
+      { unique: randomName(), retries: 20, backoffMs: 1, backoffMaxMs: 40 },
+    );
+    await wait(waitMs);
+    await client.call('cancel', task);
+  }),
 
   /** Cancels a task at about the time at which it finishes, and retries it. */
   'cancel-late': story({ ms: [3, 8, 20], waitMs: [0, 3, 8] }, async (client, { ms, waitMs }) => {
@@ -153,15 +168,16 @@ export const STORIES = {
     },
   ),
 
-  /** A workflow of two steps and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */
+  /** Two steps in a row, one beside them that may fail, and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */
   workflow: story(
-    { ms: [20, 100, 400], fails: FLAG, cancelMs: [0, 10, 150, 600] },
+    { ms: [20, 100, 400], fails: FLAG, cancelMs: [0, 0, 10, 150, 600] },
     async (client, { ms, fails, cancelMs }) => {
-      const task = (part: string, failures = 0) => ({ handler: 'work', payload: { ms, part, failures } });
+      const task = (part: string, payload: Payload = { ms }) => ({ handler: 'work', payload: { ...payload, part } });
       const steps = {
         first: { task: task('first') },
-        second: { after: 'first', task: task('second', fails * 100) },
-        cleanup: { after: 'second', run: 'finished', task: task('cleanup') },
+        second: { after: 'first', task: task('second') },
+        side: { task: task('side', { failures: fails * 100 }) },
+        cleanup: { after: ['second', 'side'], run: 'finished', task: task('cleanup') },
       } as const;
       const workflow = await client.reeve.workflows.submit('flow', { steps }, null);
       if (cancelMs > 0) await sleep(cancelMs).then(() => client.call('cancel', workflow));

@@ -37,10 +37,11 @@ export const PROFILES = {
   },
   /** Immediate automatic retries while workers keep losing replies. */
   'retry-storm': {
-    durationMs: 2_000,
+    durationMs: 1_000,
     streams: [
-      { everyMs: 100, weights: { flaky: 3, limited: 1, plain: 1 } },
-      { everyMs: 60, weights: { 'lose-reply': 2, cut: 1 }, on: /^w/, choices: { ms: [1, 5, 10] } },
+      { everyMs: 100, weights: { flaky: 1 }, choices: { count: [6, 20], ms: [0, 3] } },
+      { everyMs: 30, weights: { 'lose-reply': 2, cut: 1 }, on: /^w/, choices: { ms: [1, 2, 5] } },
+      { everyMs: 200, weights: { slow: 1 }, on: /^(w|primary)/, choices: { latencyMs: [2, 5] } },
     ],
   },
   /** Clients cancel, retry and resubmit tasks while any process loses replies. */
@@ -70,11 +71,12 @@ export const PROFILES = {
   },
   /** A slow primary keeps starting new terms while tasks with limits and keys fail and are retried. */
   'new-terms': {
-    durationMs: 1_500,
+    durationMs: 1_200,
     streams: [
-      { everyMs: 70, weights: { limited: 1, serial: 1, 'cancel-flaky': 2 } },
-      { everyMs: 150, weights: { slow: 1 }, on: /^primary/, choices: { latencyMs: [5, 20, 40], ms: [2_000] } },
-      { everyMs: 400, weights: { disconnect: 1 }, on: /^primary/, choices: { ms: [1] } },
+      { everyMs: 100, weights: { limited: 2, serial: 1 }, choices: { ms: [150, 250, 400], failures: [1], count: [3] } },
+      { everyMs: 30, untilMs: 700, weights: { 'cancel-flaky': 1 }, choices: { waitMs: [600, 900] } },
+      { everyMs: 150, weights: { slow: 1 }, on: /^primary/, choices: { latencyMs: [20, 40], ms: [2_000] } },
+      { everyMs: 300, fromMs: 300, weights: { disconnect: 1 }, on: /^primary/, choices: { ms: [1] } },
     ],
   },
   /** Clients change tasks during an outage of the primary. No later fault begins a term that would hide its mistakes. */

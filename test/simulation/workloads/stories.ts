@@ -168,7 +168,7 @@ export const STORIES = {
     },
   ),
 
-  /** Two steps in a row, one beside them that may fail, and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */
+  /** Two branches of two steps, one of which may fail, and a clean-up step. It is cancelled after `cancelMs`, unless that is 0. */
   workflow: story(
     { ms: [20, 100, 400], fails: FLAG, cancelMs: [0, 0, 10, 150, 600] },
     async (client, { ms, fails, cancelMs }) => {
@@ -176,7 +176,8 @@ export const STORIES = {
       const steps = {
         first: { task: task('first') },
         second: { after: 'first', task: task('second') },
-        side: { task: task('side', { failures: fails * 100 }) },
+        prepare: { task: task('prepare', {}) },
+side: { after: 'prepare', task: task('side', { failures: fails * 100 }) },
         cleanup: { after: ['second', 'side'], run: 'finished', task: task('cleanup') },
       } as const;
       const workflow = await client.reeve.workflows.submit('flow', { steps }, null);

@@ -1,5 +1,6 @@
 import { SeededRandom } from '@reeve/simulator';
-import { ACTIONS, type ActionName, DEFAULT_SETUP, type Plan, type Setup, type Step, targetsFor } from './plan.ts';
+import { ACTIONS, type ActionName, type Plan, type Step, targetsFor } from './plan.ts';
+import { DEFAULT_SETUP, type Setup } from './setup.ts';
 import { STORIES } from './workloads/stories.ts';
 
 /** Random steps at a mean distance of `everyMs`. */

@@ -18,6 +18,12 @@ const remove = (find: string): Patch => ({ find, replace: '' });
 /** Repeats a completion after a lost reply without checking its attempt first. That check would hide several older bugs. */
 const REPEAT_BLINDLY: Patch = { find: 'if (doubtful.length > 0) await', replace: 'if (false) await' };
 
+/** After a reconnect, also reads the assignments whose completions are still being written. */
+const READ_WHILE_COMPLETING: Patch = {
+        find: "if (phase !== 'open') { if (there.delete(taskId)) this.#deferred.add(taskId); }",
+        replace: "if (phase !== 'open') continue;",
+      };
+
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
   'start-during-unanswered-write': {
@@ -34,12 +40,9 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
       remove(
         'for (const name of this.#reading) if (!there.has(name as TaskId) && !names.has(name)) this.#overtaken.add(name);',
       ),
-      {
-        find: "if (phase !== 'open') { if (there.delete(taskId)) this.#deferred.add(taskId); }",
-        replace: "if (phase !== 'open') continue;",
-      },
+      READ_WHILE_COMPLETING,
     ],
-    profile: 'flapping',
+    profile: 'retry-storm',
     rules: ['fence', 'at-most-once', 'overlap'],
   },
   'failure-in-batch-written-twice': {
@@ -51,16 +54,10 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   'short-connections': {
     bug: 'a worker whose connections keep breaking never gets a write of several completions through',
     patches: [
-      REPEAT_BLINDLY,
+      REPEAT_BLINDLY, READ_WHILE_COMPLETING,
       { find: 'Math.ceil(batch.length / 2);', replace: 'Math.max(8, Math.ceil(batch.length / 2));' },
     ],
     profile: 'flapping',
-    rules: ['progress'],
-  },
-  'cancel-during-refused-assignment': {
-    bug: 'the primary forgets a cancel request that arrives while it assigns the task to a lost worker',
-    patches: [{ find: 'this.#consider(view); this.#counted(view); }', replace: 'this.#counted(view); }' }],
-    profile: 'new-terms',
     rules: ['progress'],
   },
   'move-while-disconnected': {

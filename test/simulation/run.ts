@@ -4,13 +4,14 @@ import { checkHistory } from './checkers/check-history.ts';
 import { Cluster } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, LINK_FAULTS } from './faults.ts';
 import type { Violation } from './history.ts';
-import { formatStep, isKeyOf, nodeNames, type Plan, type Setup, type Step } from './plan.ts';
+import { formatStep, isKeyOf, nodeNames, type Plan, type Step } from './plan.ts';
+import { type Setup } from './setup.ts';
 import { Recorder } from './recorder.ts';
 import { runUntil } from './runtime/event-loop.ts';
 import { STORIES } from './workloads/stories.ts';
 
 /** How long the cluster has after the last step to finish all tasks and clean up. No process is restarted to help it. */
-const RECOVERY_MS = 60_000;
+const RECOVERY_MS = 30_000;
 const STARTUP_MS = 10_000;
 /** The cluster must stay idle for this long, so that late duplicate writes and starts are seen. */
 const QUIET_MS = 3_000;

@@ -1,4 +1,5 @@
-import { ACTIONS, DEFAULT_SETUP, isKeyOf, type Plan, type Step, targetsFor } from './plan.ts';
+import { ACTIONS, isKeyOf, type Plan, type Step, targetsFor } from './plan.ts';
+import { DEFAULT_SETUP } from './setup.ts';
 
 /** Returns whether a plan still shows the failure. */
 type Fails = (plan: Plan) => Promise<boolean>;

@@ -13,6 +13,7 @@ import net from 'node:net';
 import os from 'node:os';
 import timersPromises from 'node:timers/promises';
 import tls from 'node:tls';
+import { Registry } from 'prom-client';
 import { SimulationError } from '../simulation-error.ts';
 import { currentProcess, EPOCH_MS, type SimProcess } from './process.ts';
 import { SimSocket } from './socket.ts';
@@ -137,6 +138,8 @@ replaceTimers();
 replaceClocks();
 replaceRandomness();
 replaceHost();
+// A global list holds the metrics of every worker that has not stopped, which would keep all finished runs in memory.
+Registry.prototype.registerMetric = () => {};
 const ioModules = { childProcess, dns, 'dns.promises': dns.promises, fs, 'fs.promises': fs.promises, http, https, tls };
 for (const [name, module] of Object.entries({ ...ioModules, timersPromises })) forbid(name, module);
 forbid('net', net, ['createServer']);

@@ -1,0 +1,19 @@
+/** The cluster of a run. A plan file lists only the values that differ from these. */
+export const DEFAULT_SETUP = {
+  /** Seeds latencies, ids and jitter. */
+  seed: 1,
+  coordinators: 1,
+  masters: 1,
+  workers: 1,
+  clients: 1,
+  /** The concurrency of each worker. */
+  slots: 10,
+  /** How many finished tasks the primary keeps. */
+  retainMax: 100_000,
+  /** The largest error of a process's wall clock. */
+  clockSkewMs: 0,
+  /** How many identities have a role. Each adds an entry to the ACL of every znode, and so to the size of transactions. */
+  viewers: 0,
+};
+
+export type Setup = Readonly<typeof DEFAULT_SETUP>;

@@ -7,9 +7,9 @@ import { connect, runWorker } from '@reeve/library';
 import { runMaster } from '@reeve/master';
 import { SeededRandom, type World } from '@reeve/simulator';
 import { LIMITS } from './history.ts';
-import type { Setup } from './setup.ts';
 import type { Recorder } from './recorder.ts';
 import { SimProcess } from './runtime/process.ts';
+import type { Setup } from './setup.ts';
 import { Client } from './workloads/client.ts';
 import { Handlers } from './workloads/handlers.ts';
 

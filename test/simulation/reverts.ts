@@ -20,9 +20,9 @@ const REPEAT_BLINDLY: Patch = { find: 'if (doubtful.length > 0) await', replace:
 
 /** After a reconnect, also reads the assignments whose completions are still being written. */
 const READ_WHILE_COMPLETING: Patch = {
-        find: "if (phase !== 'open') { if (there.delete(taskId)) this.#deferred.add(taskId); }",
-        replace: "if (phase !== 'open') continue;",
-      };
+  find: "if (phase !== 'open') { if (there.delete(taskId)) this.#deferred.add(taskId); }",
+  replace: "if (phase !== 'open') continue;",
+};
 
 /** `npm run sim -- tasks --revert NAME` runs the simulator with one of these; `reverts.test.ts` runs all. */
 export const REVERTS: Readonly<Record<string, Revert>> = {
@@ -54,7 +54,8 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   'short-connections': {
     bug: 'a worker whose connections keep breaking never gets a write of several completions through',
     patches: [
-      REPEAT_BLINDLY, READ_WHILE_COMPLETING,
+      REPEAT_BLINDLY,
+      READ_WHILE_COMPLETING,
       { find: 'Math.ceil(batch.length / 2);', replace: 'Math.max(8, Math.ceil(batch.length / 2));' },
     ],
     profile: 'flapping',

@@ -5,9 +5,9 @@ import { Cluster } from './cluster.ts';
 import { COORDINATOR_FAULTS, EXIT_FAULTS, LINK_FAULTS } from './faults.ts';
 import type { Violation } from './history.ts';
 import { formatStep, isKeyOf, nodeNames, type Plan, type Step } from './plan.ts';
-import { type Setup } from './setup.ts';
 import { Recorder } from './recorder.ts';
 import { runUntil } from './runtime/event-loop.ts';
+import type { Setup } from './setup.ts';
 import { STORIES } from './workloads/stories.ts';
 
 /** How long the cluster has after the last step to finish all tasks and clean up. No process is restarted to help it. */

@@ -177,7 +177,7 @@ export const STORIES = {
         first: { task: task('first') },
         second: { after: 'first', task: task('second') },
         prepare: { task: task('prepare', {}) },
-side: { after: 'prepare', task: task('side', { failures: fails * 100 }) },
+        side: { after: 'prepare', task: task('side', { failures: fails * 100 }) },
         cleanup: { after: ['second', 'side'], run: 'finished', task: task('cleanup') },
       } as const;
       const workflow = await client.reeve.workflows.submit('flow', { steps }, null);

@@ -81,7 +81,8 @@ export class TaskChangesStore {
   async #planRedrive(run: TaskRun, retried: Retried | undefined, options: RequestOptions): Promise<RunWrite> {
     const { taskId, znode, spec } = run;
     const layout = this.#layout;
-    const existing = await this.#findExisting([run], ['status', 'notice', ...LEFTOVERS], options);
+    const existing = await this.#findExisting([run], ['status', 'task', 'notice', ...LEFTOVERS], options);
+    if (!existing.has(layout.task(taskId))) throw new TaskStoreError({ code: 'task_unknown', taskId });
     if (!existing.has(layout.status(taskId))) throw new TaskStoreError({ code: 'task_not_finished', taskId });
     const claim = spec === undefined ? [] : await reclaimParts(this.#client, { layout, taskId, spec }, options);
     // The new run needs a notification marker too. The last run's marker serves, unless the primary removes it first.
@@ -183,7 +184,7 @@ export class TaskChangesStore {
 
 /** Records that may outlive their run until the primary removes them. */
 const LEFTOVERS = ['retry', 'cancel', 'checkpoint'] as const;
-type RecordKind = (typeof LEFTOVERS)[number] | 'status' | 'notice';
+type RecordKind = (typeof LEFTOVERS)[number] | 'task' | 'status' | 'notice';
 
 function isRunOver(before: TaskRun, now: TaskRun | undefined): boolean {
   return now === undefined || !isSameRun(before, now);

@@ -91,3 +91,16 @@ test('writeMulti() splits by the encoded size that the client reports', async ()
   await writeMulti(client as unknown as Coordination, { items, partsOf: (path) => [{ op: 'create', path }] });
   expect(sizes).toEqual([238, 238, 24]);
 });
+
+test('redrive() reports task_unknown for a task that retention deletes between its reads', async () => {
+  const { tree, create } = setUp();
+  const paths = [layout.task(taskId), layout.status(taskId)];
+  create(layout.status(taskId));
+  const multiRead = async (parts: readonly ReadPart[]) => {
+    const results = tree.read(parts, tree.now);
+    for (const path of paths.splice(0)) tree.multi([{ op: 'delete', path }]);
+    return results;
+  };
+  const store = new TaskChangesStore({ sync: async () => {}, multiRead } as unknown as Coordination, layout);
+  await expect(store.redrive(taskId)).rejects.toMatchObject({ code: 'task_unknown' });
+});

@@ -74,8 +74,8 @@ export const PROFILES = {
   'new-terms': {
     durationMs: 1_200,
     streams: [
-      { everyMs: 100, weights: { limited: 2, serial: 1 }, choices: { ms: [150, 250, 400], failures: [1], count: [3] } },
-      { everyMs: 30, untilMs: 700, weights: { 'cancel-flaky': 1 }, choices: { waitMs: [600, 900] } },
+      { everyMs: 40, untilMs: 600, weights: { 'serial-flaky': 4, limited: 1 } },
+      { everyMs: 150, untilMs: 700, weights: { 'cancel-flaky': 1 }, choices: { waitMs: [600, 900] } },
       { everyMs: 150, weights: { slow: 1 }, on: /^primary/, choices: { latencyMs: [20, 40], ms: [2_000] } },
       { everyMs: 300, fromMs: 300, weights: { disconnect: 1 }, on: /^primary/, choices: { ms: [1] } },
     ],
@@ -105,6 +105,14 @@ export const PROFILES = {
       },
       { everyMs: 500, weights: EXITS, on: /^(w|primary)/ },
       { everyMs: 400, weights: LINKS },
+    ],
+  },
+  /** Workers leave in every phase of a workflow, also during its clean-up. */
+  workflows: {
+    durationMs: 1_500,
+    streams: [
+      { everyMs: 50, untilMs: 700, weights: { workflow: 1 }, choices: { ms: [200, 400] } },
+      { everyMs: 250, fromMs: 300, weights: EXITS, on: /^w/, choices: { downMs: [10] } },
     ],
   },
   retention: {

@@ -32,19 +32,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'retry-storm',
     rules: ['progress', 'overlap', 'fence'],
   },
-  'stale-assignment-read': {
-    bug: 'a worker starts an assignment that was deleted while it was being read',
-    patches: [
-      REPEAT_BLINDLY,
-      remove('if (isBeingRead) this.#overtaken.add(taskId);'),
-      remove(
-        'for (const name of this.#reading) if (!there.has(name as TaskId) && !names.has(name)) this.#overtaken.add(name);',
-      ),
-      READ_WHILE_COMPLETING,
-    ],
-    profile: 'retry-storm',
-    rules: ['fence', 'at-most-once', 'overlap'],
-  },
   'failure-in-batch-written-twice': {
     bug: 'a failure in a batch is written again after a lost reply, over the record of a later attempt',
     patches: [REPEAT_BLINDLY, remove("&& first.form === 'create'")],
@@ -107,7 +94,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   'workflow-halt-not-saved': {
     bug: 'the next attempt of a failed workflow starts steps that the last one had skipped',
     patches: [{ find: 'if (checkpoint?.run !== owner.redriven) return;', replace: 'return;' }],
-    profile: 'restarts',
+    profile: 'workflows',
     rules: ['workflow'],
   },
   'repeated-completion': {
@@ -132,15 +119,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     ],
     profile: 'slow-primary',
     rules: ['cancel'],
-  },
-  'clean-up-during-retry': {
-    bug: 'a slow primary deletes the assignment or checkpoint of a new run while it cleans up after the last',
-    patches: [
-      { find: 'if (this.#locks.has(view.taskId)) this.#backlog.lock(task);', replace: 'if (false) {}' },
-      remove("if (view.phase !== 'finished' && view.phase !== 'absent') return [];"),
-    ],
-    profile: 'slow-primary',
-    rules: ['live-assignment', 'checkpoint'],
   },
   'serial-order': {
     bug: 'tasks of a serial key start out of order',

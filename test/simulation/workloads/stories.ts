@@ -159,6 +159,12 @@ export const STORIES = {
     else for (let order = 0; order < count; order += 1) await client.submit({ ms, order }, { keys });
   }),
 
+  /** Tasks of one serial key whose first attempts fail. A retry lets later tasks pass, so only the limit is checked. */
+  'serial-flaky': story({ ms: [150, 250, 400] }, (client, { ms }) => {
+    const keys = [`serial:${randomName()}`];
+    return client.submitAll(times(3, () => ({ payload: { ms, failures: 1 }, keys, retries: 1, backoffMs: 1 })));
+  }),
+
   parent: story(
     { children: [3], ms: TASK_MS, serial: FLAG, retry: FLAG },
     async (client, { children, ms, serial, retry }) => {

@@ -2,7 +2,7 @@ const CHECK_COORDINATOR = 'If it repeats, check `reeve coordinator status` and t
 const CHECK_DISK = 'Check the free space and permissions of the data directory.';
 const CHECK_WORKER = "Check the worker's network and load, and whether its machine was suspended.";
 const COMPARE_MEMBERS = 'Fix the difference in settings that `reason` names.';
-const FIX_CERTIFICATES = 'Fix the key or certificate files. They are reloaded when they change.';
+const FIX_CERTIFICATES = 'The changed key or certificate is unusable, so the old one stays in use. Fix the files.';
 const FIX_CONFIG = 'Fix the config key that `reason` names with `reeve config set`.';
 const FIX_RECORD =
   "For `record_newer`, upgrade the masters. For `record_refused`, fix the ACL or the master's `--auth`. An invalid task fails.";
@@ -11,7 +11,7 @@ const ONLY_MEMBERS = "Check that only members can reach the port, and compare th
 const RAISE_FILE_LIMIT = 'If `reason` is EMFILE, raise the open file limit (`ulimit -n`).';
 const RAISE_QUOTA = 'Delete znodes under `root`, or raise its quota.';
 const REPORT_BUG = 'Report it as a bug, with the log line.';
-const UPGRADE_MEMBER = 'Upgrade the older member, one release at a time.';
+const UPGRADE_MEMBER = "The members' versions are incompatible. Upgrade the older one, one release at a time.";
 
 /** What an operator should do about each warning and error. A test requires exactly one entry per event. */
 export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
@@ -32,7 +32,8 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   client_too_slow: 'Check that client and its network.',
   clock_went_back: "A schedule's last run is over an hour in the future. Synchronise the masters' clocks.",
   config_questionable: 'A key is unknown, has no effect or contradicts another. Fix `line` of `file`.',
-  configured_members_outdated: 'Update the `server.N` lines, or set `dynamicConfigFile`.',
+  configured_members_outdated:
+    'The `server.N` lines differ from the current membership. Update them, or set `dynamicConfigFile`.',
   connection_limit_reached: 'Find the client with too many connections, or raise `maxClientCnxns` or `maxCnxns`.',
   console_audit_unwritten: 'The preceding `console_changed` lines have the missing entries. Check the coordinators.',
   console_comparison_failed: CHECK_COORDINATOR,
@@ -82,7 +83,8 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   notices_not_delivered: 'See `reason`. The console may lack the `operator` role.',
   open_to_everybody: 'Apply [roles](../operations/access-control.md), unless the network is trusted.',
   primary_failed: 'See `reason`. The master starts a new term on its own.',
-  primary_failing: 'Tasks may not be assigned until the cause in `reason` is fixed. If it is unclear, report it as a bug.',
+  primary_failing:
+    'Tasks may not be assigned until the cause in `reason` is fixed. If it is unclear, report it as a bug.',
   problems_not_told: "Check the target's URL in `reeve notify list`.",
   process_slept: 'Check for a suspended virtual machine or an overloaded host.',
   promise_unwritten: CHECK_DISK,
@@ -111,7 +113,7 @@ export const LOG_EVENT_ACTIONS: Readonly<Record<string, string>> = {
   task_move_failed: 'If `code` is `no_node`, a znode under the root was deleted: create it again.',
   task_tree_not_followed: CHECK_COORDINATOR,
   task_unreadable: FIX_RECORD,
-  watch_limit_exceeded: 'Find out why that client sets so many watches.',
+  watch_limit_exceeded: 'The client with the most watches was disconnected. Check it for a watch leak.',
   watches_not_restored: "If it repeats, check the server's log.",
   worker_session_lost: CHECK_WORKER,
   worker_session_not_ended: CHECK_COORDINATOR,

@@ -25,8 +25,16 @@ export const QUESTIONS: Readonly<Record<Change, (which: string, to?: string) => 
 };
 
 /** Summarizes the tasks that a bulk change would affect. */
-export function countsText({ tasks, leftOut: { once }, by }: ChangeCounts, { colors, width }: Output): string {
-  const left = once === 0 ? [] : [`Skipped ${count(once, 'at-most-once task')}; pass --include-once to include them`];
+export function countsText(
+  { tasks, leftOut: { once, children }, by }: ChangeCounts,
+  { colors, width }: Output,
+): string {
+  const left = [
+    ...(once === 0
+      ? []
+      : [`Skipped ${count(once, 'task')} that would repeat at-most-once work; pass --include-once to include them`]),
+    ...(children === 0 ? [] : [`Skipped ${count(children, 'child task')} covered by the retry of a parent task`]),
+  ];
   if (tasks === 0) return ['No tasks match', ...left].join('\n');
   const others = by.length - GROUPS_MAX;
   const columns = [

@@ -182,8 +182,10 @@ function newestTaskId(preview: ChangePreview | undefined): string {
 
 function Preview({ preview }: { readonly preview: ChangePreview }) {
   const shown = preview.by.slice(0, 5);
+  const { once, children } = preview.leftOut;
+  if (shown.length === 0 && once > 0) return <p>All matching tasks would repeat at-most-once work.</p>;
   if (shown.length === 0)
-    return <p>{preview.leftOut.once > 0 ? 'All matching tasks are at-most-once tasks.' : 'No tasks match.'}</p>;
+    return <p>{children > 0 ? 'The retry of a parent task covers all matching tasks.' : 'No tasks match.'}</p>;
   const first = Math.min(...preview.by.map(({ firstAt }) => firstAt));
   const last = Math.max(...preview.by.map(({ lastAt }) => lastAt));
   return (

@@ -1,4 +1,5 @@
 /** Bulk changes of tasks, for Reeve's own processes. */
 export { type ChangeProgress, changeTasks } from './admin/change-tasks.ts';
+export { RetryScope } from './admin/retry-scope.ts';
 export { MatchingTasks } from './query/matching-tasks.ts';
 export { readUnread } from './query/read-unread.ts';

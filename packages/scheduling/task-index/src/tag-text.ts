@@ -34,3 +34,8 @@ export function decodeTags(text: string): Tags {
   const texts = text.split(DELIMITER).filter(isTagText);
   return Object.fromEntries(texts.map((one) => [one.slice(0, one.indexOf('=')), one.slice(one.indexOf('=') + 1)]));
 }
+
+/** Whether a search text has a link of this kind. */
+export function hasLink(text: string, link: TaskLink): boolean {
+  return text.includes(`${DELIMITER}${LINKS[link]}`);
+}

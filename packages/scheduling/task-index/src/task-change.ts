@@ -1,6 +1,8 @@
+import type { TaskSpec } from '@reeve/tasks';
 import type { IndexFilter } from './index-filter.ts';
 import type { IndexRows } from './index-rows.ts';
 import { type GroupKey, groupTasks, type TaskGroup } from './task-groups.ts';
+import { extractKind } from './task-kind.ts';
 import type { IndexedState } from './task-row.ts';
 
 /** The bulk operations. */
@@ -19,10 +21,20 @@ export interface ChangeChoice {
 /** A preview of a bulk operation. */
 export interface ChangeCounts {
   readonly tasks: number;
-  /** At-most-once tasks are retried only on request. */
-  readonly leftOut: { readonly once: number };
+  readonly leftOut: {
+    /** Tasks that are at-most-once, or would run an at-most-once descendant again. They are retried only on request. */
+    readonly once: number;
+    /** Tasks whose work is repeated by the retry of an ancestor. */
+    readonly children: number;
+  };
   /** Grouped by handler or command, and queue. Largest first. */
   readonly by: readonly TaskGroup[];
+}
+
+/** A selected task that is not retried after all, because of its relatives. */
+export interface LeftOutTask {
+  readonly reason: keyof ChangeCounts['leftOut'];
+  readonly spec: TaskSpec;
 }
 
 const ENDED = ['succeeded', 'failed', 'cancelled', 'lost', 'expired'] as const;
@@ -63,7 +75,7 @@ export class ChangeCount {
   readonly #choice: ChangeChoice;
   #groups = new Map<string, TaskGroup>();
   #tasks = 0;
-  #once = 0;
+  readonly #leftOut = { once: 0, children: 0 };
 
   constructor(choice: ChangeChoice) {
     this.#choice = choice;
@@ -74,25 +86,42 @@ export class ChangeCount {
     const { groups, tasks } = groupTasks(rows, chosenBy(this.#choice), BY);
     this.#tasks += tasks;
     for (const group of groups) {
-      const key = JSON.stringify([group.handler, group.command, group.queue]);
+      const key = toGroupKey(group);
       const known = this.#groups.get(key);
       this.#groups.set(key, known === undefined ? group : mergeGroups(known, group));
     }
     if (this.#groups.size > 2 * GROUPS_MAX) this.#groups = new Map(this.#largest());
     if (skipsAtMostOnce(this.#choice)) {
       const all = chosenBy({ ...this.#choice, once: 'too' });
-      this.#once += groupTasks(rows, { ...all, repeat: 'once' }, []).tasks;
+      this.#leftOut.once += groupTasks(rows, { ...all, repeat: 'once' }, []).tasks;
+    }
+    return this;
+  }
+
+  /** Subtracts tasks that `add` has counted. */
+  leaveOut(tasks: Iterable<LeftOutTask>): this {
+    for (const { reason, spec } of tasks) {
+      this.#tasks -= 1;
+      this.#leftOut[reason] += 1;
+      const key = toGroupKey(extractKind(spec));
+      const group = this.#groups.get(key);
+      if (group !== undefined && group.tasks > 1) this.#groups.set(key, { ...group, tasks: group.tasks - 1 });
+      else this.#groups.delete(key);
     }
     return this;
   }
 
   get counts(): ChangeCounts {
-    return { tasks: this.#tasks, leftOut: { once: this.#once }, by: this.#largest().map(([, group]) => group) };
+    return { tasks: this.#tasks, leftOut: { ...this.#leftOut }, by: this.#largest().map(([, group]) => group) };
   }
 
   #largest(): readonly (readonly [string, TaskGroup])[] {
     return [...this.#groups].sort(([, a], [, b]) => b.tasks - a.tasks || a.firstAt - b.firstAt).slice(0, GROUPS_MAX);
   }
+}
+
+function toGroupKey({ handler, command, queue }: Pick<TaskGroup, 'handler' | 'command' | 'queue'>): string {
+  return JSON.stringify([handler, command, queue]);
 }
 
 function mergeGroups(one: TaskGroup, other: TaskGroup): TaskGroup {

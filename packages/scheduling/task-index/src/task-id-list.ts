@@ -24,6 +24,11 @@ export class TaskIdList {
     this.#order.add(this.#order.length);
   }
 
+  /** Iterates in no particular order. */
+  *[Symbol.iterator](): Iterator<TaskId> {
+    for (let row = 0; row < this.length; row += 1) yield readWords(this.#words, row * WORDS);
+  }
+
   /** Returns the ids at positions `start` to `end`, exclusive. */
   slice(start: number, end: number): readonly TaskId[] {
     const oldestFirst = this.#order.sorted(this.#words);

@@ -12,6 +12,7 @@ import type { IndexFilter } from './index-filter.ts';
 import { IndexRows } from './index-rows.ts';
 import { Rates } from './rates.ts';
 import { selectRows } from './row-filter.ts';
+import { hasLink } from './tag-text.ts';
 import { extractKind } from './task-kind.ts';
 import { type IndexedState, type IndexedTask, STATE_NUMBERS, STATES, type WorkerPlace } from './task-row.ts';
 import { UnreadRows, type UnreadTask } from './unread-rows.ts';
@@ -272,6 +273,15 @@ export class TaskIndex {
     return selectRows(this.rows, filter)
       .newest(limit)
       .map((row) => this.rows.idOf(row));
+  }
+
+  /** Returns the matching tasks that have a parent, and those whose links were evicted. */
+  possibleChildren(filter: IndexFilter): readonly TaskId[] {
+    const { rows } = this;
+    return selectRows(rows, filter)
+      .newest(Number.POSITIVE_INFINITY)
+      .filter((row) => rows.timeOf(row) <= rows.tags.missingUntil || hasLink(rows.tags.at(row) ?? '', 'parent'))
+      .map((row) => rows.idOf(row));
   }
 
   /**

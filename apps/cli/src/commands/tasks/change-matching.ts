@@ -83,23 +83,31 @@ async function countTasks(
   reeve: Reeve,
   { choice, chosen }: Chosen,
 ): Promise<{ readonly taskIds: TaskIdList; readonly counts: ChangeCounts }> {
-  const [{ MatchingTasks }, { ChangeCount, TaskIdList }] = await Promise.all([
+  const [{ MatchingTasks, RetryScope }, { ChangeCount, TaskIdList }] = await Promise.all([
     import('@reeve/sdk/changing'),
     import('@reeve/task-index'),
   ]);
   const counted = new ChangeCount(choice);
   const taskIds = new TaskIdList();
+  const scope =
+    choice.do === 'retry' ? new RetryScope(reeve, { chosen, includeOnce: choice.once !== undefined }) : undefined;
+  const scanned = scope === undefined ? chosen : { ...chosen, state: undefined, until: undefined };
   const progress = showProgress({ label: 'tasks scanned', total: 0, stream: barStream(output) });
   try {
-    for await (const index of new MatchingTasks(reeve, chosen).all(signal)) {
+    for await (const index of new MatchingTasks(reeve, scanned).all(signal)) {
       counted.add(index.rows);
+      scope?.add(index);
       for (const taskId of index.ids(chosen)) taskIds.add(taskId);
       progress.advance(index.size);
     }
   } finally {
     progress.stop();
   }
-  return { taskIds, counts: counted.counts };
+  const leftOut = await scope?.findLeftOut(taskIds, signal);
+  if (leftOut === undefined || leftOut.size === 0) return { taskIds, counts: counted.counts };
+  const remaining = new TaskIdList();
+  for (const taskId of taskIds) if (!leftOut.has(taskId)) remaining.add(taskId);
+  return { taskIds: remaining, counts: counted.leaveOut(leftOut.values()).counts };
 }
 
 interface Confirmation {

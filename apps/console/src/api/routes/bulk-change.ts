@@ -1,5 +1,5 @@
-import { changeTasks } from '@reeve/sdk/changing';
-import { ChangeCount, chosenBy, stillFitting } from '@reeve/task-index';
+import { changeTasks, RetryScope } from '@reeve/sdk/changing';
+import { ChangeCount, chosenBy, type LeftOutTask, stillFitting } from '@reeve/task-index';
 import { isQueueName, QUEUE_NAME_RULE, type TaskId } from '@reeve/tasks';
 import * as z from 'zod';
 import { type Caller, formatAuthor, rejectReservedQueue, requireQueue, restrictFilter } from '../../auth/caller.ts';
@@ -58,13 +58,24 @@ export const CHANGE_ROUTES: readonly ApiRoute[] = [
       const upTo = body.upTo ?? (dryRun === true ? Date.now() : await readFirstUse(context));
       const choice = { ...order, filter, upTo };
       const { index } = state;
-      if (dryRun === true) {
-        const { counts } = new ChangeCount(choice).add(index.rows);
+      const chosen = chosenBy(choice);
+      const includeOnce = body.once !== undefined;
+      // Only iterated when some task has a parent.
+      const selected = { [Symbol.iterator]: () => index.ids(chosen).values() };
+      const counted = dryRun === true ? new ChangeCount(choice).add(index.rows) : undefined;
+      const leftOut =
+        body.do === 'retry'
+          ? await new RetryScope(state.reeve, { chosen, includeOnce }).add(index).findLeftOut(selected, signal)
+          : new Map<TaskId, LeftOutTask>();
+      if (counted !== undefined) {
+        const { counts } = counted.leaveOut(leftOut.values());
         return { ...counts, upTo: choice.upTo, ...describeSearchRange(state, filter) };
       }
-      const chosen = chosenBy(choice);
       const tasks = {
-        taskIds: index.ids(chosen, limit),
+        taskIds: index
+          .ids(chosen, (limit ?? Number.POSITIVE_INFINITY) + leftOut.size)
+          .filter((taskId) => !leftOut.has(taskId))
+          .slice(0, limit),
         stillFitting: async (taskIds: readonly TaskId[]) => stillFitting(index.rows, chosen, taskIds),
       };
       return changeTasks(state.reeve, { ...order, ...tasks, by: formatAuthor(caller) }, { signal });

@@ -489,7 +489,12 @@ export type WorkflowReport = z.infer<typeof workflowReport>;
 export const changePreview = z
   .object({
     tasks: count,
-    leftOut: z.object({ once: count }).describe('At-most-once tasks, which are retried only with "once": "too".'),
+    leftOut: z.object({
+      once: count.describe(
+        'Tasks that would repeat at-most-once work, their own or a descendant\'s. They are retried only with "once": "too".',
+      ),
+      children: count.describe('Tasks whose work is repeated by the retry of an ancestor.'),
+    }),
     by: z.array(group),
     upTo: time.describe('Pass this with the change to leave later tasks untouched.'),
     ...searchRange,

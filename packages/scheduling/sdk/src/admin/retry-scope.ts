@@ -1,0 +1,138 @@
+import { chunk } from '@reeve/base';
+import type { Znode } from '@reeve/client';
+import type { IndexFilter, LeftOutTask, TaskIndex } from '@reeve/task-index';
+import { readAll } from '@reeve/task-store';
+import { decodeRetried, decodeSpec, parseWorkflowName, RecordError, type TaskId, type TaskSpec } from '@reeve/tasks';
+import { getSession } from '../connection/session-access.ts';
+import type { Reeve } from '../reeve.ts';
+
+const READ_MAX = 1_000;
+
+/** A task of a family tree. The payload is dropped to bound memory. */
+interface Member {
+  readonly spec: TaskSpec;
+  readonly createdAt: number;
+  /** When it was last retried by hand, by the coordinator's clock. */
+  readonly retriedAt: number | undefined;
+}
+
+interface Selection {
+  /** The tasks to retry. */
+  readonly chosen: IndexFilter;
+  readonly includeOnce: boolean;
+}
+
+/**
+ * Finds the selected tasks that a bulk retry must leave out. A retried task submits or resumes its children, so its
+ * descendants must not be retried as well, and it would start their at-most-once work again.
+ */
+export class RetryScope {
+  readonly #reeve: Reeve;
+  readonly #selection: Selection;
+  /** Selected tasks that may have a parent, with their finish times. */
+  readonly #children = new Map<TaskId, number>();
+  /** At-most-once tasks that may have a parent, and whether each has succeeded. */
+  readonly #once = new Map<TaskId, boolean>();
+  readonly #members = new Map<TaskId, Member | undefined>();
+
+  constructor(reeve: Reeve, selection: Selection) {
+    this.#reeve = reeve;
+    this.#selection = selection;
+  }
+
+  /** Takes an index with tasks of every state: an at-most-once child counts even while it runs. */
+  add(index: TaskIndex): this {
+    const { chosen, includeOnce } = this.#selection;
+    for (const taskId of index.possibleChildren(chosen)) this.#children.set(taskId, index.get(taskId)?.finishedAt ?? 0);
+    const once = includeOnce ? [] : index.possibleChildren({ repeat: 'once', since: chosen.since });
+    for (const taskId of once) this.#once.set(taskId, index.stateOf(taskId) === 'succeeded');
+    return this;
+  }
+
+  async findLeftOut(selected: Iterable<TaskId>, signal: AbortSignal): Promise<ReadonlyMap<TaskId, LeftOutTask>> {
+    const leftOut = new Map<TaskId, LeftOutTask>();
+    await this.#readWithAncestors([...this.#children.keys(), ...this.#once.keys()], signal);
+    if (this.#members.size === 0) return leftOut;
+    const retried = new Set<TaskId>();
+    for (const taskId of selected) if (this.#members.has(taskId)) retried.add(taskId);
+    for (const [taskId, hasSucceeded] of this.#once) {
+      for (const [ancestor, { spec }] of this.#ancestorsThatRerun(taskId, { hasSucceeded })) {
+        if (retried.delete(ancestor)) leftOut.set(ancestor, { reason: 'once', spec });
+      }
+    }
+    for (const [taskId, finishedAt] of this.#children) {
+      const spec = this.#members.get(taskId)?.spec;
+      if (spec === undefined || !retried.has(taskId)) continue;
+      if (this.#isCovered(taskId, { finishedAt, retried })) leftOut.set(taskId, { reason: 'children', spec });
+    }
+    return leftOut;
+  }
+
+  /** A workflow keeps the result of a step that succeeded; any other parent submits all its children again. */
+  *#ancestorsThatRerun(
+    taskId: TaskId,
+    { hasSucceeded }: { readonly hasSucceeded: boolean },
+  ): Iterable<readonly [TaskId, Member]> {
+    let isKept = hasSucceeded;
+    for (const [ancestor, member] of this.#ancestors(taskId)) {
+      isKept &&= isWorkflow(member.spec);
+      if (!isKept) yield [ancestor, member];
+    }
+  }
+
+  /** Whether an ancestor is being retried, or has been retried since: a repeated bulk retry must skip the old children. */
+  #isCovered(
+    taskId: TaskId,
+    { finishedAt, retried }: { readonly finishedAt: number; readonly retried: ReadonlySet<TaskId> },
+  ): boolean {
+    const createdAt = this.#members.get(taskId)?.createdAt ?? 0;
+    for (const [ancestor, { spec, retriedAt = 0 }] of this.#ancestors(taskId)) {
+      // A workflow retries its steps under their old ids.
+      if (retried.has(ancestor) || retriedAt > (isWorkflow(spec) ? finishedAt : createdAt)) return true;
+    }
+    return false;
+  }
+
+  *#ancestors(taskId: TaskId): Iterable<readonly [TaskId, Member]> {
+    // Deleting and resubmitting ids can form a cycle.
+    const seen = new Set([taskId]);
+    let parent = this.#members.get(taskId)?.spec.parent;
+    while (parent !== undefined && !seen.has(parent)) {
+      const member = this.#members.get(parent);
+      if (member === undefined) return;
+      seen.add(parent);
+      yield [parent, member];
+      parent = member.spec.parent;
+    }
+  }
+
+  async #readWithAncestors(taskIds: readonly TaskId[], signal: AbortSignal): Promise<void> {
+    const { link, layout } = getSession(this.#reeve);
+    for (let unread = [...new Set(taskIds)]; unread.length > 0; ) {
+      for (const some of chunk(unread, READ_MAX)) {
+        const paths = some.map((taskId) => layout.task(taskId));
+        const results = await link.run((client, request) => readAll(client, paths, request), { signal });
+        for (const [at, result] of results.entries()) {
+          this.#members.set(some[at] as TaskId, 'data' in result ? toMember(result) : undefined);
+        }
+      }
+      const parents = unread.flatMap((taskId) => this.#members.get(taskId)?.spec.parent ?? []);
+      unread = [...new Set(parents)].filter((parent) => !this.#members.has(parent));
+    }
+  }
+}
+
+function toMember({ data, stat }: Znode): Member | undefined {
+  try {
+    const spec = decodeSpec(data);
+    const work = spec.work.kind === 'handler' ? { ...spec.work, payload: null } : spec.work;
+    return { spec: { ...spec, work }, createdAt: stat.ctime, retriedAt: decodeRetried(data) && stat.mtime };
+  } catch (error) {
+    if (error instanceof RecordError) return undefined;
+    throw error;
+  }
+}
+
+function isWorkflow({ work }: TaskSpec): boolean {
+  return work.kind === 'handler' && parseWorkflowName(work.handler) !== undefined;
+}

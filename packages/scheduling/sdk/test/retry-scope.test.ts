@@ -1,0 +1,80 @@
+import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { chosenBy } from '@reeve/task-index';
+import { workflowHandler } from '@reeve/tasks';
+import { eventually } from '@reeve/testkit';
+import { MatchingTasks, RetryScope } from '../src/changing.ts';
+import { setCurrentTaskProvider } from '../src/handlers/current-task.ts';
+import type { Reeve, TaskId } from '../src/index.ts';
+import { Stage } from './stage.ts';
+
+let stage: Stage;
+let reeve: Reeve;
+
+beforeEach(async () => {
+  stage = await Stage.open();
+  reeve = await stage.reeve();
+});
+afterEach(() => setCurrentTaskProvider(() => undefined));
+
+async function finished(
+  handler: string,
+  {
+    parent,
+    once = false,
+    outcome = 'failed',
+  }: { parent?: TaskId; once?: boolean; outcome?: 'failed' | 'succeeded' } = {},
+) {
+  setCurrentTaskProvider(() => parent);
+  const { taskId } = await reeve.submit(handler, null, { once });
+  await stage.finish([taskId], { outcome });
+  return taskId;
+}
+
+/** Why a retry of all failed tasks leaves out each task that it leaves out. */
+async function leftOut({ includeOnce = false } = {}) {
+  const { signal } = new AbortController();
+  const chosen = chosenBy({ do: 'retry', filter: {}, upTo: Date.now() + 1_000, once: includeOnce ? 'too' : undefined });
+  const scope = new RetryScope(reeve, { chosen, includeOnce });
+  const selected: TaskId[] = [];
+  for await (const index of new MatchingTasks(reeve, {}).all(signal)) {
+    scope.add(index);
+    selected.push(...index.ids(chosen));
+  }
+  return Object.fromEntries(
+    [...(await scope.findLeftOut(selected, signal))].map(([taskId, { reason }]) => [taskId, reason]),
+  );
+}
+
+describe('RetryScope', () => {
+  test('leaves out the descendants of a retried task', async () => {
+    const root = await finished('root');
+    const child = await finished('child', { parent: root, outcome: 'succeeded' });
+    const grandchild = await finished('grandchild', { parent: child });
+    await finished('child', { parent: await finished('root', { outcome: 'succeeded' }) });
+    expect(await leftOut()).toEqual({ [grandchild]: 'children' });
+  });
+
+  test('leaves out the child of an earlier run', async () => {
+    const parent = await finished('parent');
+    const child = await finished('child', { parent });
+    const createdBy = Date.now();
+    await eventually(() => Date.now() > createdBy + 5, { what: 'a later timestamp' });
+    await reeve.task(parent).retry();
+    expect(await leftOut()).toEqual({ [child]: 'children' });
+  });
+
+  test('leaves out a parent that would submit an at-most-once child again, but not its other children', async () => {
+    const parent = await finished('parent');
+    await finished('charge', { parent, once: true, outcome: 'succeeded' });
+    const mail = await finished('mail', { parent });
+    expect(await leftOut()).toEqual({ [parent]: 'once' });
+    expect(await leftOut({ includeOnce: true })).toEqual({ [mail]: 'children' });
+  });
+
+  test('leaves out a workflow only if its at-most-once step has not succeeded', async () => {
+    const [paid, unpaid] = [await finished(workflowHandler('order')), await finished(workflowHandler('order'))];
+    await finished('charge', { parent: paid, once: true, outcome: 'succeeded' });
+    await finished('charge', { parent: unpaid, once: true });
+    expect(await leftOut()).toEqual({ [unpaid]: 'once' });
+  });
+});

@@ -1,12 +1,15 @@
 import type { Clock } from '@reeve/base';
 import type { Coordination, TransactionPart } from '@reeve/client';
-import { type PrimaryStore, TaskStore } from '@reeve/task-store';
+import { type PrimaryStore, readAll, TaskStore } from '@reeve/task-store';
 import {
   buckets,
   buildCompletionNotice,
   type Layout,
   newTaskParts,
+  parseMarkName,
   type RecordResult,
+  type Refusal,
+  type Subscription,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
@@ -33,10 +36,10 @@ export class NoticeController implements Controller {
   readonly dueAt = undefined;
   readonly #options: NoticeControllerOptions;
   readonly #folder: string;
-  /** Marked tasks that have not finished. */
-  readonly #awaited = new Set<TaskId>();
-  /** Marked tasks that have finished or were deleted. */
-  readonly #due = new Set<TaskId>();
+  /** The names of the markers of unfinished tasks. */
+  readonly #awaited = new Map<TaskId, Set<string>>();
+  /** The names of the markers of finished or deleted tasks. */
+  readonly #due = new Set<string>();
   #phase: 'never read' | 'idle' | 'busy' = 'never read';
 
   constructor(options: NoticeControllerOptions) {
@@ -47,10 +50,10 @@ export class NoticeController implements Controller {
   changed(path: string, type: EventType): void {
     const isMark = path.startsWith(this.#folder);
     if (!isMark && this.#awaited.size === 0) return;
-    const taskId = path.slice(path.lastIndexOf('/') + 1) as TaskId;
-    if (isMark && type === 'deleted') this.#forget(taskId);
-    else if (isMark && type === 'created') this.#awaited.add(taskId);
-    if (this.#awaited.has(taskId)) this.#check(taskId);
+    const name = path.slice(path.lastIndexOf('/') + 1);
+    if (!isMark) this.#check(name as TaskId);
+    else if (type === 'deleted') this.#forget(name);
+    else if (type === 'created') this.#await(name);
   }
 
   work(): (() => Promise<void>) | undefined {
@@ -64,78 +67,101 @@ export class NoticeController implements Controller {
     };
   }
 
-  #await(taskId: TaskId): void {
-    this.#awaited.add(taskId);
+  #await(name: string): void {
+    const { taskId } = parseMarkName(name);
+    this.#awaited.set(taskId, (this.#awaited.get(taskId) ?? new Set<string>()).add(name));
     this.#check(taskId);
   }
 
   #check(taskId: TaskId): void {
-    if (this.#options.isUnfinished(taskId)) return;
+    const names = this.#awaited.get(taskId);
+    if (names === undefined || this.#options.isUnfinished(taskId)) return;
     this.#awaited.delete(taskId);
-    this.#due.add(taskId);
+    for (const name of names) this.#due.add(name);
   }
 
-  #forget(taskId: TaskId): void {
-    this.#awaited.delete(taskId);
-    this.#due.delete(taskId);
+  #forget(name: string): void {
+    const { taskId } = parseMarkName(name);
+    const names = this.#awaited.get(taskId);
+    names?.delete(name);
+    if (names?.size === 0) this.#awaited.delete(taskId);
+    this.#due.delete(name);
   }
 
   async #load(): Promise<void> {
     const folders = buckets.map((bucket) => ({ op: 'getChildren', path: `${this.#folder}${bucket}` }) as const);
     for (const listed of await this.#options.client.multiRead(folders)) {
-      if (!('children' in listed)) continue;
-      for (const name of listed.children as readonly TaskId[]) this.#await(name);
+      if ('children' in listed) for (const name of listed.children) this.#await(name);
     }
   }
 
-  async #notify(taskIds: readonly TaskId[]): Promise<void> {
-    const { client, layout, store } = this.#options;
+  async #notify(names: readonly string[]): Promise<void> {
+    const { store } = this.#options;
+    const writes: MarkWrite[] = [];
+    for (const mark of await this.#read(names)) {
+      this.#forget(mark.name);
+      // The task was retried. Wait for that run, which may already have finished since the read.
+      if (mark.spec?.kind === 'found' && mark.status?.kind === 'missing') this.#await(mark.name);
+      else writes.push(this.#plan(mark));
+    }
+    const refusals = await store.write({ items: writes, partsOf: ({ unmark, submit }) => [...unmark, ...submit] });
+    const duplicates = writes.filter((_, at) => refusals[at]?.code === 'node_exists');
+    const again = await store.write({ items: duplicates, partsOf: ({ unmark }) => unmark });
+    const isStale = ({ unmark }: MarkWrite, refusal: Refusal | undefined) =>
+      refusal !== undefined && unmark[refusal.part]?.op === 'check';
+    const stale = [
+      ...writes.filter((write, at) => isStale(write, refusals[at])),
+      ...duplicates.filter((write, at) => isStale(write, again[at])),
+    ];
+    for (const { name } of stale) this.#await(name);
+  }
+
+  async #read(names: readonly string[]): Promise<readonly DueMark[]> {
+    const { client, layout } = this.#options;
     const tasks = new TaskStore(client, layout);
+    const marks = names.map((name) => ({ name, ...parseMarkName(name) }));
+    const taskIds = marks.map(({ taskId }) => taskId);
+    const urls = await readAll(
+      client,
+      names.map((name) => layout.notice(name as TaskId)),
+    );
     // In this order, an unchanged version of the spec proves that the status belongs to the same run.
     const specs = await tasks.readSpecs(taskIds);
     const statuses = await tasks.readStatuses(taskIds);
-    const finished = taskIds.flatMap((taskId, at) => {
-      this.#forget(taskId);
-      const [spec, status] = [specs[at], statuses[at]];
-      if (spec?.kind !== 'found' || status?.kind !== 'missing')
-        return [{ taskId, guard: this.#guard(taskId, spec), parts: this.#buildParts(taskId, spec, status) }];
-      // The task was retried. Wait for that run, which may already have finished since the read.
-      this.#await(taskId);
-      return [];
+    return marks.map(({ name, taskId, hash }, at) => {
+      const url = urls[at];
+      const subscription =
+        hash !== undefined && url !== undefined && 'data' in url ? { hash, url: String(url.data) } : undefined;
+      return { name, taskId, subscription, spec: specs[at], status: statuses[at] };
     });
-    const refusals = await store.write({ items: finished, partsOf: ({ guard, parts }) => [guard, ...parts] });
-    const refusedAt = (part: number) => finished.filter((_, at) => refusals[at]?.part === part);
-    // The notification task exists already.
-    const duplicates = refusedAt(2);
-    const again = await store.write({
-      items: duplicates,
-      partsOf: ({ taskId, guard }) => [guard, this.#unmark(taskId)],
-    });
-    // The task was retried or deleted after it was read.
-    for (const { taskId } of [...refusedAt(0), ...duplicates.filter((_, at) => again[at]?.part === 0)])
-      this.#await(taskId);
   }
 
-  /** A manual retry keeps the mark for its own run, so the mark is removed only while the task is unchanged. */
-  #guard(taskId: TaskId, spec: RecordResult<TaskSpec> | undefined): TransactionPart {
-    const { layout } = this.#options;
-    if (spec?.kind !== 'found') return { op: 'check', path: layout.notices };
-    return { op: 'check', path: layout.task(taskId), version: spec.version };
-  }
-
-  #buildParts(
-    taskId: TaskId,
-    spec: RecordResult<TaskSpec> | undefined,
-    status: RecordResult<TaskStatus> | undefined,
-  ): readonly TransactionPart[] {
+  #plan({ name, taskId, subscription, spec, status }: DueMark): MarkWrite {
     const { layout, clock } = this.#options;
+    const remove = { op: 'delete', path: layout.notice(name as TaskId) } as const;
     // A deleted or unreadable task gets no notification.
-    if (spec?.kind !== 'found' || status?.kind !== 'found') return [this.#unmark(taskId)];
-    const notice = buildCompletionNotice({ taskId, spec: spec.value }, { status: status.value, now: clock.now() });
-    return [this.#unmark(taskId), ...(notice === undefined ? [] : newTaskParts(layout, notice))];
+    if (spec?.kind !== 'found' || status?.kind !== 'found') return { name, unmark: [remove], submit: [] };
+    // A manual retry keeps the marker for its own run, so the marker is removed only while the task is unchanged.
+    const guard = { op: 'check', path: layout.task(taskId), version: spec.version } as const;
+    const notice = buildCompletionNotice(
+      { taskId, spec: spec.value },
+      { status: status.value, now: clock.now(), subscription },
+    );
+    return { name, unmark: [guard, remove], submit: notice === undefined ? [] : newTaskParts(layout, notice) };
   }
+}
 
-  #unmark(taskId: TaskId): TransactionPart {
-    return { op: 'delete', path: this.#options.layout.notice(taskId) };
-  }
+interface DueMark {
+  readonly name: string;
+  readonly taskId: TaskId;
+  readonly subscription: Subscription | undefined;
+  readonly spec: RecordResult<TaskSpec> | undefined;
+  readonly status: RecordResult<TaskStatus> | undefined;
+}
+
+interface MarkWrite {
+  readonly name: string;
+  readonly unmark: readonly TransactionPart[];
+  /** Creates the notification task. */
+  readonly submit: readonly TransactionPart[];
 }

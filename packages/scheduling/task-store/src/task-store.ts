@@ -19,6 +19,8 @@ import {
   type Refusal,
   type Retried,
   type RetryRecord,
+  type Subscription,
+  subscriptionMark,
   type TaskId,
   type TaskSpec,
   type TaskStatus,
@@ -73,6 +75,17 @@ export class TaskStore {
       throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
     this.#checkFolders(refusals);
     return items.flatMap(({ taskId }, at) => (refusals[at] === undefined ? [] : [taskId]));
+  }
+
+  /** Adds webhooks to tasks that others have submitted. Idempotent. */
+  async subscribe(
+    items: readonly (Subscription & { readonly taskId: TaskId })[],
+    options?: RequestOptions,
+  ): Promise<void> {
+    const partsOf = (item: (typeof items)[number]) => [subscriptionMark(this.#layout, item.taskId, item)];
+    const refusals = await writeMulti(this.#client, { items, partsOf }, options);
+    if (refusals.some((refusal) => refusal?.code === 'no_node'))
+      throw new TaskStoreError({ code: 'notices_missing', root: this.#layout.root });
   }
 
   /**

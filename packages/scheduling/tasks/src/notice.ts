@@ -75,22 +75,44 @@ export function buildNoticeTask(
   return { taskId, spec };
 }
 
-/** Builds the notification task for a finished task. The same completion always yields the same id. */
-export function buildCompletionNotice(
-  { taskId, spec }: NewTask,
-  { status, now }: { readonly status: TaskStatus; readonly now: number },
-): NewTask | undefined {
-  if (spec.notify === undefined) return undefined;
-  const event = buildCompletionEvent({ taskId, spec }, status);
-  return buildNoticeTask({ to: spec.notify, event }, { taskId: noticeId(taskId, status.finishedAt), now });
+/** A webhook of a submit that joined the task through its unique key. */
+export interface Subscription {
+  readonly url: string;
+  /** A hash of the URL: `SUBSCRIPTION_HASH_DIGITS` hexadecimal digits. */
+  readonly hash: string;
 }
 
-function noticeId(taskId: TaskId, finishedAt: number): TaskId {
-  const bytes = Buffer.from(taskId.replaceAll('-', '').slice(-2 * TASK_ID_RANDOM_BYTES), 'hex');
-  return newTaskId(
-    Math.floor(finishedAt),
-    bytes.map((byte) => byte ^ MASK),
-  );
+export const SUBSCRIPTION_HASH_DIGITS = 2 * TASK_ID_RANDOM_BYTES;
+
+/** A subscription is a marker named `<hash>~<taskId>` that holds the URL. It sorts into the bucket of its task. */
+export function subscriptionMark(layout: Layout, taskId: TaskId, { url, hash }: Subscription): TransactionPart {
+  return { op: 'create', path: layout.notice(`${hash}~${taskId}` as TaskId), data: Buffer.from(url) };
+}
+
+/** Splits the name of a marker. The marker of the task's own webhook has no hash. */
+export function parseMarkName(name: string): { readonly taskId: TaskId; readonly hash: string | undefined } {
+  const at = name.indexOf('~');
+  return { taskId: name.slice(at + 1) as TaskId, hash: at < 0 ? undefined : name.slice(0, at) };
+}
+
+interface CompletionNoticeOptions {
+  readonly status: TaskStatus;
+  readonly now: number;
+  readonly subscription?: Subscription | undefined;
+}
+
+/** Builds the task that reports a completion. The same completion and URL always give the same id. */
+export function buildCompletionNotice(
+  task: NewTask,
+  { status, now, subscription }: CompletionNoticeOptions,
+): NewTask | undefined {
+  const to = subscription?.url ?? task.spec.notify;
+  if (to === undefined) return undefined;
+  const salt = Buffer.from(to === task.spec.notify ? '' : (subscription?.hash ?? ''), 'hex');
+  const bytes = Buffer.from(task.taskId.replaceAll('-', '').slice(-2 * TASK_ID_RANDOM_BYTES), 'hex');
+  const random = bytes.map((byte, at) => byte ^ MASK ^ (salt[at] ?? 0));
+  const event = buildCompletionEvent(task, status);
+  return buildNoticeTask({ to, event }, { taskId: newTaskId(Math.floor(status.finishedAt), random), now });
 }
 
 function buildCompletionEvent({ taskId, spec }: NewTask, status: TaskStatus): NoticeEvent {

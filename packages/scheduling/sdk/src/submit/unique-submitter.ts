@@ -1,8 +1,11 @@
+import { createHash } from 'node:crypto';
 import { type Backoff, backoffMs } from '@reeve/base';
-import { type UniqueOutcome, UniqueStore, type UniqueTask } from '@reeve/task-store';
+import { TaskStore, type UniqueOutcome, UniqueStore, type UniqueTask } from '@reeve/task-store';
 import type { Layout, TaskId } from '@reeve/tasks';
+import { SUBSCRIPTION_HASH_DIGITS } from '@reeve/tasks';
 import type { CallOptions } from '../connection/call.ts';
 import type { ReconnectingClient } from '../connection/reconnecting-client.ts';
+import type { UniqueThen } from './unique-options.ts';
 
 /**
  * The outcome of a submit: a new task, an existing task with the same id, or the task that holds the deduplication key.
@@ -18,7 +21,7 @@ const contention: Backoff = { baseMs: 2, factor: 2, ceilingMs: 200, jitter: 1 };
 /** Submits tasks with deduplication keys, retrying conflicts until each one is created or has joined another task. */
 export async function submitUnique(
   { link, layout }: { readonly link: ReconnectingClient; readonly layout: Layout },
-  tasks: readonly UniqueTask[],
+  tasks: readonly (UniqueTask & { readonly ifTaken: UniqueThen })[],
   options: CallOptions,
 ): Promise<readonly Placed[]> {
   // Declared outside the retried work, so that decided outcomes survive a lost connection.
@@ -36,6 +39,14 @@ export async function submitUnique(
       if (failedRounds > 0) await call.pause(backoffMs(contention, failedRounds, Math.random));
     }
   }, options);
+  const subscriptions = tasks.flatMap(({ taskId, spec: { notify: url }, ifTaken }) => {
+    const holder = placed.get(taskId);
+    if (url === undefined || holder?.how !== 'joined' || ifTaken === 'refuse') return [];
+    const hash = createHash('sha256').update(url).digest('hex').slice(0, SUBSCRIPTION_HASH_DIGITS);
+    return [{ taskId: holder.taskId, url, hash }];
+  });
+  if (subscriptions.length > 0)
+    await link.run((client, request) => new TaskStore(client, layout).subscribe(subscriptions, request), options);
   return tasks.map(({ taskId }) => placed.get(taskId) as Placed);
 }
 

@@ -1,0 +1,36 @@
+import { expect, test } from '@jest/globals';
+import { buckets, NOTICE_QUEUE, type Notice, SUBSCRIPTION_HASH_DIGITS, type TaskId } from '@reeve/tasks';
+import { atTestEnd, eventually } from '@reeve/testkit';
+import { RestartableCoordinator, Stage } from './stage.ts';
+
+test('NoticeController notifies the webhook of a task and of each submit that joined it, once each', async () => {
+  const coordinator = new RestartableCoordinator();
+  await coordinator.start();
+  atTestEnd(() => coordinator.stop());
+  const stage = await Stage.open(coordinator, '/notices');
+  await stage.master('m');
+  const worker = await stage.worker('w');
+  const taskId = await stage.submit({ notify: 'https://example.com/a' });
+  const joined = ['a', 'b', 'b', 'c'].map((name) => ({
+    taskId,
+    url: `https://example.com/${name}`,
+    hash: name.repeat(SUBSCRIPTION_HASH_DIGITS),
+  }));
+  await stage.store.subscribe(joined);
+  await worker.has(taskId);
+  await worker.end(taskId);
+
+  const list = async (folder: string) => {
+    const results = await stage.client.multiRead(
+      buckets.map((bucket) => ({ op: 'getChildren', path: `${folder}/${bucket}` })),
+    );
+    return results.flatMap((result) => ('children' in result ? (result.children as TaskId[]) : []));
+  };
+  await eventually(async () => (await list(stage.layout.notices)).length === 0, { what: 'the removal of all markers' });
+  const urls = (await stage.store.readSpecs(await list(stage.layout.tasks))).flatMap((spec) =>
+    spec.kind === 'found' && spec.value.queue === NOTICE_QUEUE && spec.value.work.kind === 'handler'
+      ? [(spec.value.work.payload as Notice).to]
+      : [],
+  );
+  expect(urls.toSorted()).toEqual(['a', 'b', 'c'].map((name) => `https://example.com/${name}`));
+});

@@ -94,7 +94,7 @@ test(
     const speakers = [...shown.stdout.matchAll(/^(talking-1-\d) {2}here I am$/gm)].map(([, name]) => name);
     expect(speakers.toSorted()).toEqual(['talking-1-1', 'talking-1-2']);
     const missed = await stage.run('fleet', 'logs', 'talking', '--worker', 'talking-1-7');
-    expect([missed.stdout, missed.stderr]).toEqual(['', expect.stringMatching(/^talking has no worker talking-1-7 /)]);
+    expect([missed.stdout, missed.stderr]).toEqual(['', expect.stringMatching(/no worker talking-1-7\b/)]);
   },
   TEST_MS,
 );

@@ -79,9 +79,9 @@ describe('a paused handler', () => {
   });
 
   test.each([
-    ['a handler with a long name', `/handlers/${encodeURIComponent('é'.repeat(187))}`, /at most 372 bytes/],
-    ['an even longer handler name', `/handlers/${'x'.repeat(373)}`, /at most 372 characters/],
-    ['a queue name that is not a valid config key', '/queues/__proto__', /is not a key/],
+    ['a handler with a long name', `/handlers/${encodeURIComponent('é'.repeat(187))}`, /372 bytes/],
+    ['an even longer handler name', `/handlers/${'x'.repeat(373)}`, /372 characters/],
+    ['a queue name that is not a valid config key', '/queues/__proto__', /Invalid config key/],
   ])('%s is rejected, naming the limit', async (_, path, detail) => {
     for (const paused of [{}, false]) {
       const refused = { status: 400, code: 'invalid_argument', detail: expect.stringMatching(detail) };

@@ -50,7 +50,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'move-while-disconnected': {
     bug: 'the primary keeps a cached spec of a task that was moved while it was disconnected',
-    patches: [remove('parts.specs.forget();')],
+    patches: [remove('options.specs.forget();')],
     profile: 'outage',
     rules: ['progress'],
   },
@@ -76,7 +76,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     bug: 'a new primary matches specs with the wrong tasks when an attempt ends during the read',
     patches: [
       {
-        find: 'return asked.map(({ spec, retry }) => ({',
+        find: 'return unread.map(({ spec, retry }) => ({',
         replace: `return tasks
           .map((task) => ({ spec: task.requirements ? [] : [1], retry: task.retryUnread ? [1] : [] }))
           .map(({ spec, retry }) => ({`,
@@ -87,7 +87,7 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
   },
   'cancelled-workflow-without-worker': {
     bug: 'a workflow that is cancelled while it has no worker ends without its clean-up step',
-    patches: [{ find: 'return cancelWanted && !isBegunWorkflow;', replace: 'return cancelWanted;' }],
+    patches: [remove('&& !isBegunWorkflow;')],
     profile: 'restarts',
     rules: ['workflow'],
   },

@@ -14,7 +14,6 @@ export class Recorder {
   readonly ledger = new Ledger((violation) => this.report(violation));
   readonly #nowMs: () => number;
   readonly #write: ((line: string) => void) | undefined;
-  readonly #hash = createHash('sha1');
   #position = 0;
 
   constructor(nowMs: () => number, write: ((line: string) => void) | undefined) {
@@ -40,8 +39,7 @@ export class Recorder {
     this.violations.push(violation);
   }
 
-  commit({ zxid, payload, logged: { txn, session } }: CommittedTxn): void {
-    this.#hash.update(payload);
+  commit({ zxid, logged: { txn, session } }: CommittedTxn): void {
     const changes: Change[] = [];
     for (const part of txn.kind === 'multi' ? txn.parts : [txn]) {
       if (!('path' in part) || part.kind === 'set_acl' || BUCKET_FOLDER.test(part.path)) continue;
@@ -66,9 +64,9 @@ export class Recorder {
 
   /** A hash of the commit log, the attempts and the calls. Equal plans have equal fingerprints. */
   fingerprint(): string {
-    const { attempts, calls } = this.history;
-    return this.#hash
-      .update(JSON.stringify([attempts, calls]))
+    // Stored errors have stack traces, which differ with the path of the bundle and the state of Node.
+    const history = JSON.stringify(this.history, (key, value: unknown) => (key === 'stack' ? undefined : value));
+    return createHash('sha1').update(history)
       .digest('hex')
       .slice(0, 12);
   }

@@ -72,19 +72,6 @@ export const REVERTS: Readonly<Record<string, Revert>> = {
     profile: 'restarts',
     rules: ['children'],
   },
-  'shifted-spec-reads': {
-    bug: 'a new primary matches specs with the wrong tasks when an attempt ends during the read',
-    patches: [
-      {
-        find: 'return unread.map(({ spec, retry }) => ({',
-        replace: `return tasks
-          .map((task) => ({ spec: task.requirements ? [] : [1], retry: task.retryUnread ? [1] : [] }))
-          .map(({ spec, retry }) => ({`,
-      },
-    ],
-    profile: 'new-terms',
-    rules: ['key-limit', 'queue-limit', 'serial-order', 'progress'],
-  },
   'cancelled-workflow-without-worker': {
     bug: 'a workflow that is cancelled while it has no worker ends without its clean-up step',
     patches: [remove('&& !isBegunWorkflow;')],

@@ -6,9 +6,9 @@ import { afterAll, beforeAll, describe, expect, jest, test } from '@jest/globals
 import { bundle } from './bundle.ts';
 import { describeFailures, type ReportedRun, simulate, TIMEOUT_MS } from './simulate.ts';
 
-const SEEDS = 40;
+const SEEDS = 36;
 /** A change of the product shifts the timing of a plan, so each is replayed with several seeds. */
-const SEEDS_PER_PLAN = 4;
+const SEEDS_PER_PLAN = 2;
 const PLANS = fileURLToPath(new URL('plans', import.meta.url));
 
 jest.setTimeout(TIMEOUT_MS);

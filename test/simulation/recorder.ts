@@ -66,9 +66,7 @@ export class Recorder {
   fingerprint(): string {
     // Stored errors have stack traces, which differ with the path of the bundle and the state of Node.
     const history = JSON.stringify(this.history, (key, value: unknown) => (key === 'stack' ? undefined : value));
-    return createHash('sha1').update(history)
-      .digest('hex')
-      .slice(0, 12);
+    return createHash('sha1').update(history).digest('hex').slice(0, 12);
   }
 }
 

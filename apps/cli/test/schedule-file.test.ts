@@ -32,6 +32,7 @@ describe('readSchedules()', () => {
       '{\n\t"a": {\n\t\t"cron": "@daily",\n\t\t"task": {"argv": ["ls"]}}}',
       { cron: '@daily', task: ls },
     ],
+    ['with CR line endings', '# jobs\ra:\r  cron: "@daily"\r  task: {argv: [ls]}', { cron: '@daily', task: ls }],
     ['as a list', '- name: a\n  cron: "@daily"\n  task: {argv: [ls]}', { cron: '@daily', task: ls }],
     ['below one key', 'schedules:\n  a: {cron: "@daily", task: {argv: [ls]}}', { cron: '@daily', task: ls }],
     [
@@ -65,6 +66,7 @@ describe('readSchedules()', () => {
 
   test.each([
     ['a:\n  cron: * * * * *', 'f: line 2 needs quotes'],
+    ['a:\n  every:\u00a01h\n  task: {argv: [ls]}', 'line 2 has a no-break space'],
     ['a:\n  cron: @daily', 'f: line 2 needs quotes'],
     ['a:\n\tcron: x', 'f: line 2 is not valid YAML: Tabs'],
     ['a: {every: 1h, task: {argv: [ls]}}\na: {}', 'f: line 2 repeats the key "a"'],

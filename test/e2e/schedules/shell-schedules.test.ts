@@ -117,11 +117,15 @@ describe('reeve schedules', () => {
   });
 
   test.each([
-    ['the task that is in the way', ['--', 'sleep', '1000'], /running .* skipped .*, as task [0-9a-f-]{36} runs on /],
+    [
+      'the task that is in the way',
+      ['--', 'sleep', '1000'],
+      /running .* skipped .* because task [0-9a-f-]{36} is running on /,
+    ],
     [
       'who is missing',
       ['--queue', 'nobody', '--', 'ls'],
-      /waiting .* task [0-9a-f-]{36} waits: no worker serves queue /,
+      /waiting .* task [0-9a-f-]{36} is waiting: no worker serves queue /,
     ],
     ['why the last task failed', ['--', 'no-such-command'], /failed .* command not found/],
   ])('list names %s', async (what, words, note) => {
@@ -139,10 +143,10 @@ describe('reeve schedules', () => {
     [['--cron', '@daily', '--zone', 'CET', '--', 'x'], 'Europe/Berlin'],
     [['--cron', '@daily', '--from', 'soon', '--', 'x'], '2026-12-31'],
     [['--cron', '@daily', '--from', '2030-01-02', '--to', '2030-01-01', '--', 'x'], 'must be after'],
-    [['--cron', '“30 2 * * *”', '--', 'x'], 'quotes are no part'],
+    [['--cron', '“30 2 * * *”', '--', 'x'], 'remove the quotes'],
     [['--every', '2d', '--', 'x'], 'cron expression'],
     [['--every', '1h'], 'requires a task'],
-    [['--', 'x'], 'when'],
+    [['--', 'x'], 'requires --cron'],
   ])('put %j is refused with advice', async (words, advice) => {
     expect(await run('put', 'wrong', ...words)).toMatchObject({ code: 2, stderr: expect.stringContaining(advice) });
   });

@@ -50,12 +50,15 @@ export function textBelow(...keys: readonly string[]): YamlOptions['classify'] {
 export function readYaml(text: string, options: YamlOptions): Parsed<readonly unknown[]> {
   const indented = text.split('\n').findIndex((line) => /^\s*\u00a0/.test(line));
   if (indented >= 0) return { problem: `line ${indented + 1} is indented with no-break spaces; use ordinary spaces` };
+  const afterKey = text.split('\n').findIndex((line) => /^[\s-]*[\w.-]+:\u00a0/.test(line));
   const lineCounter = new LineCounter();
   // In JSON, `1.0` is unambiguously a number.
   const own = isJson(text) ? { classify: withoutItems(options.classify) } : options;
   const values: unknown[] = [];
   for (const document of parseAllDocuments(text, { lineCounter, merge: false, uniqueKeys: false })) {
     const [error] = document.errors;
+    if (error !== undefined && afterKey >= 0)
+      return { problem: `line ${afterKey + 1} has a no-break space after the colon; use an ordinary space` };
     if (error !== undefined) return { problem: describeSyntaxError(error) };
     try {
       values.push(new Converter(document, lineCounter, own).convert(document.contents));

@@ -1,3 +1,5 @@
 /** `reeve/testing`: helpers for testing handlers and applications. */
-export { type HandlerRun, type RunHandlerOptions, runHandler } from './testing/run-handler.ts';
+export type { SubmittedChild } from './testing/child-answers.ts';
+export { runHandler } from './testing/run-handler.ts';
+export type { HandlerRun, RunHandlerOptions } from './testing/run-handler-types.ts';
 export { type StartReeveOptions, startReeve, type TestReeve } from './testing/start-reeve.ts';

@@ -1,17 +1,36 @@
 import { toTaskError } from '@reeve/execution/runtime';
-import { checkTask, newTaskId, ReeveError, type TaskId, type TaskReport, type TaskStatus } from '@reeve/sdk';
+import {
+  type ChildOptions,
+  checkTask,
+  newTaskId,
+  ReeveError,
+  type TaskId,
+  type TaskReport,
+  type TaskStatus,
+} from '@reeve/sdk';
 import type { ChildAnswer, ChildRequest } from '@reeve/sdk/in-handler';
 import { buildSpec } from '@reeve/sdk/requests';
 
 /** Mocks of child tasks, by handler name. The return value is the result, and a throw is a failure. */
 export type ChildHandlers = Readonly<Record<string, (payload: never) => unknown>>;
 
+/** A child task that a handler under test has submitted. */
+export interface SubmittedChild {
+  readonly taskId: TaskId;
+  readonly handler: string;
+  readonly payload: unknown;
+  /** The options of the submit, after a round trip through JSON. */
+  readonly options: ChildOptions;
+}
+
 type Submit = Extract<ChildRequest, { do: 'submit' }>;
 
 interface Child {
   readonly taskId: TaskId;
   readonly task: Submit['task'];
-  status: Promise<TaskStatus>;
+  readonly childKey: string | undefined;
+  /** Undefined if the child has no mock. */
+  status: Promise<TaskStatus> | undefined;
 }
 
 /** Serves the child task requests of a handler under test from mocks. */
@@ -23,6 +42,15 @@ export class ChildAnswers {
 
   constructor(handlers: ChildHandlers) {
     this.#handlers = handlers;
+  }
+
+  get submitted(): readonly SubmittedChild[] {
+    return [...this.#children.values()].map(({ taskId, childKey, task: { handler, payload, ...options } }) => ({
+      taskId,
+      handler,
+      payload,
+      options: { ...options, ...(childKey !== undefined && { childKey }) },
+    }));
   }
 
   async answer(request: ChildRequest): Promise<ChildAnswer> {
@@ -40,6 +68,7 @@ export class ChildAnswers {
       throw new ReeveError({ code: 'invalid_argument' }, 'Only workflows can submit steps');
     const child = this.#children.get(request.taskId) as Child;
     if (request.do === 'retry') child.status = this.#run(child.task);
+    if (child.status === undefined) throw missingMockError(child.task.handler);
     const status = await child.status;
     if (request.do === 'describe') return buildReport(child, status);
     if (request.do !== 'cancel') return status;
@@ -52,20 +81,22 @@ export class ChildAnswers {
     const known = this.#marked.get(name);
     if (known !== undefined) return known;
     checkTask(task);
-    const child = { taskId: (task.id as TaskId | undefined) ?? newTaskId(), task, status: this.#run(task) };
+    const childKey = mark !== undefined && 'key' in mark ? mark.key : undefined;
+    const child = { taskId: (task.id as TaskId | undefined) ?? newTaskId(), task, childKey, status: this.#run(task) };
     this.#children.set(child.taskId, child);
     this.#marked.set(name, child);
     return child;
   }
 
-  #run({ handler, payload }: Submit['task']): Promise<TaskStatus> {
+  #run({ handler, payload }: Submit['task']): Promise<TaskStatus> | undefined {
     const run = Object.hasOwn(this.#handlers, handler) ? this.#handlers[handler] : undefined;
-    if (run === undefined) {
-      const advice = `… } }). => Add it to "children": runHandler(handler, payload, { children: { ${JSON.stringify(handler)}: () => … } }). => … } }).`;
-      throw new ReeveError({ code: 'invalid_argument', advice }, `No mock for child task "${handler}"`);
-    }
-    return runMock(async () => run(payload as never));
+    return run && runMock(async () => run(payload as never));
   }
+}
+
+function missingMockError(handler: string): ReeveError {
+  const advice = `Add it to "children": runHandler(handler, payload, { children: { ${JSON.stringify(handler)}: () => … } }).`;
+  return new ReeveError({ code: 'invalid_argument', advice }, `No mock for child task "${handler}"`);
 }
 
 async function runMock(run: () => Promise<unknown>): Promise<TaskStatus> {

@@ -4,14 +4,14 @@ import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { setTimeout } from '@reeve/base/timers';
 import type { ProgramWorkerOptions, RunningWorker } from '@reeve/execution/in-process-options';
-import { connect as connectTo, type Reeve, ReeveError } from '@reeve/sdk';
+import { connect as connectTo, isWorkerDefinition, type Reeve, ReeveError, type WorkerDefinition } from '@reeve/sdk';
 import { runWorker } from '../worker.ts';
 import type { FromTestServer, TestServerOptions } from './test-server-messages.ts';
 
 /** Options of `startReeve()`. */
-export interface StartReeveOptions extends Pick<ProgramWorkerOptions, 'concurrency' | 'onError' | 'logger'> {
-  /** Handlers to run in the test's process, as for `runWorker()`, or paths of modules to run in child processes. */
-  readonly handlers?: ProgramWorkerOptions['handlers'] | string | readonly string[] | undefined;
+export interface StartReeveOptions extends Pick<ProgramWorkerOptions, 'concurrency' | 'queues' | 'onError' | 'logger'> {
+  /** Handlers or a worker definition to run in the test's process, or paths of modules to run in child processes. */
+  readonly handlers?: ProgramWorkerOptions['handlers'] | WorkerDefinition | string | readonly string[] | undefined;
 }
 
 /** A running Reeve cluster for a test. */
@@ -46,11 +46,10 @@ export async function startReeve({ handlers = [], ...options }: StartReeveOption
   try {
     const connect = await waitUntilReady(server);
     const target = { connect, root: '/reeve', namespace: 'default' };
-    const workerOptions = { ...options, ...target };
-    [reeve, worker] = await Promise.all([
-      connectTo(target),
-      isList(files) ? undefined : runWorker({ ...workerOptions, handlers: files, signals: [], drainMs: 1 }),
-    ]);
+    const workerOptions = { ...options, ...target, signals: [], drainMs: 1 };
+    const startWorker = (given: ProgramWorkerOptions['handlers'] | WorkerDefinition) =>
+      isWorkerDefinition(given) ? runWorker(given, workerOptions) : runWorker({ ...workerOptions, handlers: given });
+    [reeve, worker] = await Promise.all([connectTo(target), isList(files) ? undefined : startWorker(files)]);
     return { connect, reeve, stop };
   } catch (error) {
     await stop();

@@ -1,5 +1,5 @@
 import { unreachable } from '@reeve/base';
-import { type AttemptSpec, timeoutError } from '@reeve/execution';
+import { type AttemptSpec, logHookFailure, timeoutError, writeToWorkerLog } from '@reeve/execution';
 import type { TaskError } from '@reeve/tasks';
 import type { Ledger } from '../protocol/ledger.ts';
 import type { FromRunner, RecycleReason } from '../protocol/messages.ts';
@@ -96,6 +96,10 @@ export abstract class HandlerProcess implements SupervisedRunner {
         return this.supervisor.onUnloadable(report.module, report.message);
       case 'retiring':
         return this.#onRetiring(report.reason);
+      case 'log':
+        return writeToWorkerLog(options.logger, report.record);
+      case 'hook_failed':
+        return logHookFailure(options.logger, report.failure);
       case 'stuck':
         return this.onStuck(report.error);
       case 'event_loop_blocked': {

@@ -107,8 +107,12 @@ export class RunnerSupervisor implements Supervisor {
     this.#restarts.stop();
     if (this.#runners.size === 0) return;
     for (const runner of this.#runners) {
-      if (runner.length === 0) runner.process.release();
-      else runner.kill();
+      if (runner.length > 0) runner.kill();
+      else {
+        // The session has ended, and its lease must not cut `onStop` short. An idle runner starts no more attempts.
+        runner.process.renewLease(monotonicMs() + this.options.settings.graceMs);
+        runner.process.release();
+      }
     }
     const deadline = setTimeout(() => this.#killAll(), this.options.settings.graceMs);
     await this.#stopping.promise;

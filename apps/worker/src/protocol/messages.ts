@@ -3,6 +3,8 @@ import type {
   AttemptResult,
   HandlerMessage,
   HandlerReply,
+  HookFailure,
+  LogRecord,
   RunMessage,
   RunOptionsByHandler,
   WaitState,
@@ -31,6 +33,9 @@ export type FromRunner =
   | { readonly kind: WaitState; readonly n: number }
   | HandlerMessage
   | ResultReport
+  /** A line of `context.logger`. */
+  | { readonly kind: 'log'; readonly record: LogRecord }
+  | { readonly kind: 'hook_failed'; readonly failure: HookFailure }
   /** One of these handlers blocked a shared process for `ms`. */
   | { readonly kind: 'event_loop_blocked'; readonly ms: number; readonly handlers: readonly string[] }
   /** An uncaught error that failed no attempt. `taskId` is the task in whose async context it occurred. */
@@ -58,6 +63,8 @@ const REPORT_KINDS: Readonly<Record<FromRunner['kind'], true>> = {
   event_loop_blocked: true,
   uncaught: true,
   stuck: true,
+  log: true,
+  hook_failed: true,
 };
 
 /** Returns undefined if the line is not a report. */

@@ -3,22 +3,27 @@ import {
   type AttemptResult,
   encodeValue,
   type Failure,
+  type HostedHandler,
   type RunMessage,
   RunningAttempt,
   runHandler,
   toFailure,
   toHandlerFailure,
   trackCurrentAttempt,
+  type WorkerHooks,
 } from '@reeve/execution/runtime';
-import type { Handler } from '@reeve/sdk/handlers';
 import type { RecycleReason, RunnerSettings, ToRunner } from '../protocol/messages.ts';
 import { RecyclePolicy } from './recycle-policy.ts';
 import type { Reporter } from './reporter.ts';
 import type { StopSignals } from './stop-signals.ts';
 import { UncaughtErrors } from './uncaught-errors.ts';
 
+/** The part of the grace period that hooks may use. The rest is for reporting a timeout before the process is killed. */
+const HOOK_GRACE_SHARE = 0.95;
+
 export interface HandlerRunnerOptions {
-  readonly handlers: ReadonlyMap<string, Handler>;
+  readonly handlers: ReadonlyMap<string, HostedHandler>;
+  readonly hooks: WorkerHooks;
   readonly reporter: Reporter;
   readonly settings: RunnerSettings;
   readonly signals: StopSignals;
@@ -36,6 +41,8 @@ export abstract class HandlerRunner {
   readonly #uncaught: UncaughtErrors;
   /** The process exits as soon as no attempt is running. */
   #isRetiring = false;
+  /** `onStop` has begun. The worker requeues the attempts that it has sent meanwhile when the process exits. */
+  protected isStopping = false;
 
   constructor(options: HandlerRunnerOptions) {
     this.options = options;
@@ -58,6 +65,7 @@ export abstract class HandlerRunner {
   }
 
   receive(message: ToRunner): void {
+    if (this.isStopping) return;
     if (message.kind === 'run') this.accept(message);
     else if (message.kind === 'abort') this.running.get(message.n)?.stop(message.reason);
     else this.running.get(message.n)?.receive(message);
@@ -79,7 +87,12 @@ export abstract class HandlerRunner {
   }
 
   protected createAttempt(message: RunMessage): RunningAttempt {
-    return new RunningAttempt(message, (request) => this.options.reporter.sendNow(request));
+    const { reporter } = this.options;
+    return new RunningAttempt(
+      message,
+      (request) => reporter.sendNow(request),
+      (record) => reporter.sendNow({ kind: 'log', record }),
+    );
   }
 
   /** Calls the handler. Pass the result to `finish`. */
@@ -99,6 +112,11 @@ export abstract class HandlerRunner {
     if (encoded.kind === 'json') reporter.succeeded(head, encoded.json);
     else reporter.report({ ...head, ...encoded });
     this.running.delete(head.n);
+    if (encoded.kind === 'failed') {
+      // The result must reach the worker even if the hook blocks or crashes the process.
+      if (attempt.onFailure !== undefined) reporter.flush();
+      attempt.reportFailure(encoded);
+    }
     const reason = this.#isRetiring ? undefined : this.#recycling.afterAttempt();
     if (reason !== undefined) this.retire(reason);
     this.#exitIfDrained();
@@ -119,7 +137,12 @@ export abstract class HandlerRunner {
   }
 
   #exitIfDrained(): void {
-    if (this.#isRetiring && this.running.size === 0) this.exit(0);
+    if (!this.#isRetiring || this.running.size > 0 || this.isStopping) return;
+    const { hooks, reporter, settings } = this.options;
+    if (!hooks.needsStop) this.exit(0);
+    this.isStopping = true;
+    reporter.flush();
+    void hooks.stop(settings.graceMs * HOOK_GRACE_SHARE).then(() => this.exit(0));
   }
 }
 

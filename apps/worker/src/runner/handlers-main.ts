@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { messageOf } from '@reeve/base';
-import { collectRunOptions } from '@reeve/execution/runtime';
+import { collectRunOptions, WorkerHooks } from '@reeve/execution/runtime';
 import { LedgerWriter } from '../protocol/ledger.ts';
 import { DESCRIPTORS, type RunnerSettings } from '../protocol/messages.ts';
 import { captureOutput } from './capture-output.ts';
@@ -16,12 +16,13 @@ const ledger = new LedgerWriter(DESCRIPTORS.ledger);
 const reporter = new Reporter(DESCRIPTORS.reports, settings.isShared === true ? undefined : ledger);
 // Captured before `process.exit` is replaced, below or by user code.
 const exit = process.exit.bind(process);
+const hooks = new WorkerHooks((failure) => reporter.sendNow({ kind: 'hook_failed', failure }));
 
 async function start(): Promise<void> {
   const signals = new StopSignals();
   startWatchdog();
-  const handlers = await loadHandlers(settings.modules);
-  const options = { handlers, reporter, settings, signals, exit };
+  const handlers = await loadHandlers(settings.modules, hooks);
+  const options = { handlers, hooks, reporter, settings, signals, exit };
   const runner = settings.isShared === true ? new SharedRunner(options) : new IsolatedRunner(options, ledger);
   process.on('uncaughtException', (thrown, origin) => runner.onUncaught(thrown, origin));
   captureOutput(() => runner.currentAttempt);
@@ -44,7 +45,9 @@ function startWatchdog(): void {
   watchdog.unref();
 }
 
-function reportUnloadable(error: unknown): void {
+async function reportUnloadable(error: unknown): Promise<void> {
+  // The definitions of earlier modules may have started.
+  await hooks.stop(settings.graceMs);
   const module = error instanceof ModuleError ? error.facts.module : (settings.modules[0] ?? '');
   reporter.report({ kind: 'unloadable', module, message: messageOf(error) });
   reporter.flush();

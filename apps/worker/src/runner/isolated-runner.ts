@@ -24,7 +24,7 @@ export class IsolatedRunner extends HandlerRunner {
 
   /** Fails the calling attempt and exits. A late call from a finished attempt must not harm the running one. */
   onProcessExit(exitCode: number): never {
-    const caller = this.currentAttempt;
+    const caller = this.isStopping ? undefined : this.currentAttempt;
     if (caller !== undefined && caller !== this.#current) {
       this.logUncaught(caller, `process.exit(${exitCode}) was called after the attempt had finished`);
       this.retire();
@@ -46,6 +46,7 @@ export class IsolatedRunner extends HandlerRunner {
     await undefined;
     let yieldedMs = performance.now();
     for (let message = this.#inbox.shift(); message !== undefined; message = this.#inbox.shift()) {
+      if (this.isStopping) break;
       await this.#run(message);
       if (performance.now() - yieldedMs < YIELD_MS) continue;
       await nextTurn();

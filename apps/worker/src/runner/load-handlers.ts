@@ -1,7 +1,7 @@
 import { pathToFileURL } from 'node:url';
-import { CodedError } from '@reeve/base';
-import { describeThrown } from '@reeve/execution/runtime';
-import { type Handler, handlersOf, isHandler } from '@reeve/sdk/handlers';
+import { CodedError, messageOf } from '@reeve/base';
+import { describeThrown, type HostedHandler, type WorkerHooks } from '@reeve/execution/runtime';
+import { type Handler, handlersOf, isHandler, isWorkerDefinition, type WorkerDefinition } from '@reeve/sdk/handlers';
 
 export interface ModuleFacts {
   readonly code: 'module_unloadable' | 'module_empty' | 'handler_duplicate';
@@ -16,12 +16,21 @@ const REASON_CHARACTERS_MAX = 500;
 const FRAME = /^\s+at (?:async )?(?:.*\()?((?!node:|.*\/node_modules\/)[^()\s]+:\d+:\d+)\)?$/m;
 const TYPESCRIPT = /\.[cm]?tsx?$/;
 
-/** Loads modules and collects their handlers by name. */
-export async function loadHandlers(modules: readonly string[]): Promise<ReadonlyMap<string, Handler>> {
-  const handlers = new Map<string, Handler>();
+/** Loads modules and collects their handlers by name. Then starts the worker definitions among them, in order. */
+export async function loadHandlers(
+  modules: readonly string[],
+  hooks: WorkerHooks,
+): Promise<ReadonlyMap<string, HostedHandler>> {
+  const handlers = new Map<string, HostedHandler>();
+  const definitions = new Map<string, WorkerDefinition>();
   const moduleByName = new Map<string, string>();
   for (const module of modules) {
-    for (const [name, handler] of findHandlers(module, await load(module))) {
+    const namespace = await load(module);
+    const definition = findDefinition(module, namespace);
+    if (definition !== undefined) definitions.set(module, definition);
+    for (const [name, handler] of definition === undefined
+      ? findHandlers(module, namespace)
+      : hooks.attach(definition)) {
       const other = moduleByName.get(name);
       if (other !== undefined) {
         const message = `The handler "${name}" is exported by both ${other} and ${module}. Rename one of them.`;
@@ -30,6 +39,13 @@ export async function loadHandlers(modules: readonly string[]): Promise<Readonly
       moduleByName.set(name, module);
       handlers.set(name, handler);
     }
+  }
+  for (const [module, definition] of definitions) {
+    await hooks.start(definition).catch((cause: unknown) => {
+      throw new ModuleError({ code: 'module_unloadable', module }, `Cannot start ${module}: ${messageOf(cause)}`, {
+        cause,
+      });
+    });
   }
   return handlers;
 }
@@ -58,6 +74,16 @@ function oneLine(text: string): string {
   return text.replaceAll(/\s+/g, ' ').slice(0, REASON_CHARACTERS_MAX);
 }
 
+/** The worker definition that a module exports. It replaces the module's other exports. */
+function findDefinition(module: string, namespace: Record<string, unknown>): WorkerDefinition | undefined {
+  const exports = flattenExports(namespace, LEVELS_MAX);
+  if (isWorkerDefinition(exports.default)) return exports.default;
+  const [definition, other] = new Set(Object.values(exports).filter(isWorkerDefinition));
+  if (other === undefined) return definition;
+  const message = `${module} exports several worker definitions. Make one of them the default export.`;
+  throw new ModuleError({ code: 'module_unloadable', module }, message);
+}
+
 function findHandlers(module: string, namespace: Record<string, unknown>): ReadonlyMap<string, Handler> {
   const exports = flattenExports(namespace, LEVELS_MAX);
   const found = handlersOf(exports);
@@ -76,7 +102,8 @@ const LEVELS_MAX = 2;
 function flattenExports(namespace: Record<string, unknown>, levels: number): Record<string, unknown> {
   // Newer versions of Node add `module.exports` to the namespace of a CommonJS module.
   const { default: main, 'module.exports': _, ...named } = namespace;
-  const isNamespace = typeof main === 'object' && main !== null && !isHandler(main) && levels > 0;
+  const isNamespace =
+    typeof main === 'object' && main !== null && !isHandler(main) && !isWorkerDefinition(main) && levels > 0;
   return {
     ...(isNamespace ? flattenExports(main as Record<string, unknown>, levels - 1) : { default: main }),
     ...named,

@@ -11,7 +11,7 @@ export class SharedRunner extends HandlerRunner {
   /** Fails the calling attempt and keeps the process alive for the others. */
   onProcessExit(exitCode: number): never {
     const caller = this.currentAttempt;
-    if (caller === undefined) return this.exit(exitCode);
+    if (caller === undefined || this.isStopping) return this.exit(exitCode);
     // In the callback of a shared connection the context names the wrong attempt, so the throw below decides.
     if (this.running.size === 1 || !isInIoCallback()) caller.end(processExitFailure(exitCode));
     throw new InterceptedExit(`process.exit(${exitCode}) was called`);

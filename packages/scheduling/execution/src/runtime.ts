@@ -11,3 +11,5 @@ export * from './handler/run-handler.ts';
 export * from './handler/run-options.ts';
 export * from './handler/running-attempt.ts';
 export * from './handler/stall-watch.ts';
+export { type LogRecord, writeToWorkerLog } from './handler/task-logger.ts';
+export * from './handler/worker-hooks.ts';

@@ -137,7 +137,12 @@ export function completeLostAttempt(attempt: Attempt, now: number): Completion {
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
 function shouldRetry({ assignment }: Attempt, { retry }: Failed, policy: RetryPolicy): boolean {
-  return retry === 'policy' && assignment.repeat === 'repeatable' && ownFailures(assignment) < policy.attemptsMax;
+  return retry === 'policy' && assignment.repeat === 'repeatable' && retriesLeft(assignment, policy) > 0;
+}
+
+/** The number of retries that the policy allows a repeatable task if this attempt fails. */
+export function retriesLeft(assignment: Assignment, policy: RetryPolicy): number {
+  return Math.max(0, policy.attemptsMax - ownFailures(assignment));
 }
 
 /** Counts failed attempts, including this one. Attempts lost with their worker do not use up retries. */

@@ -19,6 +19,9 @@ export interface AttemptSpec {
   readonly start?: 'announced' | undefined;
   readonly schedule?: TaskSpec['schedule'] | undefined;
   readonly trace?: TaskSpec['trace'] | undefined;
+  readonly tags?: TaskSpec['tags'] | undefined;
+  /** Number of retries that the policy allows if this attempt fails. Default: 0. */
+  readonly retriesLeft?: number | undefined;
   /** Number of manual retries after the task had finished. */
   readonly redriven: number;
   /** The latest state saved by this or an earlier attempt. */
@@ -39,7 +42,23 @@ export interface AttemptRequests {
 
 /** @param n the sequence number of the attempt within its runner */
 export function toRunMessage(spec: AttemptSpec, n: number): RunMessage {
-  const { taskId, queue, attempt, workerId, fence, timeoutMs, work, schedule, trace } = spec;
+  const { taskId, queue, attempt, workerId, fence, timeoutMs, work, schedule, trace, tags } = spec;
+  const retriesLeft = spec.repeat === 'once' ? undefined : (spec.retriesLeft ?? 0);
   const saved = spec.checkpoint?.state;
-  return { kind: 'run', n, taskId, queue, attempt, workerId, fence, timeoutMs, work, schedule, trace, saved };
+  return {
+    kind: 'run',
+    n,
+    taskId,
+    queue,
+    attempt,
+    workerId,
+    fence,
+    timeoutMs,
+    work,
+    schedule,
+    trace,
+    saved,
+    tags,
+    retriesLeft,
+  };
 }

@@ -19,6 +19,9 @@ export interface RunMessage {
   readonly trace?: TraceContext | undefined;
   /** The latest checkpoint. */
   readonly saved?: unknown;
+  readonly tags?: Readonly<Record<string, string>> | undefined;
+  /** Number of retries that the policy allows if this attempt fails. Undefined for an at-most-once task. */
+  readonly retriesLeft?: number | undefined;
 }
 
 /** Why a worker aborts a running attempt. */

@@ -1,21 +1,34 @@
-import { check, type Handler } from '@reeve/sdk/handlers';
+import { check, type FailedAttempt, type Handler, type Middleware } from '@reeve/sdk/handlers';
 import { startAttempt, tracing } from '@reeve/sdk/tracing';
 import { type AttemptResult, failed, toHandlerFailure, unknownHandlerFailure } from '../attempt/attempt-result.ts';
+import { AttemptError } from './failed-attempt.ts';
+import { runMiddleware } from './middleware.ts';
 import type { RunningAttempt } from './running-attempt.ts';
 
+/** A handler together with the parts of its worker definition that apply to each attempt. */
+export interface HostedHandler extends Handler {
+  readonly middleware?: readonly Middleware[] | undefined;
+  readonly onFailure?: ((error: unknown, attempt: FailedAttempt) => void) | undefined;
+}
+
+const NO_MIDDLEWARE: readonly Middleware[] = [];
+
 /** Calls the attempt's handler, and ends the attempt with its result. */
-export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string, Handler>): void {
+export function runHandler(attempt: RunningAttempt, handlers: ReadonlyMap<string, HostedHandler>): void {
   const { work } = attempt.message;
   const handler = work.kind === 'handler' ? handlers.get(work.handler) : undefined;
   if (handler === undefined || work.kind !== 'handler') {
     return attempt.end(unknownHandlerFailure(work, [...handlers.keys()]));
   }
   attempt.startTimeout();
-  const hasSchemas = handler.payload !== undefined || handler.result !== undefined;
+  attempt.onFailure = handler.onFailure;
+  const { middleware = NO_MIDDLEWARE } = handler;
+  const isPlain = handler.payload === undefined && handler.result === undefined && middleware.length === 0;
+  const validated = () => runValidated(handler, work.payload, attempt);
   const run = () =>
-    hasSchemas
-      ? attempt.endWith(runValidated(handler, work.payload, attempt), (result) => result)
-      : runPlain(handler, work.payload, attempt);
+    isPlain
+      ? runPlain(handler, work.payload, attempt)
+      : attempt.endWith(runMiddleware(middleware, attempt, validated), toSuccess);
   const api = tracing();
   if (api === undefined) run();
   else api.then((loaded) => runInSpan(loaded, attempt, run)).catch((thrown) => attempt.end(toHandlerFailure(thrown)));
@@ -40,15 +53,16 @@ function runPlain(handler: Handler, payload: unknown, attempt: RunningAttempt): 
     if (isThenable(value)) attempt.endWith(value, toSuccess);
     else attempt.end(toSuccess(value));
   } catch (thrown) {
-    attempt.end(toHandlerFailure(thrown));
+    attempt.endWithThrown(thrown);
   }
 }
 
-async function runValidated(handler: Handler, payload: unknown, attempt: RunningAttempt): Promise<AttemptResult> {
+async function runValidated(handler: Handler, payload: unknown, attempt: RunningAttempt): Promise<unknown> {
   const input = await check(handler.payload, payload);
-  if (!input.ok) return failed('payload_invalid', `Invalid payload: ${input.message}`, 'never');
+  if (!input.ok) throw new AttemptError(failed('payload_invalid', `Invalid payload: ${input.message}`, 'never'));
   const output = await check(handler.result, await handler.run(input.value, attempt));
-  return output.ok ? toSuccess(output.value) : failed('result_invalid', `Invalid result: ${output.message}`, 'policy');
+  if (!output.ok) throw new AttemptError(failed('result_invalid', `Invalid result: ${output.message}`, 'policy'));
+  return output.value;
 }
 
 function toSuccess(result: unknown): AttemptResult {

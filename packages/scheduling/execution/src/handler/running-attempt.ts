@@ -1,25 +1,28 @@
 import { format } from 'node:util';
 import { setTimeout } from '@reeve/base/timers';
-import type { AttemptContext } from '@reeve/sdk/handlers';
+import type { AttemptContext, FailedAttempt, MiddlewareContext, TaskLogger } from '@reeve/sdk/handlers';
 import type { ScheduleTick, TaskError, TaskId } from '@reeve/tasks';
 import { AttemptOutput } from '../attempt/attempt-output.ts';
 import {
   type AttemptResult,
   abortError,
+  type Failure,
   timeoutError,
   toFailure,
   toHandlerFailure,
 } from '../attempt/attempt-result.ts';
 import type { AbortReason, HandlerMessage, HandlerReply, RunMessage } from '../attempt/messages.ts';
 import { ChildSubmitter } from './child-submitter.ts';
+import { AttemptError, toFailedAttempt } from './failed-attempt.ts';
 import { ProgressReporter } from './progress-reporter.ts';
 import { StateSaver } from './state-saver.ts';
+import { createTaskLogger, type LogRecord } from './task-logger.ts';
 
 /**
  * A started attempt of a handler, and the context that the handler receives. Its helpers are created on first use, because most
  * handlers need none of them. The context functions are getters, so that handlers can destructure them.
  */
-export class RunningAttempt implements AttemptContext {
+export class RunningAttempt implements MiddlewareContext {
   readonly message: RunMessage;
   readonly startedAt = Date.now();
   readonly taskId: TaskId;
@@ -33,7 +36,12 @@ export class RunningAttempt implements AttemptContext {
   onAbort: ((error: TaskError) => void) | undefined;
   /** Called with the result before the worker receives it. */
   onEnd: ((result: AttemptResult) => void) | undefined;
+  /** The `onError` hook. Cleared when it has been called. */
+  onFailure: ((error: unknown, attempt: FailedAttempt) => void) | undefined;
   readonly #send: (message: HandlerMessage) => void;
+  readonly #writeWorkerLog: (record: LogRecord) => void;
+  #logger: TaskLogger | undefined;
+  #thrown: { readonly value: unknown } | undefined;
   readonly #startedMs = performance.now();
   #timeoutTimer: NodeJS.Timeout | undefined;
   #controller: AbortController | undefined;
@@ -46,7 +54,11 @@ export class RunningAttempt implements AttemptContext {
   #result: AttemptResult | undefined;
   #continuation: WeakRef<object> | undefined;
 
-  constructor(message: RunMessage, send: (message: HandlerMessage) => void) {
+  constructor(
+    message: RunMessage,
+    send: (message: HandlerMessage) => void,
+    writeWorkerLog: (record: LogRecord) => void,
+  ) {
     this.message = message;
     this.taskId = message.taskId;
     this.queue = message.queue;
@@ -56,6 +68,27 @@ export class RunningAttempt implements AttemptContext {
     this.schedule = message.schedule;
     this.saved = message.saved;
     this.#send = send;
+    this.#writeWorkerLog = writeWorkerLog;
+  }
+
+  get handler(): string {
+    const { work } = this.message;
+    return work.kind === 'handler' ? work.handler : '';
+  }
+
+  get payload(): unknown {
+    const { work } = this.message;
+    return work.kind === 'handler' ? work.payload : undefined;
+  }
+
+  get tags(): AttemptContext['tags'] {
+    return this.message.tags ?? {};
+  }
+
+  get logger(): TaskLogger {
+    const { taskId, handler, queue, attempt } = this;
+    this.#logger ??= createTaskLogger((record) => this.#writeLog(record), { taskId, handler, queue, attempt });
+    return this.#logger;
   }
 
   get signal(): AbortSignal {
@@ -117,7 +150,22 @@ export class RunningAttempt implements AttemptContext {
   endWith<T>(promise: PromiseLike<T>, toResult: (value: T) => AttemptResult): void {
     const continuation = (value: T) => this.end(toResult(value));
     this.#continuation = new WeakRef(continuation);
-    promise.then(continuation, (thrown) => this.end(toHandlerFailure(thrown)));
+    promise.then(continuation, (thrown) => this.endWithThrown(thrown));
+  }
+
+  /** Fails the attempt with a value that the handler or its middleware threw. */
+  endWithThrown(thrown: unknown): void {
+    if (!this.ended) this.#thrown = { value: thrown };
+    this.end(thrown instanceof AttemptError ? thrown.failure : toHandlerFailure(thrown));
+  }
+
+  /** Calls `onError`, at most once. The executor calls this with the failure that it reports to the worker. */
+  reportFailure(failure: Failure): void {
+    const { onFailure } = this;
+    const attempt = onFailure && toFailedAttempt(this.message, failure);
+    if (onFailure === undefined || attempt === undefined) return;
+    this.onFailure = undefined;
+    onFailure(this.#thrown === undefined ? new AttemptError(failure) : this.#thrown.value, attempt);
   }
 
   /** True once garbage collection has shown that the handler's promise can never resolve. */
@@ -161,6 +209,15 @@ export class RunningAttempt implements AttemptContext {
     this.#abortError = error;
     this.onAbort?.(error);
     this.#controller?.abort(toAbortReason(error));
+    // Reported at once, because a handler that ignores its timeout is killed together with its process.
+    this.reportFailure(toFailure(error));
+  }
+
+  #writeLog(record: LogRecord): void {
+    this.#writeWorkerLog(record);
+    const { level, fields, message } = record;
+    if (this.ended || level === 'trace' || level === 'debug') return;
+    this.output.write('log', `${JSON.stringify({ level, msg: message, ...fields })}\n`);
   }
 }
 

@@ -1,5 +1,5 @@
 import { CodedError, type Logger } from '@reeve/base';
-import { handler as declare, type Handler, type HandlerFunction } from '@reeve/sdk/handlers';
+import type { Handler, HandlerFunction } from '@reeve/sdk/handlers';
 import type { ProgramWorkerOptions } from './program-worker-options.ts';
 
 type OnError = NonNullable<ProgramWorkerOptions['onError']>;
@@ -24,17 +24,17 @@ export function withErrorListener(
         throw error;
       }
     };
-    return [name, declare({ ...one, run })] as const;
+    return [name, { ...one, run }] as const;
   });
   return new Map(wrapped);
 }
 
-/** Wraps a logger so that `onError` receives its warnings and errors, except for handler failures. */
+/** Wraps a logger so that `onError` receives its warnings and errors, except for those of handlers. */
 export function loggerWithErrorListener(logger: Logger, onError: OnError): Logger {
   const forward = (level: 'warn' | 'error') => (facts: Facts, message: string) => {
     logger[level](facts, message);
     const { event = 'worker_problem', code, reason, ...rest } = facts;
-    if (event === 'task_failed' && code === 'handler_failed') return;
+    if (event === 'task_log' || (event === 'task_failed' && code === 'handler_failed')) return;
     const text = reason === undefined ? message : `${message}: ${reason}`;
     onError(new WorkerProblem({ ...facts, code: event }, text), { ...rest, event });
   };

@@ -1,27 +1,31 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Logger } from '@reeve/base';
 import { setTimeout } from '@reeve/base/timers';
-import type { Handler } from '@reeve/sdk/handlers';
 import type { TaskError } from '@reeve/tasks';
 import { type AttemptResult, encodeValue, toFailure } from '../attempt/attempt-result.ts';
 import { type AttemptSpec, toRunMessage } from '../attempt/attempt-spec.ts';
 import type { AbortReason } from '../attempt/messages.ts';
 import { trackCurrentAttempt, type WaitState } from '../handler/current-attempt.ts';
-import { runHandler } from '../handler/run-handler.ts';
+import { type HostedHandler, runHandler } from '../handler/run-handler.ts';
 import { collectRunOptions } from '../handler/run-options.ts';
 import { handlerNames, RunningAttempt } from '../handler/running-attempt.ts';
 import { StallWatch } from '../handler/stall-watch.ts';
+import { writeToWorkerLog } from '../handler/task-logger.ts';
 import type { Executor, ExecutorHost } from '../pool/executor.ts';
 import { serveRequest } from '../pool/serve-request.ts';
 
 export interface InProcessOptions {
-  readonly handlers: ReadonlyMap<string, Handler>;
+  readonly handlers: ReadonlyMap<string, HostedHandler>;
   readonly graceMs: number;
   readonly resultBytesMax: number;
   readonly logger: Logger;
+  /** Default: true. Tests turn it off, because its interval would keep a fake clock busy. */
+  readonly detectsStalls?: boolean;
   /** Adjusts each result, for example to excuse failures during the application's shutdown. */
   readonly adjustResult?: (result: AttemptResult) => AttemptResult;
 }
+
+type Host = Pick<ExecutorHost, 'requests' | 'handlers' | 'finished' | 'waitChanged' | 'handlersLoaded'>;
 
 // Shared by all workers in the process, because the SDK has a single notion of the current task.
 const currentAttempt = new AsyncLocalStorage<RunningAttempt>();
@@ -34,11 +38,11 @@ trackCurrentAttempt(currentAttempt, (state, attempt) => waitListeners.get(attemp
  */
 export class InProcessExecutor implements Executor {
   readonly #options: InProcessOptions;
-  readonly #host: ExecutorHost;
+  readonly #host: Host;
   readonly #attempts = new Map<AttemptSpec, RunningAttempt>();
   readonly #stalls = new StallWatch((ms) => this.#onStall(ms));
 
-  constructor(options: InProcessOptions, host: ExecutorHost) {
+  constructor(options: InProcessOptions, host: Host) {
     this.#options = options;
     this.#host = host;
     host.handlersLoaded([...options.handlers.keys()], collectRunOptions(options.handlers));
@@ -55,8 +59,10 @@ export class InProcessExecutor implements Executor {
   tryStart(spec: AttemptSpec, freeSlots: number): boolean {
     if (freeSlots <= 0) return false;
     const { requests } = this.#host;
-    const attempt: RunningAttempt = new RunningAttempt(toRunMessage(spec, 0), (message) =>
-      serveRequest(message, { spec, requests }, (reply) => attempt.receive(reply)),
+    const attempt: RunningAttempt = new RunningAttempt(
+      toRunMessage(spec, 0),
+      (message) => serveRequest(message, { spec, requests }, (reply) => attempt.receive(reply)),
+      (record) => writeToWorkerLog(this.#options.logger, record),
     );
     let graceTimer: NodeJS.Timeout | undefined;
     attempt.onAbort = (error) => {
@@ -64,7 +70,7 @@ export class InProcessExecutor implements Executor {
     };
     this.#attempts.set(spec, attempt);
     waitListeners.set(attempt, (state) => this.#host.waitChanged(spec, state));
-    this.#stalls.start();
+    if (this.#options.detectsStalls !== false) this.#stalls.start();
     currentAttempt.run(attempt, runHandler, attempt, this.#options.handlers);
     void Promise.resolve(attempt.result()).then((result) => {
       clearTimeout(graceTimer);
@@ -85,13 +91,17 @@ export class InProcessExecutor implements Executor {
     attempt.end(toFailure(error));
   }
 
-  #finish(spec: AttemptSpec, { startedAt }: RunningAttempt, result: AttemptResult): void {
+  #finish(spec: AttemptSpec, attempt: RunningAttempt, result: AttemptResult): void {
+    const { startedAt } = attempt;
     const { adjustResult, resultBytesMax: bytesMax } = this.#options;
     this.#attempts.delete(spec);
     if (this.#attempts.size === 0) this.#stalls.stop();
     const adjusted = adjustResult?.(result) ?? result;
     const encoded = adjusted.kind === 'failed' ? adjusted : encodeValue(adjusted.result, { bytesMax, what: 'result' });
-    if (encoded.kind === 'failed') return this.#host.finished(spec, { ...encoded, startedAt });
+    if (encoded.kind === 'failed') {
+      attempt.reportFailure(encoded);
+      return this.#host.finished(spec, { ...encoded, startedAt });
+    }
     // A copy, because the application may mutate the object before it is written.
     const copy: unknown = encoded.json === undefined ? undefined : JSON.parse(encoded.json);
     this.#host.finished(spec, { kind: 'succeeded', result: copy, startedAt });

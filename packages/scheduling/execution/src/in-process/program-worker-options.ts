@@ -1,4 +1,4 @@
-import type { Handler, HandlerFunction } from '@reeve/sdk/handlers';
+import type { Handler, HandlerFunction, WorkerParts } from '@reeve/sdk/handlers';
 
 export type { ProgramWorker, RunningWorker, WorkerReport } from '../worker/running-worker.ts';
 
@@ -17,7 +17,8 @@ export interface WorkerErrorFacts {
 
 /** Options of `runWorker()`. Only `handlers` is required. */
 export interface ProgramWorkerOptions
-  extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'logger'> {
+  extends Pick<ConnectOptions, 'connect' | 'root' | 'namespace' | 'auth' | 'tls' | 'logger'>,
+    Pick<WorkerParts, 'middleware' | 'onStart' | 'onStop'> {
   /** Handlers by name: plain functions, or the results of `handler()`. */
   readonly handlers: Readonly<Record<string, Handler | HandlerFunction>>;
   /** Maximum number of concurrent attempts. Default: 10. */
@@ -34,7 +35,7 @@ export interface ProgramWorkerOptions
    * Default: 10 s.
    */
   readonly sessionTimeoutMs?: number | undefined;
-  /** Time that an aborted attempt has to return before it counts as finished. Default: 2 s. */
+  /** Time that an aborted attempt has to return before it counts as finished, and the time limit of `onStop`. Default: 2 s. */
   readonly graceMs?: number | undefined;
   /** Time that `drain()` waits for running tasks. Default: 30 s. */
   readonly drainMs?: number | undefined;
@@ -48,3 +49,6 @@ export interface ProgramWorkerOptions
   /** Receives errors that handlers throw, and the worker's warnings. */
   readonly onError?: ((error: unknown, facts: WorkerErrorFacts) => void) | undefined;
 }
+
+/** The options of `runWorker()` that are not part of a worker definition. */
+export type WorkerRunSettings = Omit<ProgramWorkerOptions, 'handlers' | 'middleware' | 'onStart' | 'onStop'>;

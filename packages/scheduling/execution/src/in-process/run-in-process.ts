@@ -1,6 +1,7 @@
 import { silent } from '@reeve/base';
 import { ReeveError, resolveNamespace, resolveTarget, translateError } from '@reeve/sdk/connecting';
-import { type Handler, handlersOf } from '@reeve/sdk/handlers';
+import type { WorkerDefinition } from '@reeve/sdk/handlers';
+import { logHookFailure, WorkerHooks } from '../handler/worker-hooks.ts';
 import { processMetrics, registerWorkerMetrics, retireWorkerMetrics } from '../metrics/process-metrics.ts';
 import { WorkerMetrics } from '../metrics/worker-metrics.ts';
 import type { ProgramWorker, RunningWorker } from '../worker/running-worker.ts';
@@ -8,22 +9,34 @@ import { startWorker } from '../worker/worker.ts';
 import { completeSettings, WorkerOptionsError, type WorkerSettings } from '../worker/worker-options.ts';
 import { loggerWithErrorListener, withErrorListener } from './error-listener.ts';
 import { createInProcessPool } from './in-process-pool.ts';
-import type { ProgramWorkerOptions } from './program-worker-options.ts';
+import type { ProgramWorkerOptions, WorkerRunSettings } from './program-worker-options.ts';
 import { ShutdownSignals } from './shutdown-signals.ts';
+import { splitArguments } from './split-arguments.ts';
 
 const CONCURRENCY = 10;
 const SIGNALS: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT'];
 
 /** Starts a worker whose handlers run in this process. Resolves when it is registered. */
-export async function runInProcess(options: ProgramWorkerOptions): Promise<ProgramWorker> {
-  const handlers = validateHandlers(options.handlers);
+export async function runInProcess(
+  given: ProgramWorkerOptions | WorkerDefinition,
+  more: WorkerRunSettings = {},
+): Promise<ProgramWorker> {
+  const { definition, settings: options } = splitArguments(given, more);
   const settings = resolveSettings(options);
   const { logger } = settings;
   const { signals: wanted = SIGNALS } = options;
   const onError = deferErrorListener(options);
   const signals = new ShutdownSignals(wanted);
   const metrics = new WorkerMetrics({ logger, namespace: resolveNamespace(options) });
+  const hooks = new WorkerHooks((failure) => {
+    logHookFailure(logger, failure);
+    // The default logger is silent, and the failure must not be.
+    if (options.logger === undefined) process.emitWarning(`${failure.hook} failed: ${failure.reason}`, 'ReeveWarning');
+  });
+  const stopHooks = () => hooks.stop(settings.graceMs);
+  const handlers = hooks.attach(definition);
   const observed = onError === undefined ? handlers : withErrorListener(handlers, onError);
+  await hooks.start(definition);
   try {
     const worker = await startWorker({ ...settings, onAttempt: (attempt) => metrics.count(attempt) }, (events) =>
       createInProcessPool(
@@ -31,16 +44,20 @@ export async function runInProcess(options: ProgramWorkerOptions): Promise<Progr
         events,
       ),
     );
-    signals.listen(() => worker.drain());
+    signals.listen(() => worker.drain().finally(stopHooks));
     metrics.watch(worker);
-    return toProgramWorker(worker, signals, metrics);
+    return toProgramWorker(worker, metrics, () => {
+      signals.close();
+      return stopHooks();
+    });
   } catch (error) {
+    await stopHooks();
     throw translateError(error, settings.connect, settings.root);
   }
 }
 
-function resolveSettings(options: ProgramWorkerOptions): WorkerSettings {
-  const { handlers: _, concurrency = CONCURRENCY, onError: __, signals: ___, ...given } = options;
+function resolveSettings(options: WorkerRunSettings): WorkerSettings {
+  const { concurrency = CONCURRENCY, onError: _, signals: __, ...given } = options;
   const onError = deferErrorListener(options);
   const logger = options.logger ?? silent;
   const known = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
@@ -48,35 +65,24 @@ function resolveSettings(options: ProgramWorkerOptions): WorkerSettings {
   try {
     return completeSettings({ ...known, ...resolveTarget(options), concurrency, logger: observed });
   } catch (error) {
-    throw error instanceof WorkerOptionsError ? invalidArgument(error.message) : error;
+    throw error instanceof WorkerOptionsError ? new ReeveError({ code: 'invalid_argument' }, error.message) : error;
   }
 }
 
 /** Calls the listener outside of the worker's code, so that its own errors reach the application. */
-function deferErrorListener({ onError }: ProgramWorkerOptions): ProgramWorkerOptions['onError'] {
+function deferErrorListener({ onError }: WorkerRunSettings): ProgramWorkerOptions['onError'] {
   return onError && ((error, facts) => queueMicrotask(() => onError(error, facts)));
 }
 
-/** @throws ReeveError if there is no handler, or one requires its own process */
-function validateHandlers(given: ProgramWorkerOptions['handlers']): ReadonlyMap<string, Handler> {
-  const handlers = handlersOf(given ?? {});
-  const isolated = [...handlers].find(([, { isolate }]) => isolate === true);
-  if (handlers.size === 0)
-    throw invalidArgument('At least one handler is required, as in runWorker({ handlers: { resize } })');
-  if (isolated === undefined) return handlers;
-  const advice = 'Remove "isolate", or run the handler with "reeve worker --handlers".';
-  throw invalidArgument(`The handler "${isolated[0]}" sets "isolate", which runWorker() does not support`, advice);
-}
-
-function invalidArgument(message: string, advice?: string): ReeveError {
-  return new ReeveError({ code: 'invalid_argument', ...(advice === undefined ? {} : { advice }) }, message);
-}
-
-/** Adds `metrics()`, and removes the signal listeners when the worker stops. */
-function toProgramWorker(worker: RunningWorker, signals: ShutdownSignals, { registry }: WorkerMetrics): ProgramWorker {
+/** Adds `metrics()`, and awaits `onStopped` when the worker has stopped. */
+function toProgramWorker(
+  worker: RunningWorker,
+  { registry }: WorkerMetrics,
+  onStopped: () => Promise<void>,
+): ProgramWorker {
   registerWorkerMetrics(registry);
   const cleanUp = async () => {
-    signals.close();
+    await onStopped();
     await retireWorkerMetrics(registry);
   };
   return {

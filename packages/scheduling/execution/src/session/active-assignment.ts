@@ -9,6 +9,7 @@ import {
   type PastAttempt,
   parseWorkflowName,
   type RetryPolicy,
+  retriesLeft,
   SUCCESS_LOG_BYTES_MAX,
   type TaskError,
   type TaskId,
@@ -87,7 +88,7 @@ interface Delivery {
 function toAttemptSpec({ taskId, spec, batch, checkpoint }: AssignedTask, delivery: Delivery): AttemptSpec | undefined {
   if (spec.kind !== 'found') return undefined;
   const { workerId, assignment, fence, queuedMs } = delivery;
-  const { queue, timeoutMs, work, repeat, schedule, trace } = spec.value;
+  const { queue, timeoutMs, work, repeat, schedule, trace, tags, retry } = spec.value;
   return {
     taskId,
     workerId,
@@ -101,6 +102,8 @@ function toAttemptSpec({ taskId, spec, batch, checkpoint }: AssignedTask, delive
     start: assignment.started === 'not_yet' ? 'announced' : undefined,
     schedule,
     trace,
+    tags,
+    retriesLeft: retriesLeft(assignment, retry),
     redriven: runNumber(spec.version, spec.value),
     checkpoint: { state: checkpoint?.state },
     queuedMs,

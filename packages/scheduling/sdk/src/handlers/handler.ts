@@ -4,6 +4,7 @@ import type { TaskHandle } from '../results/task-handle.ts';
 import type { SubmitHandlerOptions } from '../submit/task-request.ts';
 import type { AsJson } from './as-json.ts';
 import type { Schema } from './schema.ts';
+import type { TaskLogger } from './task-logger.ts';
 
 /** Information about the current attempt. */
 export interface TaskContext {
@@ -46,6 +47,12 @@ export interface SubmitChild {
 
 /** The second argument of a handler: information about the attempt, and functions to call while it runs. */
 export interface AttemptContext extends TaskContext {
+  /** The name of the handler. */
+  readonly handler: string;
+  /** The tags that the task was submitted with. */
+  readonly tags: Readonly<Record<string, string>>;
+  /** A pino-style logger bound to the task: `logger.info({ to }, 'email sent')`. */
+  readonly logger: TaskLogger;
   /**
    * Saves a checkpoint for the next attempt: at most 64 KiB of JSON, replacing the previous one. It is durable once the
    * promise resolves. Rejects with `state_invalid`, or with `attempt_over` if this attempt no longer owns the task.
@@ -149,7 +156,9 @@ export function handler<Input, Payload, Result>(
     const advice = "Example: handler({ name: 'resize', run: async (payload) => … }).";
     throw new ReeveError({ code: 'invalid_argument', advice }, 'A handler requires a `run` function.');
   }
-  return { ...parts, [mark]: true };
+  // A class instance inherits `run`, which a spread would drop, and needs its own `this` for private fields.
+  const isInstance = Object.getPrototypeOf(Object.getPrototypeOf(parts) ?? {}) !== null;
+  return { ...parts, ...(isInstance && { run: parts.run.bind(parts) }), [mark]: true };
 }
 
 /** Whether a value was created by `handler()`. */

@@ -1,0 +1,141 @@
+import { silent } from '@reeve/base';
+import {
+  type AttemptRequests,
+  type AttemptResult,
+  type AttemptSpec,
+  abortError,
+  HandlerCatalog,
+  InProcessExecutor,
+  toFailure,
+  WorkerHooks,
+} from '@reeve/execution/pool';
+import { type AttemptContext, type Middleware, newTaskId, type TaskId, type WorkerDefinition } from '@reeve/sdk';
+import { ChildAnswers } from './child-answers.ts';
+import type { HandlerRun, RunHandlerOptions } from './run-handler-types.ts';
+
+const GRACE_MS = 2_000;
+const RESULT_BYTES_MAX = 256 * 1024;
+
+/**
+ * Runs all attempts of one task on a worker's executor. It uses no attempt pool, because a pool dispatches with
+ * `setImmediate`, which never fires under fake timers.
+ */
+export class TestRun {
+  readonly #options: RunHandlerOptions;
+  readonly #name: string;
+  readonly #taskId = newTaskId() as TaskId;
+  readonly #executor: InProcessExecutor;
+  readonly #children: ChildAnswers;
+  readonly #hooks = new WorkerHooks(({ hook, reason }) =>
+    process.emitWarning(`${hook} failed: ${reason}`, 'ReeveWarning'),
+  );
+  readonly #progress: { fraction: number; note?: string }[] = [];
+  #thrown: { readonly thrown: unknown } | undefined;
+  #saved: { state: unknown };
+  #log = '';
+  #onEnd: (end: AttemptResult) => void = () => {};
+
+  /** @param definition lists only the handler under test */
+  constructor(definition: WorkerDefinition, options: RunHandlerOptions) {
+    this.#options = options;
+    this.#name = Object.keys(definition.handlers)[0] as string;
+    this.#saved = { state: options.saved };
+    this.#children = new ChildAnswers(options.children ?? {});
+    const handlers = this.#hooks.attach({
+      ...definition,
+      middleware: [this.#observe, ...(definition.middleware ?? [])],
+    });
+    const limits = { graceMs: options.graceMs ?? GRACE_MS, resultBytesMax: RESULT_BYTES_MAX };
+    this.#executor = new InProcessExecutor(
+      { ...limits, handlers, logger: silent, detectsStalls: false },
+      {
+        requests: this.#buildRequests(),
+        handlers: new HandlerCatalog(),
+        finished: (_, end) => this.#onEnd(end),
+        waitChanged: () => {},
+        handlersLoaded: () => {},
+      },
+    );
+  }
+
+  async run(payload: unknown): Promise<HandlerRun> {
+    for (let attempts = 1; ; attempts += 1) {
+      const spec = this.#buildSpec(payload, attempts - 1);
+      const end = await this.#attempt(spec);
+      await this.#hooks.settled();
+      if (end.kind === 'succeeded') return { outcome: 'succeeded', result: end.result, ...this.#summary(attempts) };
+      const { error } = end;
+      if (error.code === 'cancelled') return { outcome: 'cancelled', error, ...this.#summary(attempts) };
+      if (end.retry === 'never' || !spec.retriesLeft) return { outcome: 'failed', error, ...this.#summary(attempts) };
+    }
+  }
+
+  #summary(attempts: number): Omit<HandlerRun, 'outcome'> {
+    const { state } = this.#saved;
+    const children = this.#children.submitted;
+    const summary = { attempts, progress: this.#progress, log: this.#log, children, ...this.#thrown };
+    return state === undefined ? summary : { ...summary, saved: state };
+  }
+
+  async #attempt(spec: AttemptSpec): Promise<AttemptResult> {
+    const { signal } = this.#options;
+    this.#thrown = undefined;
+    if (signal?.aborted) return toFailure(abortError('cancelled'));
+    const cancel = () => this.#executor.abort(spec, 'cancelled');
+    const ended = new Promise<AttemptResult>((resolve) => {
+      this.#onEnd = resolve;
+    });
+    signal?.addEventListener('abort', cancel, { once: true });
+    this.#executor.tryStart(spec, 1);
+    return ended.finally(() => signal?.removeEventListener('abort', cancel));
+  }
+
+  #buildSpec(payload: unknown, failures: number): AttemptSpec {
+    const { attempt: first = 1, retries = 0, timeoutMs = 0, context = {} } = this.#options;
+    const attempt = first + failures;
+    return {
+      taskId: this.#taskId,
+      workerId: 'test',
+      queue: 'default',
+      fence: attempt,
+      ...context,
+      attempt,
+      timeoutMs,
+      // Each attempt gets its own copy, as it would on a worker.
+      work: { kind: 'handler', handler: this.#name, payload: JSON.parse(JSON.stringify(payload ?? null)) as unknown },
+      repeat: 'repeatable',
+      retriesLeft: Math.max(0, retries - failures),
+      redriven: 0,
+      checkpoint: this.#saved,
+      queuedMs: 0,
+    };
+  }
+
+  #buildRequests(): AttemptRequests {
+    return {
+      child: (_, request) => this.#children.answer(request),
+      save: async (_, state) => {
+        this.#saved = { state };
+        return 'saved';
+      },
+      output: (_, pieces) => {
+        for (const { text } of pieces) this.#log += text;
+      },
+      progress: () => {},
+    };
+  }
+
+  /** Records what the attempt throws, and every progress update; a worker keeps only the latest. */
+  readonly #observe: Middleware = async (context, next) => {
+    const progress: AttemptContext['progress'] = (fraction, note) => {
+      this.#progress.push({ fraction, ...(note === undefined ? {} : { note }) });
+    };
+    Object.defineProperty(context, 'progress', { value: progress });
+    try {
+      return await next();
+    } catch (thrown) {
+      this.#thrown = { thrown };
+      throw thrown;
+    }
+  };
+}

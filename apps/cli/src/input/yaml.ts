@@ -47,7 +47,9 @@ export function textBelow(...keys: readonly string[]): YamlOptions['classify'] {
 }
 
 /** Parses YAML or JSON into one value per document. Rejects input that YAML would silently turn into something else. */
-export function readYaml(text: string, options: YamlOptions): Parsed<readonly unknown[]> {
+export function readYaml(content: string, options: YamlOptions): Parsed<readonly unknown[]> {
+  // The parser does not end a line at a lone carriage return, so a leading comment would swallow the whole file.
+  const text = content.replace(/\r(?!\n)/g, '\n');
   const indented = text.split('\n').findIndex((line) => /^\s*\u00a0/.test(line));
   if (indented >= 0) return { problem: `line ${indented + 1} is indented with no-break spaces; use ordinary spaces` };
   const afterKey = text.split('\n').findIndex((line) => /^[\s-]*[\w.-]+:\u00a0/.test(line));

@@ -32,7 +32,7 @@ const UNREADY = `export const ready = () => { throw new Error('no tables there')
 const HANGS = `console.log('waits for a lock'); setInterval(() => {}, 1e3); await new Promise(() => {});`;
 
 test.each<[string, Bad]>([
-  ['ends at once', { code: `console.error('exits at once'); process.exit(3);`, reason: /no database here/ }],
+  ['exits at once', { code: `console.error('no database here'); process.exit(3);`, reason: /no database here/ }],
   ['lacks a handler', { code: 'export const other = () => 1;', offers: ['work'], reason: /missing handlers: work/ }],
   ['fails its health check', { code: UNREADY, check: 'ready', reason: /check "ready" failed: .*no tables there/ }],
   ['hangs while it loads', { code: HANGS, reason: /waits for a lock/ }],

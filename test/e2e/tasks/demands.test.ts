@@ -55,7 +55,7 @@ test('a task runs on a worker with the required labels and memory, however it is
   expect(ids).toHaveLength(6);
   for (const id of ids) expect(await workerOf(id)).toMatch(/^b-/);
   await run('schedules', 'put', 'there', '--every', '1d', '--on', 'zone=b', '--', 'true');
-  expect((await run('schedules', 'get', 'there')).stdout).toMatch(/^only on +zone=b$/m);
+  expect((await run('schedules', 'get', 'there')).stdout).toMatch(/^requires +zone=b$/m);
   expect((await run('schedules', 'run', 'there', '--wait', '--json')).stdout).toMatch(/"workerId":"b-/);
 });
 
